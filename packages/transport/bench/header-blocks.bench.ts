@@ -2,7 +2,7 @@
  * Reading request heads, nanoseconds each: a block that comes again (found by its bytes), and blocks that differ in `grpc-timeout` and change
  * the dynamic table each time, as a Go client with deadlines sends them. node bench/header-blocks.bench.ts. Needs a build.
  */
-import { BlockCache } from "../dist/http2/block-cache.js";
+import { HeaderBlockCache } from "../dist/http2/header-block-cache.js";
 import { readRequestHead } from "../dist/http2/request-head.js";
 import { HpackDecoder } from "../dist/hpack/hpack-decoder.js";
 
@@ -38,14 +38,14 @@ function measure(title: string, count: number, isVaried: boolean, isCached: bool
   let nanoseconds = 0;
   for (let round = 0; round < rounds; round++) {
     const decoder = new HpackDecoder({ tableBytesMax: 4096, listBytesMax: 1 << 20 });
-    const cache = new BlockCache();
+    const cache = new HeaderBlockCache();
     decoder.decode(opening, 0, opening.length);
     const begin = process.hrtime.bigint();
     for (const block of blocks) {
       if (isCached && cache.find(block, 0, block.length, decoder.version) !== undefined) continue;
       const head = readRequestHead(decoder.decode(block, 0, block.length).fields);
       if (head === undefined) throw new Error("broken block");
-      if (isCached) cache.keep(block, 0, block.length, decoder.version, head);
+      if (isCached) cache.set(block, 0, block.length, decoder.version, head);
     }
     nanoseconds += Number(process.hrtime.bigint() - begin);
   }

@@ -2,8 +2,8 @@
 export type { CallOutcome } from "./calls/call-outcome.js";
 export { type DialTarget, httpGet } from "./calls/http-get.js";
 export { type ClientTls, openSocket } from "./calls/open-socket.js";
-export type { CallStream } from "./calls/running-stream.js";
-export type { CallEnd, CallInfo } from "./grpc/call.js";
+export type { CallStream } from "./calls/streaming-client-call.js";
+export type { ServerCall, CallInfo } from "./grpc/call.js";
 export { emptyMetadata } from "./grpc/metadata.js";
 export type { BodyReader, HeaderPairs, HttpCall, HttpCalls } from "./http/http-call.js";
 export type { HttpInfo } from "./http/http-handler.js";
@@ -13,4 +13,4 @@ export type { ListenerScheduler } from "./listener/scheduled-input.js";
 export { peerTarget } from "./peers/peer-client.js";
 export type { PeerNetworkStats } from "./peers/peer-network.js";
 export type { AppendFrame } from "./rafthttp/append-frames.js";
-export type { MessageWay } from "./rafthttp/link-host.js";
+export type { MessageSource } from "./rafthttp/link-host.js";

@@ -145,17 +145,17 @@ it.each<[string, () => unknown]>([
   ["a message must be a JSON value", () => method.requestSerialize(nothing)],
   ['"a" in a message must be a JSON value', () => method.requestSerialize({ a: new Map() })],
 ])("refuses an argument with '%s' (%#)", async (message, run) => {
-  const refusal = { code: "argument/invalid", message: expect.stringContaining(message) };
-  await expect(async () => run()).rejects.toMatchObject(refusal);
+  const rejection = { code: "argument/invalid", message: expect.stringContaining(message) };
+  await expect(async () => run()).rejects.toMatchObject(rejection);
 });
 
 it("refuses to listen after it has stopped", async () => {
   const [stopped, closed] = [listener(), server()];
   await on(stopped, "stop", { graceMs: 0 });
   await on(closed, "close");
-  const refusal = (message: string) => ({ code: "transport/stopped", message });
+  const rejection = (message: string) => ({ code: "transport/stopped", message });
   await expect(on(stopped, "listen", {})).rejects.toMatchObject(
-    refusal("the listener has been stopped; create a new one"),
+    rejection("the listener has been stopped; create a new one"),
   );
-  await expect(on(closed, "listen")).rejects.toMatchObject(refusal("the server is closed"));
+  await expect(on(closed, "listen")).rejects.toMatchObject(rejection("the server is closed"));
 });

@@ -99,12 +99,12 @@ describe("grpc-js against the engine", () => {
 
   it("answers many calls at once", async () => {
     const { client } = await start();
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 200 }, (_, i) =>
         unary(client, i % 2 ? "/test.Echo/Unary" : "/test.Echo/Later", Buffer.from(`n${i}`)),
       ),
     );
-    expect(answers.map(String)).toEqual(Array.from({ length: 200 }, (_, i) => `n${i}`));
+    expect(responses.map(String)).toEqual(Array.from({ length: 200 }, (_, i) => `n${i}`));
   });
 
   it("sends statuses, messages and trailers", async () => {
@@ -156,14 +156,14 @@ describe("grpc-js against the engine", () => {
 
   it("takes a stream of requests", async () => {
     const { client } = await start();
-    const answer = new Promise<string>((resolve, reject) => {
+    const response = new Promise<string>((resolve, reject) => {
       const call = client.makeClientStreamRequest("/test.Echo/Sum", raw, raw, (error, value) =>
         error ? reject(error) : resolve(String(value)),
       );
       for (let i = 0; i < 300; i++) call.write(Buffer.alloc(10_000));
       call.end();
     });
-    expect(await answer).toBe("3000000");
+    expect(await response).toBe("3000000");
   });
 
   it("streams both ways", async () => {

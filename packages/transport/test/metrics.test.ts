@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { Counts } from "../src/http2/engine.js";
+import { ListenerCounters } from "../src/http2/engine.js";
 import { createListener, GrpcServices, type Route } from "../src/index.js";
 import { MetricReport } from "../src/listener/metric-report.js";
 import { PeerMetrics } from "../src/peers/peer-metrics.js";
@@ -52,7 +52,8 @@ it("reports each count once, however often it is asked", () => {
   const route = Object.assign(services.list()[0] as Route, { started: 1, received: 2, sent: 3 });
   Object.assign(route, { receivedBytes: 4, sentBytes: 5 }).handled[5] = 6;
   const report = new MetricReport(services, ports);
-  for (const _ of [1, 2]) report.run({ ...new Counts(), bytesIn: 7, bytesOut: 8, connections: 9, streams: 10 });
+  for (const _ of [1, 2])
+    report.report({ ...new ListenerCounters(), bytesIn: 7, bytesOut: 8, connections: 9, streams: 10 });
   const labels = "type=bidi_stream service=s method=both";
   expect(values).toMatchObject({
     [`calls_started ${labels}`]: 1,

@@ -1,5 +1,5 @@
 import { Code, GrpcServices, Metadata, type MetadataValue, type Status, type StreamCall } from "@quorate/transport";
-import type { CallEnd } from "@quorate/transport/internal";
+import type { ServerCall } from "@quorate/transport/internal";
 import { bytesOf, numberOf, readFields, type WireFields, writeField } from "./wire-fields.js";
 
 const initialKey = "x-grpc-test-echo-initial";
@@ -45,7 +45,7 @@ export function testServices(): GrpcServices {
 }
 
 /** Sends the caller's initial metadata back as head, and gives the trailing metadata to end with. */
-function echoMetadata(call: CallEnd): Metadata {
+function echoMetadata(call: ServerCall): Metadata {
   const initial = call.metadata.get(initialKey);
   if (initial !== undefined) call.setHead(new Metadata([[initialKey, initial]]));
   return new Metadata(

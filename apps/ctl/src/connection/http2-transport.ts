@@ -103,7 +103,7 @@ function openChannel({ url }: Endpoint, options: TransportOptions, onRead: (byte
       userAgent: `quoratectl/${productVersion}`,
       connect: async (signal) => {
         how = { isTls, tls: options.currentTls?.() ?? options.tls };
-        const { place, tls, route } = memberTarget(endpoint, how.tls);
+        const { socketAddress: place, tls, route } = memberTarget(endpoint, how.tls);
         const socket = await openSocket(place, tls, signal, route);
         // Unlike `on`, this does not start reading before the channel listens.
         return socket.prependListener("data", (chunk: Buffer) => onRead(chunk.length));

@@ -10,7 +10,7 @@ import { tlsOptions } from "./trust.js";
 export function memberTarget(endpoint: Endpoint, settings: TlsSettings | undefined): DialTarget {
   const place = placeOf(endpoint);
   const tls = endpoint.isTls ? clientTls(serverNameOf(place), settings) : undefined;
-  return { place, tls, route: { proxy: proxyFor(place, "https", process.env) } };
+  return { socketAddress: place, tls, route: { proxy: proxyFor(place, "https", process.env) } };
 }
 
 function clientTls(serverName: string, settings: TlsSettings | undefined): ClientTls {

@@ -15,10 +15,11 @@ export const exchangeBytes: NonNullable<World["exchangeBytes"]> = async (
   { protocol, text, timeoutMs },
 ) => {
   const isTls = /^(?:https|unixs):/i.test(url);
-  const { place, tls, route } = memberTarget(
-    parseEndpoint(url, isTls),
-    isTls ? { ...settings, insecureSkipVerify: true } : undefined,
-  );
+  const {
+    socketAddress: place,
+    tls,
+    route,
+  } = memberTarget(parseEndpoint(url, isTls), isTls ? { ...settings, insecureSkipVerify: true } : undefined);
   const signal = AbortSignal.timeout(timerDelayMs(timeoutMs));
   const socket = addAbortSignal(signal, await openSocket(place, tls && { ...tls, protocol }, signal, route));
   socket.write(text, "latin1");

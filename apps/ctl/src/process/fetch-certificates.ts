@@ -16,7 +16,11 @@ export async function fetchCertificates(
   settings: TlsSettings | undefined,
   timeoutMs: number,
 ): Promise<readonly X509Certificate[]> {
-  const { place, tls, route } = memberTarget(parseEndpoint(url, true), { ...settings, insecureSkipVerify: true });
+  const {
+    socketAddress: place,
+    tls,
+    route,
+  } = memberTarget(parseEndpoint(url, true), { ...settings, insecureSkipVerify: true });
   const socket = await openSocket(
     place,
     tls && { ...tls, protocol: "http/1.1" },

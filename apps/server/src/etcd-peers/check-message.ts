@@ -1,6 +1,6 @@
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { ProposedEntry, RaftMessage, RaftStatus } from "@quorate/raft";
-import type { MessageWay } from "@quorate/transport/internal";
+import type { MessageSource } from "@quorate/transport/internal";
 import { type ClusterFacts, whyRefused } from "./check-entry.js";
 
 /** What a message is checked against. */
@@ -13,7 +13,7 @@ export type Standing = ClusterFacts & Readonly<{ raft: Pick<RaftStatus, "term" |
  * entries, or cannot apply one, the member has to stop. A POST can come from anybody, so it is checked further.
  * @throws an Error that says what is wrong with it.
  */
-export function checkMessage(sender: MemberId, message: RaftMessage, way: MessageWay, standing: Standing): void {
+export function checkMessage(sender: MemberId, message: RaftMessage, way: MessageSource, standing: Standing): void {
   const { raft } = standing;
   switch (message.kind) {
     case "propose":

@@ -234,7 +234,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
       version: () => this.claimedVersion(),
       isRemoved: (member) => options.isRemoved?.(member) === true,
       wasRemoved: (by) => options.onRemoved?.(by),
-      hasOwnLink: (member) => this.#own.status(member)?.isConnected === true,
+      hasNativeLink: (member) => this.#own.status(member)?.isConnected === true,
       programFound: (member, program) => {
         this.#connectOwn();
         state.compatibility.notePeer(

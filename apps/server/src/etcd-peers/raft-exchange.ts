@@ -4,7 +4,7 @@ import { RaftpbMessage, RaftpbMessageType } from "@quorate/proto";
 import type { Envelope, RaftMessage } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
 import type { Rafthttp } from "@quorate/transport";
-import type { MessageWay } from "@quorate/transport/internal";
+import type { MessageSource } from "@quorate/transport/internal";
 import type { DirectReceiver, DirectRoute } from "../core/peers/direct-route.js";
 import { checkMessage } from "./check-message.js";
 import { ReadContexts } from "./read-contexts.js";
@@ -52,7 +52,7 @@ export class RaftExchange implements DirectRoute {
   }
 
   /** @returns the reason if the message is rejected. */
-  receive(sender: MemberId, bytes: Uint8Array, way: MessageWay): string | undefined {
+  receive(sender: MemberId, bytes: Uint8Array, way: MessageSource): string | undefined {
     const core = this.#core;
     if (core === undefined) return "the member is starting";
     let opened: { from: MemberId; message: RaftMessage } | undefined;
@@ -71,7 +71,7 @@ export class RaftExchange implements DirectRoute {
     { raft }: DirectReceiver,
     sender: MemberId,
     bytes: Uint8Array,
-    way: MessageWay,
+    way: MessageSource,
   ): { from: MemberId; message: RaftMessage } | undefined {
     const { member, membership, compatibility } = this.#parts.state;
     const given = RaftpbMessage.decode(bytes);

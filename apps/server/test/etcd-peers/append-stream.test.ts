@@ -37,7 +37,7 @@ it.each(["3.4.23", "3.5.33", "3.6.14", "3.7.1"])("reads the recorded append stre
       version: () => version,
       isRemoved: () => false,
       wasRemoved: () => {},
-      hasOwnLink: () => false,
+      hasNativeLink: () => false,
       programFound: () => {},
       linkLost: () => {},
       snapshot: () => async () => {},

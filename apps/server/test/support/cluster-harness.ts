@@ -151,7 +151,7 @@ export class ClusterHarness {
     this.cluster.enter(at, ({ services, member: { front }, clock }) => {
       const startMs = clock.monotonicMs();
       call.onEnded = (code) => front.recorder.ended(call, code, startMs, clock.monotonicMs());
-      const refusal = services.refusalOf(call);
+      const refusal = services.runInterceptors(call);
       if (refusal !== undefined) call.fail(refusal);
       else lend(message, (lent) => (this.#handlerOf(services, path) as UnaryHandler)(call, lent));
     });
@@ -176,7 +176,7 @@ export class ClusterHarness {
   stream(at: MemberId, path: string, message?: Uint8Array, options: CallOptions = {}): FakeStream {
     const call = new FakeStream(path, message === undefined ? "bidi" : "server-stream", options);
     const { services } = this.cluster.get(at);
-    const refusal = services.refusalOf(call);
+    const refusal = services.runInterceptors(call);
     if (refusal !== undefined) {
       call.fail(refusal);
       return call;

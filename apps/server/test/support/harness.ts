@@ -274,7 +274,7 @@ export class Harness {
   unary(path: string, message: Uint8Array, options: CallOptions = {}): FakeUnary {
     const { services } = this.#living();
     const call = new FakeUnary(path, options);
-    const refusal = services.refusalOf(call);
+    const refusal = services.runInterceptors(call);
     if (refusal === undefined) lend(message, (lent) => (this.#handlerOf(path) as UnaryHandler)(call, lent));
     else call.fail(refusal);
     return call;

@@ -2,11 +2,11 @@ import type { Duplex } from "node:stream";
 import { checkBytes, checkType, type Clock } from "@quorate/common";
 import { checkNumber, invalidArgument, messageOf, withCode } from "@quorate/common/internal";
 import { Code } from "../grpc/status.js";
-import { answerWindowDefault, CallConnection, type CallPings } from "./call-connection.js";
+import { responseWindowDefault, CallConnection, type CallPings } from "./call-connection.js";
 import type { CallOutcome, CallRequest, StreamRequest } from "./call-outcome.js";
 import { describeLoss, type LostConnection } from "./lost-connection.js";
-import { RequestHeads } from "./request-head.js";
-import { type CallStream, type CallStreamEvents, RunningStream } from "./running-stream.js";
+import { RequestHeaderEncoder } from "./request-header-encoder.js";
+import { type CallStream, type CallStreamEvents, StreamingClientCall } from "./streaming-client-call.js";
 
 /** The address of a server and the settings for calls to it. */
 export type CallChannelOptions = Readonly<{
@@ -54,80 +54,80 @@ function checkRequest(request: StreamRequest): void {
 class Channel implements CallChannel {
   readonly #options: CallChannelOptions;
   readonly #clock: Clock;
-  readonly #heads: RequestHeads;
+  readonly #headerEncoder: RequestHeaderEncoder;
   readonly #connections = new Set<CallConnection>();
   #connecting: Promise<CallConnection> | undefined;
-  #giveUp: ((reason: string) => void) | undefined;
+  #abortConnect: ((reason: string) => void) | undefined;
   #isClosed = false;
 
   constructor(options: CallChannelOptions, clock: Clock) {
     this.#options = options;
     this.#clock = clock;
-    this.#heads = new RequestHeads(options);
+    this.#headerEncoder = new RequestHeaderEncoder(options);
   }
 
   async call(request: CallRequest): Promise<CallOutcome> {
     checkRequest(request);
     checkBytes(request.message, "request.message");
-    const unsent = (status: number, message: string): CallOutcome => {
+    const unsentFailure = (status: number, message: string): CallOutcome => {
       return { kind: "failed", failure: { status, message, wasSent: false } };
     };
-    if (this.#isClosed) return unsent(Code.Unavailable, closedHere);
-    const open = this.#open();
+    if (this.#isClosed) return unsentFailure(Code.Unavailable, closedByClientMessage);
+    const open = this.#availableConnection();
     if (open !== undefined) return open.call(request);
     const startMs = this.#clock.monotonicMs();
     const { signal, timeoutMs } = request;
     for (;;) {
-      let fresh: CallConnection;
+      let newConnection: CallConnection;
       try {
-        fresh = await this.#connect();
+        newConnection = await this.#connect();
       } catch (error) {
-        return unsent(Code.Unavailable, messageOf(error));
+        return unsentFailure(Code.Unavailable, messageOf(error));
       }
-      if (signal?.aborted === true) return unsent(Code.Canceled, "cancelled before there was a connection");
-      const leftMs = timeoutMs === undefined ? undefined : timeoutMs - (this.#clock.monotonicMs() - startMs);
-      if (leftMs !== undefined && leftMs <= 0) {
-        return unsent(Code.DeadlineExceeded, "no connection before the deadline");
+      if (signal?.aborted === true) return unsentFailure(Code.Canceled, "cancelled before there was a connection");
+      const remainingMs = timeoutMs === undefined ? undefined : timeoutMs - (this.#clock.monotonicMs() - startMs);
+      if (remainingMs !== undefined && remainingMs <= 0) {
+        return unsentFailure(Code.DeadlineExceeded, "no connection before the deadline");
       }
-      const connection = this.#open();
-      if (connection !== undefined) return connection.call({ ...request, timeoutMs: leftMs });
+      const connection = this.#availableConnection();
+      if (connection !== undefined) return connection.call({ ...request, timeoutMs: remainingMs });
       // Earlier calls may have used up the new connection's stream limit, in which case we connect again. If it has no
       // calls, another connection would not help.
-      if (fresh.isIdle) return unsent(Code.Unavailable, fresh.refusal);
+      if (newConnection.isIdle) return unsentFailure(Code.Unavailable, newConnection.unavailableReason);
     }
   }
 
   stream(request: StreamRequest, events: CallStreamEvents): CallStream {
     checkRequest(request);
-    const stream = new RunningStream(events, { messageBytesMax: this.#options.answerBytesMax });
-    const open = this.#open();
-    if (open === undefined) void this.#begin(stream, request);
+    const stream = new StreamingClientCall(events, { messageBytesMax: this.#options.answerBytesMax });
+    const open = this.#availableConnection();
+    if (open === undefined) void this.#openWhenConnected(stream, request);
     else open.open(stream, request);
     return stream;
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#giveUp?.(closedHere);
-    for (const connection of [...this.#connections]) connection.fail(closedHere);
+    this.#abortConnect?.(closedByClientMessage);
+    for (const connection of [...this.#connections]) connection.fail(closedByClientMessage);
   }
 
-  async #begin(stream: RunningStream, request: StreamRequest): Promise<void> {
+  async #openWhenConnected(stream: StreamingClientCall, request: StreamRequest): Promise<void> {
     try {
-      const fresh = await this.#connect();
+      const newConnection = await this.#connect();
       if (stream.isOver) return;
-      const connection = this.#open();
+      const connection = this.#availableConnection();
       if (connection !== undefined) return connection.open(stream, request);
-      if (!fresh.isIdle) return await this.#begin(stream, request); // Other calls have used up its stream limit.
-      throw withCode("transport/refused", new Error(fresh.refusal));
+      if (!newConnection.isIdle) return await this.#openWhenConnected(stream, request); // Other calls have used up its stream limit.
+      throw withCode("transport/refused", new Error(newConnection.unavailableReason));
     } catch (error) {
       const message = messageOf(error);
       stream.fail({ status: Code.Unavailable, message, wasSent: false });
     }
   }
 
-  #open(): CallConnection | undefined {
-    for (const connection of this.#connections) if (connection.hasRoom) return connection;
+  #availableConnection(): CallConnection | undefined {
+    for (const connection of this.#connections) if (connection.hasCapacity) return connection;
     return undefined;
   }
 
@@ -140,32 +140,39 @@ class Channel implements CallChannel {
   }
 
   #attempt(): Promise<CallConnection> {
-    const { connect, connectTimeoutMs, answerBytesMax, pings } = this.#options;
-    const { describe = describeLoss, answerWindow = answerWindowDefault } = this.#options;
-    if (this.#isClosed) return Promise.reject(withCode("transport/closed", new Error(closedHere)));
+    const { connect, connectTimeoutMs, answerBytesMax: responseBytesMax, pings } = this.#options;
+    const { describe = describeLoss, answerWindow: responseWindow = responseWindowDefault } = this.#options;
+    if (this.#isClosed) return Promise.reject(withCode("transport/closed", new Error(closedByClientMessage)));
     return new Promise((resolve, reject) => {
-      const over = new AbortController();
+      const connectAbort = new AbortController();
       let connection: CallConnection | undefined;
       const end = (reason: string): void => {
         timer.cancel();
-        this.#giveUp = undefined;
+        this.#abortConnect = undefined;
         reject(withCode("transport/unreachable", new Error(reason)));
-        over.abort();
+        connectAbort.abort();
         connection?.fail(reason);
       };
-      this.#giveUp = end;
-      const late = (): void => end(describe({ kind: "late", afterMs: connectTimeoutMs }));
-      const timer = this.#clock.after(connectTimeoutMs, late);
-      const begin = (socket: Duplex): void => {
-        if (over.signal.aborted) return void socket.destroy();
+      this.#abortConnect = end;
+      const onTimeout = (): void => end(describe({ kind: "late", afterMs: connectTimeoutMs }));
+      const timer = this.#clock.after(connectTimeoutMs, onTimeout);
+      const onConnected = (socket: Duplex): void => {
+        if (connectAbort.signal.aborted) return void socket.destroy();
         const opened = new CallConnection(socket, {
-          ...{ heads: this.#heads, answerBytesMax, answerWindow, pings, describe, clock: this.#clock },
+          ...{
+            headerEncoder: this.#headerEncoder,
+            responseBytesMax,
+            responseWindow,
+            pings,
+            describe,
+            clock: this.#clock,
+          },
           onReady: () => {
             timer.cancel();
-            this.#giveUp = undefined;
+            this.#abortConnect = undefined;
             resolve(opened);
           },
-          onFull: (reason) => {
+          onDraining: (reason) => {
             timer.cancel();
             reject(withCode("transport/unreachable", new Error(reason)));
           },
@@ -183,9 +190,9 @@ class Channel implements CallChannel {
           }),
         );
       };
-      connect(over.signal).then(begin, failed);
+      connect(connectAbort.signal).then(onConnected, failed);
     });
   }
 }
 
-const closedHere = "the connection was closed by this client";
+const closedByClientMessage = "the connection was closed by this client";

@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { assert, type Clock, type Timer } from "@quorate/common";
-import { BareWriter } from "../bare-socket.js";
+import { DirectWriter } from "../direct-socket-io.js";
 import { Code } from "../grpc/status.js";
 import { HpackDecoder, HpackError } from "../hpack/hpack-decoder.js";
 import { checkFrame, checkSetting } from "../http2/frame-rules.js";
@@ -18,37 +18,37 @@ import {
   windowMax,
 } from "../http2/protocol.js";
 import type { CallOutcome, CallRequest, StreamRequest } from "./call-outcome.js";
-import { FrameCutter } from "./frame-cutter.js";
+import { FrameParser } from "./frame-parser.js";
 import type { LostConnection } from "./lost-connection.js";
 import type { OpenCall } from "./open-call.js";
-import type { RequestHeads } from "./request-head.js";
-import { RunningCall } from "./running-call.js";
-import type { RunningStream } from "./running-stream.js";
+import type { RequestHeaderEncoder } from "./request-header-encoder.js";
+import { UnaryClientCall } from "./unary-client-call.js";
+import type { StreamingClientCall } from "./streaming-client-call.js";
 
 /** The default flow-control window of a stream: the bytes that a server may send before it needs a WINDOW_UPDATE. */
-export const answerWindowDefault: number = 64 * 1024 * 1024;
+export const responseWindowDefault: number = 64 * 1024 * 1024;
 const headerTableBytes = 4_096;
 const headerListBytesMax = 1024 * 1024;
 /** Output up to this size is copied into one buffer for the write. Larger output is written without copying. */
 const joinedBytesMax = 32 * 1024;
-const nothing = Buffer.alloc(0);
-const settled = Promise.resolve(undefined);
+const emptyBuffer = Buffer.alloc(0);
+const resolvedPromise = Promise.resolve(undefined);
 
 /** Keep-alive pings. They are sent only while calls are open, unless `withoutCalls` is set. */
 export type CallPings = Readonly<{ everyMs: number; timeoutMs: number; withoutCalls?: boolean }>;
 
 /** What a connection needs beside its socket. */
 export type CallConnectionOptions = Readonly<{
-  heads: RequestHeads;
-  answerBytesMax: number;
-  answerWindow: number;
+  headerEncoder: RequestHeaderEncoder;
+  responseBytesMax: number;
+  responseWindow: number;
   pings: CallPings | undefined;
   describe: (lost: LostConnection) => string;
   clock: Clock;
   /** Called on the server's first SETTINGS frame. Some servers accept TCP connections long before they serve. */
   onReady: () => void;
   /** Called once, when the connection permanently stops accepting new calls. */
-  onFull: (reason: string) => void;
+  onDraining: (reason: string) => void;
 }>;
 
 /**
@@ -58,57 +58,57 @@ export type CallConnectionOptions = Readonly<{
  */
 export class CallConnection {
   readonly #socket: Duplex;
-  readonly #bare: BareWriter;
+  readonly #directWriter: DirectWriter;
   readonly #options: CallConnectionOptions;
   readonly #calls = new Map<number, OpenCall>();
   readonly #decoder = new HpackDecoder({ tableBytesMax: headerTableBytes, listBytesMax: headerListBytesMax });
-  readonly #cutter = new FrameCutter((type, flags, id, payload) => this.#receive(type, flags, id, payload));
+  readonly #frameParser = new FrameParser((type, flags, id, payload) => this.#receive(type, flags, id, payload));
   #output: Buffer[] = [];
   /** Callbacks that run once `#output` has been written to the socket. */
-  #waiting: (() => void)[] = [];
+  #writeCallbacks: (() => void)[] = [];
   #nextId = 1;
   #isReady = false;
   /** Set once the connection permanently stops accepting new calls, to the reason. */
-  #fullness: string | undefined;
-  #isGone = false;
-  #isFlushPlanned = false;
+  #drainReason: string | undefined;
+  #isClosed = false;
+  #isFlushScheduled = false;
   /** True while a streaming call sends. It flushes afterwards, so no flush needs to be scheduled. */
   #isPushing = false;
   #sendWindow = defaultWindow;
   #streamWindow = defaultWindow;
-  #frameBytes = defaultFrameBytes;
+  #maxFrameBytes = defaultFrameBytes;
   #callsMax = Number.POSITIVE_INFINITY;
   /** The server has asked for a smaller HPACK table, so the next header block must begin with a size update (to 0). */
-  #owesTableSize = false;
-  #unopened = 0;
-  #block: { id: number; flags: number; parts: Buffer[]; length: number } | undefined;
+  #needsTableSizeUpdate = false;
+  #unacknowledgedBytes = 0;
+  #headerBlock: { id: number; flags: number; parts: Buffer[]; length: number } | undefined;
   #pingTimer: Timer | undefined;
-  #lastHeardMs: number;
+  #lastReceivedMs: number;
 
   constructor(socket: Duplex, options: CallConnectionOptions) {
     this.#socket = socket;
-    this.#bare = new BareWriter(socket);
+    this.#directWriter = new DirectWriter(socket);
     this.#options = options;
-    this.#lastHeardMs = options.clock.monotonicMs();
+    this.#lastReceivedMs = options.clock.monotonicMs();
     const settings = Buffer.alloc(12);
     settings.writeUInt16BE(Setting.ENABLE_PUSH, 0);
     settings.writeUInt16BE(Setting.INITIAL_WINDOW_SIZE, 6);
-    settings.writeUInt32BE(options.answerWindow, 8);
+    settings.writeUInt32BE(options.responseWindow, 8);
     this.#write(clientPreface, frame(FrameType.SETTINGS, 0, 0, settings), windowUpdate(0, windowMax - defaultWindow));
     socket.on("data", (chunk: Buffer) => this.#read(chunk));
-    socket.on("error", (error) => this.#lose({ kind: "failed", error, hasBegun: this.#isReady }));
-    socket.on("close", () => this.#lose({ kind: "closed", hasBegun: this.#isReady }));
-    this.#watch();
+    socket.on("error", (error) => this.#onConnectionLost({ kind: "failed", error, hasBegun: this.#isReady }));
+    socket.on("close", () => this.#onConnectionLost({ kind: "closed", hasBegun: this.#isReady }));
+    this.#scheduleKeepAlive();
   }
 
   /** Whether another call may begin here now. */
-  get hasRoom(): boolean {
-    return this.#isReady && this.#fullness === undefined && this.#calls.size < this.#callsMax;
+  get hasCapacity(): boolean {
+    return this.#isReady && this.#drainReason === undefined && this.#calls.size < this.#callsMax;
   }
 
   /** The error message for an idle connection that accepts no calls. */
-  get refusal(): string {
-    return this.#fullness ?? "the server takes no calls";
+  get unavailableReason(): string {
+    return this.#drainReason ?? "the server takes no calls";
   }
 
   get isIdle(): boolean {
@@ -118,42 +118,42 @@ export class CallConnection {
   call(request: CallRequest): Promise<CallOutcome> {
     return new Promise((resolve) => {
       const { message, signal, timeoutMs } = request;
-      const { answerBytesMax } = this.#options;
+      const { responseBytesMax } = this.#options;
       const done = (outcome: CallOutcome): void => {
         timer?.cancel();
         signal?.removeEventListener("abort", abort);
-        this.#forget(id);
+        this.#removeCall(id);
         resolve(outcome);
       };
-      const call = new RunningCall({ message, sendWindow: this.#streamWindow, answerBytesMax, done });
+      const call = new UnaryClientCall({ message, sendWindow: this.#streamWindow, responseBytesMax, done });
       const id = this.#begin(call, request);
       const abort = (): void => this.#cancel(id, Code.Canceled, "the call was cancelled");
-      const late = (): void => this.#cancel(id, Code.DeadlineExceeded, "context deadline exceeded");
-      const timer = timeoutMs === undefined ? undefined : this.#options.clock.after(timeoutMs, late);
-      this.#pump(id, call);
+      const onTimeout = (): void => this.#cancel(id, Code.DeadlineExceeded, "context deadline exceeded");
+      const timer = timeoutMs === undefined ? undefined : this.#options.clock.after(timeoutMs, onTimeout);
+      this.#sendData(id, call);
       if (signal?.aborted === true) abort();
       else signal?.addEventListener("abort", abort, { once: true });
     });
   }
 
   /** Opens an HTTP/2 stream for a streaming call, and sends the messages that it has queued. */
-  open(stream: RunningStream, request: StreamRequest): void {
+  open(stream: StreamingClientCall, request: StreamRequest): void {
     const id = this.#begin(stream, request);
-    const line = {
+    const transport = {
       push: () => {
         this.#isPushing = true;
-        this.#pump(id, stream);
+        this.#sendData(id, stream);
         this.#isPushing = false;
         this.#flush();
       },
-      widen: () => this.#widen(id, stream),
-      drop: (isKnown: boolean) => {
-        if (!isKnown) this.#reset(id, ErrorCode.CANCEL);
-        this.#forget(id);
+      replenishWindow: () => this.#replenishWindow(id, stream),
+      drop: (isClosedByServer: boolean) => {
+        if (!isClosedByServer) this.#reset(id, ErrorCode.CANCEL);
+        this.#removeCall(id);
       },
     };
-    stream.attach(line, this.#streamWindow);
-    line.push();
+    stream.attach(transport, this.#streamWindow);
+    transport.push();
   }
 
   #begin(call: OpenCall, { path, metadata, timeoutMs }: StreamRequest): number {
@@ -161,36 +161,36 @@ export class CallConnection {
     this.#nextId += 2;
     this.#calls.set(id, call);
     // The call must be registered first, because `#fill` closes a connection that has no calls.
-    if (this.#nextId > streamIdMax) this.#fill("the connection has no numbers left");
-    this.#writeHead(id, this.#options.heads.encode(path, metadata, timeoutMs));
+    if (this.#nextId > streamIdMax) this.#startDraining("the connection has no numbers left");
+    this.#writeHeaders(id, this.#options.headerEncoder.encode(path, metadata, timeoutMs));
     return id;
   }
 
-  #forget(id: number): void {
+  #removeCall(id: number): void {
     this.#calls.delete(id);
-    if (this.#fullness !== undefined && this.#calls.size === 0) this.#socket.end();
+    if (this.#drainReason !== undefined && this.#calls.size === 0) this.#socket.end();
   }
 
   /** Ends all calls, and the connection. */
   fail(reason: string): void {
-    if (this.#isGone) return;
-    this.#isGone = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#pingTimer?.cancel();
-    this.#fill(reason);
+    this.#startDraining(reason);
     this.#socket.destroy();
     for (const call of [...this.#calls.values()]) {
       call.fail({ status: Code.Unavailable, message: `error reading from server: ${reason}`, wasSent: true });
     }
   }
 
-  #lose(lost: LostConnection): void {
-    if (!this.#isGone) this.fail(this.#options.describe(lost));
+  #onConnectionLost(lost: LostConnection): void {
+    if (!this.#isClosed) this.fail(this.#options.describe(lost));
   }
 
-  #fill(reason: string): void {
-    if (this.#fullness !== undefined) return;
-    this.#fullness = reason;
-    this.#options.onFull(reason);
+  #startDraining(reason: string): void {
+    if (this.#drainReason !== undefined) return;
+    this.#drainReason = reason;
+    this.#options.onDraining(reason);
     if (this.#calls.size === 0) this.#socket.end();
   }
 
@@ -207,96 +207,96 @@ export class CallConnection {
     this.#write(frame(FrameType.RST_STREAM, 0, id, payload));
   }
 
-  #writeHead(id: number, head: Buffer): void {
-    const block = this.#owesTableSize ? Buffer.concat([Buffer.of(0x20), head]) : head;
-    this.#owesTableSize = false;
-    for (let at = 0; at === 0 || at < block.length; at += this.#frameBytes) {
-      const part = block.subarray(at, at + this.#frameBytes);
-      const flags = at + this.#frameBytes >= block.length ? Flag.END_HEADERS : 0;
+  #writeHeaders(id: number, head: Buffer): void {
+    const block = this.#needsTableSizeUpdate ? Buffer.concat([Buffer.of(0x20), head]) : head;
+    this.#needsTableSizeUpdate = false;
+    for (let at = 0; at === 0 || at < block.length; at += this.#maxFrameBytes) {
+      const part = block.subarray(at, at + this.#maxFrameBytes);
+      const flags = at + this.#maxFrameBytes >= block.length ? Flag.END_HEADERS : 0;
       this.#write(frame(at === 0 ? FrameType.HEADERS : FrameType.CONTINUATION, flags, id, part));
     }
   }
 
   /** Sends as much of a call's queued data as the flow-control windows allow. */
-  #pump(id: number, call: OpenCall): void {
+  #sendData(id: number, call: OpenCall): void {
     const { unsent } = call;
-    while (unsent.isWaiting) {
-      const size = Math.min(unsent.length, call.sendWindow, this.#sendWindow, this.#frameBytes);
+    while (unsent.hasPending) {
+      const size = Math.min(unsent.length, call.sendWindow, this.#sendWindow, this.#maxFrameBytes);
       if (size <= 0 && unsent.length > 0) break;
       const isLast = unsent.isLast && size === unsent.length;
       if (isLast) unsent.hasEnded = true;
-      this.#write(frameHead(FrameType.DATA, isLast ? Flag.END_STREAM : 0, id, size));
+      this.#write(frameHeader(FrameType.DATA, isLast ? Flag.END_STREAM : 0, id, size));
       unsent.take(size, this.#output);
       call.sendWindow -= size;
       this.#sendWindow -= size;
     }
-    call.taken(this.#waiting);
+    call.collectWriteCallbacks(this.#writeCallbacks);
   }
 
-  #pumpAll(): void {
+  #sendAllData(): void {
     for (const [id, call] of this.#calls) {
       if (this.#sendWindow <= 0) return;
-      this.#pump(id, call);
+      this.#sendData(id, call);
     }
   }
 
-  #write(...pieces: Buffer[]): void {
-    for (const piece of pieces) this.#output.push(piece);
-    if (this.#isPushing || this.#isFlushPlanned) return;
-    this.#isFlushPlanned = true;
+  #write(...chunks: Buffer[]): void {
+    for (const chunk of chunks) this.#output.push(chunk);
+    if (this.#isPushing || this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     setImmediate(() => {
-      this.#isFlushPlanned = false;
+      this.#isFlushScheduled = false;
       this.#flush();
     });
   }
 
   #flush(): void {
-    const pieces = this.#output;
-    const waiting = this.#waiting;
-    if (pieces.length === 0) return;
+    const chunks = this.#output;
+    const waiting = this.#writeCallbacks;
+    if (chunks.length === 0) return;
     this.#output = [];
-    this.#waiting = [];
+    this.#writeCallbacks = [];
     const socket = this.#socket;
-    if (this.#isGone || !socket.writable) return;
+    if (this.#isClosed || !socket.writable) return;
     const written = (error?: Error | null): void => {
       if (error == null) for (const run of waiting) run();
     };
     let length = 0;
-    for (const piece of pieces) length += piece.length;
+    for (const chunk of chunks) length += chunk.length;
     if (length <= joinedBytesMax) {
-      const bytes = joined(pieces, length);
+      const bytes = joined(chunks, length);
       // Only streaming calls write directly: a failed direct write swallows the socket's first error, which unary calls
       // report.
-      const taken = waiting.length > 0 ? this.#bare.write(bytes, length) : 0;
-      if (taken === length) void settled.then(written);
+      const taken = waiting.length > 0 ? this.#directWriter.write(bytes, length) : 0;
+      if (taken === length) void resolvedPromise.then(written);
       else socket.write(taken === 0 ? bytes : bytes.subarray(taken), written);
       return;
     }
-    const last = pieces.pop() as Buffer;
+    const last = chunks.pop() as Buffer;
     socket.cork();
-    for (const piece of pieces) socket.write(piece);
+    for (const chunk of chunks) socket.write(chunk);
     socket.write(last, written);
     socket.uncork();
   }
 
   #read(chunk: Buffer): void {
-    this.#lastHeardMs = this.#options.clock.monotonicMs();
+    this.#lastReceivedMs = this.#options.clock.monotonicMs();
     try {
-      this.#cutter.push(chunk);
+      this.#frameParser.push(chunk);
     } catch (error) {
       if (!(error instanceof ConnectionError || error instanceof HpackError)) throw error;
-      this.#lose({ kind: "failed", error });
+      this.#onConnectionLost({ kind: "failed", error });
     }
   }
 
   /** @throws ConnectionError, HpackError if the server violates the protocol. */
   #receive(type: number, flags: number, id: number, payload: Buffer): void {
-    checkFrame(type, flags, id, payload.length, this.#block?.id);
+    checkFrame(type, flags, id, payload.length, this.#headerBlock?.id);
     switch (type) {
       case FrameType.DATA:
         return this.#onData(id, flags, payload);
       case FrameType.HEADERS:
-        this.#block = { id, flags, parts: [], length: 0 };
+        this.#headerBlock = { id, flags, parts: [], length: 0 };
         return this.#addToBlock(flags, unpadded(flags, payload, (flags & Flag.PRIORITY) === 0 ? 0 : 5));
       case FrameType.CONTINUATION:
         return this.#addToBlock(flags, payload);
@@ -316,45 +316,45 @@ export class CallConnection {
   }
 
   #onData(id: number, flags: number, payload: Buffer): void {
-    this.#unopened += payload.length;
-    if (this.#unopened > windowMax / 2) {
-      this.#write(windowUpdate(0, this.#unopened));
-      this.#unopened = 0;
+    this.#unacknowledgedBytes += payload.length;
+    if (this.#unacknowledgedBytes > windowMax / 2) {
+      this.#write(windowUpdate(0, this.#unacknowledgedBytes));
+      this.#unacknowledgedBytes = 0;
     }
     const call = this.#calls.get(id);
     if (call === undefined) return; // The call was cancelled while this frame was in flight.
     if (!call.receive(unpadded(flags, payload, 0))) return this.#reset(id, ErrorCode.CANCEL);
-    call.unopened += payload.length;
-    this.#widen(id, call);
-    if ((flags & Flag.END_STREAM) !== 0) call.finish([]);
+    call.unacknowledgedBytes += payload.length;
+    this.#replenishWindow(id, call);
+    if ((flags & Flag.END_STREAM) !== 0) call.onTrailers([]);
   }
 
   /** Sends a WINDOW_UPDATE once more than half of the stream's window is used, unless the call is paused. */
-  #widen(id: number, call: OpenCall): void {
-    if (call.isPaused || call.unopened <= this.#options.answerWindow / 2) return;
-    this.#write(windowUpdate(id, call.unopened));
-    call.unopened = 0;
+  #replenishWindow(id: number, call: OpenCall): void {
+    if (call.isPaused || call.unacknowledgedBytes <= this.#options.responseWindow / 2) return;
+    this.#write(windowUpdate(id, call.unacknowledgedBytes));
+    call.unacknowledgedBytes = 0;
   }
 
   #addToBlock(flags: number, part: Buffer): void {
-    assert(this.#block !== undefined, "a continuation follows its headers");
-    this.#block.parts.push(part);
-    this.#block.length += frameHeaderBytes + part.length;
-    if (this.#block.length > headerListBytesMax) {
+    assert(this.#headerBlock !== undefined, "a continuation follows its headers");
+    this.#headerBlock.parts.push(part);
+    this.#headerBlock.length += frameHeaderBytes + part.length;
+    if (this.#headerBlock.length > headerListBytesMax) {
       throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, "header block too large");
     }
-    if ((flags & Flag.END_HEADERS) !== 0) this.#endBlock(this.#block);
+    if ((flags & Flag.END_HEADERS) !== 0) this.#endBlock(this.#headerBlock);
   }
 
   #endBlock({ id, flags: first, parts }: { id: number; flags: number; parts: readonly Buffer[] }): void {
-    this.#block = undefined;
+    this.#headerBlock = undefined;
     const bytes = parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
     // Decode the block even if the call is gone, to keep the HPACK table in sync with the server's.
     const { fields } = this.#decoder.decode(bytes, 0, bytes.length);
     const call = this.#calls.get(id);
-    if ((first & Flag.END_STREAM) === 0) return call?.begin(fields);
+    if ((first & Flag.END_STREAM) === 0) return call?.onHeaders(fields);
     if (call?.unsent.hasEnded === false) this.#reset(id, ErrorCode.NO_ERROR); // Abandon the rest of the request.
-    call?.finish(fields);
+    call?.onTrailers(fields);
   }
 
   #onReset(id: number, payload: Buffer): void {
@@ -369,30 +369,30 @@ export class CallConnection {
       const value = payload.readUInt32BE(at + 2);
       const name = payload.readUInt16BE(at);
       checkSetting(name, value);
-      if (name === Setting.MAX_FRAME_SIZE) this.#frameBytes = value;
+      if (name === Setting.MAX_FRAME_SIZE) this.#maxFrameBytes = value;
       else if (name === Setting.MAX_CONCURRENT_STREAMS) this.#callsMax = value;
-      else if (name === Setting.HEADER_TABLE_SIZE) this.#owesTableSize = value < headerTableBytes;
+      else if (name === Setting.HEADER_TABLE_SIZE) this.#needsTableSizeUpdate = value < headerTableBytes;
       else if (name === Setting.INITIAL_WINDOW_SIZE) {
         for (const call of this.#calls.values()) call.sendWindow += value - this.#streamWindow;
         this.#streamWindow = value;
       }
     }
-    this.#write(frame(FrameType.SETTINGS, Flag.ACK, 0, nothing));
+    this.#write(frame(FrameType.SETTINGS, Flag.ACK, 0, emptyBuffer));
     if (!this.#isReady) this.#options.onReady();
     this.#isReady = true;
-    this.#pumpAll();
+    this.#sendAllData();
   }
 
   #onWindow(id: number, increment: number): void {
     if (id === 0) {
       if (increment === 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "window update of zero");
       this.#sendWindow += increment;
-      return this.#pumpAll();
+      return this.#sendAllData();
     }
     const call = this.#calls.get(id);
     if (call === undefined) return;
     call.sendWindow += increment;
-    this.#pump(id, call);
+    this.#sendData(id, call);
   }
 
   /** The server accepts no new calls, and has not processed streams above the last stream ID in the frame. */
@@ -401,24 +401,24 @@ export class CallConnection {
     // The debug data of a graceful shutdown is of no interest.
     const reason = payload.readUInt32BE(4) === ErrorCode.NO_ERROR ? "" : payload.toString("latin1", 8);
     const message = reason === "" ? "the server ends the connection" : `the server ends the connection: ${reason}`;
-    this.#fill(message);
+    this.#startDraining(message);
     for (const [id, call] of [...this.#calls]) {
       if (id > last) call.fail({ status: Code.Unavailable, message, wasSent: false });
     }
   }
 
   /** Sends a PING after `everyMs` without input, and fails the connection if no input follows within `timeoutMs`. */
-  #watch(): void {
+  #scheduleKeepAlive(): void {
     const { pings, clock } = this.#options;
     if (pings === undefined) return;
     this.#pingTimer = clock.after(pings.everyMs, () => {
       const isNeeded = this.#calls.size > 0 || pings.withoutCalls === true;
-      const askedMs = clock.monotonicMs();
-      if (!isNeeded || askedMs - this.#lastHeardMs < pings.everyMs) return this.#watch();
+      const pingSentMs = clock.monotonicMs();
+      if (!isNeeded || pingSentMs - this.#lastReceivedMs < pings.everyMs) return this.#scheduleKeepAlive();
       this.#write(frame(FrameType.PING, 0, 0, Buffer.alloc(8)));
       this.#pingTimer = clock.after(pings.timeoutMs, () => {
-        if (this.#lastHeardMs < askedMs) this.#lose({ kind: "silent", afterMs: pings.timeoutMs });
-        else this.#watch();
+        if (this.#lastReceivedMs < pingSentMs) this.#onConnectionLost({ kind: "silent", afterMs: pings.timeoutMs });
+        else this.#scheduleKeepAlive();
       });
     });
   }
@@ -433,21 +433,21 @@ const statusOfReset: Readonly<Record<number, number>> = {
 };
 
 /** Replaces `Buffer.concat`, whose native call for each chunk costs more than copying a short chunk. */
-function joined(pieces: readonly Buffer[], length: number): Buffer {
+function joined(chunks: readonly Buffer[], length: number): Buffer {
   const bytes = Buffer.allocUnsafe(length);
   let at = 0;
-  for (const piece of pieces) {
-    bytes.set(piece, at);
-    at += piece.length;
+  for (const chunk of chunks) {
+    bytes.set(chunk, at);
+    at += chunk.length;
   }
   return bytes;
 }
 
 function frame(type: number, flags: number, id: number, payload: Buffer): Buffer {
-  return Buffer.concat([frameHead(type, flags, id, payload.length), payload]);
+  return Buffer.concat([frameHeader(type, flags, id, payload.length), payload]);
 }
 
-function frameHead(type: number, flags: number, id: number, length: number): Buffer {
+function frameHeader(type: number, flags: number, id: number, length: number): Buffer {
   const bytes = Buffer.allocUnsafe(frameHeaderBytes);
   bytes.writeUIntBE(length, 0, 3);
   bytes[3] = type;

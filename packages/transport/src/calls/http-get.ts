@@ -5,19 +5,19 @@ import { authorityOf, type DialRoute, withCode } from "@quorate/common/internal"
 import { type ClientTls, openSocket } from "./open-socket.js";
 
 /** A server, and how it is reached. */
-export type DialTarget = Readonly<{ place: SocketPlace; tls: ClientTls | undefined; route: DialRoute }>;
+export type DialTarget = Readonly<{ socketAddress: SocketPlace; tls: ClientTls | undefined; route: DialRoute }>;
 
 /**
  * Makes one HTTP/1.1 GET request, over a connection of its own.
  * @throws unless a whole response with status 200 and at most `bodyBytesMax` bytes comes within `timeoutMs`.
  */
 export async function httpGet(
-  { place, tls, route }: DialTarget,
+  { socketAddress, tls, route }: DialTarget,
   { path, timeoutMs, bodyBytesMax }: { path: string; timeoutMs: number; bodyBytesMax: number },
 ): Promise<{ body: string; headers: IncomingHttpHeaders }> {
   const signal = AbortSignal.timeout(timeoutMs);
-  const socket = await openSocket(place, tls && { ...tls, protocol: "http/1.1" }, signal, route);
-  const options = { path, headers: { host: authorityOf(place) }, signal, createConnection: () => socket };
+  const socket = await openSocket(socketAddress, tls && { ...tls, protocol: "http/1.1" }, signal, route);
+  const options = { path, headers: { host: authorityOf(socketAddress) }, signal, createConnection: () => socket };
   try {
     return await new Promise((resolve, reject) => {
       const request = process.getBuiltinModule("node:http").get(options, (response) => {

@@ -1,25 +1,25 @@
 import type { HeaderField } from "../hpack/header-field.js";
 import type { CallFailure } from "./call-outcome.js";
-import type { Unsent } from "./unsent.js";
+import type { SendQueue } from "./send-queue.js";
 
 /** The interface between a client connection and its unary or streaming calls. */
 export interface OpenCall {
   /** Request bytes that flow control has held back. */
-  readonly unsent: Unsent;
+  readonly unsent: SendQueue;
   /** The stream's flow-control window for sending, in bytes. */
   sendWindow: number;
   /** Bytes received since the stream's last WINDOW_UPDATE. */
-  unopened: number;
+  unacknowledgedBytes: number;
   /** True while the receiver applies backpressure. No WINDOW_UPDATE is sent then. */
   readonly isPaused: boolean;
   /** Called after data has moved to the output. Appends the callbacks that must run once that output is written. */
-  taken(waiting: (() => void)[]): void;
+  collectWriteCallbacks(callbacks: (() => void)[]): void;
   /** Receives the initial response headers. */
-  begin(fields: readonly HeaderField[]): void;
+  onHeaders(fields: readonly HeaderField[]): void;
   /** Receives response data. @returns false if the call has failed and its stream must be reset. */
-  receive(piece: Buffer): boolean;
+  receive(chunk: Buffer): boolean;
   /** Receives the trailers, which end the response. */
-  finish(fields: readonly HeaderField[]): void;
+  onTrailers(fields: readonly HeaderField[]): void;
   fail(failure: CallFailure): void;
 }
 

@@ -10,15 +10,15 @@ export type { ClientTls, SocketPlace };
  * @param route by default a direct connection.
  */
 export async function openSocket(
-  place: SocketPlace,
+  socketAddress: SocketPlace,
   tls: ClientTls | undefined,
   signal: AbortSignal,
   route: DialRoute = {},
 ): Promise<Socket> {
-  const socket = await dial(place, { ...route, signal });
+  const socket = await dial(socketAddress, { ...route, signal });
   if (tls === undefined) return socket;
   try {
-    return await connectTls(socket, { place, tls }, signal);
+    return await connectTls(socket, { place: socketAddress, tls }, signal);
   } catch (error) {
     socket.destroy();
     throw error;

@@ -23,7 +23,7 @@ export interface CallInfo {
 }
 
 /** The server side of a call of any kind. Nothing is sent after the call has ended or was cancelled. */
-export interface CallEnd extends CallInfo {
+export interface ServerCall extends CallInfo {
   /** True once the call has ended or was cancelled. */
   readonly isOver: boolean;
   /** Sets the metadata of the response headers. Must be called before the first message is sent. */
@@ -35,7 +35,7 @@ export interface CallEnd extends CallInfo {
    * handler that registers one must stop its work then. Otherwise a cancelled call counts against the stream limit
    * until `reply` or `fail` is called, or for at most `cancelledWorkMs`.
    */
-  onCancel(run: () => void): void;
+  onCancel(callback: () => void): void;
   /**
    * Sends the next chunk of a message that is too large to hold in memory. `restBytes` more bytes of the message
    * must follow before anything else is sent. A unary call then finishes with `end`.
@@ -43,13 +43,13 @@ export interface CallEnd extends CallInfo {
    */
   sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean;
   /** Registers a callback for when, after a send returned false, the unsent bytes fall to half the high-water mark. */
-  onDrain(run: () => void): void;
+  onDrain(callback: () => void): void;
   /** Ends the call with OK after all that was sent. */
   end(trailers?: Metadata): void;
 }
 
 /** A call with one request message and one reply. */
-export interface UnaryCall extends CallEnd {
+export interface UnaryCall extends ServerCall {
   /**
    * The spare bytes before and after the request message in its buffer. Only long messages have any. If this is above
    * 0, the handler may retain the message and write into the spare bytes instead of copying it. Default 0.
@@ -65,7 +65,7 @@ export interface UnaryCall extends CallEnd {
 }
 
 /** A call with a stream of messages on at least one side. */
-export interface StreamCall extends CallEnd {
+export interface StreamCall extends ServerCall {
   /**
    * Sends one message, which must not change afterwards.
    * @returns false if the unsent bytes exceed the high-water mark. The handler must then wait for `onDrain`.
@@ -79,9 +79,9 @@ export interface StreamCall extends CallEnd {
    * Registers the message callback, which starts the reading. With `borrowsMessages`, a message is valid only during
    * the callback.
    */
-  onMessage(run: (message: Uint8Array) => void): void;
+  onMessage(callback: (message: Uint8Array) => void): void;
   /** Registers a callback for when the client has half-closed and all its messages have been delivered. */
-  onHalfClose(run: () => void): void;
+  onHalfClose(callback: () => void): void;
   /** Stops delivering messages, so that flow control eventually blocks the client. */
   pauseReading(): void;
   resumeReading(): void;
@@ -102,5 +102,5 @@ export type HandledListener = (
   call: CallInfo,
   code: number,
   startedMs: number,
-  answer: readonly Uint8Array[] | undefined,
+  response: readonly Uint8Array[] | undefined,
 ) => void;

@@ -4,17 +4,17 @@ import { copyBytes } from "@quorate/common/internal";
 import type { PeerInfo } from "../http2/engine.js";
 import type { RequestHead } from "../http2/request-head.js";
 import { type Stream, type StreamConsumer, throttledWindowBytes } from "../http2/stream.js";
-import type { WheelEntry } from "../wheel.js";
+import type { WheelEntry } from "../timing-wheel.js";
 import type { CallKind, ServerStreamHandler, StreamCall, StreamHandler, UnaryCall, UnaryHandler } from "./call.js";
 import { isPromise } from "./handler-failure.js";
 import { MessageReader, type MessageSink } from "./message-reader.js";
-import { checkParts, lengthOf, writeAnswer, writeMessage, writePrefix } from "./message-writer.js";
+import { checkParts, lengthOf, writeResponse, writeMessage, writePrefix } from "./message-writer.js";
 import type { Metadata } from "./metadata.js";
 import type { HandledRoute } from "./registry.js";
 import { Code, type Status } from "./status.js";
 import { UnreadBody } from "./unread-body.js";
 import {
-  cutOff,
+  truncatedMessage,
   deadlineExceeded,
   noRequest,
   severalRequests,
@@ -22,17 +22,17 @@ import {
   tooMuchUnfinished,
   tooMuchUnread,
 } from "./violations.js";
-import { headBlock, isPlainOk, trailerFields, trailersOnlyBlock } from "./trailers.js";
+import { responseHeaderBlock, isPlainOk, trailerFields, trailersOnlyBlock } from "./trailers.js";
 
 /** What the exchanges of a listener share. */
 export interface ExchangeHost {
   /** Converts a handler's exception to a status. Rethrows assertion failures, which must end the process. */
   failureOf(error: unknown, route: HandledRoute): Status;
   /** Called when a call ends. Undefined unless tracing or an `onHandled` listener is configured. */
-  readonly onEnded: ((exchange: Exchange, code: number, answer?: readonly Uint8Array[]) => void) | undefined;
+  readonly onEnded: ((exchange: Exchange, code: number, response?: readonly Uint8Array[]) => void) | undefined;
 }
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 const handled = { isHandled: true };
 const notHandled = { isHandled: false };
 /** Cancelling a call that has been open this long does not count towards a rapid reset attack (CVE-2023-44487). */
@@ -63,18 +63,18 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   private isEnded = false;
   private isCancelled = false;
   /** True while the call is cancelled but its handler may still run, so that it counts against the stream limit. */
-  private isCounted = false;
+  private isCountedAsCancelledWork = false;
   /** The request message of a unary or server-streaming call, held until the client half-closes. */
   private message: Uint8Array | undefined = undefined;
   private isDispatched = false;
   /** Its share of `Counts.handledBytes`. */
   private handledBytes = 0;
   private reader: MessageReader | undefined = undefined;
-  private headMetadata: Metadata | undefined = undefined;
-  private cancelRun: (() => void) | undefined = undefined;
-  private drainRun: (() => void) | undefined = undefined;
-  private messageRun: ((message: Uint8Array) => void) | undefined = undefined;
-  private halfCloseRun: (() => void) | undefined = undefined;
+  private responseMetadata: Metadata | undefined = undefined;
+  private cancelCallback: (() => void) | undefined = undefined;
+  private drainCallback: (() => void) | undefined = undefined;
+  private messageCallback: ((message: Uint8Array) => void) | undefined = undefined;
+  private halfCloseCallback: (() => void) | undefined = undefined;
   /** The bytes that remain to be sent of a message that is sent in chunks. */
   private restBytes = 0;
   private isPaused = false;
@@ -113,7 +113,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   }
 
   get roomAroundMessage(): number {
-    return this.reader === undefined ? 0 : this.reader.roomAround;
+    return this.reader === undefined ? 0 : this.reader.padding;
   }
 
   get queuedBytes(): number {
@@ -125,7 +125,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     if (this.deadlineMs !== undefined && this.deadlineMs <= this.startedMs) return this.onExpire();
     this.watchDeadline();
     const { kind } = this.route;
-    if (kind === "bidi" || kind === "client-stream") this.run(nothing);
+    if (kind === "bidi" || kind === "client-stream") this.run(emptyBuffer);
   }
 
   onData(bytes: Buffer, start: number, end: number): void {
@@ -139,18 +139,19 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
       size >= 0 &&
       bytes[start] === 0
     ) {
-      const isWhole = bytes.readUInt32BE(start + 1) === size && size <= stream.connection.engine.limits.maxReceiveBytes;
+      const isComplete =
+        bytes.readUInt32BE(start + 1) === size && size <= stream.connection.engine.limits.maxReceiveBytes;
       // Fast path: this frame holds the whole request.
-      if (isWhole) return this.dispatch(this.forHandler(bytes.subarray(start + 5, end)));
+      if (isComplete) return this.dispatch(this.forHandler(bytes.subarray(start + 5, end)));
     }
-    if (this.unread !== undefined || !this.isReading) return this.keepUnread(bytes, start, end);
+    if (this.unread !== undefined || !this.isReading) return this.bufferUnread(bytes, start, end);
     const at = this.feed(bytes, start, end);
-    if (at < end && !this.isOver) this.keepUnread(bytes, at, end);
+    if (at < end && !this.isOver) this.bufferUnread(bytes, at, end);
   }
 
   private get isReading(): boolean {
     if (this.route.kind === "unary" || this.route.kind === "server-stream") return true;
-    return this.messageRun !== undefined && !this.isPaused;
+    return this.messageCallback !== undefined && !this.isPaused;
   }
 
   /** Parses and delivers messages. @returns the offset of the first byte that was not consumed. */
@@ -172,20 +173,20 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     return at;
   }
 
-  takeMessage(message: Uint8Array, isOwn: boolean): boolean {
+  takeMessage(message: Uint8Array, isOwned: boolean): boolean {
     this.countReceived(message);
-    this.stream.endMessage(this.messageRun === undefined ? handled : notHandled);
-    if (this.messageRun !== undefined) {
-      this.guarded(this.messageRun, isOwn ? message : this.forHandler(message));
+    this.stream.endMessage(this.messageCallback === undefined ? handled : notHandled);
+    if (this.messageCallback !== undefined) {
+      this.invokeCallback(this.messageCallback, isOwned ? message : this.forHandler(message));
       return this.isReading && !this.isOver;
     }
     if (this.message !== undefined) {
       this.fail(severalRequests);
-    } else if (this.stream.connection.hold(message.length)) {
+    } else if (this.stream.connection.reserveBytes(message.length)) {
       // Hold the message until the client half-closes, which may happen in a later read.
-      this.message = isOwn ? message : copyBytes(message);
+      this.message = isOwned ? message : copyBytes(message);
     } else {
-      this.stream.connection.hold(-message.length);
+      this.stream.connection.reserveBytes(-message.length);
       this.fail(tooMuchUnfinished);
     }
     return !this.isOver;
@@ -201,7 +202,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.route.receivedBytes += message.length;
   }
 
-  private keepUnread(bytes: Buffer, start: number, end: number): void {
+  private bufferUnread(bytes: Buffer, start: number, end: number): void {
     this.unread ??= new UnreadBody(this.stream.connection);
     if (!this.unread.append(bytes, start, end)) this.fail(tooMuchUnread);
   }
@@ -219,13 +220,13 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
 
   onEnd(): void {
     this.isInputEnded = true;
-    if (takesMany(this.route.kind)) this.route.requestsEnded++;
+    if (hasRequestStream(this.route.kind)) this.route.requestsEnded++;
     if (this.unread === undefined && !this.isFeeding) this.endInput();
   }
 
   private endInput(): void {
     if (this.isOver) return;
-    if (this.reader?.isInsideMessage) return this.fail(cutOff);
+    if (this.reader?.isInsideMessage) return this.fail(truncatedMessage);
     const { kind } = this.route;
     if (kind === "unary" || kind === "server-stream") {
       const { message } = this;
@@ -233,10 +234,10 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
       if (message !== undefined) return this.dispatch(message);
       return this.fail(noRequest);
     }
-    const { halfCloseRun } = this;
-    if (halfCloseRun === undefined || (this.messageRun !== undefined && this.isPaused)) return;
-    this.halfCloseRun = undefined;
-    this.guarded(halfCloseRun, nothing);
+    const { halfCloseCallback } = this;
+    if (halfCloseCallback === undefined || (this.messageCallback !== undefined && this.isPaused)) return;
+    this.halfCloseCallback = undefined;
+    this.invokeCallback(halfCloseCallback, emptyBuffer);
   }
 
   /** Runs the handler of a call with one request message. */
@@ -267,7 +268,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     }
   }
 
-  private guarded(run: (message: Uint8Array) => void, message: Uint8Array): void {
+  private invokeCallback(run: (message: Uint8Array) => void, message: Uint8Array): void {
     try {
       this.catchRejection(run(message));
     } catch (error) {
@@ -279,13 +280,13 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     if (isPromise(result)) result.then(undefined, (error) => this.fail(this.host.failureOf(error, this.route)));
   }
 
-  onMessage(run: (message: Uint8Array) => void): void {
-    this.messageRun = run;
+  onMessage(callback: (message: Uint8Array) => void): void {
+    this.messageCallback = callback;
     this.feedUnread();
   }
 
-  onHalfClose(run: () => void): void {
-    this.halfCloseRun = run;
+  onHalfClose(callback: () => void): void {
+    this.halfCloseCallback = callback;
     this.feedUnread();
   }
 
@@ -300,13 +301,13 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   }
 
   setHead(metadata: Metadata): void {
-    this.headMetadata = metadata;
+    this.responseMetadata = metadata;
   }
 
   sendHead(): void {
-    if (this.isOver || this.stream.isHeadSent) return;
-    if (this.headMetadata === undefined) this.stream.sendGrpcHead();
-    else this.stream.sendHead(headBlock(this.headMetadata), false);
+    if (this.isOver || this.stream.areHeadersSent) return;
+    if (this.responseMetadata === undefined) this.stream.sendGrpcHeaders();
+    else this.stream.sendHeaders(responseHeaderBlock(this.responseMetadata), false);
   }
 
   reply(message: Uint8Array, trailers?: Metadata): void {
@@ -318,9 +319,9 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     if (this.isOver) return this.settle(Code.OK);
     this.settle(Code.OK, parts);
     this.countSent(parts);
-    if (this.headMetadata !== undefined) this.stream.sendHead(headBlock(this.headMetadata), false);
-    if (isPlainOk(trailers)) return writeAnswer(this.stream, parts);
-    this.stream.sendGrpcHead();
+    if (this.responseMetadata !== undefined) this.stream.sendHeaders(responseHeaderBlock(this.responseMetadata), false);
+    if (isPlainOk(trailers)) return writeResponse(this.stream, parts);
+    this.stream.sendGrpcHeaders();
     writeMessage(this.stream, parts);
     this.stream.end(trailerFields({ code: Code.OK, message: "" }, trailers));
   }
@@ -332,7 +333,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   sendParts(parts: readonly Uint8Array[]): boolean {
     checkParts(parts);
     if (this.isOver) return true;
-    if (!this.stream.isHeadSent) this.sendHead();
+    if (!this.stream.areHeadersSent) this.sendHead();
     this.countSent(parts);
     return writeMessage(this.stream, parts);
   }
@@ -358,13 +359,13 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.route.sentBytes += lengthOf(parts);
   }
 
-  onDrain(run: () => void): void {
-    this.drainRun = run;
+  onDrain(callback: () => void): void {
+    this.drainCallback = callback;
   }
 
   end(trailers?: Metadata): void {
     if (this.isOver) return this.settle(Code.OK);
-    if (!this.stream.isHeadSent) this.sendHead();
+    if (!this.stream.areHeadersSent) this.sendHead();
     this.settle(Code.OK);
     if (isPlainOk(trailers)) this.stream.endOk();
     else this.stream.end(trailerFields({ code: Code.OK, message: "" }, trailers));
@@ -380,26 +381,27 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
 
   private sendStatus(status: Status, trailers: Metadata | undefined): void {
     const { stream } = this;
-    if (!stream.isHeadSent && this.headMetadata !== undefined) stream.sendHead(headBlock(this.headMetadata), false);
-    if (stream.isHeadSent) stream.end(trailerFields(status, trailers));
-    else stream.sendHead(trailersOnlyBlock("200", status, trailers), true);
+    if (!stream.areHeadersSent && this.responseMetadata !== undefined)
+      stream.sendHeaders(responseHeaderBlock(this.responseMetadata), false);
+    if (stream.areHeadersSent) stream.end(trailerFields(status, trailers));
+    else stream.sendHeaders(trailersOnlyBlock("200", status, trailers), true);
   }
 
-  onCancel(run: () => void): void {
-    this.cancelRun = run;
+  onCancel(callback: () => void): void {
+    this.cancelCallback = callback;
   }
 
   /** Marks the call as ended, and releases its timer and its share of the limits. */
-  private settle(code: number, answer?: readonly Uint8Array[]): void {
+  private settle(code: number, response?: readonly Uint8Array[]): void {
     if (this.isEnded) return;
     this.isEnded = true;
     if (this.wheelSlot >= 0) this.stream.connection.engine.deadlines.remove(this);
     if (this.isCancelled) this.stopCounting();
-    else this.finished(code, answer);
+    else this.recordEnd(code, response);
   }
 
-  private finished(code: number, answer?: readonly Uint8Array[]): void {
-    if (!this.isInputEnded && takesMany(this.route.kind)) this.route.requestsEnded++;
+  private recordEnd(code: number, response?: readonly Uint8Array[]): void {
+    if (!this.isInputEnded && hasRequestStream(this.route.kind)) this.route.requestsEnded++;
     this.reader?.close();
     this.unread?.drop();
     this.dropMessage();
@@ -408,11 +410,11 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     const counts = this.route.handled;
     const slot = code < counts.length ? code : Code.Unknown;
     counts[slot] = (counts[slot] as number) + 1;
-    this.host.onEnded?.(this, code, answer);
+    this.host.onEnded?.(this, code, response);
   }
 
   private dropMessage(): void {
-    if (this.message !== undefined) this.stream.connection.hold(-this.message.length);
+    if (this.message !== undefined) this.stream.connection.reserveBytes(-this.message.length);
     this.message = undefined;
   }
 
@@ -422,16 +424,16 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     const { connection } = this.stream;
     this.isCancelled = true;
     connection.engine.deadlines.remove(this);
-    this.finished(code);
-    const { cancelRun } = this;
-    if (cancelRun !== undefined) this.guarded(cancelRun, nothing);
-    else if (this.isDispatched && !this.isEnded) this.countAsWork();
+    this.recordEnd(code);
+    const { cancelCallback } = this;
+    if (cancelCallback !== undefined) this.invokeCallback(cancelCallback, emptyBuffer);
+    else if (this.isDispatched && !this.isEnded) this.countAsCancelledWork();
   }
 
-  private countAsWork(): void {
+  private countAsCancelledWork(): void {
     const { connection } = this.stream;
     const { clock, counts, deadlines, limits } = connection.engine;
-    this.isCounted = true;
+    this.isCountedAsCancelledWork = true;
     connection.cancelledWork++;
     counts.cancelledWork++;
     this.expiresMs = clock.monotonicMs() + limits.cancelledWorkMs;
@@ -439,8 +441,8 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   }
 
   private stopCounting(): void {
-    if (!this.isCounted) return;
-    this.isCounted = false;
+    if (!this.isCountedAsCancelledWork) return;
+    this.isCountedAsCancelledWork = false;
     this.stream.connection.cancelledWork--;
     this.stream.connection.engine.counts.cancelledWork--;
   }
@@ -475,11 +477,11 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     return nowMs - this.startedMs >= establishedMs || (timeoutMs !== undefined && timeoutMs <= shortTimeoutMs);
   }
 
-  onRoom(): void {
-    if (this.drainRun !== undefined) this.guarded(this.drainRun, nothing);
+  onWritable(): void {
+    if (this.drainCallback !== undefined) this.invokeCallback(this.drainCallback, emptyBuffer);
   }
 }
 
-function takesMany(kind: CallKind): boolean {
+function hasRequestStream(kind: CallKind): boolean {
   return kind === "bidi" || kind === "client-stream";
 }

@@ -41,9 +41,9 @@ export class GrpcApplication implements Application, ExchangeHost {
     this.options = options;
     const { onHandled, tracing } = options;
     if (onHandled === undefined && tracing === undefined) return;
-    this.onEnded = (exchange, code, answer) => {
+    this.onEnded = (exchange, code, response) => {
       if (exchange.span !== undefined) tracing?.end(exchange, code);
-      onHandled?.(exchange, code, exchange.startedMs, answer);
+      onHandled?.(exchange, code, exchange.startedMs, response);
     };
   }
 
@@ -55,7 +55,7 @@ export class GrpcApplication implements Application, ExchangeHost {
     }
     if (target.kind === "http") return this.options.http?.open(stream, head, isEnded);
     if (target.kind === "refusal") {
-      stream.sendHead(target.block, true);
+      stream.sendHeaders(target.block, true);
       return undefined;
     }
     const exchange = new Exchange(stream, head, target.route, this);
@@ -63,8 +63,8 @@ export class GrpcApplication implements Application, ExchangeHost {
     this.options.tracing?.begin(exchange);
     if (this.options.services.hasInterceptors) {
       try {
-        const refusal = this.options.services.refusalOf(exchange);
-        if (refusal !== undefined) exchange.fail(refusal);
+        const rejection = this.options.services.runInterceptors(exchange);
+        if (rejection !== undefined) exchange.fail(rejection);
       } catch (error) {
         exchange.fail(this.failureOf(error, target.route));
       }
@@ -83,20 +83,20 @@ export class GrpcApplication implements Application, ExchangeHost {
     if (!isGrpc(head.contentType)) {
       if (isTls && http !== undefined) return { kind: "http" };
       const message = `invalid gRPC request content-type ${JSON.stringify(head.contentType)}`;
-      return refusalOf("415", { code: Code.InvalidArgument, message });
+      return rejectionTarget("415", { code: Code.InvalidArgument, message });
     }
     if (head.timeoutProblem !== undefined) {
-      return refusalOf("400", { code: Code.Internal, message: `malformed grpc-timeout: ${head.timeoutProblem}` });
+      return rejectionTarget("400", { code: Code.Internal, message: `malformed grpc-timeout: ${head.timeoutProblem}` });
     }
     if (head.method !== "POST") {
       const message = `Received a HEADERS frame with :method ${JSON.stringify(head.method)} which should be POST`;
-      return refusalOf("405", { code: Code.Internal, message });
+      return rejectionTarget("405", { code: Code.Internal, message });
     }
     const found = services.find(head.path);
-    if ("code" in found) return refusalOf("200", found);
+    if ("code" in found) return rejectionTarget("200", found);
     if (head.encoding !== "identity" && head.encoding !== "gzip") {
       const message = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(head.encoding)}`;
-      return refusalOf("200", { code: Code.Unimplemented, message }, acceptEncoding);
+      return rejectionTarget("200", { code: Code.Unimplemented, message }, acceptEncoding);
     }
     return { kind: "call", route: found };
   }
@@ -104,7 +104,7 @@ export class GrpcApplication implements Application, ExchangeHost {
 
 const acceptEncoding = Metadata.fromWire([["grpc-accept-encoding", "gzip"]]);
 
-function refusalOf(httpStatus: string, status: Status, trailers?: Metadata): Target {
+function rejectionTarget(httpStatus: string, status: Status, trailers?: Metadata): Target {
   return { kind: "refusal", block: trailersOnlyBlock(httpStatus, status, trailers) };
 }
 

@@ -96,7 +96,7 @@ export class LocalCaller {
     const found = this.options.services.find(path);
     if ("code" in found) {
       replies.end(found);
-      return overCall;
+      return endedCall;
     }
     const call = new LocalExchange(found, origin, replies, this);
     call.begin();
@@ -104,7 +104,7 @@ export class LocalCaller {
   }
 }
 
-const overCall: LocalCall = {
+const endedCall: LocalCall = {
   request: () => true,
   onReading: () => {},
   halfClose: () => {},
@@ -128,8 +128,8 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   #isHalfClosed = false;
   #isPaused = false;
   /** Requests that arrived while the handler was not reading. At most one, unless the caller ignores backpressure. */
-  #waiting: Uint8Array[] = [];
-  #pieces: Uint8Array[] = [];
+  #unreadMessages: Uint8Array[] = [];
+  #chunks: Uint8Array[] = [];
   #onMessage: ((message: Uint8Array) => void) | undefined;
   #onHalfClose: (() => void) | undefined;
   #onCancel: (() => void) | undefined;
@@ -181,9 +181,9 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   begin(): void {
     const { options, ports, tracing } = this.#caller;
     tracing?.begin(this);
-    this.#guarded(() => {
-      const refusal = options.services.refusalOf(this);
-      if (refusal !== undefined) this.fail(refusal);
+    this.#invokeCallback(() => {
+      const rejection = options.services.runInterceptors(this);
+      if (rejection !== undefined) this.fail(rejection);
     });
     if (this.#isOver) return;
     const { timeoutMs } = this.#origin;
@@ -193,7 +193,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     }
     if (this.#hasOneRequest) return;
     this.#isDispatched = true;
-    this.#guarded(() => (this.route.handler as StreamHandler)(this));
+    this.#invokeCallback(() => (this.route.handler as StreamHandler)(this));
   }
 
   request(message: Uint8Array): boolean {
@@ -206,9 +206,9 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     this.route.received++;
     this.route.receivedBytes += message.length;
     if (this.#hasOneRequest) this.#dispatch(this.#forHandler(message));
-    else if (this.#onMessage === undefined || this.#isPaused) this.#waiting.push(copyBytes(message));
-    else this.#hand(this.#forHandler(message));
-    return !this.#isPaused && this.#waiting.length === 0;
+    else if (this.#onMessage === undefined || this.#isPaused) this.#unreadMessages.push(copyBytes(message));
+    else this.#deliver(this.#forHandler(message));
+    return !this.#isPaused && this.#unreadMessages.length === 0;
   }
 
   #forHandler(message: Uint8Array): Uint8Array {
@@ -218,14 +218,14 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   #dispatch(message: Uint8Array): void {
     if (this.#isDispatched) return this.fail(severalRequests);
     this.#isDispatched = true;
-    this.#guarded(() => (this.route.handler as UnaryHandler & ServerStreamHandler)(this, message));
+    this.#invokeCallback(() => (this.route.handler as UnaryHandler & ServerStreamHandler)(this, message));
   }
 
-  #hand(message: Uint8Array): void {
-    this.#guarded(() => this.#onMessage?.(message));
+  #deliver(message: Uint8Array): void {
+    this.#invokeCallback(() => this.#onMessage?.(message));
   }
 
-  #guarded(run: () => unknown): void {
+  #invokeCallback(run: () => unknown): void {
     try {
       const result = run();
       if (isPromise(result)) result.then(undefined, (error) => this.#failWith(error));
@@ -246,50 +246,50 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     if (!this.#isHalfClosed && !this.#isOver && !this.#hasOneRequest) this.route.requestsEnded++;
     this.#isHalfClosed = true;
     if (this.#hasOneRequest && !this.#isDispatched) this.fail(noRequest);
-    else this.#feed();
+    else this.#deliverUnread();
   }
 
   resume(): void {
-    if (!this.#isOver) this.#guarded(() => this.#onDrain?.());
+    if (!this.#isOver) this.#invokeCallback(() => this.#onDrain?.());
   }
 
   cancel(): void {
-    if (!this.#isOver) this.#drop(Code.Canceled);
+    if (!this.#isOver) this.#abort(Code.Canceled);
   }
 
   #expire(): void {
     if (this.#isOver) return;
-    this.#drop(Code.DeadlineExceeded);
+    this.#abort(Code.DeadlineExceeded);
     this.#replies.end(deadlineExceeded);
   }
 
   /** Ends the call on cancellation or timeout, and notifies the handler. Its further responses are dropped. */
-  #drop(code: number): void {
+  #abort(code: number): void {
     this.#finish(code);
-    this.#guarded(() => this.#onCancel?.());
+    this.#invokeCallback(() => this.#onCancel?.());
   }
 
   /** Delivers the buffered requests, and then the half-close if there was one. */
-  #feed(): void {
+  #deliverUnread(): void {
     if (this.#onMessage !== undefined) {
-      while (this.#waiting.length > 0 && !this.#isPaused && !this.#isOver)
-        this.#hand(this.#waiting.shift() as Uint8Array);
+      while (this.#unreadMessages.length > 0 && !this.#isPaused && !this.#isOver)
+        this.#deliver(this.#unreadMessages.shift() as Uint8Array);
     }
-    if (this.#isOver || this.#isPaused || this.#waiting.length > 0) return;
+    if (this.#isOver || this.#isPaused || this.#unreadMessages.length > 0) return;
     if (!this.#isHalfClosed) return this.#onReading?.();
     const run = this.#onHalfClose;
     this.#onHalfClose = undefined;
-    if (run !== undefined) this.#guarded(run);
+    if (run !== undefined) this.#invokeCallback(run);
   }
 
-  onMessage(run: (message: Uint8Array) => void): void {
-    this.#onMessage = run;
-    if (this.#waiting.length > 0) this.#feed();
+  onMessage(callback: (message: Uint8Array) => void): void {
+    this.#onMessage = callback;
+    if (this.#unreadMessages.length > 0) this.#deliverUnread();
   }
 
-  onHalfClose(run: () => void): void {
-    this.#onHalfClose = run;
-    if (this.#isHalfClosed) this.#feed();
+  onHalfClose(callback: () => void): void {
+    this.#onHalfClose = callback;
+    if (this.#isHalfClosed) this.#deliverUnread();
   }
 
   pauseReading(): void {
@@ -299,15 +299,15 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   resumeReading(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    this.#feed();
+    this.#deliverUnread();
   }
 
-  onCancel(run: () => void): void {
-    this.#onCancel = run;
+  onCancel(callback: () => void): void {
+    this.#onCancel = callback;
   }
 
-  onDrain(run: () => void): void {
-    this.#onDrain = run;
+  onDrain(callback: () => void): void {
+    this.#onDrain = callback;
   }
 
   setHead(): void {} // metadata ahead of the answer has no place in what local callers speak
@@ -321,7 +321,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   replyParts(parts: readonly Uint8Array[]): void {
     checkParts(parts);
     if (this.#isOver) return;
-    this.#count(parts);
+    this.#countSent(parts);
     this.#replies.message(parts);
     this.#end({ code: Code.OK, message: "" }, parts);
   }
@@ -333,7 +333,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   sendParts(parts: readonly Uint8Array[]): boolean {
     checkParts(parts);
     if (this.#isOver) return true;
-    this.#count(parts);
+    this.#countSent(parts);
     return this.#replies.message(parts);
   }
 
@@ -343,11 +343,11 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     if (restBytes === 0) this.route.sent++;
     this.route.sentBytes += lengthOf(parts);
     if (this.#replies.piece !== undefined) return this.#replies.piece(parts, restBytes);
-    for (const part of parts) this.#pieces.push(part);
-    return restBytes > 0 || this.#replies.message(this.#pieces.splice(0));
+    for (const part of parts) this.#chunks.push(part);
+    return restBytes > 0 || this.#replies.message(this.#chunks.splice(0));
   }
 
-  #count(parts: readonly Uint8Array[]): void {
+  #countSent(parts: readonly Uint8Array[]): void {
     this.route.sent++;
     this.route.sentBytes += lengthOf(parts);
   }
@@ -360,21 +360,21 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     this.#end(status);
   }
 
-  #end(status: Status, answer?: readonly Uint8Array[]): void {
+  #end(status: Status, response?: readonly Uint8Array[]): void {
     if (this.#isOver) return;
-    this.#finish(status.code, answer);
+    this.#finish(status.code, response);
     this.#replies.end(status);
   }
 
-  #finish(code: number, answer?: readonly Uint8Array[]): void {
+  #finish(code: number, response?: readonly Uint8Array[]): void {
     this.#isOver = true;
     if (!this.#isHalfClosed && !this.#hasOneRequest) this.route.requestsEnded++;
     this.#timer?.cancel();
-    this.#waiting = [];
+    this.#unreadMessages = [];
     const { handled } = this.route;
     const slot = code < handled.length ? code : Code.Unknown;
     handled[slot] = (handled[slot] as number) + 1;
     if (this.span !== undefined) this.#caller.tracing?.end(this, code);
-    this.#caller.options.onHandled?.(this, code, this.#startedMs, answer);
+    this.#caller.options.onHandled?.(this, code, this.#startedMs, response);
   }
 }

@@ -11,12 +11,12 @@ export interface MessageSink {
    *   valid only during the call.
    * @returns false to pause reading.
    */
-  takeMessage(message: Uint8Array, isOwn: boolean): boolean;
+  takeMessage(message: Uint8Array, isOwned: boolean): boolean;
 }
 
 const prefixBytes = 5;
 /** Kept free on either side of a message that is put together, so that a handler can wrap it without copying it. */
-const roomBytes = 32;
+const paddingBytes = 32;
 const firstChunkBytes = 64 * 1024;
 /**
  * The factor by which the buffer grows. A message of up to 1 MiB is moved at most once, yet a client must send a
@@ -32,16 +32,16 @@ export class MessageReader {
   /** Why the body cannot be read any further, or undefined. */
   failure: Status | undefined;
   /** The spare bytes before and after the last delivered message in its buffer. */
-  roomAround = 0;
+  padding = 0;
   /** Memory is scarce and the rest of the message may not come soon: the buffer only doubles. */
   growsSlowly = false;
   private readonly host: StreamHost;
   private readonly encoding: string;
   private readonly prefix = Buffer.alloc(prefixBytes);
   private prefixFilled = 0;
-  private body: Buffer | undefined;
-  private bodyLength = 0;
-  private bodyFilled = 0;
+  private payload: Buffer | undefined;
+  private payloadLength = 0;
+  private payloadFilled = 0;
 
   constructor(host: StreamHost, encoding: string) {
     this.host = host;
@@ -55,12 +55,12 @@ export class MessageReader {
 
   /** Bytes of the unfinished message that have come, its prefix included. */
   get partialBytes(): number {
-    return this.prefixFilled < prefixBytes ? this.prefixFilled : prefixBytes + this.bodyFilled;
+    return this.prefixFilled < prefixBytes ? this.prefixFilled : prefixBytes + this.payloadFilled;
   }
 
   /** Size of the unfinished message with its prefix; 0 while that is not known. */
   get expectedBytes(): number {
-    return this.prefixFilled < prefixBytes ? 0 : prefixBytes + this.bodyLength;
+    return this.prefixFilled < prefixBytes ? 0 : prefixBytes + this.payloadLength;
   }
 
   /**
@@ -76,15 +76,15 @@ export class MessageReader {
         this.prefixFilled += size;
         at += size;
         if (this.prefixFilled < prefixBytes || !this.checkPrefix()) continue;
-        if (this.bodyLength > end - at) continue;
-        const message = bytes.subarray(at, at + this.bodyLength);
-        at += this.bodyLength;
-        if (!this.hand(message, false, sink)) return at;
+        if (this.payloadLength > end - at) continue;
+        const message = bytes.subarray(at, at + this.payloadLength);
+        at += this.payloadLength;
+        if (!this.deliver(message, false, sink)) return at;
       } else {
-        const size = Math.min(this.bodyLength - this.bodyFilled, end - at);
+        const size = Math.min(this.payloadLength - this.payloadFilled, end - at);
         if (!this.collect(bytes, at, at + size)) return end;
         at += size;
-        if (this.bodyFilled === this.bodyLength && !this.hand(this.takeBody(), true, sink)) return at;
+        if (this.payloadFilled === this.payloadLength && !this.deliver(this.takePayload(), true, sink)) return at;
       }
     }
     return at;
@@ -92,17 +92,17 @@ export class MessageReader {
 
   /** Discards a partial message and releases its memory reservation. */
   close(): void {
-    if (this.body !== undefined) this.host.hold(-this.body.length);
-    this.body = undefined;
+    if (this.payload !== undefined) this.host.reserveBytes(-this.payload.length);
+    this.payload = undefined;
   }
 
   private checkPrefix(): boolean {
     const { maxReceiveBytes } = this.host.engine.limits;
     const flag = this.prefix[0] as number;
-    this.bodyLength = this.prefix.readUInt32BE(1);
-    this.bodyFilled = 0;
-    if (this.bodyLength > maxReceiveBytes) {
-      this.failure = messageTooLarge(this.bodyLength, maxReceiveBytes);
+    this.payloadLength = this.prefix.readUInt32BE(1);
+    this.payloadFilled = 0;
+    if (this.payloadLength > maxReceiveBytes) {
+      this.failure = messageTooLarge(this.payloadLength, maxReceiveBytes);
     } else if (flag > 1) {
       this.failure = { code: Code.Internal, message: `grpc: received unexpected payload format ${flag}` };
     } else if (flag === 1 && this.encoding === "identity") {
@@ -112,44 +112,44 @@ export class MessageReader {
   }
 
   private collect(bytes: Buffer, start: number, end: number): boolean {
-    const length = this.bodyFilled + end - start;
-    const room = this.body?.length ?? 0;
-    if (length > room) {
-      const wanted = this.growsSlowly ? 2 * room : Math.max(growthMax * room, firstChunkBytes);
-      const grown = allocateWithRoom(Math.min(this.bodyLength, Math.max(wanted, length)));
-      if (!this.host.hold(grown.length - room)) {
-        this.host.hold(room - grown.length);
+    const length = this.payloadFilled + end - start;
+    const capacity = this.payload?.length ?? 0;
+    if (length > capacity) {
+      const wanted = this.growsSlowly ? 2 * capacity : Math.max(growthMax * capacity, firstChunkBytes);
+      const grown = allocatePadded(Math.min(this.payloadLength, Math.max(wanted, length)));
+      if (!this.host.reserveBytes(grown.length - capacity)) {
+        this.host.reserveBytes(capacity - grown.length);
         this.failure = tooMuchUnfinished;
         return false;
       }
-      this.body?.copy(grown, 0, 0, this.bodyFilled);
-      this.body = grown;
+      this.payload?.copy(grown, 0, 0, this.payloadFilled);
+      this.payload = grown;
     }
-    bytes.copy(this.body as Buffer, this.bodyFilled, start, end);
-    this.bodyFilled = length;
+    bytes.copy(this.payload as Buffer, this.payloadFilled, start, end);
+    this.payloadFilled = length;
     return true;
   }
 
-  private takeBody(): Buffer {
-    const body = this.body as Buffer;
-    this.host.hold(-body.length);
-    this.body = undefined;
-    return body;
+  private takePayload(): Buffer {
+    const payload = this.payload as Buffer;
+    this.host.reserveBytes(-payload.length);
+    this.payload = undefined;
+    return payload;
   }
 
-  private hand(body: Buffer, isOwn: boolean, sink: MessageSink): boolean {
+  private deliver(payload: Buffer, isOwned: boolean, sink: MessageSink): boolean {
     this.prefixFilled = 0;
-    const isPlain = this.prefix[0] === 0;
-    this.roomAround = isOwn && isPlain ? roomBytes : 0;
-    if (isPlain) return sink.takeMessage(body, isOwn);
-    const message = this.inflate(body);
+    const isUncompressed = this.prefix[0] === 0;
+    this.padding = isOwned && isUncompressed ? paddingBytes : 0;
+    if (isUncompressed) return sink.takeMessage(payload, isOwned);
+    const message = this.inflate(payload);
     return message !== undefined && sink.takeMessage(message, true);
   }
 
-  private inflate(body: Buffer): Buffer | undefined {
+  private inflate(payload: Buffer): Buffer | undefined {
     const { maxReceiveBytes } = this.host.engine.limits;
     try {
-      return gunzipSync(body, { maxOutputLength: Math.max(1, maxReceiveBytes) }); // checked while it inflates
+      return gunzipSync(payload, { maxOutputLength: Math.max(1, maxReceiveBytes) }); // checked while it inflates
     } catch (error) {
       const isTooLarge = (error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE";
       this.failure = isTooLarge
@@ -166,6 +166,6 @@ export class MessageReader {
   }
 }
 
-function allocateWithRoom(bytes: number): Buffer {
-  return Buffer.allocUnsafeSlow(bytes + 2 * roomBytes).subarray(roomBytes, roomBytes + bytes);
+function allocatePadded(bytes: number): Buffer {
+  return Buffer.allocUnsafeSlow(bytes + 2 * paddingBytes).subarray(paddingBytes, paddingBytes + bytes);
 }

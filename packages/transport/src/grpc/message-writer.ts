@@ -27,7 +27,7 @@ function fits(stream: Stream, length: number): boolean {
     size <= stream.sendWindow &&
     size <= host.sendWindow &&
     size <= host.peerFrameBytes &&
-    !host.blocks.isResized &&
+    !host.responseBlocks.isResized &&
     host.output.backlog < host.engine.limits.socketHighWaterBytes
   );
 }
@@ -70,7 +70,7 @@ export function writeMessage(stream: Stream, parts: readonly Uint8Array[]): bool
   if (fits(stream, length)) {
     const start = stream.connection.output.reserve(frameHeaderBytes + prefixBytes + length);
     writeFrame(stream, start, length, parts);
-    stream.connection.spoke();
+    stream.connection.onResponseFrameWritten();
     return true;
   }
   writePrefix(stream, length);
@@ -90,27 +90,27 @@ export function writePrefix(stream: Stream, length: number): void {
  * Writes a successful unary response: headers (unless already sent), one message and trailers. In the common case all
  * three frames go into one reservation of the output buffer.
  */
-export function writeAnswer(stream: Stream, parts: readonly Uint8Array[]): void {
+export function writeResponse(stream: Stream, parts: readonly Uint8Array[]): void {
   const length = lengthOf(parts);
-  if (stream.isHeadSent || !fits(stream, length)) {
-    stream.sendGrpcHead();
+  if (stream.areHeadersSent || !fits(stream, length)) {
+    stream.sendGrpcHeaders();
     writeMessage(stream, parts);
     stream.endOk();
     return;
   }
   const host = stream.connection;
-  const { blocks, output } = host;
-  const { head } = blocks;
-  blocks.headWritten();
-  const { trailers } = blocks;
+  const { responseBlocks, output } = host;
+  const { head } = responseBlocks;
+  responseBlocks.headWritten();
+  const { trailers } = responseBlocks;
   const start = output.reserve(3 * frameHeaderBytes + head.length + prefixBytes + length + trailers.length);
   let at = output.frameHeader(start, head.length, FrameType.HEADERS, Flag.END_HEADERS, stream.id);
   copyInto(output.buffer, at, head);
   at = writeFrame(stream, at + head.length, length, parts);
   at = output.frameHeader(at, trailers.length, FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, stream.id);
   copyInto(output.buffer, at, trailers);
-  blocks.trailersWritten();
-  stream.isHeadSent = true;
-  host.spoke();
+  responseBlocks.trailersWritten();
+  stream.areHeadersSent = true;
+  host.onResponseFrameWritten();
   stream.closeLocal();
 }

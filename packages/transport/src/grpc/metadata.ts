@@ -4,7 +4,7 @@ import { invalidArgument, withCode } from "@quorate/common/internal";
 /** A value of metadata: text, or bytes where the key ends in `-bin`. */
 export type MetadataValue = string | Uint8Array;
 
-const nothing: readonly string[] = [];
+const noValues: readonly string[] = [];
 
 /**
  * Metadata of a call: keys in lower case, several values each. Keys that end in `-bin` have bytes (base64 on the wire), others ASCII text.
@@ -40,7 +40,7 @@ export class Metadata {
       values ??= [];
       values.push(field[1]);
     }
-    return values ?? nothing;
+    return values ?? noValues;
   }
 
   /** All values of a `-bin` key as bytes; values joined by commas are taken apart. */

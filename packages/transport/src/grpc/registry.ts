@@ -80,7 +80,7 @@ export class GrpcServices {
   }
 
   /** Runs the interceptors, and returns the first status with which one rejects the call. */
-  refusalOf(call: Parameters<Interceptor>[0]): Status | undefined {
+  runInterceptors(call: Parameters<Interceptor>[0]): Status | undefined {
     for (const run of this.interceptors) {
       const status = run(call);
       if (isPromise(status)) {
@@ -96,12 +96,12 @@ export class GrpcServices {
   find(path: string): HandledRoute | Status {
     const known = this.routes.get(path);
     if (known !== undefined) return known;
-    const cut = path.lastIndexOf("/");
-    if (cut <= 0) return { code: Code.Unimplemented, message: `malformed method name: ${JSON.stringify(path)}` };
-    const service = path.slice(1, cut);
+    const slashIndex = path.lastIndexOf("/");
+    if (slashIndex <= 0) return { code: Code.Unimplemented, message: `malformed method name: ${JSON.stringify(path)}` };
+    const service = path.slice(1, slashIndex);
     const isKnown = this.services.has(service);
     const message = isKnown
-      ? `unknown method ${path.slice(cut + 1)} for service ${service}`
+      ? `unknown method ${path.slice(slashIndex + 1)} for service ${service}`
       : `unknown service ${service}`;
     return { code: Code.Unimplemented, message };
   }

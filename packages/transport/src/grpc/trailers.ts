@@ -19,7 +19,7 @@ export function trailerFields(status: Status, trailers: Metadata | undefined): T
 }
 
 /** Response headers with metadata. */
-export function headBlock(metadata: Metadata): Buffer {
+export function responseHeaderBlock(metadata: Metadata): Buffer {
   return encodeHeaders([[":status", "200"], ["content-type", "application/grpc"], ...metadata.wireFields]);
 }
 

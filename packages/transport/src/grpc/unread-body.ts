@@ -1,6 +1,6 @@
 import type { StreamHost } from "../http2/stream.js";
 
-const firstBytes = 1024;
+const initialCapacity = 1024;
 
 /**
  * Buffers request bytes that arrive while the handler is not reading. The buffer is contiguous, so that many small
@@ -19,11 +19,11 @@ export class UnreadBody {
   /** @returns false, and stores nothing, if the bytes would exceed a `heldBytes` limit. */
   append(bytes: Buffer, start: number, end: number): boolean {
     const size = end - start;
-    if (!this.host.hold(size)) {
-      this.host.hold(-size);
+    if (!this.host.reserveBytes(size)) {
+      this.host.reserveBytes(-size);
       return false;
     }
-    if (this.end + size > this.bytes.length) this.makeRoom(size);
+    if (this.end + size > this.bytes.length) this.grow(size);
     bytes.copy(this.bytes, this.end, start, end);
     this.end += size;
     return true;
@@ -32,19 +32,19 @@ export class UnreadBody {
   /** The first `size` bytes have been read. */
   advance(size: number): void {
     this.start += size;
-    this.host.hold(-size);
+    this.host.reserveBytes(-size);
   }
 
   /** Discards the remaining bytes and releases their memory reservation. */
   drop(): void {
-    this.host.hold(this.start - this.end);
+    this.host.reserveBytes(this.start - this.end);
     this.start = this.end;
     this.bytes = Buffer.alloc(0);
   }
 
-  private makeRoom(size: number): void {
+  private grow(size: number): void {
     const length = this.end - this.start;
-    const grown = Buffer.allocUnsafeSlow(Math.max(firstBytes, 2 * (length + size)));
+    const grown = Buffer.allocUnsafeSlow(Math.max(initialCapacity, 2 * (length + size)));
     this.bytes.copy(grown, 0, this.start, this.end);
     this.bytes = grown;
     this.start = 0;

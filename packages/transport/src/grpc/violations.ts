@@ -9,7 +9,7 @@ export const noRequest: Status = {
   code: Code.Internal,
   message: "cardinality violation: received no request message from non-client-streaming RPC",
 };
-export const cutOff: Status = { code: Code.Internal, message: "unexpected EOF" };
+export const truncatedMessage: Status = { code: Code.Internal, message: "unexpected EOF" };
 export const tooMuchUnfinished: Status = {
   code: Code.ResourceExhausted,
   message: "grpc: too many bytes of unfinished messages",

@@ -94,8 +94,8 @@ export class HpackDecoder {
     if (to > end) throw new HpackError("string is cut off");
     this.at = to;
     if (!isHuffman) return bytes.toString("latin1", from, to);
-    const room = Math.ceil((length * 8) / 5);
-    if (this.scratch.length < room) this.scratch = Buffer.allocUnsafeSlow(room);
+    const decodedBytesMax = Math.ceil((length * 8) / 5);
+    if (this.scratch.length < decodedBytesMax) this.scratch = Buffer.allocUnsafeSlow(decodedBytesMax);
     const written = huffmanDecode(bytes, from, to, this.scratch);
     if (written < 0) throw new HpackError("Huffman code is broken");
     const text = this.scratch.toString("latin1", 0, written);

@@ -9,9 +9,9 @@ const staticPairs = new Map(staticEntries.map(([name, value], i) => [`${name}\0$
  * @param fields names in lower case, values latin1.
  */
 export function encodeHeaders(fields: readonly (readonly [string, string])[]): Buffer {
-  let room = 0;
-  for (const [name, value] of fields) room += name.length + value.length + 16;
-  const target = Buffer.allocUnsafe(room);
+  let encodedBytesMax = 0;
+  for (const [name, value] of fields) encodedBytesMax += name.length + value.length + 16;
+  const target = Buffer.allocUnsafe(encodedBytesMax);
   let at = 0;
   for (const [name, value] of fields) {
     const pair = staticPairs.get(`${name}\0${value}`);

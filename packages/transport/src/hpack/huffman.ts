@@ -19,7 +19,7 @@ const lengthMax = 30;
 /** For each code length: the number of codes, the first code, and the index of its symbol in `symbols`. */
 const counts = new Uint16Array(lengthMax + 1);
 const firstCodes = new Uint32Array(lengthMax + 1);
-const firstPlaces = new Uint16Array(lengthMax + 1);
+const firstIndexes = new Uint16Array(lengthMax + 1);
 /** Symbols in the order of their codes. */
 const symbols = new Uint16Array(lengths.length);
 const codes = new Uint32Array(lengths.length);
@@ -28,15 +28,15 @@ for (const length of lengths) counts[length] = (counts[length] as number) + 1;
 for (let length = 1; length <= lengthMax; length++) {
   const before = counts[length - 1] as number;
   firstCodes[length] = ((firstCodes[length - 1] as number) + before) * 2;
-  firstPlaces[length] = (firstPlaces[length - 1] as number) + before;
+  firstIndexes[length] = (firstIndexes[length - 1] as number) + before;
 }
-const placed = new Uint16Array(lengthMax + 1);
+const assignedCounts = new Uint16Array(lengthMax + 1);
 for (let symbol = 0; symbol < lengths.length; symbol++) {
   const length = lengths[symbol] as number;
-  const place = placed[length] as number;
-  placed[length] = place + 1;
-  codes[symbol] = (firstCodes[length] as number) + place;
-  symbols[(firstPlaces[length] as number) + place] = symbol;
+  const rank = assignedCounts[length] as number;
+  assignedCounts[length] = rank + 1;
+  codes[symbol] = (firstCodes[length] as number) + rank;
+  symbols[(firstIndexes[length] as number) + rank] = symbol;
 }
 
 /*
@@ -60,9 +60,9 @@ function makeTransition(at: number): number {
   for (let bit = 3; bit >= 0; bit--) {
     path = path * 2 + ((at >>> bit) & 1);
     const length = 31 - Math.clz32(path);
-    const place = path - 2 ** length - (firstCodes[length] as number);
-    if (place >= (counts[length] as number)) continue; // the code goes on
-    const symbol = symbols[(firstPlaces[length] as number) + place] as number;
+    const rank = path - 2 ** length - (firstCodes[length] as number);
+    if (rank >= (counts[length] as number)) continue; // the code goes on
+    const symbol = symbols[(firstIndexes[length] as number) + rank] as number;
     if (symbol === endOfString) {
       entry = fails;
       break;
@@ -114,21 +114,21 @@ export function huffmanLength(text: string): number {
 
 /** Writes `text` (latin1) Huffman coded from `at` on. @returns the offset after it. */
 export function huffmanEncode(text: string, target: Uint8Array, at: number): number {
-  let held = 0; // bits not yet written, at most 7 between symbols
+  let pendingBits = 0; // bits not yet written, at most 7 between symbols
   let bits = 0;
   let offset = at;
   for (let i = 0; i < text.length; i++) {
     const symbol = text.charCodeAt(i) & 0xff;
-    held = held * 2 ** (lengths[symbol] as number) + (codes[symbol] as number); // up to 37 bits: beyond what << can do
+    pendingBits = pendingBits * 2 ** (lengths[symbol] as number) + (codes[symbol] as number); // up to 37 bits: beyond what << can do
     bits += lengths[symbol] as number;
     while (bits >= 8) {
       bits -= 8;
       const unit = 2 ** bits;
-      const byte = Math.floor(held / unit);
+      const byte = Math.floor(pendingBits / unit);
       target[offset++] = byte;
-      held -= byte * unit;
+      pendingBits -= byte * unit;
     }
   }
-  if (bits > 0) target[offset++] = (held << (8 - bits)) | (0xff >>> bits);
+  if (bits > 0) target[offset++] = (pendingBits << (8 - bits)) | (0xff >>> bits);
   return offset;
 }

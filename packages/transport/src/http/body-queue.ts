@@ -1,9 +1,9 @@
 /** The producer of a `BodyQueue`. */
 export interface BodySource {
   /** Called each time the reader asks for data while the queue is empty. */
-  wanted(): void;
+  onDemand(): void;
   /** The reader has taken, or thrown away, a chunk of `bytes`. */
-  taken(bytes: number): void;
+  onConsumed(bytes: number): void;
 }
 
 /**
@@ -36,7 +36,7 @@ export class BodyQueue {
   /** Queues a chunk. The source must account for its memory until `taken` is called. */
   push(chunk: Uint8Array): void {
     if (this.isEnded) return;
-    if (this.isCancelled) return this.source.taken(chunk.length);
+    if (this.isCancelled) return this.source.onConsumed(chunk.length);
     this.chunks.push(chunk);
     if (this.isWanted) this.deliver();
   }
@@ -58,7 +58,7 @@ export class BodyQueue {
   private pull(): void {
     this.isWanted = true;
     if (this.chunks.length > 0) this.deliver();
-    else this.source.wanted();
+    else this.source.onDemand();
   }
 
   private deliver(): void {
@@ -66,7 +66,7 @@ export class BodyQueue {
     const chunk = this.chunks.shift() as Uint8Array;
     this.controller?.enqueue(chunk);
     if (this.isEnded && this.chunks.length === 0) this.controller?.close();
-    this.source.taken(chunk.length);
+    this.source.onConsumed(chunk.length);
   }
 
   private cancel(): void {
@@ -75,6 +75,6 @@ export class BodyQueue {
   }
 
   private discard(): void {
-    for (const chunk of this.chunks.splice(0)) this.source.taken(chunk.length);
+    for (const chunk of this.chunks.splice(0)) this.source.onConsumed(chunk.length);
   }
 }

@@ -25,13 +25,13 @@ export class HeadNormalizer {
 
   /** @returns pieces that the parser must get one at a time: just `input` if it needs no change. */
   normalize(input: Buffer): Buffer[] {
-    const pieces: Buffer[] = [];
+    const chunks: Buffer[] = [];
     const parts: Buffer[] = [];
     let copied = 0;
     for (let at = 0; at < input.length; ) {
       if (this.#offersUpgrade && this.#state === "requestLine" && this.#bodyBytes === 0) {
         this.#offersUpgrade = false;
-        if (at > 0) pieces.push(Buffer.concat([...parts.splice(0), input.subarray(copied, at)]));
+        if (at > 0) chunks.push(Buffer.concat([...parts.splice(0), input.subarray(copied, at)]));
         copied = at;
       }
       if (this.#bodyBytes > 0) {
@@ -53,7 +53,7 @@ export class HeadNormalizer {
       }
       this.#endLine();
     }
-    return [...pieces, copied === 0 ? input : Buffer.concat([...parts, input.subarray(copied)])];
+    return [...chunks, copied === 0 ? input : Buffer.concat([...parts, input.subarray(copied)])];
   }
 
   #endLine(): void {
@@ -92,9 +92,9 @@ function withoutPadding(line: string): string {
 export function normalizeInput(socket: Socket, normalizer: HeadNormalizer): () => void {
   const { push } = socket;
   socket.push = (input: Buffer | null) => {
-    let hasRoom = false;
-    for (const piece of input === null ? [null] : normalizer.normalize(input)) hasRoom = push.call(socket, piece);
-    return hasRoom;
+    let canPushMore = false;
+    for (const chunk of input === null ? [null] : normalizer.normalize(input)) canPushMore = push.call(socket, chunk);
+    return canPushMore;
   };
   // Node's parser reads directly from the system unless somebody else listens for data.
   const ignore = (): void => {};

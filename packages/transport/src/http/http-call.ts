@@ -36,10 +36,10 @@ export interface HttpCall {
    * @returns false if the send buffer is full. The handler must then wait for `onDrain`.
    */
   write(text: string, options?: Readonly<{ isPart: boolean }>): boolean;
-  onDrain(run: () => void): void;
+  onDrain(callback: () => void): void;
   end(): void;
   /** Registers a callback for when the client disconnects before the response is complete. */
-  onGone(run: () => void): void;
+  onGone(callback: () => void): void;
 }
 
 /** Is offered each request first. @returns false to leave the request, untouched, to the `HttpHandler`. */

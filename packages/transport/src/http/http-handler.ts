@@ -39,21 +39,21 @@ const plainMethods = new Set(["GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS",
 /** Makes a Fetch request. Its URL serves for reading the query; the exact target is in `info`. */
 export function toRequest({ info, headers, body, signal }: RequestParts): Request {
   const method = plainMethods.has(info.method) ? info.method : "UNKNOWN";
-  const bag = new Headers();
-  for (const [name, value] of headers) appendHeader(bag, name, value);
+  const fetchHeaders = new Headers();
+  for (const [name, value] of headers) appendHeader(fetchHeaders, name, value);
   const takesBody = body !== undefined && method !== "GET" && method !== "HEAD"; // Fetch allows none there
   return new Request(urlOf(info), {
     method,
-    headers: bag,
+    headers: fetchHeaders,
     signal,
     ...(takesBody ? { body, duplex: "half" } : {}),
   } as RequestInit);
 }
 
-function appendHeader(bag: Headers, name: string, value: string): void {
-  const known = name.toLowerCase() === "cookie" ? bag.get("cookie") : null;
-  if (known === null) bag.append(name, value);
-  else bag.set("cookie", `${known}; ${value}`); // HTTP/2 may split the header (RFC 9113 section 8.2.3).
+function appendHeader(fetchHeaders: Headers, name: string, value: string): void {
+  const known = name.toLowerCase() === "cookie" ? fetchHeaders.get("cookie") : null;
+  if (known === null) fetchHeaders.append(name, value);
+  else fetchHeaders.set("cookie", `${known}; ${value}`); // HTTP/2 may split the header (RFC 9113 section 8.2.3).
 }
 
 function urlOf(info: HttpInfo): string {
@@ -88,7 +88,7 @@ export async function runHandler(handler: HttpHandler, parts: RequestParts, logg
 /** Where a response goes. */
 export interface ResponseSink {
   /** `length`: bytes of the whole body where known. */
-  head(status: number, headers: readonly (readonly [string, string])[], length: number | undefined): void;
+  writeHead(status: number, headers: readonly (readonly [string, string])[], length: number | undefined): void;
   /** @returns undefined to go on, or a promise to wait for. */
   write(chunk: Uint8Array): Promise<void> | undefined;
   /** `last`: a chunk to end with. */
@@ -102,7 +102,7 @@ export async function sendResponse(response: Response, sink: ResponseSink, signa
   const headers = [...response.headers];
   const reader = response.body?.getReader();
   if (reader === undefined) {
-    sink.head(response.status, headers, 0);
+    sink.writeHead(response.status, headers, 0);
     return sink.end();
   }
   // The client has disconnected, so errors are ignored.
@@ -113,10 +113,10 @@ export async function sendResponse(response: Response, sink: ResponseSink, signa
     const first = await reader.read();
     let next = reader.read();
     next.catch(() => {}); // awaited below
-    const isWhole = first.done || (await isDoneSoon(next));
+    const isSingleChunk = first.done || (await isDoneSoon(next));
     if (signal.aborted) return;
-    sink.head(response.status, headers, isWhole ? (first.value?.length ?? 0) : undefined);
-    if (isWhole) return sink.end(first.value);
+    sink.writeHead(response.status, headers, isSingleChunk ? (first.value?.length ?? 0) : undefined);
+    if (isSingleChunk) return sink.end(first.value);
     if (first.value !== undefined) await sink.write(first.value);
     for (let part = await next; !part.done && !signal.aborted; part = await next) {
       await sink.write(part.value);
@@ -132,6 +132,6 @@ export async function sendResponse(response: Response, sink: ResponseSink, signa
 
 /** Whether a pending read reports the end of the body within this event loop iteration. */
 async function isDoneSoon(read: Promise<{ done: boolean }>): Promise<boolean> {
-  const turn = new Promise<undefined>((resolve) => setImmediate(resolve, undefined));
-  return (await Promise.race([read, turn]))?.done === true;
+  const nextIteration = new Promise<undefined>((resolve) => setImmediate(resolve, undefined));
+  return (await Promise.race([read, nextIteration]))?.done === true;
 }

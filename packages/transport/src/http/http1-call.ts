@@ -3,7 +3,7 @@ import { capitalized } from "./header-spelling.js";
 import type { BodyReader, HeaderPairs, HttpCall } from "./http-call.js";
 import type { HttpInfo } from "./http-handler.js";
 import type { SocketBacklog } from "./socket-backlog.js";
-import { bodyError, throwAwayBody } from "./unwanted-body.js";
+import { bodyError, discardBody } from "./unwanted-body.js";
 
 /** Implements `HttpCall`, the low-level alternative to the Fetch API, for one HTTP/1.1 request. */
 export class Http1Call implements HttpCall {
@@ -13,7 +13,7 @@ export class Http1Call implements HttpCall {
   readonly #backlog: SocketBacklog;
   #awaitsContinue: boolean;
   #reader: BodyReader | undefined;
-  #onGone: (() => void) | undefined;
+  #onDisconnect: (() => void) | undefined;
 
   constructor(
     exchange: { request: IncomingMessage; response: ServerResponse },
@@ -39,19 +39,19 @@ export class Http1Call implements HttpCall {
   }
 
   /** Called once a handler has accepted the request. From then on the handler is notified of a disconnect. */
-  taken(): void {
+  attachListeners(): void {
     const { request, response } = { request: this.#request, response: this.#response };
     request.on("error", () => {}); // Reported through `bodyFailed` or `onGone`.
     response.on("error", () => {}); // "close" follows
     response.on("close", () => {
       if (response.writableFinished) return;
       this.#failBody(new DOMException("the client is gone", "AbortError"));
-      this.#onGone?.();
+      this.#onDisconnect?.();
     });
   }
 
   /** True for a GET without a response so far. Its client may half-close the socket and still read the response. */
-  get awaitsPage(): boolean {
+  get isUnansweredGet(): boolean {
     return this.info.method === "GET" && !this.#response.headersSent;
   }
 
@@ -96,16 +96,16 @@ export class Http1Call implements HttpCall {
     const response = this.#response;
     if (response.destroyed || response.headersSent) return;
     const length = Buffer.byteLength(body);
-    response.writeHead(status, flat(headers, ["Content-Length", String(length)], this.#awaitsContinue));
+    response.writeHead(status, flattenHeaders(headers, ["Content-Length", String(length)], this.#awaitsContinue));
     response.end(body);
-    this.#backlog.wrote(this.#request.socket);
-    this.#throwAway();
+    this.#backlog.recordWrite(this.#request.socket);
+    this.#discardBody();
   }
 
   head(status: number, headers: HeaderPairs): void {
     const response = this.#response;
     if (response.destroyed || response.headersSent) return;
-    response.writeHead(status, flat(headers, [], this.#awaitsContinue));
+    response.writeHead(status, flattenHeaders(headers, [], this.#awaitsContinue));
   }
 
   write(text: string): boolean {
@@ -118,30 +118,30 @@ export class Http1Call implements HttpCall {
       process.nextTick(() => socket.uncork());
     }
     if (response.write(text)) return true;
-    process.nextTick(() => this.#backlog.wrote(this.#request.socket));
+    process.nextTick(() => this.#backlog.recordWrite(this.#request.socket));
     return false;
   }
 
-  onDrain(run: () => void): void {
-    this.#response.on("drain", run);
+  onDrain(callback: () => void): void {
+    this.#response.on("drain", callback);
   }
 
   end(): void {
     if (!this.#response.destroyed) this.#response.end();
-    this.#throwAway();
+    this.#discardBody();
   }
 
-  onGone(run: () => void): void {
-    this.#onGone = run;
+  onGone(callback: () => void): void {
+    this.#onDisconnect = callback;
   }
 
-  #throwAway(): void {
-    if (!this.#request.complete && !this.#awaitsContinue) throwAwayBody(this.#request);
+  #discardBody(): void {
+    if (!this.#request.complete && !this.#awaitsContinue) discardBody(this.#request);
   }
 }
 
 /** Node takes a flat list of names and values fastest. */
-function flat(headers: HeaderPairs, more: readonly string[], mustClose: boolean): string[] {
+function flattenHeaders(headers: HeaderPairs, more: readonly string[], mustClose: boolean): string[] {
   const list: string[] = [];
   for (const [name, value] of headers) list.push(capitalized(name), value);
   list.push(...more);

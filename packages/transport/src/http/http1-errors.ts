@@ -1,10 +1,10 @@
 type ParseError = Error & { code?: string; rawPacket?: Buffer };
 
 /** The response that Go's server sends for this parse error, or undefined if none can be sent. */
-export function answerTo(error: ParseError): string | undefined {
+export function responseForParseError(error: ParseError): string | undefined {
   switch (error.code) {
     case "HPE_HEADER_OVERFLOW":
-      return plain("431 Request Header Fields Too Large", "431 Request Header Fields Too Large");
+      return plainTextResponse("431 Request Header Fields Too Large", "431 Request Header Fields Too Large");
     case "HPE_INVALID_TRANSFER_ENCODING":
       return unknownCoding();
     case "ERR_HTTP_REQUEST_TIMEOUT":
@@ -17,20 +17,20 @@ export function answerTo(error: ParseError): string | undefined {
 
 /** A 501 that ends the connection. */
 export function unknownCoding(): string {
-  return plain("501 Not Implemented", "Unsupported transfer encoding");
+  return plainTextResponse("501 Not Implemented", "Unsupported transfer encoding");
 }
 
 /** A 400 that ends the connection. */
 export function badRequest(reason: string | undefined): string {
-  return plain("400 Bad Request", reason === undefined ? "400 Bad Request" : `400 Bad Request: ${reason}`);
+  return plainTextResponse("400 Bad Request", reason === undefined ? "400 Bad Request" : `400 Bad Request: ${reason}`);
 }
 
 /** A 503 that ends the connection. */
 export function tooManyConnections(reason: string): string {
-  return plain("503 Service Unavailable", reason);
+  return plainTextResponse("503 Service Unavailable", reason);
 }
 
-function plain(status: string, body: string): string {
+function plainTextResponse(status: string, body: string): string {
   return `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n${body}`;
 }
 

@@ -3,7 +3,7 @@ import type { Logger } from "@quorate/common";
 import { BodyQueue, type BodySource } from "./body-queue.js";
 import { capitalized } from "./header-spelling.js";
 import { type HttpHandler, type HttpInfo, type ResponseSink, runHandler, sendResponse } from "./http-handler.js";
-import { bodyError, throwAwayBody } from "./unwanted-body.js";
+import { bodyError, discardBody } from "./unwanted-body.js";
 
 /** One HTTP/1.1 request through a Fetch-style handler. */
 export class Http1Exchange implements BodySource, ResponseSink {
@@ -23,7 +23,7 @@ export class Http1Exchange implements BodySource, ResponseSink {
     const hasBody = headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
     if (hasBody) this.body = new BodyQueue(this);
     response.on("close", () => {
-      if (!response.writableFinished) this.gone();
+      if (!response.writableFinished) this.onDisconnect();
     });
     response.on("error", () => {}); // "close" follows
     request.on("error", () => {}); // Reported through `bodyFailed` or `gone`.
@@ -56,12 +56,12 @@ export class Http1Exchange implements BodySource, ResponseSink {
     this.response.on("finish", () => this.request.socket.destroySoon());
   }
 
-  private gone(): void {
+  private onDisconnect(): void {
     this.abortController.abort();
     this.body?.fail(new DOMException("the client is gone", "AbortError"));
   }
 
-  wanted(): void {
+  onDemand(): void {
     if (this.awaitsContinue) {
       this.awaitsContinue = false;
       if (!this.response.headersSent) this.response.writeContinue();
@@ -79,11 +79,11 @@ export class Http1Exchange implements BodySource, ResponseSink {
     this.request.on("end", () => this.body?.end());
   }
 
-  taken(bytes: number): void {
+  onConsumed(bytes: number): void {
     this.waitingBytes -= bytes;
   }
 
-  head(status: number, headers: readonly (readonly [string, string])[], length: number | undefined): void {
+  writeHead(status: number, headers: readonly (readonly [string, string])[], length: number | undefined): void {
     const { response } = this;
     if (response.destroyed || response.headersSent) return;
     const fields: Record<string, string | string[]> = {};
@@ -117,7 +117,7 @@ export class Http1Exchange implements BodySource, ResponseSink {
 
   end(last?: Uint8Array): void {
     if (!this.response.destroyed) this.response.end(last);
-    if (!this.request.complete && !this.awaitsContinue) throwAwayBody(this.request);
+    if (!this.request.complete && !this.awaitsContinue) discardBody(this.request);
   }
 
   abort(): void {

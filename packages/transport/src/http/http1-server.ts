@@ -5,13 +5,13 @@ import type { PeerInfo } from "../http2/engine.js";
 import type { LimitLog } from "../limit-log.js";
 import type { Limits } from "../limits.js";
 import { HeadNormalizer, normalizeInput } from "./head-normalizer.js";
-import { answerTo, badRequest, unknownCoding } from "./http1-errors.js";
+import { responseForParseError, badRequest, unknownCoding } from "./http1-errors.js";
 import { Http1Exchange } from "./http1-exchange.js";
 import { Http1Call } from "./http1-call.js";
 import type { HttpCalls } from "./http-call.js";
 import type { HttpHandler, HttpInfo } from "./http-handler.js";
 import { nodeHttp } from "./node-http.js";
-import { PipelineBound } from "./pipeline-bound.js";
+import { PipelineLimiter } from "./pipeline-limiter.js";
 import type { SocketBacklog } from "./socket-backlog.js";
 import { requestsUpgradedIf } from "./upgrade-choice.js";
 
@@ -30,7 +30,7 @@ const limitOfError: Readonly<Record<string, keyof Limits>> = {
 };
 
 /** A request that is being answered. */
-type Running = Pick<Http1Exchange, "isReadingBody" | "bodyFailed">;
+type ActiveRequest = Pick<Http1Exchange, "isReadingBody" | "bodyFailed">;
 
 /**
  * Serves HTTP/1.1 with `node:http` on sockets that the listener has accepted. Invalid requests get the same responses
@@ -43,10 +43,10 @@ export class Http1Server {
   private readonly limits: Limits;
   private server: Server | undefined;
   private readonly peers = new WeakMap<Socket, PeerInfo>();
-  private readonly pipelines = new WeakMap<Socket, PipelineBound>();
+  private readonly pipelines = new WeakMap<Socket, PipelineLimiter>();
   private readonly stopNormalizing = new WeakMap<Socket, () => void>();
   private readonly methods = new WeakMap<Socket, string>();
-  private readonly running = new Map<Socket, Running>();
+  private readonly activeRequests = new Map<Socket, ActiveRequest>();
   private readonly respondedMs = new WeakMap<Socket, number>();
   private readonly upgraded = new WeakSet<Socket>();
   private readonly ports: Http1Ports;
@@ -63,15 +63,15 @@ export class Http1Server {
   /** Serves a socket from which `bytes` have been read already. */
   accept(socket: Socket, bytes: Buffer, peer: PeerInfo): void {
     this.peers.set(socket, peer);
-    socket.on("close", () => this.running.delete(socket));
+    socket.on("close", () => this.activeRequests.delete(socket));
     const [known, method] = knownMethod(bytes);
     if (method !== undefined) this.methods.set(socket, method);
     const normalizer = new HeadNormalizer();
-    if (known.length > 0) for (const piece of normalizer.normalize(known).reverse()) socket.unshift(piece);
-    this.server ??= this.open();
+    if (known.length > 0) for (const chunk of normalizer.normalize(known).reverse()) socket.unshift(chunk);
+    this.server ??= this.createServer();
     this.server.emit("connection", socket);
     this.stopNormalizing.set(socket, normalizeInput(socket, normalizer));
-    this.pipelines.set(socket, new PipelineBound(socket));
+    this.pipelines.set(socket, new PipelineLimiter(socket));
     socket.allowHalfOpen = true;
     socket.on("end", () => this.onHalfClose(socket));
     socket.resume();
@@ -79,7 +79,7 @@ export class Http1Server {
 
   /** When its last response ended, or `initialMs` before the first. Undefined during a request, and for a WebSocket. */
   idleSinceMs(socket: Socket, initialMs: number): number | undefined {
-    if (this.running.has(socket) || this.upgraded.has(socket) || socket.writableLength > 0) return undefined;
+    if (this.activeRequests.has(socket) || this.upgraded.has(socket) || socket.writableLength > 0) return undefined;
     return this.respondedMs.get(socket) ?? initialMs;
   }
 
@@ -87,9 +87,11 @@ export class Http1Server {
    * A probe such as `printf ... | nc` half-closes and still reads the response. Otherwise a half-close is a disconnect.
    */
   private onHalfClose(socket: Socket): void {
-    const exchange = this.running.get(socket);
+    const exchange = this.activeRequests.get(socket);
     if (
-      exchange instanceof Http1Call ? exchange.awaitsPage : exchange instanceof Http1Exchange && !exchange.hasResponded
+      exchange instanceof Http1Call
+        ? exchange.isUnansweredGet
+        : exchange instanceof Http1Exchange && !exchange.hasResponded
     ) {
       const timer = this.ports.clock.after(halfClosedMs, () => socket.end());
       socket.once("close", () => timer.cancel());
@@ -97,7 +99,7 @@ export class Http1Server {
   }
 
   /** Node's server, which is made for the first connection that needs it. */
-  private open(): Server {
+  private createServer(): Server {
     const { limits } = this;
     const server = nodeHttp().createServer({
       maxHeaderSize: limits.maxHeaderListBytes,
@@ -131,9 +133,9 @@ export class Http1Server {
   private serve(request: IncomingMessage, response: ServerResponse, expectation: "none" | "continue" | "other"): void {
     const { socket } = request;
     const peer = this.peers.get(socket) as PeerInfo;
-    const refusal = refusalOf(request);
-    if (refusal !== undefined) {
-      socket.end(refusal);
+    const rejection = rejectionOf(request);
+    if (rejection !== undefined) {
+      socket.end(rejection);
       return;
     }
     if (expectation === "other" && request.headers.expect !== "") {
@@ -145,14 +147,15 @@ export class Http1Server {
     const info = infoOf(request, peer, method);
     const awaitsContinue = expectation === "continue";
     if (this.isStopping) response.shouldKeepAlive = false;
-    if (this.calls !== undefined && this.offer(this.calls, { request, response }, info, awaitsContinue)) return;
+    if (this.calls !== undefined && this.tryCallHandler(this.calls, { request, response }, info, awaitsContinue))
+      return;
     const exchange = new Http1Exchange(request, response, awaitsContinue);
-    this.remember(socket, response, exchange);
+    this.trackRequest(socket, response, exchange);
     void exchange.run(this.handler, info, this.logger);
   }
 
   /** Offers the request to the `HttpCallHandler`. @returns whether the handler accepted it. */
-  private offer(
+  private tryCallHandler(
     calls: HttpCalls,
     exchange: { request: IncomingMessage; response: ServerResponse },
     info: HttpInfo,
@@ -160,17 +163,17 @@ export class Http1Server {
   ): boolean {
     const call = new Http1Call(exchange, info, { awaitsContinue, backlog: this.ports.backlog });
     if (!calls.handle(call)) return false;
-    call.taken();
-    this.remember(exchange.request.socket, exchange.response, call);
+    call.attachListeners();
+    this.trackRequest(exchange.request.socket, exchange.response, call);
     return true;
   }
 
-  private remember(socket: Socket, response: ServerResponse, exchange: Running): void {
-    this.running.set(socket, exchange);
+  private trackRequest(socket: Socket, response: ServerResponse, exchange: ActiveRequest): void {
+    this.activeRequests.set(socket, exchange);
     this.pipelines.get(socket)?.add(response);
     response.on("close", () => {
-      if (this.running.get(socket) !== exchange) return;
-      this.running.delete(socket);
+      if (this.activeRequests.get(socket) !== exchange) return;
+      this.activeRequests.delete(socket);
       this.respondedMs.set(socket, this.ports.clock.monotonicMs());
       if (this.isStopping) socket.end();
     });
@@ -185,7 +188,7 @@ export class Http1Server {
   }
 
   private mayUpgrade(request: IncomingMessage): boolean {
-    if (this.calls === undefined || this.isStopping || refusalOf(request) !== undefined) return false;
+    if (this.calls === undefined || this.isStopping || rejectionOf(request) !== undefined) return false;
     if (request.method !== "GET" || request.headers.upgrade?.toLowerCase() !== "websocket") return false;
     return this.calls.upgrades(infoOf(request, this.peers.get(request.socket) as PeerInfo, "GET"));
   }
@@ -209,15 +212,15 @@ export class Http1Server {
   private onClientError(error: Error & { code?: string }, socket: Socket): void {
     const limit = limitOfError[error.code ?? ""];
     if (limit !== undefined && socket.writable) this.ports.limitLog.connectionClosed(limit, socket, error.message);
-    const exchange = this.running.get(socket);
+    const exchange = this.activeRequests.get(socket);
     if (exchange?.isReadingBody) return exchange.bodyFailed(error);
     if (exchange !== undefined || !socket.writable) {
       socket.destroy();
       return;
     }
-    const answer = answerTo(error);
-    if (answer === undefined) socket.destroy();
-    else socket.end(answer);
+    const response = responseForParseError(error);
+    if (response === undefined) socket.destroy();
+    else socket.end(response);
   }
 }
 
@@ -232,7 +235,7 @@ function infoOf(request: IncomingMessage, peer: PeerInfo, method: string): HttpI
 }
 
 /** The error response for a request that Go's server rejects but Node's accepts. */
-function refusalOf(request: IncomingMessage): string | undefined {
+function rejectionOf(request: IncomingMessage): string | undefined {
   const coding = request.headers["transfer-encoding"];
   if (coding !== undefined && coding.toLowerCase() !== "chunked") return unknownCoding();
   if (request.httpVersion === "1.0") return undefined;

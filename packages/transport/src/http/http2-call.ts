@@ -10,7 +10,7 @@ const continueBlock = encodeHeaders([[":status", "100"]]);
 export const chunkOverhead = 256;
 
 /** A body may be this much larger than the gRPC message that it encodes. */
-const jsonPerMessage = 2;
+const jsonSizeFactor = 2;
 
 /** Implements `HttpCall`, the low-level alternative to the Fetch API, for one HTTP/2 request. */
 export class Http2Call implements HttpCall, StreamConsumer {
@@ -29,7 +29,7 @@ export class Http2Call implements HttpCall, StreamConsumer {
    */
   #isMessage = false;
   #onDrain: (() => void) | undefined;
-  #onGone: (() => void) | undefined;
+  #onDisconnect: (() => void) | undefined;
 
   constructor(stream: Stream, request: { info: HttpInfo; headers: HeaderPairs }, options: { isEnded: boolean }) {
     this.info = request.info;
@@ -42,7 +42,7 @@ export class Http2Call implements HttpCall, StreamConsumer {
 
   readBody(reader: BodyReader): void {
     this.#reader = reader;
-    if (this.#awaitsContinue && !this.#stream.isHeadSent) this.#stream.sendInterim(continueBlock);
+    if (this.#awaitsContinue && !this.#stream.areHeadersSent) this.#stream.sendInterim(continueBlock);
     this.#awaitsContinue = false;
     this.#expectBody();
     this.resumeBody();
@@ -50,7 +50,7 @@ export class Http2Call implements HttpCall, StreamConsumer {
 
   #expectBody(): void {
     const stream = this.#stream;
-    const bytesMax = jsonPerMessage * stream.connection.engine.limits.maxReceiveBytes;
+    const bytesMax = jsonSizeFactor * stream.connection.engine.limits.maxReceiveBytes;
     this.#isMessage = !this.#isEnded && stream.contentLength > 0 && stream.contentLength <= bytesMax;
     if (!this.#isMessage) return;
     stream.expectMessage(stream.contentLength);
@@ -61,13 +61,13 @@ export class Http2Call implements HttpCall, StreamConsumer {
     this.#isPaused = false;
     while (this.#waiting.length > 0 && !this.#isPaused) {
       const chunk = this.#waiting.shift() as Uint8Array;
-      this.#stream.connection.hold(-chunk.length - chunkOverhead);
-      this.#hand(chunk);
+      this.#stream.connection.reserveBytes(-chunk.length - chunkOverhead);
+      this.#deliver(chunk);
     }
     if (this.#isEnded && this.#waiting.length === 0 && !this.#isPaused) this.#endBody();
   }
 
-  #hand(chunk: Uint8Array): void {
+  #deliver(chunk: Uint8Array): void {
     if (!this.#isMessage) this.#stream.consumed(chunk.length);
     if (this.#reader?.chunk(chunk) === false) this.#isPaused = true;
   }
@@ -79,13 +79,13 @@ export class Http2Call implements HttpCall, StreamConsumer {
   }
 
   onData(bytes: Buffer, start: number, end: number): void {
-    if (!this.#isPaused) return this.#hand(bytes.subarray(start, end));
+    if (!this.#isPaused) return this.#deliver(bytes.subarray(start, end));
     const { connection } = this.#stream;
-    if (connection.hold(end - start + chunkOverhead)) {
+    if (connection.reserveBytes(end - start + chunkOverhead)) {
       this.#waiting.push(Uint8Array.prototype.slice.call(bytes, start, end));
       return;
     }
-    connection.hold(start - end - chunkOverhead);
+    connection.reserveBytes(start - end - chunkOverhead);
     this.#stream.reset(ErrorCode.ENHANCE_YOUR_CALM);
   }
 
@@ -107,10 +107,10 @@ export class Http2Call implements HttpCall, StreamConsumer {
     const reader = this.#reader;
     this.#reader = undefined;
     reader?.fail(new DOMException("the client is gone", "AbortError"));
-    this.#onGone?.();
+    this.#onDisconnect?.();
   }
 
-  onRoom(): void {
+  onWritable(): void {
     this.#onDrain?.();
   }
 
@@ -122,8 +122,8 @@ export class Http2Call implements HttpCall, StreamConsumer {
   }
 
   head(status: number, headers: HeaderPairs): void {
-    if (!this.#stream.isHeadSent)
-      this.#stream.sendHead(encodeHeaders([[":status", String(status)], ...headers]), false);
+    if (!this.#stream.areHeadersSent)
+      this.#stream.sendHeaders(encodeHeaders([[":status", String(status)], ...headers]), false);
   }
 
   write(text: string): boolean {
@@ -132,8 +132,8 @@ export class Http2Call implements HttpCall, StreamConsumer {
     return this.#stream.push();
   }
 
-  onDrain(run: () => void): void {
-    this.#onDrain = run;
+  onDrain(callback: () => void): void {
+    this.#onDrain = callback;
   }
 
   end(): void {
@@ -146,13 +146,13 @@ export class Http2Call implements HttpCall, StreamConsumer {
     this.#isPaused = false;
   }
 
-  onGone(run: () => void): void {
-    this.#onGone = run;
+  onGone(callback: () => void): void {
+    this.#onDisconnect = callback;
   }
 
   #dropWaiting(): void {
     for (const chunk of this.#waiting.splice(0)) {
-      this.#stream.connection.hold(-chunk.length - chunkOverhead);
+      this.#stream.connection.reserveBytes(-chunk.length - chunkOverhead);
       this.#stream.consumed(chunk.length);
     }
   }

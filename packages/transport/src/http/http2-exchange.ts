@@ -63,7 +63,7 @@ class HttpExchange implements StreamConsumer, BodySource, ResponseSink {
   private readonly stream: Stream;
   private readonly abortController = new AbortController();
   private readonly body: BodyQueue | undefined;
-  private room: (() => void) | undefined;
+  private resolveDrain: (() => void) | undefined;
   private isHead = false;
   private awaitsContinue = false;
 
@@ -85,22 +85,22 @@ class HttpExchange implements StreamConsumer, BodySource, ResponseSink {
     await sendResponse(response, this, signal);
   }
 
-  wanted(): void {
+  onDemand(): void {
     if (!this.awaitsContinue) return; // Otherwise flow control alone paces the client.
     this.awaitsContinue = false;
-    if (!this.stream.isHeadSent) this.stream.sendInterim(continueBlock);
+    if (!this.stream.areHeadersSent) this.stream.sendInterim(continueBlock);
   }
 
-  taken(bytes: number): void {
-    this.stream.connection.hold(-bytes - chunkOverhead);
+  onConsumed(bytes: number): void {
+    this.stream.connection.reserveBytes(-bytes - chunkOverhead);
     this.stream.consumed(bytes);
   }
 
   onData(bytes: Buffer, start: number, end: number): void {
-    if (this.stream.connection.hold(end - start + chunkOverhead))
+    if (this.stream.connection.reserveBytes(end - start + chunkOverhead))
       this.body?.push(Uint8Array.prototype.slice.call(bytes, start, end));
     else {
-      this.stream.connection.hold(start - end - chunkOverhead);
+      this.stream.connection.reserveBytes(start - end - chunkOverhead);
       this.stream.reset(ErrorCode.ENHANCE_YOUR_CALM);
     }
   }
@@ -112,22 +112,22 @@ class HttpExchange implements StreamConsumer, BodySource, ResponseSink {
   onAbort(): void {
     this.abortController.abort();
     this.body?.fail(new DOMException("the client is gone", "AbortError"));
-    this.onRoom();
+    this.onWritable();
   }
 
-  onRoom(): void {
-    this.room?.();
-    this.room = undefined;
+  onWritable(): void {
+    this.resolveDrain?.();
+    this.resolveDrain = undefined;
   }
 
-  head(status: number, headers: readonly (readonly [string, string])[], length: number | undefined): void {
+  writeHead(status: number, headers: readonly (readonly [string, string])[], length: number | undefined): void {
     const fields: (readonly [string, string])[] = [[":status", String(status)]];
     for (const field of headers) if (!connectionHeaders.has(field[0])) fields.push(field);
     const isBodyless = status === 204 || status === 304;
     if (length !== undefined && !isBodyless && !headers.some(([name]) => name === "content-length")) {
       fields.push(["content-length", String(length)]);
     }
-    this.stream.sendHead(encodeHeaders(fields), false);
+    this.stream.sendHeaders(encodeHeaders(fields), false);
   }
 
   write(chunk: Uint8Array): Promise<void> | undefined {
@@ -135,7 +135,7 @@ class HttpExchange implements StreamConsumer, BodySource, ResponseSink {
     this.stream.write(chunk);
     if (this.stream.push()) return undefined;
     return new Promise((resolve) => {
-      this.room = resolve;
+      this.resolveDrain = resolve;
     });
   }
 

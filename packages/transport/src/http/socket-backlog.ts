@@ -20,16 +20,16 @@ export class SocketBacklog {
   }
 
   /** To be called after a write. It counts until the socket has drained. */
-  wrote(socket: Socket): void {
+  recordWrite(socket: Socket): void {
     if (!socket.writableNeedDrain) return;
     const known = this.#sockets.get(socket);
     if (known === undefined) {
-      const forget = (): void => {
-        socket.off("drain", forget).off("close", forget);
-        this.forget(socket);
+      const remove = (): void => {
+        socket.off("drain", remove).off("close", remove);
+        this.remove(socket);
       };
       // Before the handler's own listener, which writes again.
-      socket.prependListener("drain", forget).on("close", forget);
+      socket.prependListener("drain", remove).on("close", remove);
     }
     // Text is held twice: as a string, and encoded.
     const queuedBytes = 2 * socket.writableLength;
@@ -37,7 +37,7 @@ export class SocketBacklog {
     this.#changed(queuedBytes - (known?.queuedBytes ?? 0));
   }
 
-  forget(socket: Socket): void {
+  remove(socket: Socket): void {
     const known = this.#sockets.get(socket);
     if (known === undefined) return;
     this.#sockets.delete(socket);

@@ -5,7 +5,7 @@ import { withCode } from "@quorate/common/internal";
 const unwantedBytesMax = 256 * 1024;
 
 /** Discards the rest of an unread body, so that the connection can be reused. A long body closes the connection. */
-export function throwAwayBody(request: IncomingMessage): void {
+export function discardBody(request: IncomingMessage): void {
   let left = unwantedBytesMax;
   request.on("data", (chunk: Buffer) => {
     left -= chunk.length;

@@ -27,7 +27,7 @@ export function openWebSocket(
       if (code === "WS_ERR_UNSUPPORTED_MESSAGE_LENGTH")
         limits.log.connectionClosed("webSocketBytesMax", upgrade.info, message);
     });
-    const call = new WebSocketCall(socket, upgrade, () => limits.backlog.wrote(upgrade.socket));
+    const call = new WebSocketCall(socket, upgrade, () => limits.backlog.recordWrite(upgrade.socket));
     if (!calls(call)) call.end();
   });
 }
@@ -39,16 +39,16 @@ export function openWebSocket(
 class WebSocketCall implements HttpCall {
   readonly info: HttpInfo;
   readonly #socket: WebSocket;
-  readonly #wrote: () => void;
+  readonly #onWrite: () => void;
   readonly #request: IncomingMessage;
   #reader: BodyReader | undefined;
   #onDrain: (() => void) | undefined;
-  #onGone: (() => void) | undefined;
+  #onDisconnect: (() => void) | undefined;
   #isFull = false;
   #isEnded = false;
 
-  constructor(socket: WebSocket, { request, info }: Upgrade, wrote: () => void) {
-    this.#wrote = wrote;
+  constructor(socket: WebSocket, { request, info }: Upgrade, onWrite: () => void) {
+    this.#onWrite = onWrite;
     this.#socket = socket;
     this.#request = request;
     this.info = { ...info, method: "POST", isWebSocket: true };
@@ -60,7 +60,7 @@ class WebSocketCall implements HttpCall {
       if (this.#isEnded) return;
       this.#isEnded = true;
       this.#reader?.fail(new DOMException("the client is gone", "AbortError"));
-      this.#onGone?.();
+      this.#onDisconnect?.();
     });
   }
 
@@ -89,7 +89,7 @@ class WebSocketCall implements HttpCall {
   write(text: string, { isPart } = { isPart: false }): boolean {
     if (this.#isEnded) return true;
     this.#socket.send(isPart ? text : text.trimEnd(), { fin: !isPart }, () => this.#sent());
-    this.#wrote();
+    this.#onWrite();
     this.#isFull ||= this.#socket.bufferedAmount > highWaterBytes;
     return !this.#isFull;
   }
@@ -100,8 +100,8 @@ class WebSocketCall implements HttpCall {
     this.#onDrain?.();
   }
 
-  onDrain(run: () => void): void {
-    this.#onDrain = run;
+  onDrain(callback: () => void): void {
+    this.#onDrain = callback;
   }
 
   end(): void {
@@ -109,7 +109,7 @@ class WebSocketCall implements HttpCall {
     this.#socket.close();
   }
 
-  onGone(run: () => void): void {
-    this.#onGone = run;
+  onGone(callback: () => void): void {
+    this.#onDisconnect = callback;
   }
 }

@@ -1,5 +1,5 @@
 import type { Limits } from "../limits.js";
-import { Bucket } from "./bucket.js";
+import { LeakyBucket } from "./leaky-bucket.js";
 import { LimitError } from "./protocol.js";
 
 const rememberedResets = 256;
@@ -12,27 +12,28 @@ const followUpsPerEvent = 2;
  * data. The server's own output earns the client an allowance of follow-up frames, which are not counted.
  */
 export class AbuseGuard {
-  private readonly resets: Bucket;
-  private readonly idleFrames: Bucket;
-  private readonly recent: Set<number> = new Set();
+  private readonly resets: LeakyBucket;
+  private readonly idleFrames: LeakyBucket;
+  private readonly recentlyResetIds: Set<number> = new Set();
   /** The highest id that has left `recent`. */
-  private forgottenId = 0;
+  private highestEvictedId = 0;
   /** Follow-up frames that the peer may still send. A slow reader sends them much later, all at once. */
-  private followUps = 0;
+  private followUpAllowance = 0;
 
   constructor(limits: Limits) {
-    this.resets = new Bucket({ burst: limits.resetBurst, perSecond: limits.resetsPerSecond });
-    this.idleFrames = new Bucket({ burst: limits.idleFrameBurst, perSecond: limits.idleFramesPerSecond });
+    this.resets = new LeakyBucket({ burst: limits.resetBurst, perSecond: limits.resetsPerSecond });
+    this.idleFrames = new LeakyBucket({ burst: limits.idleFrameBurst, perSecond: limits.idleFramesPerSecond });
   }
 
   /** A stream was reset by the peer, or by us for something that the peer did. @throws LimitError when that is one too many. */
   countReset(nowMs: number): void {
-    if (this.resets.isOverflowing(nowMs)) throw new LimitError("resetBurst", "too many resets");
+    if (this.resets.addAndCheckOverflow(nowMs)) throw new LimitError("resetBurst", "too many resets");
   }
 
   /** A frame that carries nothing; `weight` says how many of them it is worth. @throws LimitError when that is one too many. */
   countIdleFrame(nowMs: number, weight = 1): void {
-    if (this.idleFrames.isOverflowing(nowMs, weight)) throw new LimitError("idleFrameBurst", "too many idle frames");
+    if (this.idleFrames.addAndCheckOverflow(nowMs, weight))
+      throw new LimitError("idleFrameBurst", "too many idle frames");
   }
 
   /**
@@ -40,36 +41,36 @@ export class AbuseGuard {
    * response. It counts as an idle frame only if the follow-up allowance is used up.
    */
   countFollowUp(nowMs: number, weight = 1): void {
-    if (this.followUps >= weight) this.followUps -= weight;
+    if (this.followUpAllowance >= weight) this.followUpAllowance -= weight;
     else this.countIdleFrame(nowMs, weight);
   }
 
   /** We have sent something to which the peer may react. */
   expectFollowUp(): void {
-    this.followUps += followUpsPerEvent;
+    this.followUpAllowance += followUpsPerEvent;
   }
 
   /** A completed call refunds one reset. Legitimate clients complete far more calls than they reset. */
-  completed(): void {
-    this.resets.forgive();
+  onCallCompleted(): void {
+    this.resets.refund();
   }
 
   /** A non-empty DATA frame refunds one idle frame. */
-  carried(): void {
-    this.idleFrames.forgive();
+  onDataReceived(): void {
+    this.idleFrames.refund();
   }
 
   /** Remembers a stream that the server has reset, so that its frames in flight are ignored. */
-  resetByUs(id: number): void {
-    this.recent.add(id);
-    if (this.recent.size <= rememberedResets) return;
-    const oldest = this.recent.values().next().value as number;
-    this.recent.delete(oldest);
-    this.forgottenId = Math.max(this.forgottenId, oldest);
+  recordLocalReset(id: number): void {
+    this.recentlyResetIds.add(id);
+    if (this.recentlyResetIds.size <= rememberedResets) return;
+    const oldest = this.recentlyResetIds.values().next().value as number;
+    this.recentlyResetIds.delete(oldest);
+    this.highestEvictedId = Math.max(this.highestEvictedId, oldest);
   }
 
   /** Errs towards true for old streams: thousands may be reset while their frames are in flight. */
-  wasResetByUs(id: number): boolean {
-    return id <= this.forgottenId || this.recent.has(id);
+  wasResetLocally(id: number): boolean {
+    return id <= this.highestEvictedId || this.recentlyResetIds.has(id);
   }
 }

@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/common";
 import type { Limits } from "../limits.js";
-import type { Wheel, WheelEntry } from "../wheel.js";
+import type { TimingWheel, WheelEntry } from "../timing-wheel.js";
 
 /** The connection of a request, as far as admission needs it. */
 export interface Sender {
@@ -9,7 +9,7 @@ export interface Sender {
 }
 
 /** A stream whose current message is larger than its window. */
-export interface Applicant {
+export interface AdmissionCandidate {
   readonly connection: Sender;
   /** Opens the window for the whole message. */
   admit(): void;
@@ -27,9 +27,9 @@ type Grant = {
 };
 
 /** The large requests of one connection. */
-type Account = {
-  readonly waiting: Map<Applicant, number>;
-  readonly grants: Map<Applicant, Grant>;
+type ConnectionAccount = {
+  readonly waiting: Map<AdmissionCandidate, number>;
+  readonly grants: Map<AdmissionCandidate, Grant>;
   grantedBytes: number;
   /** `Sender.dataBytes` at the last sweep. */
   dataBytes: number;
@@ -56,51 +56,51 @@ export class Admission implements WheelEntry {
   expiresMs = 0;
   readonly #limits: Limits;
   readonly #clock: Clock;
-  readonly #wheel: Wheel;
-  readonly #accounts = new Map<Sender, Account>();
+  readonly #wheel: TimingWheel;
+  readonly #accounts = new Map<Sender, ConnectionAccount>();
   /** Accounts with waiting messages, the next one first. */
-  readonly #turns = new Set<Account>();
+  readonly #roundRobin = new Set<ConnectionAccount>();
   #activeBytes = 0;
   #grantedBytes = 0;
 
-  constructor(limits: Limits, ports: { clock: Clock; wheel: Wheel }) {
+  constructor(limits: Limits, ports: { clock: Clock; wheel: TimingWheel }) {
     this.#limits = limits;
     this.#clock = ports.clock;
     this.#wheel = ports.wheel;
   }
 
   /** Queues a message of `bytes`. `admit` may run before this returns. */
-  request(applicant: Applicant, bytes: number): void {
-    const account = this.#accountOf(applicant.connection);
-    account.waiting.set(applicant, bytes);
-    this.#turns.add(account);
+  request(candidate: AdmissionCandidate, bytes: number): void {
+    const account = this.#accountOf(candidate.connection);
+    account.waiting.set(candidate, bytes);
+    this.#roundRobin.add(account);
     this.#admitWaiting();
-    this.#planSweep();
+    this.#scheduleSweep();
   }
 
   /** The message is complete. It counts until `release`, so that a slow disk slows clients down. */
-  received(applicant: Applicant): void {
-    const grant = this.#accounts.get(applicant.connection)?.grants.get(applicant);
-    if (grant === undefined) return this.release(applicant); // it was sent before a smaller window took effect
+  received(candidate: AdmissionCandidate): void {
+    const grant = this.#accounts.get(candidate.connection)?.grants.get(candidate);
+    if (grant === undefined) return this.release(candidate); // it was sent before a smaller window took effect
     grant.isReceived = true;
     grant.sinceMs = this.#clock.monotonicMs();
     this.#setActive(grant, true);
   }
 
   /** The message no longer waits or occupies memory. */
-  release(applicant: Applicant): void {
-    const account = this.#accounts.get(applicant.connection);
+  release(candidate: AdmissionCandidate): void {
+    const account = this.#accounts.get(candidate.connection);
     if (account === undefined) return;
-    account.waiting.delete(applicant);
-    if (account.waiting.size === 0) this.#turns.delete(account);
-    const grant = account.grants.get(applicant);
+    account.waiting.delete(candidate);
+    if (account.waiting.size === 0) this.#roundRobin.delete(account);
+    const grant = account.grants.get(candidate);
     if (grant !== undefined) {
-      account.grants.delete(applicant);
+      account.grants.delete(candidate);
       this.#setActive(grant, false);
       account.grantedBytes -= grant.bytes;
       this.#grantedBytes -= grant.bytes;
     }
-    if (account.waiting.size + account.grants.size === 0) this.#accounts.delete(applicant.connection);
+    if (account.waiting.size + account.grants.size === 0) this.#accounts.delete(candidate.connection);
     if (grant !== undefined) this.#admitWaiting();
   }
 
@@ -108,48 +108,48 @@ export class Admission implements WheelEntry {
   onExpire(): void {
     const nowMs = this.#clock.monotonicMs();
     const { stalledRequestMs } = this.#limits;
-    const overdue: Applicant[] = [];
-    const stalled: Applicant[] = [];
+    const overdue: AdmissionCandidate[] = [];
+    const stalled: AdmissionCandidate[] = [];
     for (const [{ dataBytes }, account] of this.#accounts) {
       const delivered = dataBytes - account.dataBytes;
       account.dataBytes = dataBytes;
       if (delivered > 0) account.progressMs = nowMs;
-      for (const [applicant, grant] of account.grants) {
+      for (const [candidate, grant] of account.grants) {
         const ageMs = nowMs - grant.sinceMs;
         if (grant.isReceived) {
-          if (ageMs >= stalledRequestMs) overdue.push(applicant); // such as a wait for a lock
+          if (ageMs >= stalledRequestMs) overdue.push(candidate); // such as a wait for a lock
         } else if (ageMs >= sweepMs) {
           this.#setActive(grant, delivered >= fastBytesMin);
-          if (Math.min(ageMs, nowMs - account.progressMs) >= stalledRequestMs) stalled.push(applicant);
+          if (Math.min(ageMs, nowMs - account.progressMs) >= stalledRequestMs) stalled.push(candidate);
         }
       }
     }
-    for (const applicant of overdue) this.release(applicant);
-    for (const applicant of stalled) {
+    for (const candidate of overdue) this.release(candidate);
+    for (const candidate of stalled) {
       if (this.#admitWaiting() !== "out-of-memory") break;
-      applicant.evict();
+      candidate.evict();
     }
     this.#admitWaiting();
-    this.#planSweep();
+    this.#scheduleSweep();
   }
 
   /** @returns "out-of-memory" when the next message waits for the listener's total. */
   #admitWaiting(): "out-of-memory" | undefined {
     const { admittedBytes, heldBytesPerConnection, heldBytesTotal } = this.#limits;
-    for (const account of this.#turns) {
-      const [applicant, bytes] = account.waiting.entries().next().value as [Applicant, number];
+    for (const account of this.#roundRobin) {
+      const [candidate, bytes] = account.waiting.entries().next().value as [AdmissionCandidate, number];
       if (!fits(bytes, account.grantedBytes, heldBytesPerConnection / 4)) continue;
       if (!fits(bytes, this.#grantedBytes, heldBytesTotal / 2)) return "out-of-memory";
       if (!fits(bytes, this.#activeBytes, admittedBytes)) return undefined;
-      account.waiting.delete(applicant);
-      this.#turns.delete(account);
-      if (account.waiting.size > 0) this.#turns.add(account); // this loop reaches it again, last
+      account.waiting.delete(candidate);
+      this.#roundRobin.delete(account);
+      if (account.waiting.size > 0) this.#roundRobin.add(account); // this loop reaches it again, last
       const grant = { bytes, isReceived: false, isActive: false, sinceMs: this.#clock.monotonicMs() };
-      account.grants.set(applicant, grant);
+      account.grants.set(candidate, grant);
       account.grantedBytes += bytes;
       this.#grantedBytes += bytes;
       this.#setActive(grant, true);
-      applicant.admit();
+      candidate.admit();
     }
     return undefined;
   }
@@ -159,7 +159,7 @@ export class Admission implements WheelEntry {
     grant.isActive = isActive;
   }
 
-  #accountOf(sender: Sender): Account {
+  #accountOf(sender: Sender): ConnectionAccount {
     let account = this.#accounts.get(sender);
     if (account === undefined) {
       const progress = { dataBytes: sender.dataBytes, progressMs: this.#clock.monotonicMs() };
@@ -169,7 +169,7 @@ export class Admission implements WheelEntry {
     return account;
   }
 
-  #planSweep(): void {
+  #scheduleSweep(): void {
     if (this.wheelSlot >= 0 || this.#accounts.size === 0) return;
     this.expiresMs = this.#clock.monotonicMs() + sweepMs;
     this.#wheel.add(this);

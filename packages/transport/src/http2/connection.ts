@@ -1,13 +1,13 @@
 import { IdMap } from "@quorate/common";
-import type { WheelEntry } from "../wheel.js";
+import type { WheelEntry } from "../timing-wheel.js";
 import { HpackDecoder } from "../hpack/hpack-decoder.js";
 import type { Limits } from "../limits.js";
 import { AbuseGuard } from "./abuse-guard.js";
 import type { Application } from "./application.js";
-import { BlockCache } from "./block-cache.js";
+import { HeaderBlockCache } from "./header-block-cache.js";
 import type { Engine, PeerInfo } from "./engine.js";
 import { KeepAlive, noKeepAlive } from "./keep-alive.js";
-import { Output, ReplyBlocks, type Wire } from "./output.js";
+import { Output, ResponseHeaderBlocks, type Wire } from "./output.js";
 import {
   ConnectionError,
   defaultFrameBytes,
@@ -28,7 +28,7 @@ const throttleMs = 1000;
 /** A slow upload gets a window update this often, so that its client does not take the silence for a dead server. */
 const acknowledgeMs = 1000;
 /** A smaller DATA frame earns no follow-up allowance, since it suggests a client that opens its window bytewise. */
-const sliverBytes = 16;
+const tinyFrameBytes = 16;
 
 /** How far a connection has come towards its end. */
 export type ConnectionPhase = "open" | "draining" | "closing" | "closed";
@@ -43,9 +43,9 @@ export class Connection implements WheelEntry, StreamHost {
   readonly wire: Wire;
   readonly peer: PeerInfo;
   readonly output: Output;
-  readonly blocks: ReplyBlocks = new ReplyBlocks();
+  readonly responseBlocks: ResponseHeaderBlocks = new ResponseHeaderBlocks();
   readonly decoder: HpackDecoder;
-  readonly cache: BlockCache = new BlockCache();
+  readonly cache: HeaderBlockCache = new HeaderBlockCache();
   readonly streams: IdMap<Stream> = new IdMap();
   readonly guard: AbuseGuard;
   readonly keepAlive: KeepAlive;
@@ -54,7 +54,7 @@ export class Connection implements WheelEntry, StreamHost {
   nowMs: number;
   openedMs: number;
   /** When it was opened, or its last stream ended. */
-  private usedMs: number;
+  private lastUsedMs: number;
   hasSettings = false;
   lastStreamId = 0;
   /** Streams above this are ignored once GOAWAY has said so. */
@@ -82,22 +82,22 @@ export class Connection implements WheelEntry, StreamHost {
   wheelPrevious: WheelEntry | undefined = undefined;
   wheelSlot = -1;
   expiresMs = 0;
-  isFlushPlanned = false;
+  isFlushScheduled = false;
   /** Runs once, when the connection is over. */
   onClosed: (() => void) | undefined;
   onPumped: (() => void) | undefined;
   /** A read is being parsed: output leaves at its end. */
   isReading = false;
   private isPaused = false;
-  private countedOut = 0;
-  private waiting: Stream[] = [];
+  private countedBytesOut = 0;
+  private blockedStreams: Stream[] = [];
 
   constructor(engine: Engine, application: Application, wire: Wire, peer: PeerInfo) {
     this.engine = engine;
     this.application = application;
     this.wire = wire;
     this.peer = peer;
-    this.output = new Output(wire, engine.pool, () => this.written());
+    this.output = new Output(wire, engine.pool, () => this.onWritten());
     const { limits } = engine;
     this.decoder = new HpackDecoder({
       tableBytesMax: limits.headerTableBytes,
@@ -106,14 +106,14 @@ export class Connection implements WheelEntry, StreamHost {
     this.guard = new AbuseGuard(limits);
     this.nowMs = engine.clock.monotonicMs();
     this.openedMs = this.nowMs;
-    this.usedMs = this.nowMs;
+    this.lastUsedMs = this.nowMs;
     this.acknowledgedMs = this.nowMs;
     this.initialWindow = limits.initialWindowBytes;
     this.keepAlive = new KeepAlive(peer.isTls && engine.keepAliveOverTls === false ? noKeepAlive : limits, this.nowMs);
     this.output.frame(FrameType.SETTINGS, 0, 0, settingsPayload(limits));
     this.writeWindowUpdate(0, limits.connectionWindowBytes - defaultWindow);
     this.receiveWindow = limits.connectionWindowBytes;
-    this.plan();
+    this.scheduleTimer();
   }
 
   /** True once the connection is closing or closed. Further input is ignored. */
@@ -123,35 +123,35 @@ export class Connection implements WheelEntry, StreamHost {
 
   /** Undefined while it has a stream or unsent output. Pings do not count as use. */
   get idleSinceMs(): number | undefined {
-    return this.streams.size > 0 || this.output.backlog > 0 ? undefined : this.usedMs;
+    return this.streams.size > 0 || this.output.backlog > 0 ? undefined : this.lastUsedMs;
   }
 
   /** Bytes have come from the peer and are about to be parsed. */
   beginRead(bytes: number): void {
     this.nowMs = this.engine.clock.monotonicMs();
     this.engine.counts.bytesIn += bytes;
-    this.keepAlive.heard(this.nowMs);
+    this.keepAlive.onBytesReceived(this.nowMs);
     this.isReading = true;
   }
 
   // --- Sending -------------------------------------------------------------------------------------------------------------
 
   /** Ensures that the output is flushed at the end of the current read or event loop iteration. */
-  touch(): void {
-    if (!this.isReading && !this.isFlushPlanned) {
-      this.isFlushPlanned = true;
+  scheduleFlush(): void {
+    if (!this.isReading && !this.isFlushScheduled) {
+      this.isFlushScheduled = true;
       this.engine.flushLater(this);
     }
   }
 
   /** Writes the buffered output, and pauses reading if the peer is not reading its responses. */
   flush(): void {
-    this.isFlushPlanned = false;
+    this.isFlushScheduled = false;
     if (this.phase === "closed") return;
-    if (this.waiting.length > 0 || this.isPaused) this.output.flush();
-    else this.output.flushQuietly();
-    this.engine.counts.bytesOut += this.output.total - this.countedOut;
-    this.countedOut = this.output.total;
+    if (this.blockedStreams.length > 0 || this.isPaused) this.output.flush();
+    else this.output.flushWithoutCallback();
+    this.engine.counts.bytesOut += this.output.total - this.countedBytesOut;
+    this.countedBytesOut = this.output.total;
     if (!this.isPaused && this.output.backlog > this.engine.limits.socketStopReadingBytes) {
       this.isPaused = true;
       this.wire.pause();
@@ -159,53 +159,53 @@ export class Connection implements WheelEntry, StreamHost {
   }
 
   /** Called when a socket write has completed. Resumes reading and blocked streams if the backlog allows. */
-  private written(): void {
+  private onWritten(): void {
     if (this.isPaused && this.output.backlog * 2 <= this.engine.limits.socketStopReadingBytes) {
       this.isPaused = false;
       this.wire.resume();
     }
-    if (this.waiting.length === 0 || !this.canSend()) return;
+    if (this.blockedStreams.length === 0 || !this.canSend()) return;
     this.pumpWaiting();
     if (!this.isReading) this.flush();
   }
 
   writeHeaders(id: number, block: Uint8Array, isLast: boolean): void {
     const { output } = this;
-    const update = this.blocks.takeSizeUpdate();
-    const whole = update === undefined ? block : Buffer.concat([update, block]);
+    const update = this.responseBlocks.takeSizeUpdate();
+    const fullBlock = update === undefined ? block : Buffer.concat([update, block]);
     const max = this.peerFrameBytes;
     let flags = isLast ? Flag.END_STREAM : 0;
     let type: number = FrameType.HEADERS;
     let at = 0;
     do {
-      const size = Math.min(max, whole.length - at);
-      if (at + size === whole.length) flags |= Flag.END_HEADERS;
-      output.frame(type, flags, id, size === whole.length ? whole : whole.subarray(at, at + size));
+      const size = Math.min(max, fullBlock.length - at);
+      if (at + size === fullBlock.length) flags |= Flag.END_HEADERS;
+      output.frame(type, flags, id, size === fullBlock.length ? fullBlock : fullBlock.subarray(at, at + size));
       at += size;
       type = FrameType.CONTINUATION;
       flags = 0;
-    } while (at < whole.length);
-    this.spoke();
+    } while (at < fullBlock.length);
+    this.onResponseFrameWritten();
   }
 
   /** HEADERS or DATA have been written into the output. */
-  spoke(): void {
-    this.keepAlive.spoke();
-    this.touch();
+  onResponseFrameWritten(): void {
+    this.keepAlive.onResponseFrameWritten();
+    this.scheduleFlush();
   }
 
   writeReset(id: number, code: number): void {
     this.output.numberFrame(FrameType.RST_STREAM, id, code);
-    this.guard.resetByUs(id);
+    this.guard.recordLocalReset(id);
     this.guard.expectFollowUp();
     this.engine.counts.resetsByUs++;
-    this.touch();
+    this.scheduleFlush();
   }
 
   writeWindowUpdate(id: number, increment: number): void {
     if (increment <= 0 || this.isEnding) return;
     this.output.numberFrame(FrameType.WINDOW_UPDATE, id, increment);
-    this.touch();
+    this.scheduleFlush();
   }
 
   /** Sends as much of a stream's queue as windows and socket take. */
@@ -213,7 +213,7 @@ export class Connection implements WheelEntry, StreamHost {
     while (stream.queuedBytes > 0 && !stream.isLocalClosed) {
       if (stream.sendWindow <= 0) return; // The stream's next WINDOW_UPDATE calls `pump` again.
       if (!this.canSend()) {
-        this.wait(stream);
+        this.enqueueBlocked(stream);
         return;
       }
       this.writeData(stream);
@@ -233,37 +233,37 @@ export class Connection implements WheelEntry, StreamHost {
     stream.sendWindow -= length;
     this.sendWindow -= length;
     this.stalledSinceMs = this.engine.clock.monotonicMs();
-    if (length >= sliverBytes) this.guard.expectFollowUp();
-    this.spoke();
+    if (length >= tinyFrameBytes) this.guard.expectFollowUp();
+    this.onResponseFrameWritten();
     if (isLast) stream.closeLocal();
-    else if (stream.queuedBytes === 0) stream.drained();
+    else if (stream.queuedBytes === 0) stream.onQueueDrained();
     else stream.checkLowWater();
   }
 
-  private wait(stream: Stream): void {
+  private enqueueBlocked(stream: Stream): void {
     if (stream.isWaiting) return;
     stream.isWaiting = true;
-    this.waiting.push(stream);
+    this.blockedStreams.push(stream);
   }
 
   /** Sends one frame of each blocked stream, round-robin, while the connection's window and the socket allow. */
   pumpWaiting(): void {
-    let turn = this.waiting;
-    while (turn.length > 0 && this.canSend()) {
-      this.waiting = [];
-      for (const stream of turn) {
+    let round = this.blockedStreams;
+    while (round.length > 0 && this.canSend()) {
+      this.blockedStreams = [];
+      for (const stream of round) {
         stream.isWaiting = false;
         if (stream.isLocalClosed || stream.queuedBytes === 0 || stream.sendWindow <= 0) continue;
         if (this.canSend()) this.writeData(stream);
-        if (stream.queuedBytes > 0 && stream.sendWindow > 0) this.wait(stream);
+        if (stream.queuedBytes > 0 && stream.sendWindow > 0) this.enqueueBlocked(stream);
       }
-      turn = this.waiting;
+      round = this.blockedStreams;
     }
     this.onPumped?.();
   }
 
   get isBlocked(): boolean {
-    return this.waiting.length > 0;
+    return this.blockedStreams.length > 0;
   }
 
   /** Adjusts the counts of unsent response bytes. `bytes` is negative when they are sent or dropped. */
@@ -286,8 +286,8 @@ export class Connection implements WheelEntry, StreamHost {
    * Handles an excess of unsent bytes. If this connection is over its own limit, `stream` is reset. Otherwise the
    * listener drops the connection that has been stalled longest.
    */
-  shed(stream: Stream): void {
-    if (!this.isOverOwnQueueBound) return this.engine.relieve();
+  shedQueuedOutput(stream: Stream): void {
+    if (!this.isOverOwnQueueBound) return this.engine.dropLongestStalled();
     this.engine.limitLog.streamClosed("queuedBytesPerConnection", this.peer, "too many bytes of unsent responses");
     stream.reset(ErrorCode.ENHANCE_YOUR_CALM);
   }
@@ -312,7 +312,7 @@ export class Connection implements WheelEntry, StreamHost {
    * Accounts for buffered request bytes, or releases them if `bytes` is negative.
    * @returns false if a limit is exceeded. The bytes are counted even then, so the caller must release them.
    */
-  hold(bytes: number): boolean {
+  reserveBytes(bytes: number): boolean {
     const { counts, limits } = this.engine;
     this.heldBytes += bytes;
     counts.heldBytes += bytes;
@@ -337,7 +337,7 @@ export class Connection implements WheelEntry, StreamHost {
     if (this.isThrottled || counts.heldBytes + counts.handledBytes <= limits.admittedBytes) return;
     this.throttledUntilMs = this.engine.clock.monotonicMs() + throttleMs;
     this.announceWindow(Math.min(throttledWindowBytes, limits.initialWindowBytes));
-    this.plan();
+    this.scheduleTimer();
   }
 
   private reviewThrottle(): void {
@@ -351,20 +351,20 @@ export class Connection implements WheelEntry, StreamHost {
     this.initialWindow = bytes;
     this.output.frame(FrameType.SETTINGS, 0, 0, windowSettingPayload(bytes));
     this.guard.expectFollowUp();
-    this.touch();
+    this.scheduleFlush();
     for (const stream of this.streams.values()) stream.reviewWindow();
   }
 
   // --- The end -------------------------------------------------------------------------------------------------------------
 
   /** Removes a stream that has closed. */
-  forget(stream: Stream): void {
+  removeStream(stream: Stream): void {
     if (this.streams.delete(stream.id)) {
       this.engine.counts.streams--;
       this.guard.expectFollowUp();
       if (this.streams.size === 0) {
         this.keepAlive.isIdle = true;
-        this.usedMs = this.engine.clock.monotonicMs();
+        this.lastUsedMs = this.engine.clock.monotonicMs();
         if (this.phase === "draining") this.finishDraining();
       }
     }
@@ -372,11 +372,11 @@ export class Connection implements WheelEntry, StreamHost {
 
   /** Called when a response is complete. */
   completed(): void {
-    this.guard.completed();
+    this.guard.onCallCompleted();
   }
 
   /** Ends the connection because of a limit. */
-  exceeded(limit: keyof Limits, code: number, reason: string): void {
+  failForLimit(limit: keyof Limits, code: number, reason: string): void {
     if (this.isEnding) return;
     this.engine.limitLog.connectionClosed(limit, this.peer, reason);
     this.fail(code, reason);
@@ -398,7 +398,7 @@ export class Connection implements WheelEntry, StreamHost {
     payload.writeUInt32BE(code, 4);
     debug.copy(payload, 8);
     this.output.frame(FrameType.GOAWAY, 0, 0, payload);
-    this.touch();
+    this.scheduleFlush();
   }
 
   /** Closes the connection after flushing its output. Open streams are aborted. */
@@ -408,18 +408,18 @@ export class Connection implements WheelEntry, StreamHost {
     this.dropStreams();
     this.flush();
     this.expiresMs = this.engine.clock.monotonicMs() + lingerMs; // Bounds the wait for a peer that does not read.
-    this.plan();
+    this.scheduleTimer();
     this.wire.end();
   }
 
   /** Called when the socket has closed. */
-  closed(): void {
+  onWireClosed(): void {
     if (this.phase === "closed") return;
     this.phase = "closed";
     this.dropStreams();
     this.engine.timers.remove(this);
     this.block = undefined;
-    this.waiting = [];
+    this.blockedStreams = [];
     this.onClosed?.();
   }
 
@@ -433,8 +433,8 @@ export class Connection implements WheelEntry, StreamHost {
     this.phase = "draining";
     this.writeGoaway(streamIdMax, ErrorCode.NO_ERROR, "graceful_stop");
     this.output.frame(FrameType.PING, 0, 0, this.keepAlive.drainPing(this.engine.clock.monotonicMs()));
-    this.touch();
-    this.plan();
+    this.scheduleFlush();
+    this.scheduleTimer();
   }
 
   /** The client has seen the first GOAWAY (its PING came back, or too much time has gone): the last stream is known. */
@@ -458,9 +458,9 @@ export class Connection implements WheelEntry, StreamHost {
     }
     const { limits } = this.engine;
     if (!this.hasSettings && this.nowMs - this.openedMs >= limits.handshakeMs)
-      return this.exceeded("handshakeMs", ErrorCode.SETTINGS_TIMEOUT, "no settings");
+      return this.failForLimit("handshakeMs", ErrorCode.SETTINGS_TIMEOUT, "no settings");
     if (this.block !== undefined && this.nowMs - this.block.sinceMs >= limits.headersMs) {
-      return this.exceeded("headersMs", ErrorCode.ENHANCE_YOUR_CALM, "slow header block");
+      return this.failForLimit("headersMs", ErrorCode.ENHANCE_YOUR_CALM, "slow header block");
     }
     if (this.throttledUntilMs !== undefined && this.nowMs >= this.throttledUntilMs) this.reviewThrottle();
     const action = this.keepAlive.check(this.nowMs);
@@ -471,12 +471,12 @@ export class Connection implements WheelEntry, StreamHost {
       return;
     }
     if (action === "ping") this.output.frame(FrameType.PING, 0, 0, this.keepAlive.nextPing(this.nowMs));
-    this.touch();
-    this.plan();
+    this.scheduleFlush();
+    this.scheduleTimer();
   }
 
   /** Schedules `onExpire` for the earliest deadline. */
-  plan(): void {
+  scheduleTimer(): void {
     const { limits, timers } = this.engine;
     if (this.phase !== "closing") {
       let at = Math.min(this.keepAlive.nextCheckMs(), this.throttledUntilMs ?? Number.POSITIVE_INFINITY);

@@ -1,7 +1,7 @@
 import type { Clock, Logger, Random } from "@quorate/common";
 import type { LimitLog } from "../limit-log.js";
 import type { Limits } from "../limits.js";
-import type { Wheel } from "../wheel.js";
+import type { TimingWheel } from "../timing-wheel.js";
 import type { Admission } from "./admission.js";
 import type { BufferPool } from "./output.js";
 import type { QueuedMemory } from "./queued-memory.js";
@@ -17,7 +17,7 @@ export interface PeerInfo {
 }
 
 /** The counters and gauges of a listener. They are plain numbers, which metrics read on demand. */
-export class Counts {
+export class ListenerCounters {
   connections = 0;
   connectionsTotal = 0;
   streams = 0;
@@ -46,17 +46,17 @@ export interface Engine {
   readonly random: Random;
   readonly logger: Logger;
   readonly pool: BufferPool;
-  readonly counts: Counts;
+  readonly counts: ListenerCounters;
   readonly admission: Admission;
   readonly queued: QueuedMemory;
   readonly limitLog: LimitLog;
   readonly gate?: { admitsStream(own: number, total: number): boolean } | undefined;
   /** Deadlines of calls. */
-  readonly deadlines: Wheel;
+  readonly deadlines: TimingWheel;
   /** Coarse timers for the keep-alive and timeouts of connections. */
-  readonly timers: Wheel;
+  readonly timers: TimingWheel;
   /** Schedules a flush at the end of this event loop iteration, for output that was produced outside a read. */
   flushLater(connection: { flush(): void }): void;
   /** Called when unsent responses exceed the listener's limit. Drops the connections that have been stalled longest. */
-  relieve(): void;
+  dropLongestStalled(): void;
 }

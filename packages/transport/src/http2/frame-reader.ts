@@ -10,7 +10,7 @@ import {
   LimitError,
 } from "./protocol.js";
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
 /**
  * Splits a client's byte stream into frames. A frame that is contained in one read is handled without a copy. The
@@ -20,7 +20,7 @@ export class FrameReader {
   private readonly connection: Connection;
   private prefaceBytes = 0;
   /** The beginning of a frame that continues in the next read. */
-  private partial: Buffer = nothing;
+  private partial: Buffer = emptyBuffer;
   private partialLength = 0;
 
   constructor(connection: Connection) {
@@ -35,14 +35,14 @@ export class FrameReader {
     try {
       this.parse(chunk);
     } catch (error) {
-      if (error instanceof LimitError) connection.exceeded(error.limit, error.code, error.message);
+      if (error instanceof LimitError) connection.failForLimit(error.limit, error.code, error.message);
       else if (error instanceof ConnectionError) connection.fail(error.code, error.message);
       else if (error instanceof HpackError) connection.fail(ErrorCode.COMPRESSION_ERROR, error.message);
       else throw error;
     } finally {
       connection.isReading = false;
     }
-    if (connection.isEnding) this.partial = nothing;
+    if (connection.isEnding) this.partial = emptyBuffer;
     connection.flush();
   }
 
@@ -60,7 +60,7 @@ export class FrameReader {
     }
     if (at < end) this.keepPartial(chunk, at, end);
     // Release the buffer only here, because each read of a long message ends inside a frame and needs it again.
-    if (this.partialLength === 0) this.partial = nothing;
+    if (this.partialLength === 0) this.partial = emptyBuffer;
   }
 
   private frameLength(bytes: Buffer, at: number): number {

@@ -3,7 +3,7 @@ import { checkFrame } from "./frame-rules.js";
 import { onContinuation, onHeaders } from "./header-frames.js";
 import { ConnectionError, ErrorCode, Flag, FrameType, LimitError, windowMax } from "./protocol.js";
 import { onSettings } from "./settings.js";
-import { endOfBody, resetFor, type Stream } from "./stream.js";
+import { endOfBody, resetForPeerError, type Stream } from "./stream.js";
 
 /** Reads the whole frame at `bytes[at]`, whose payload has `length` bytes. @throws ConnectionError, HpackError */
 export function onFrame(connection: Connection, bytes: Buffer, at: number, length: number): void {
@@ -68,13 +68,14 @@ function onData(connection: Connection, bytes: Buffer, start: number, length: nu
     to -= padding;
   }
   stream.receiveWindow -= length;
-  if (stream.receiveWindow < 0) return resetFor(stream, ErrorCode.FLOW_CONTROL_ERROR);
+  if (stream.receiveWindow < 0) return resetForPeerError(stream, ErrorCode.FLOW_CONTROL_ERROR);
   const isLast = (flags & Flag.END_STREAM) !== 0;
-  if (to > from) connection.guard.carried();
+  if (to > from) connection.guard.onDataReceived();
   else if (!isLast) connection.guard.countIdleFrame(connection.nowMs);
   if (length > to - from) stream.consumed(length - (to - from));
   stream.receivedBytes += to - from;
-  if (stream.contentLength >= 0 && isLengthWrong(stream, isLast)) return resetFor(stream, ErrorCode.PROTOCOL_ERROR);
+  if (stream.contentLength >= 0 && isLengthWrong(stream, isLast))
+    return resetForPeerError(stream, ErrorCode.PROTOCOL_ERROR);
   if (isLast) stream.isRemoteClosed = true;
   const { consumer } = stream;
   if (consumer === undefined) return;
@@ -93,7 +94,7 @@ function isLengthWrong(stream: Stream, isLast: boolean): boolean {
 function onStrayData(connection: Connection, stream: Stream | undefined, id: number, length: number): void {
   if (isIdle(connection, id)) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "data of an idle stream");
   if (length === 0) connection.guard.countFollowUp(connection.nowMs);
-  if (connection.guard.wasResetByUs(id) || id > connection.goawayId) return;
+  if (connection.guard.wasResetLocally(id) || id > connection.goawayId) return;
   connection.guard.countReset(connection.nowMs);
   if (stream !== undefined) stream.reset(ErrorCode.STREAM_CLOSED);
   else connection.writeReset(id, ErrorCode.STREAM_CLOSED);
@@ -112,20 +113,20 @@ function onReset(connection: Connection, id: number): void {
     connection.guard.countFollowUp(connection.nowMs); // It crossed our response, so it does not count as a reset.
     return;
   }
-  const isOrdinary = stream.isHeadSent || stream.consumer?.isCancelOrdinary?.(connection.nowMs) === true;
+  const isOrdinary = stream.areHeadersSent || stream.consumer?.isCancelOrdinary?.(connection.nowMs) === true;
   if (!isOrdinary) connection.guard.countReset(connection.nowMs);
   stream.drop();
 }
 
 function onPing(connection: Connection, bytes: Buffer, start: number, flags: number): void {
   const isAck = (flags & Flag.ACK) !== 0;
-  if (isAck || !connection.keepAlive.hasSpoken) connection.guard.countIdleFrame(connection.nowMs);
+  if (isAck || !connection.keepAlive.hasSentSinceLastPing) connection.guard.countIdleFrame(connection.nowMs);
   if (isAck) {
-    if (connection.keepAlive.answered(bytes[start] as number)) connection.confirmDrain();
+    if (connection.keepAlive.onPingAck(bytes[start] as number)) connection.confirmDrain();
     return;
   }
   connection.output.frame(FrameType.PING, Flag.ACK, 0, bytes.subarray(start, start + 8));
-  connection.touch();
+  connection.scheduleFlush();
   if (connection.keepAlive.isPingTooMany(connection.nowMs)) {
     throw new LimitError("keepAliveMinPingMs", "too_many_pings");
   }
@@ -148,8 +149,8 @@ function onWindowUpdate(connection: Connection, bytes: Buffer, start: number, id
   if (isIdle(connection, id)) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "window update of an idle stream");
   const stream = connection.streams.get(id);
   if (stream === undefined) return; // The stream ended while this frame was in flight.
-  if (increment === 0) return resetFor(stream, ErrorCode.PROTOCOL_ERROR);
+  if (increment === 0) return resetForPeerError(stream, ErrorCode.PROTOCOL_ERROR);
   stream.sendWindow += increment;
-  if (stream.sendWindow > windowMax) return resetFor(stream, ErrorCode.FLOW_CONTROL_ERROR);
+  if (stream.sendWindow > windowMax) return resetForPeerError(stream, ErrorCode.FLOW_CONTROL_ERROR);
   connection.pump(stream);
 }

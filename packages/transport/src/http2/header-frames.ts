@@ -2,7 +2,7 @@ import { assert } from "@quorate/common";
 import type { Connection } from "./connection.js";
 import { ConnectionError, ErrorCode, Flag, LimitError } from "./protocol.js";
 import { areTrailersValid, type RequestHead, readRequestHead } from "./request-head.js";
-import { endOfBody, resetFor, Stream } from "./stream.js";
+import { endOfBody, resetForPeerError, Stream } from "./stream.js";
 
 /** A HEADERS frame. @throws ConnectionError, HpackError */
 export function onHeaders(
@@ -18,12 +18,12 @@ export function onHeaders(
   if ((flags & Flag.PADDED) !== 0) to -= bytes[from++] as number;
   if ((flags & Flag.PRIORITY) !== 0) from += 5;
   if (from > to) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, "padding or priority longer than the frame");
-  if ((flags & Flag.END_HEADERS) !== 0) return onBlock(connection, bytes, from, to, flags, id);
+  if ((flags & Flag.END_HEADERS) !== 0) return onHeaderBlock(connection, bytes, from, to, flags, id);
   const size = to - from;
   const block = Buffer.allocUnsafe(Math.max(1024, 2 * size));
   bytes.copy(block, 0, from, to);
   connection.block = { bytes: block, length: size, id, flags, frames: 0, sinceMs: connection.nowMs };
-  connection.plan();
+  connection.scheduleTimer();
 }
 
 /** A CONTINUATION frame. @throws ConnectionError, HpackError */
@@ -53,10 +53,17 @@ export function onContinuation(
   block.length = total;
   if ((flags & Flag.END_HEADERS) === 0) return;
   connection.block = undefined;
-  onBlock(connection, block.bytes, 0, total, block.flags, id);
+  onHeaderBlock(connection, block.bytes, 0, total, block.flags, id);
 }
 
-function onBlock(connection: Connection, bytes: Buffer, start: number, end: number, flags: number, id: number): void {
+function onHeaderBlock(
+  connection: Connection,
+  bytes: Buffer,
+  start: number,
+  end: number,
+  flags: number,
+  id: number,
+): void {
   if (id <= connection.lastStreamId) return onTrailers(connection, bytes, start, end, flags, id);
   connection.lastStreamId = id;
   const { decoder, cache } = connection;
@@ -67,17 +74,17 @@ function onBlock(connection: Connection, bytes: Buffer, start: number, end: numb
     if (id > connection.goawayId) return;
     if (isTooLarge) {
       connection.engine.limitLog.streamClosed("maxHeaderListBytes", connection.peer, "header list too large");
-      return refuse(connection, id, ErrorCode.FRAME_SIZE_ERROR);
+      return rejectStream(connection, id, ErrorCode.FRAME_SIZE_ERROR);
     }
     head = readRequestHead(fields);
-    if (head === undefined) return refuse(connection, id, ErrorCode.PROTOCOL_ERROR);
-    if (decoder.version === version) cache.keep(bytes, start, end, version, head);
+    if (head === undefined) return rejectStream(connection, id, ErrorCode.PROTOCOL_ERROR);
+    if (decoder.version === version) cache.set(bytes, start, end, version, head);
   } else if (id > connection.goawayId) return;
   openStream(connection, head, id, (flags & Flag.END_STREAM) !== 0);
 }
 
 /** A request that does not become a stream. Counts as a reset that the peer has caused. */
-function refuse(connection: Connection, id: number, code: number): void {
+function rejectStream(connection: Connection, id: number, code: number): void {
   connection.guard.countReset(connection.nowMs);
   connection.writeReset(id, code);
 }
@@ -90,7 +97,7 @@ function openStream(connection: Connection, head: RequestHead, id: number, isEnd
     // The client cannot know how much cancelled work is still running, so that is not held against it.
     if (connection.streams.size < limits.maxConcurrentStreams)
       return connection.writeReset(id, ErrorCode.REFUSED_STREAM);
-    return refuse(connection, id, ErrorCode.REFUSED_STREAM);
+    return rejectStream(connection, id, ErrorCode.REFUSED_STREAM);
   }
   if (engine.gate?.admitsStream(connection.streams.size, counts.streams) === false) {
     engine.limitLog.streamClosed("memory", connection.peer, "no memory for more streams");
@@ -103,7 +110,7 @@ function openStream(connection: Connection, head: RequestHead, id: number, isEnd
   counts.streamsTotal++;
   if (head.contentLength !== undefined) {
     stream.contentLength = head.contentLength;
-    if (isEnded && head.contentLength !== 0) return resetFor(stream, ErrorCode.PROTOCOL_ERROR);
+    if (isEnded && head.contentLength !== 0) return resetForPeerError(stream, ErrorCode.PROTOCOL_ERROR);
   }
   stream.isRemoteClosed = isEnded;
   stream.consumer = connection.application.open(stream, head, isEnded);
@@ -121,14 +128,14 @@ function onTrailers(
   const { fields, isTooLarge } = connection.decoder.decode(bytes, start, end); // Always decode, to keep HPACK in sync.
   const stream = connection.streams.get(id);
   if (stream === undefined || stream.isRemoteClosed) {
-    if (connection.guard.wasResetByUs(id) || id > connection.goawayId) return;
+    if (connection.guard.wasResetLocally(id) || id > connection.goawayId) return;
     throw new ConnectionError(ErrorCode.STREAM_CLOSED, "headers of a closed stream");
   }
   if ((flags & Flag.END_STREAM) === 0 || isTooLarge || !areTrailersValid(fields)) {
-    return resetFor(stream, ErrorCode.PROTOCOL_ERROR);
+    return resetForPeerError(stream, ErrorCode.PROTOCOL_ERROR);
   }
   if (stream.contentLength >= 0 && stream.receivedBytes !== stream.contentLength) {
-    return resetFor(stream, ErrorCode.PROTOCOL_ERROR);
+    return resetForPeerError(stream, ErrorCode.PROTOCOL_ERROR);
   }
   stream.isRemoteClosed = true;
   endOfBody(stream);

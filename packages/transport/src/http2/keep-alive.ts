@@ -16,8 +16,8 @@ export const noKeepAlive: KeepAliveLimits = {
 const drainWaitMs = 5000;
 const strikesMax = 2;
 const idlePingMs = 2 * 60 * 60 * 1000;
-const drainMark = 0xd7;
-const aliveMark = 0xa1;
+const drainPingByte = 0xd7;
+const keepAlivePingByte = 0xa1;
 
 /**
  * Keep-alive in both directions. The server pings after a period without input and waits for the acknowledgement.
@@ -28,7 +28,7 @@ export class KeepAlive {
   /** No stream is open. */
   isIdle = true;
   private readonly limits: KeepAliveLimits;
-  private lastHeardMs: number;
+  private lastReceivedMs: number;
   private pingSentMs: number | undefined;
   private drainSentMs: number | undefined;
   private isDrainConfirmed = false;
@@ -37,38 +37,38 @@ export class KeepAlive {
 
   constructor(limits: KeepAliveLimits, nowMs: number) {
     this.limits = limits;
-    this.lastHeardMs = nowMs;
+    this.lastReceivedMs = nowMs;
   }
 
   /** Bytes came in. */
-  heard(nowMs: number): void {
-    this.lastHeardMs = nowMs;
+  onBytesReceived(nowMs: number): void {
+    this.lastReceivedMs = nowMs;
     this.pingSentMs = undefined;
   }
 
   /** HEADERS or DATA went out. */
-  spoke(): void {
+  onResponseFrameWritten(): void {
     this.strikes = 0;
     this.lastPingMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Whether we have sent HEADERS or DATA since the client's last ping. gRPC clients ping then, to measure the bandwidth. */
-  get hasSpoken(): boolean {
+  get hasSentSinceLastPing(): boolean {
     return this.lastPingMs === Number.NEGATIVE_INFINITY;
   }
 
   /** The client has pinged. @returns true when that was too often. */
   isPingTooMany(nowMs: number): boolean {
     const isUnwanted = this.isIdle && !this.limits.keepAliveWithoutStreams;
-    const apartMs = isUnwanted ? idlePingMs : this.limits.keepAliveMinPingMs;
-    if (nowMs - this.lastPingMs < apartMs) this.strikes++;
+    const minIntervalMs = isUnwanted ? idlePingMs : this.limits.keepAliveMinPingMs;
+    if (nowMs - this.lastPingMs < minIntervalMs) this.strikes++;
     this.lastPingMs = nowMs;
     return this.strikes > strikesMax;
   }
 
   /** Our PING came back. @returns true when it was the one sent with the first GOAWAY. */
-  answered(mark: number): boolean {
-    if (mark !== drainMark || this.drainSentMs === undefined || this.isDrainConfirmed) return false;
+  onPingAck(payloadByte: number): boolean {
+    if (payloadByte !== drainPingByte || this.drainSentMs === undefined || this.isDrainConfirmed) return false;
     this.isDrainConfirmed = true;
     return true;
   }
@@ -76,13 +76,13 @@ export class KeepAlive {
   /** Payload of a keep-alive PING that goes out now. */
   nextPing(nowMs: number): Buffer {
     this.pingSentMs = nowMs;
-    return Buffer.alloc(8, aliveMark);
+    return Buffer.alloc(8, keepAlivePingByte);
   }
 
   /** Payload of the PING that follows the first GOAWAY. */
   drainPing(nowMs: number): Buffer {
     this.drainSentMs = nowMs;
-    return Buffer.alloc(8, drainMark);
+    return Buffer.alloc(8, drainPingByte);
   }
 
   check(nowMs: number): KeepAliveAction {
@@ -94,7 +94,7 @@ export class KeepAlive {
     if (this.pingSentMs !== undefined) {
       return keepAliveTimeoutMs > 0 && nowMs - this.pingSentMs >= keepAliveTimeoutMs ? "dead" : "nothing";
     }
-    return keepAliveIntervalMs > 0 && nowMs - this.lastHeardMs >= keepAliveIntervalMs ? "ping" : "nothing";
+    return keepAliveIntervalMs > 0 && nowMs - this.lastReceivedMs >= keepAliveIntervalMs ? "ping" : "nothing";
   }
 
   /** The earliest time at which `check` may return an action. */
@@ -104,6 +104,6 @@ export class KeepAlive {
     if (this.drainSentMs !== undefined && !this.isDrainConfirmed) at = this.drainSentMs + drainWaitMs;
     if (this.pingSentMs !== undefined)
       return keepAliveTimeoutMs > 0 ? Math.min(at, this.pingSentMs + keepAliveTimeoutMs) : at;
-    return keepAliveIntervalMs > 0 ? Math.min(at, this.lastHeardMs + keepAliveIntervalMs) : at;
+    return keepAliveIntervalMs > 0 ? Math.min(at, this.lastReceivedMs + keepAliveIntervalMs) : at;
   }
 }

@@ -27,11 +27,11 @@ const fittedBytesMax = 16_384;
 /** Output buffers of all connections of a listener: a connection holds one only while it has something to write. */
 export class BufferPool {
   private readonly free: Buffer[] = [];
-  private readonly keepMax: number;
-  private made = 0;
+  private readonly pooledMax: number;
+  private allocatedCount = 0;
 
-  constructor(keepMax = 32) {
-    this.keepMax = keepMax;
+  constructor(pooledMax = 32) {
+    this.pooledMax = pooledMax;
   }
 
   /**
@@ -42,16 +42,16 @@ export class BufferPool {
     if (bytes > chunkBytes) return Buffer.allocUnsafeSlow(bytes);
     const kept = this.free.pop();
     if (kept !== undefined) return kept;
-    const isFitted = this.made++ >= this.keepMax && 2 * bytes <= fittedBytesMax;
+    const isFitted = this.allocatedCount++ >= this.pooledMax && 2 * bytes <= fittedBytesMax;
     return isFitted ? Buffer.allocUnsafe(Math.max(2 * bytes, fittedBytesMin)) : Buffer.allocUnsafeSlow(chunkBytes);
   }
 
-  give(buffer: Buffer): void {
-    if (buffer.length === chunkBytes && this.free.length < this.keepMax) this.free.push(buffer);
+  release(buffer: Buffer): void {
+    if (buffer.length === chunkBytes && this.free.length < this.pooledMax) this.free.push(buffer);
   }
 }
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
 /**
  * Coalesces the frames of one event loop iteration into one buffer and one write. Callers reserve space in the buffer
@@ -59,7 +59,7 @@ const nothing = Buffer.alloc(0);
  */
 export class Output {
   /** Where reserved bytes go. Changes with `reserve`. */
-  buffer: Buffer = nothing;
+  buffer: Buffer = emptyBuffer;
   /** Bytes of `buffer` in use. */
   used = 0;
   /** All bytes ever written. */
@@ -96,37 +96,37 @@ export class Output {
 
   /** Writes the buffered frames to the wire. */
   flush(): void {
-    if (this.used > 0) this.handOver(0);
+    if (this.used > 0) this.writeToWire(0);
   }
 
   /**
    * Like `flush`, but tries a synchronous write first. `onWritten` does not run if that takes all bytes, so this is
    * only for when no stream is blocked.
    */
-  flushQuietly(): void {
-    if (this.used > 0) this.handOver(this.wire.writeAtOnce?.(this.buffer, this.used) ?? 0);
+  flushWithoutCallback(): void {
+    if (this.used > 0) this.writeToWire(this.wire.writeAtOnce?.(this.buffer, this.used) ?? 0);
   }
 
   /** @param taken the bytes that were already written synchronously. */
-  private handOver(taken: number): void {
+  private writeToWire(taken: number): void {
     const { buffer, used } = this;
     this.total += used;
-    this.buffer = nothing;
+    this.buffer = emptyBuffer;
     this.used = 0;
-    if (taken === used) return this.pool.give(buffer);
+    if (taken === used) return this.pool.release(buffer);
     this.inFlight.push(buffer);
     this.wire.write(used - taken === buffer.length ? buffer : buffer.subarray(taken, used), this.written);
-    if (this.wire.backlog === 0) this.giveBack();
+    if (this.wire.backlog === 0) this.releaseInFlight();
   }
 
   /**
    * Returns the buffers to the pool as soon as the wire's backlog is empty. If they waited for the asynchronous
    * `written` callback, a large response would keep allocating new ones.
    */
-  private giveBack(): void {
-    for (let i = this.inFlight.length - 1; i >= 0 && this.inFlight[i] !== nothing; i--) {
-      this.pool.give(this.inFlight[i] as Buffer);
-      this.inFlight[i] = nothing;
+  private releaseInFlight(): void {
+    for (let i = this.inFlight.length - 1; i >= 0 && this.inFlight[i] !== emptyBuffer; i--) {
+      this.pool.release(this.inFlight[i] as Buffer);
+      this.inFlight[i] = emptyBuffer;
     }
   }
 
@@ -159,7 +159,7 @@ export class Output {
 
   private readonly written = (): void => {
     const buffer = this.inFlight.shift();
-    if (buffer !== undefined) this.pool.give(buffer);
+    if (buffer !== undefined) this.pool.release(buffer);
     this.onWritten();
   };
 }
@@ -187,7 +187,7 @@ const entriesBytes = 148;
  * the HPACK dynamic table, and later ones refer to each field with one byte. The blocks must therefore be written in
  * the order in which they are taken.
  */
-export class ReplyBlocks {
+export class ResponseHeaderBlocks {
   head: Uint8Array = firstHead;
   trailers: Uint8Array = plainTrailers;
   private hasContentType = false;

@@ -9,25 +9,25 @@ export class QueuedMemory {
   bytes = 0;
   readonly #references = new Map<Uint8Array, number>();
 
-  add(piece: Uint8Array): void {
-    if (piece.length >= sharedBytesMin) {
-      const references = this.#references.get(piece) ?? 0;
-      this.#references.set(piece, references + 1);
+  add(chunk: Uint8Array): void {
+    if (chunk.length >= sharedBytesMin) {
+      const references = this.#references.get(chunk) ?? 0;
+      this.#references.set(chunk, references + 1);
       if (references > 0) return;
     }
-    this.bytes += piece.length;
+    this.bytes += chunk.length;
   }
 
   /** The piece must still have the length with which it was added. */
-  remove(piece: Uint8Array): void {
-    if (piece.length >= sharedBytesMin) {
-      const references = this.#references.get(piece) ?? 1;
+  remove(chunk: Uint8Array): void {
+    if (chunk.length >= sharedBytesMin) {
+      const references = this.#references.get(chunk) ?? 1;
       if (references > 1) {
-        this.#references.set(piece, references - 1);
+        this.#references.set(chunk, references - 1);
         return;
       }
-      this.#references.delete(piece);
+      this.#references.delete(chunk);
     }
-    this.bytes -= piece.length;
+    this.bytes -= chunk.length;
   }
 }

@@ -21,14 +21,14 @@ export function onSettings(connection: Connection, bytes: Buffer, start: number,
   const isWider = window > connection.peerInitialWindow;
   if (window !== connection.peerInitialWindow) setInitialWindow(connection, window);
   connection.output.frame(FrameType.SETTINGS, Flag.ACK, 0, Buffer.alloc(0));
-  connection.touch();
+  connection.scheduleFlush();
   if (isWider) for (const stream of [...connection.streams.values()]) connection.pump(stream);
 }
 
 function apply(connection: Connection, name: number, value: number): void {
   switch (name) {
     case Setting.HEADER_TABLE_SIZE:
-      connection.blocks.resize(value);
+      connection.responseBlocks.resize(value);
       return;
     case Setting.MAX_FRAME_SIZE:
       connection.peerFrameBytes = Math.min(value, 65_536 - 9); // a frame fits an output buffer

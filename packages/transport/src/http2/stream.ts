@@ -1,8 +1,8 @@
 import { free } from "@quorate/common";
 import { encodeHeaders } from "../hpack/hpack-encoder.js";
-import type { Applicant, Sender } from "./admission.js";
+import type { AdmissionCandidate, Sender } from "./admission.js";
 import type { Engine, PeerInfo } from "./engine.js";
-import type { Output, ReplyBlocks } from "./output.js";
+import type { Output, ResponseHeaderBlocks } from "./output.js";
 import { ErrorCode, Flag, FrameType } from "./protocol.js";
 
 /** The initial window on a throttled connection. Requests that fit are never delayed. */
@@ -20,7 +20,7 @@ export interface StreamConsumer {
   /** The stream ended before its response was complete, because either side reset it or the connection closed. */
   onAbort(): void;
   /** Unsent bytes are below half the high-water mark again, after `push` had said false. */
-  onRoom(): void;
+  onWritable(): void;
   /** The client has stalled in an admitted message, whose memory others need. */
   onEvict?(): void;
   /** Whether a reset at this time is normal client behaviour and not abuse, although no response has been sent. */
@@ -32,7 +32,7 @@ export interface StreamHost extends Sender {
   readonly engine: Engine;
   readonly peer: PeerInfo;
   readonly output: Output;
-  readonly blocks: ReplyBlocks;
+  readonly responseBlocks: ResponseHeaderBlocks;
   /** Monotonic moment of the read that is being parsed. */
   readonly nowMs: number;
   sendWindow: number;
@@ -51,14 +51,14 @@ export interface StreamHost extends Sender {
   /** Sends as much of a stream's queue as windows and socket take. */
   pump(stream: Stream): void;
   addQueued(bytes: number): void;
-  shed(stream: Stream): void;
-  hold(bytes: number): boolean;
+  shedQueuedOutput(stream: Stream): void;
+  reserveBytes(bytes: number): boolean;
   throttleIfBusy(): void;
-  touch(): void;
-  forget(stream: Stream): void;
+  scheduleFlush(): void;
+  removeStream(stream: Stream): void;
   completed(): void;
   /** HEADERS or DATA have been written into the output. */
-  spoke(): void;
+  onResponseFrameWritten(): void;
   readonly guard: { countReset(nowMs: number): void; expectFollowUp(): void };
 }
 
@@ -71,7 +71,7 @@ const okTrailers: TrailerFields = [
 ];
 
 /** One HTTP/2 stream of the server: its flow-control windows, its queue of unsent data and its half-close states. */
-export class Stream implements Applicant {
+export class Stream implements AdmissionCandidate {
   readonly id: number;
   readonly connection: StreamHost;
   consumer: StreamConsumer | undefined = undefined;
@@ -89,7 +89,7 @@ export class Stream implements Applicant {
   private unacknowledged = 0;
   isRemoteClosed = false;
   isLocalClosed = false;
-  isHeadSent = false;
+  areHeadersSent = false;
   /** In the connection's list of streams that wait for its window or for the socket. */
   isWaiting = false;
   /** Unsent bytes of the body. */
@@ -118,9 +118,9 @@ export class Stream implements Applicant {
   }
 
   /** Sends response headers. `block` is complete. Ends the stream when `isLast`. */
-  sendHead(block: Uint8Array, isLast: boolean): void {
+  sendHeaders(block: Uint8Array, isLast: boolean): void {
     if (this.isLocalClosed) return;
-    this.isHeadSent = true;
+    this.areHeadersSent = true;
     this.connection.writeHeaders(this.id, block, isLast);
     if (isLast) this.closeLocal();
   }
@@ -131,12 +131,12 @@ export class Stream implements Applicant {
   }
 
   /** Sends the head of a successful gRPC answer, unless one was sent. */
-  sendGrpcHead(): void {
-    if (this.isHeadSent || this.isLocalClosed) return;
-    this.isHeadSent = true;
-    const { blocks } = this.connection;
-    this.connection.writeHeaders(this.id, blocks.head, false);
-    blocks.headWritten();
+  sendGrpcHeaders(): void {
+    if (this.areHeadersSent || this.isLocalClosed) return;
+    this.areHeadersSent = true;
+    const { responseBlocks } = this.connection;
+    this.connection.writeHeaders(this.id, responseBlocks.head, false);
+    responseBlocks.headWritten();
   }
 
   /** Queues body bytes; `push` sends them. They must not change until they are sent. */
@@ -154,7 +154,7 @@ export class Stream implements Applicant {
     this.connection.pump(this);
     const { limits } = this.connection.engine;
     if (this.queuedBytes > limits.streamHighWaterBytes) this.isAboveHighWater = true;
-    if (this.connection.isOverQueueBound && this.queuedBytes > 0) this.connection.shed(this);
+    if (this.connection.isOverQueueBound && this.queuedBytes > 0) this.connection.shedQueuedOutput(this);
     return !this.isAboveHighWater;
   }
 
@@ -279,7 +279,7 @@ export class Stream implements Applicant {
   }
 
   /** Called when the queue has become empty. Ends the stream if that is pending, or lets the consumer write more. */
-  drained(): void {
+  onQueueDrained(): void {
     if (this.isEnding) this.finish();
     else this.checkLowWater();
   }
@@ -288,17 +288,17 @@ export class Stream implements Applicant {
   checkLowWater(): void {
     if (!this.isAboveHighWater || this.queuedBytes * 2 > this.connection.engine.limits.streamHighWaterBytes) return;
     this.isAboveHighWater = false;
-    this.consumer?.onRoom();
+    this.consumer?.onWritable();
   }
 
   private finish(): void {
     const { connection, trailers } = this;
     if (trailers === undefined) {
       connection.output.frameHeader(connection.output.reserve(9), 0, FrameType.DATA, Flag.END_STREAM, this.id);
-      connection.touch();
+      connection.scheduleFlush();
     } else if (trailers === okTrailers) {
-      connection.writeHeaders(this.id, connection.blocks.trailers, true);
-      connection.blocks.trailersWritten();
+      connection.writeHeaders(this.id, connection.responseBlocks.trailers, true);
+      connection.responseBlocks.trailersWritten();
     } else {
       connection.writeHeaders(this.id, encodeHeaders(trailers), true);
     }
@@ -312,27 +312,27 @@ export class Stream implements Applicant {
       this.connection.writeReset(this.id, ErrorCode.NO_ERROR);
       this.isRemoteClosed = true;
     }
-    this.connection.forget(this);
+    this.connection.removeStream(this);
     this.connection.completed();
   }
 
   /** Discards the stream and its queue, and notifies the consumer unless the response was complete. */
   drop(): void {
-    const isCutShort = !this.isLocalClosed;
+    const isAborted = !this.isLocalClosed;
     this.isLocalClosed = true;
     this.isRemoteClosed = true;
     if (this.queuedBytes > 0) this.connection.addQueued(-this.queuedBytes);
-    for (const piece of this.queue ?? []) if (piece !== undefined) this.connection.engine.queued.remove(piece);
+    for (const chunk of this.queue ?? []) if (chunk !== undefined) this.connection.engine.queued.remove(chunk);
     this.queue = undefined;
     this.queuedBytes = 0;
-    this.connection.forget(this);
-    if (isCutShort) this.consumer?.onAbort();
+    this.connection.removeStream(this);
+    if (isAborted) this.consumer?.onAbort();
   }
 }
 
 /** Tells the consumer that the body is over, unless the stream has ended meanwhile. */
 export function endOfBody(stream: Stream): void {
-  if (stream.isLocalClosed) stream.connection.forget(stream);
+  if (stream.isLocalClosed) stream.connection.removeStream(stream);
   else stream.consumer?.onEnd();
 }
 
@@ -340,7 +340,7 @@ export function endOfBody(stream: Stream): void {
  * Resets a stream for a client's error. That counts as a client reset (CVE-2025-8671).
  * @throws ConnectionError if the reset rate limit is exceeded.
  */
-export function resetFor(stream: Stream, code: number): void {
+export function resetForPeerError(stream: Stream, code: number): void {
   stream.connection.guard.countReset(stream.connection.nowMs);
   stream.reset(code);
 }

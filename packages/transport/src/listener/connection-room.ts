@@ -18,15 +18,15 @@ export class ConnectionRoom {
     max,
     reserved = 0,
     origin,
-    taken = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
+    taken: openCount = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)),
   }: RoomSize) {
-    this.size = { max, reserved, origin, taken };
+    this.size = { max, reserved, origin, taken: openCount };
   }
 
   /** Takes a slot. @returns false at the limit. After true, the caller must call `leave` once. */
   enter(): boolean {
-    const { max, taken } = this.size;
-    if (Atomics.add(taken, 0, 1) < max) return true;
+    const { max, taken: openCount } = this.size;
+    if (Atomics.add(openCount, 0, 1) < max) return true;
     this.leave();
     return false;
   }

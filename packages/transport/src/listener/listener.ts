@@ -10,7 +10,7 @@ import {
   type Tracer,
 } from "@quorate/common";
 import { checkNumber, invalidArgument, tcpKeepAliveMs, withCode } from "@quorate/common/internal";
-import { readBare } from "../bare-socket.js";
+import { readDirectly } from "../direct-socket-io.js";
 import type { HandledListener } from "../grpc/call.js";
 import { GrpcApplication } from "../grpc/grpc-application.js";
 import { GrpcServices } from "../grpc/registry.js";
@@ -23,28 +23,28 @@ import { tooManyConnections } from "../http/http1-errors.js";
 import { Http1Server } from "../http/http1-server.js";
 import { Admission } from "../http2/admission.js";
 import { Connection } from "../http2/connection.js";
-import { Counts, type Engine } from "../http2/engine.js";
+import { ListenerCounters, type Engine } from "../http2/engine.js";
 import { FrameReader } from "../http2/frame-reader.js";
 import { BufferPool } from "../http2/output.js";
 import { ErrorCode } from "../http2/protocol.js";
 import { QueuedMemory } from "../http2/queued-memory.js";
 import { LimitLog } from "../limit-log.js";
 import { type Limits, resolveLimits } from "../limits.js";
-import { Wheel } from "../wheel.js";
+import { TimingWheel } from "../timing-wheel.js";
 import { type ListenAddress, listenOn } from "./bind.js";
 import type { ConnectionGate, ConnectionPermit } from "./connection-gate.js";
 import { ConnectionRoom } from "./connection-room.js";
 import { HandshakeQueue } from "./handshake-queue.js";
 import { MetricReport } from "./metric-report.js";
-import { busy, OpenConnections } from "./open-connections.js";
+import { alwaysBusy, OpenConnections } from "./open-connections.js";
 import { ProbeConnections, type ProbeServices } from "./probe-connections.js";
-import { Refusals } from "./refusals.js";
+import { ConnectionRefuser } from "./connection-refuser.js";
 import { type ListenerScheduler, ScheduledInput } from "./scheduled-input.js";
 import { sniff } from "./sniff.js";
 import { tlsProbe } from "./tls-probe.js";
 import { peerOf, SocketWire } from "./socket-wire.js";
 import { addressOf, commonNameOf, TlsAcceptor, type TlsOptions } from "./tls.js";
-import { TurnEnd } from "../turn-end.js";
+import { FlushScheduler } from "../flush-scheduler.js";
 
 /** The handlers and limits of a listener. */
 export interface ListenerOptions {
@@ -95,7 +95,7 @@ export interface ListenerPorts {
 }
 
 /** Running counts of a listener, all its connections together. */
-export type ListenerStats = Readonly<Counts> & { readonly inputBytes: number };
+export type ListenerStats = Readonly<ListenerCounters> & { readonly inputBytes: number };
 
 type MemoryLimits = Pick<Limits, "queuedBytesPerConnection" | "queuedBytesTotal" | "admittedBytes" | "heldBytesTotal">;
 
@@ -128,9 +128,9 @@ export interface Listener {
   report(): void;
 }
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
-type Link = {
+type Http2Session = {
   readonly connection: Connection;
   readonly reader: FrameReader;
   readonly input: ScheduledInput | undefined;
@@ -148,10 +148,10 @@ const betweenCallsMs = 1000;
  * TLS connections write without a `RecordWriter` while fewer HTTP/2 connections than this are open. That costs memory
  * but saves CPU time on large responses.
  */
-const wholeWritersMax = 16;
+const unsplitTlsWritersMax = 16;
 
 /** The verified client name of a TLS connection, and its underlying TCP socket. */
-type Secured = Readonly<{ commonName: string | undefined; plain: Socket }>;
+type TlsIdentity = Readonly<{ commonName: string | undefined; plain: Socket }>;
 
 /** Makes a server. Nothing is bound before `listen`. */
 export function createListener(options: ListenerOptions, ports: ListenerPorts): Listener {
@@ -169,9 +169,9 @@ class PortListener implements Listener {
   private readonly options: ListenerOptions;
   private readonly ports: ListenerPorts;
   private readonly limits: Limits;
-  private readonly counts = new Counts();
+  private readonly counts = new ListenerCounters();
   private readonly connections: OpenConnections;
-  private readonly refusals: Refusals;
+  private readonly refuser: ConnectionRefuser;
   private readonly engine: Engine;
   private readonly application: GrpcApplication;
   private probes: ProbeConnections | undefined;
@@ -181,18 +181,18 @@ class PortListener implements Listener {
   private readonly http1: Http1Server | undefined;
   private readonly servers: Server[] = [];
   private readonly sockets = new Map<Socket, ConnectionPermit | undefined>();
-  private readonly links = new Set<Link>();
+  private readonly sessions = new Set<Http2Session>();
   private readonly metrics: MetricReport;
   private isOpen: boolean;
   private isStopping = false;
   private onEmpty: (() => void) | undefined;
   /** Sockets whose protocol is not yet known, because the listener is paused or their first bytes have not arrived. */
-  private readonly beginners = new Set<Socket>();
+  private readonly unidentifiedSockets = new Set<Socket>();
   private readonly handshakes = new HandshakeQueue({
     schedule: (socket, work, step) => this.schedule(socket, work, step === "begin" ? handshakeCostMs : undefined),
     begin: (socket) => this.serveTls(socket),
   });
-  private readonly turnEnd = new TurnEnd();
+  private readonly flushScheduler = new FlushScheduler();
   private readonly backlog = new SocketBacklog(
     () => this.ports.clock.monotonicMs(),
     (bytes) => {
@@ -208,7 +208,7 @@ class PortListener implements Listener {
     const room = options.room ?? new ConnectionRoom({ max: this.limits.maxConnections });
     const limitLog = new LimitLog(ports);
     this.connections = new OpenConnections(room, { clock: ports.clock, limitLog });
-    this.refusals = new Refusals(room, { clock: ports.clock, limitLog });
+    this.refuser = new ConnectionRefuser(room, { clock: ports.clock, limitLog });
     this.metrics = new MetricReport(options.services, ports);
     this.isOpen = options.startsPaused !== true;
     this.isHttp1Only = options.accepts === "http1Only";
@@ -221,7 +221,7 @@ class PortListener implements Listener {
       http === undefined
         ? undefined
         : new Http1Server(http, this.limits, { clock, logger, limitLog, backlog: this.backlog }, httpCalls);
-    const deadlines = new Wheel({ tickMs: 10, slots: 1024 }, ports);
+    const deadlines = new TimingWheel({ tickMs: 10, slots: 1024 }, ports);
     this.engine = {
       limits: this.limits,
       keepAliveOverTls: options.keepAliveOverTls !== false,
@@ -235,9 +235,9 @@ class PortListener implements Listener {
       limitLog,
       gate: options.gate,
       deadlines,
-      timers: new Wheel({ tickMs: 250, slots: 256 }, ports),
-      flushLater: (connection) => this.turnEnd.add(connection),
-      relieve: () => this.dropStalled(0),
+      timers: new TimingWheel({ tickMs: 250, slots: 256 }, ports),
+      flushLater: (connection) => this.flushScheduler.add(connection),
+      dropLongestStalled: () => this.dropStalled(0),
     };
     this.application = new GrpcApplication({
       services: options.services ?? new GrpcServices(),
@@ -259,7 +259,7 @@ class PortListener implements Listener {
       checkInteger(address.port, "address.port", 0);
     }
     const options = { noDelay: true, allowHalfOpen: false, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs };
-    const server = createServer(options, (socket) => this.take(socket));
+    const server = createServer(options, (socket) => this.acceptSocket(socket));
     const port = await listenOn(server, address);
     server.on("error", (error) => this.ports.logger.warn("listener failed", { error: error.message }));
     this.servers.push(server);
@@ -269,7 +269,7 @@ class PortListener implements Listener {
   open(): void {
     if (this.isOpen) return;
     this.isOpen = true;
-    for (const socket of [...this.beginners]) this.serve(socket);
+    for (const socket of [...this.unidentifiedSockets]) this.serve(socket);
   }
 
   suspendHttp2(options: { readonly graceMs: number }): void {
@@ -277,12 +277,12 @@ class PortListener implements Listener {
     if (this.isHttp1Only || this.isStopping) return;
     this.isHttp1Only = true;
     this.tls = this.createAcceptor();
-    const links = [...this.links];
-    for (const { connection } of links) connection.drain();
+    const sessions = [...this.sessions];
+    for (const { connection } of sessions) connection.drain();
     this.suspendTimer = this.ports.clock.after(options.graceMs, () => {
-      for (const { connection } of links.filter((link) => this.links.has(link))) {
+      for (const { connection } of sessions.filter((session) => this.sessions.has(session))) {
         connection.wire.destroy();
-        connection.closed();
+        connection.onWireClosed();
       }
     });
   }
@@ -293,13 +293,13 @@ class PortListener implements Listener {
     this.isHttp1Only = false;
     this.probes = this.createProbes();
     // A connection that was accepted for probes would go on refusing other calls.
-    for (const { connection } of this.links) connection.drain();
+    for (const { connection } of this.sessions) connection.drain();
     this.tls = this.createAcceptor();
   }
 
   private createProbes(): ProbeConnections | undefined {
     const drain = (address: string): void => {
-      for (const { connection } of this.links) if (connection.peer.remoteAddress === address) connection.drain();
+      for (const { connection } of this.sessions) if (connection.peer.remoteAddress === address) connection.drain();
     };
     return this.options.probes && new ProbeConnections(this.options.probes, { logger: this.ports.logger, drain });
   }
@@ -310,20 +310,20 @@ class PortListener implements Listener {
       prefersHttp1: this.isHttp1Only,
       schedule: (socket, work) => this.handshakes.finish(socket, work),
       secured: (socket, plain) => this.serveSecured(socket, plain),
-      failed: (socket, failure) => this.rejected(socket, failure),
+      failed: (socket, failure) => this.onHandshakeFailed(socket, failure),
       deadline: (socket, expired) => this.handshakeTimer(socket, "TLS handshake timeout")(expired),
     });
   }
 
-  private take(socket: Socket): void {
+  private acceptSocket(socket: Socket): void {
     if (this.isStopping) {
       socket.destroy();
       return;
     }
-    if (!this.connections.admit(socket)) return this.refusals.refuse(socket);
+    if (!this.connections.admit(socket)) return this.refuser.refuse(socket);
     this.options.scheduler?.accepted?.();
     const { gate } = this.options;
-    const permit = gate && this.askGate(gate, socket);
+    const permit = gate && this.requestPermit(gate, socket);
     this.sockets.set(socket, permit);
     this.counts.connections++;
     this.counts.connectionsTotal++;
@@ -331,17 +331,17 @@ class PortListener implements Listener {
     socket.on("close", () => {
       permit?.release();
       this.sockets.delete(socket);
-      this.beginners.delete(socket);
+      this.unidentifiedSockets.delete(socket);
       this.counts.connections--;
       this.connections.release(socket);
       if (this.sockets.size === 0) this.onEmpty?.();
     });
     if (gate !== undefined && permit === undefined) return this.refuseForMemory(socket);
-    this.beginners.add(socket);
+    this.unidentifiedSockets.add(socket);
     if (this.isOpen) this.serve(socket);
   }
 
-  private askGate(gate: ConnectionGate, socket: Socket): ConnectionPermit | undefined {
+  private requestPermit(gate: ConnectionGate, socket: Socket): ConnectionPermit | undefined {
     const { remoteAddress: address = "", localAddress = "" } = socket;
     const close = (): void => {
       this.engine.limitLog.connectionClosed("memory", socket, gate.refusal);
@@ -360,19 +360,19 @@ class PortListener implements Listener {
 
   private serve(socket: Socket): void {
     const { tls } = this;
-    this.awaitClient(socket);
+    this.startIdleGracePeriod(socket);
     sniff(socket, this.handshakeTimer(socket), (protocol, bytes) => {
-      this.beginners.delete(socket);
+      this.unidentifiedSockets.delete(socket);
       if (tls !== undefined && bytes.equals(tlsProbe.request)) socket.end(tlsProbe.response, () => socket.destroy());
       else if (protocol === "tls" && tls !== undefined) {
-        this.connections.track(socket, busy);
+        this.connections.track(socket, alwaysBusy);
         this.handshakes.add(socket, bytes);
       } else if (tls !== undefined && tls.options.allowsPlain !== true) socket.destroy();
       else this.serveProtocol(socket, protocol, bytes, undefined);
     });
   }
 
-  private awaitClient(socket: Socket): void {
+  private startIdleGracePeriod(socket: Socket): void {
     const idleFromMs = this.ports.clock.monotonicMs() + newConnectionMs;
     this.connections.track(socket, { idleFromMs: () => idleFromMs });
   }
@@ -396,11 +396,11 @@ class PortListener implements Listener {
 
   private serveTls(socket: Socket): void {
     if (this.sockets.get(socket)?.beginHandshake() === false) return this.refuseForMemory(socket);
-    this.awaitClient(socket);
+    this.startIdleGracePeriod(socket);
     try {
       this.tls?.accept(socket);
     } catch (error) {
-      this.rejected(socket, { address: addressOf(socket), reason: (error as Error).message });
+      this.onHandshakeFailed(socket, { address: addressOf(socket), reason: (error as Error).message });
     }
   }
 
@@ -408,14 +408,14 @@ class PortListener implements Listener {
     const isVerified = (this.options.tls?.clientCertificate ?? "none") !== "none";
     const identity = { commonName: isVerified ? commonNameOf(socket) : undefined, plain };
     socket.on("error", () => {}); // "close" follows
-    if (socket.alpnProtocol === "h2") this.serveHttp2(socket, nothing, identity);
+    if (socket.alpnProtocol === "h2") this.serveHttp2(socket, emptyBuffer, identity);
     else
       sniff(socket, this.handshakeTimer(socket), (protocol, bytes) =>
         this.serveProtocol(socket, protocol, bytes, identity),
       );
   }
 
-  private rejected(socket: Socket, { address, reason }: { address: string; reason: string }): void {
+  private onHandshakeFailed(socket: Socket, { address, reason }: { address: string; reason: string }): void {
     this.ports.logger.warn(this.options.rejectedMessage ?? "rejected connection", {
       "remote-addr": address,
       error: reason,
@@ -423,7 +423,7 @@ class PortListener implements Listener {
     socket.destroy();
   }
 
-  private serveProtocol(socket: Socket, protocol: string, bytes: Buffer, identity: Secured | undefined): void {
+  private serveProtocol(socket: Socket, protocol: string, bytes: Buffer, identity: TlsIdentity | undefined): void {
     const { http1 } = this;
     const { accepts } = this.options;
     if (protocol === "http2" && (accepts !== "httpOnly" || identity !== undefined))
@@ -438,14 +438,14 @@ class PortListener implements Listener {
     } else socket.destroy();
   }
 
-  private serveHttp2(socket: Socket, bytes: Buffer, identity: Secured | undefined): void {
+  private serveHttp2(socket: Socket, bytes: Buffer, identity: TlsIdentity | undefined): void {
     if (socket.destroyed) return;
     const peer = peerOf(socket, identity);
     const probes = this.isHttp1Only ? this.probes : undefined;
     if (this.isHttp1Only && probes?.admits(peer.remoteAddress) !== true) return void socket.destroy();
     if (this.sockets.get(identity?.plain ?? socket)?.establish(peer, "http2") === false)
       return this.refuseForMemory(socket);
-    const wire = new SocketWire(socket, { savesMemory: peer.isTls && this.links.size >= wholeWritersMax });
+    const wire = new SocketWire(socket, { savesMemory: peer.isTls && this.sessions.size >= unsplitTlsWritersMax });
     const connection = new Connection(this.engine, probes ?? this.application, wire, peer);
     const reader = new FrameReader(connection);
     const parse = (chunk: Buffer): void => reader.receive(chunk);
@@ -453,8 +453,8 @@ class PortListener implements Listener {
     const input =
       scheduler && new ScheduledInput(scheduler, { peer: connection.peer, parse, hold: (isHeld) => wire.hold(isHeld) });
     const receive = input === undefined ? parse : (chunk: Buffer): void => input.receive(chunk);
-    const link = { connection, reader, input };
-    this.links.add(link);
+    const session = { connection, reader, input };
+    this.sessions.add(session);
     this.connections.track(identity?.plain ?? socket, {
       idleFromMs: () => {
         const { idleSinceMs } = connection;
@@ -462,40 +462,42 @@ class PortListener implements Listener {
       },
       announceClose: () => connection.fail(ErrorCode.NO_ERROR, "max_idle"),
     });
-    connection.onClosed = () => this.links.delete(link);
+    connection.onClosed = () => this.sessions.delete(session);
     socket.on("end", () => {
       input?.flush();
       connection.close();
     });
-    socket.on("close", () => connection.closed());
+    socket.on("close", () => connection.onWireClosed());
     if (bytes.length > 0) receive(bytes);
-    readBare(socket, receive);
+    readDirectly(socket, receive);
     if (this.isStopping) connection.drain();
   }
 
   flush(): void {
-    this.turnEnd.flush();
+    this.flushScheduler.flush();
   }
 
   dropStalled(stalledMs: number): boolean {
-    let worst: Connection | Backlogged | undefined;
-    for (const { connection } of this.links) {
+    let longestStalled: Connection | Backlogged | undefined;
+    for (const { connection } of this.sessions) {
       if (connection.queuedBytes === 0 || connection.isEnding) continue;
-      if (worst === undefined || connection.stalledSinceMs < worst.stalledSinceMs) worst = connection;
+      if (longestStalled === undefined || connection.stalledSinceMs < longestStalled.stalledSinceMs)
+        longestStalled = connection;
     }
     for (const one of this.backlog.all)
-      if (worst === undefined || one.stalledSinceMs < worst.stalledSinceMs) worst = one;
-    if (worst === undefined || this.ports.clock.monotonicMs() - worst.stalledSinceMs < stalledMs) return false;
+      if (longestStalled === undefined || one.stalledSinceMs < longestStalled.stalledSinceMs) longestStalled = one;
+    if (longestStalled === undefined || this.ports.clock.monotonicMs() - longestStalled.stalledSinceMs < stalledMs)
+      return false;
     this.counts.droppedForMemory++;
-    const reason = `the client does not read, and ${worst.queuedBytes} bytes wait for it`;
-    if (worst instanceof Connection) {
-      this.engine.limitLog.connectionClosed("queuedBytesTotal", worst.peer, reason);
-      worst.wire.destroy();
-      worst.closed();
+    const reason = `the client does not read, and ${longestStalled.queuedBytes} bytes wait for it`;
+    if (longestStalled instanceof Connection) {
+      this.engine.limitLog.connectionClosed("queuedBytesTotal", longestStalled.peer, reason);
+      longestStalled.wire.destroy();
+      longestStalled.onWireClosed();
     } else {
-      this.engine.limitLog.connectionClosed("queuedBytesTotal", worst.socket, reason);
-      worst.socket.destroy();
-      this.backlog.forget(worst.socket);
+      this.engine.limitLog.connectionClosed("queuedBytesTotal", longestStalled.socket, reason);
+      longestStalled.socket.destroy();
+      this.backlog.remove(longestStalled.socket);
     }
     return true;
   }
@@ -505,14 +507,14 @@ class PortListener implements Listener {
     checkNumber(graceMs, "options.graceMs", Number.NEGATIVE_INFINITY);
     this.isStopping = true;
     const closed = this.servers.map((server) => new Promise<void>((resolve) => server.close(() => resolve())));
-    for (const socket of this.beginners) socket.destroy();
-    for (const { connection } of this.links) connection.drain();
+    for (const socket of this.unidentifiedSockets) socket.destroy();
+    for (const { connection } of this.sessions) connection.drain();
     this.http1?.stop();
-    const timer = this.ports.clock.after(graceMs, () => this.cut());
+    const timer = this.ports.clock.after(graceMs, () => this.destroyConnections());
     await Promise.all(closed); // A server closes after its last connection.
     timer.cancel();
     this.suspendTimer?.cancel();
-    this.cut();
+    this.destroyConnections();
     if (this.sockets.size > 0) {
       await new Promise<void>((resolve) => {
         this.onEmpty = resolve;
@@ -522,13 +524,13 @@ class PortListener implements Listener {
     this.engine.timers.close();
   }
 
-  private cut(): void {
+  private destroyConnections(): void {
     for (const socket of this.sockets.keys()) socket.destroy();
-    for (const { connection } of [...this.links]) connection.closed(); // Notifies the handlers synchronously.
+    for (const { connection } of [...this.sessions]) connection.onWireClosed(); // Notifies the handlers synchronously.
   }
 
   report(): void {
-    this.metrics.run(this.counts);
+    this.metrics.report(this.counts);
   }
 
   resize(limits: MemoryLimits): void {
@@ -541,7 +543,7 @@ class PortListener implements Listener {
 
   stats(): ListenerStats {
     let inputBytes = 0;
-    for (const { reader, input } of this.links) inputBytes += reader.heldBytes + (input?.heldBytes ?? 0);
+    for (const { reader, input } of this.sessions) inputBytes += reader.heldBytes + (input?.heldBytes ?? 0);
     return { ...this.counts, inputBytes };
   }
 }

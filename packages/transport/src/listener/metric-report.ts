@@ -1,7 +1,7 @@
 import type { Counter, Gauge, Meter } from "@quorate/common";
 import type { GrpcServices, Route } from "../grpc/registry.js";
 import { Code } from "../grpc/status.js";
-import type { Counts } from "../http2/engine.js";
+import type { ListenerCounters } from "../http2/engine.js";
 
 type Reported = {
   started: number;
@@ -80,17 +80,17 @@ export class MetricReport {
   }
 
   /** Adds the increase of each counter since the last call. */
-  run(counts: Readonly<Counts>): void {
+  report(counts: Readonly<ListenerCounters>): void {
     this.bytesIn.add(counts.bytesIn - this.lastIn);
     this.bytesOut.add(counts.bytesOut - this.lastOut);
     this.lastIn = counts.bytesIn;
     this.lastOut = counts.bytesOut;
     this.connections.set(counts.connections);
     this.streams.set(counts.streams);
-    for (const route of this.services?.list() ?? []) this.runRoute(route);
+    for (const route of this.services?.list() ?? []) this.reportRoute(route);
   }
 
-  private runRoute(route: Route): void {
+  private reportRoute(route: Route): void {
     const last = this.last.get(route);
     const labels = { type: typeOf(route), service: route.service, method: route.method };
     this.started.add(route.started - (last?.started ?? 0), labels);

@@ -15,17 +15,17 @@ type Candidate = Readonly<{ socket: Socket; idleFromMs: number }>;
 
 /** Rate-limits the scan for idle connections: the next scan waits 1 ms for each this many open connections. */
 const searchedPerMs = 2000;
-export const busy: Activity = { idleFromMs: () => undefined };
+export const alwaysBusy: Activity = { idleFromMs: () => undefined };
 
 /** The listeners of this thread that have connections, by the limit that they share. */
-const listenersByRoom = new WeakMap<ConnectionRoom, Set<OpenConnections>>();
+const listenersByLimit = new WeakMap<ConnectionRoom, Set<OpenConnections>>();
 
 /**
  * Admits the connections of one listener. A new connection takes one of the listener's reserved slots, or else a slot
  * of the shared limit, or else evicts the connection that has been idle longest.
  */
 export class OpenConnections {
-  readonly #room: ConnectionRoom;
+  readonly #limit: ConnectionRoom;
   readonly #reserved: number;
   readonly #ports: Readonly<{ clock: Clock; limitLog: LimitLog }>;
   readonly #listeners: Set<OpenConnections>;
@@ -34,18 +34,18 @@ export class OpenConnections {
   #candidates: Candidate[] = [];
   #nextSearchMs = Number.NEGATIVE_INFINITY;
 
-  constructor(room: ConnectionRoom, ports: { clock: Clock; limitLog: LimitLog }) {
-    this.#room = room;
-    this.#reserved = room.size.reserved ?? 0;
+  constructor(limit: ConnectionRoom, ports: { clock: Clock; limitLog: LimitLog }) {
+    this.#limit = limit;
+    this.#reserved = limit.size.reserved ?? 0;
     this.#ports = ports;
-    this.#listeners = listenersByRoom.get(room) ?? new Set();
-    listenersByRoom.set(room, this.#listeners);
+    this.#listeners = listenersByLimit.get(limit) ?? new Set();
+    listenersByLimit.set(limit, this.#listeners);
   }
 
   /** @returns false if it has to be refused. Otherwise it counts as busy until `track`. */
   admit(socket: Socket): boolean {
-    if (!this.#enter() && !(this.#closeLongestIdle() && this.#enter())) return false;
-    this.#open.set(socket, busy);
+    if (!this.#tryAcquire() && !(this.#closeLongestIdle() && this.#tryAcquire())) return false;
+    this.#open.set(socket, alwaysBusy);
     this.#listeners.add(this);
     return true;
   }
@@ -57,13 +57,13 @@ export class OpenConnections {
   /** Calling it again does nothing. */
   release(socket: Socket): void {
     if (!this.#open.delete(socket)) return;
-    if (this.#open.size >= this.#reserved) this.#room.leave();
+    if (this.#open.size >= this.#reserved) this.#limit.leave();
     if (this.#open.size === 0) this.#listeners.delete(this);
     if (this.#candidates.length > 2 * this.#open.size) this.#candidates = [];
   }
 
-  #enter(): boolean {
-    return this.#open.size < this.#reserved || this.#room.enter();
+  #tryAcquire(): boolean {
+    return this.#open.size < this.#reserved || this.#limit.enter();
   }
 
   #closeLongestIdle(): boolean {
@@ -75,7 +75,7 @@ export class OpenConnections {
     }
     if (longest === undefined) return false;
     const { listener, socket } = longest;
-    this.#ports.limitLog.connectionClosed("maxConnections", socket, `it was idle longest; ${this.#room.refusal}`);
+    this.#ports.limitLog.connectionClosed("maxConnections", socket, `it was idle longest; ${this.#limit.refusal}`);
     listener.#open.get(socket)?.announceClose?.();
     listener.release(socket);
     socket.destroy();

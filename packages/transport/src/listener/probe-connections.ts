@@ -47,7 +47,7 @@ export class ProbeConnections implements Application {
     this.#drain(address);
     const status = this.#services.statusOfOtherCall?.(head.metadata, head.path);
     if (status === undefined) stream.reset(ErrorCode.REFUSED_STREAM);
-    else stream.sendHead(trailersOnlyBlock("200", status, undefined), true);
+    else stream.sendHeaders(trailersOnlyBlock("200", status, undefined), true);
     return undefined;
   };
 }

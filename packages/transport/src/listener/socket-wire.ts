@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { unmappedAddress } from "@quorate/common/internal";
-import { BareWriter } from "../bare-socket.js";
+import { DirectWriter } from "../direct-socket-io.js";
 import type { PeerInfo } from "../http2/engine.js";
 import type { Wire } from "../http2/output.js";
 import { RecordWriter } from "./record-writer.js";
@@ -8,19 +8,19 @@ import { RecordWriter } from "./record-writer.js";
 /** Implements an HTTP/2 connection's `Wire` on a TCP or TLS socket. */
 export class SocketWire implements Wire {
   private readonly socket: Socket;
-  private readonly bare: BareWriter;
+  private readonly directWriter: DirectWriter;
   private readonly records: RecordWriter | undefined;
   private isPaused = false;
   private isHeld = false;
 
   constructor(socket: Socket, { savesMemory = false }: { savesMemory?: boolean } = {}) {
     this.socket = socket;
-    this.bare = new BareWriter(socket);
+    this.directWriter = new DirectWriter(socket);
     this.records = savesMemory ? new RecordWriter(socket) : undefined;
   }
 
   writeAtOnce(bytes: Buffer, length: number): number {
-    return this.bare.write(bytes, length);
+    return this.directWriter.write(bytes, length);
   }
 
   write(bytes: Buffer, written: () => void): void {

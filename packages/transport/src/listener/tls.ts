@@ -34,7 +34,7 @@ export interface TlsOptions {
    */
   readonly checkClient?: (
     socket: TLSSocket,
-    deviates?: () => boolean,
+    isValidOnlyForOpenSsl?: () => boolean,
   ) => string | undefined | Promise<string | undefined>;
   /** Whether plaintext connections are served too. Otherwise they are closed without a response. */
   readonly allowsPlain?: boolean;
@@ -112,7 +112,7 @@ export class TlsAcceptor {
     }
     socket.on("close", () => endHandshake("socket hang up"));
     if (this.asksForCertificate) ignoreLeftoverErrors(socket, () => isHandshaking);
-    passHello(plain, socket);
+    feedClientHello(plain, socket);
   }
 
   private get asksForCertificate(): boolean {
@@ -141,44 +141,44 @@ export class TlsAcceptor {
   }
 
   private admit(socket: TLSSocket, plain: Socket, fail: (reason: string) => void): void {
-    const decide = (refusal: string | undefined): void =>
-      refusal === undefined ? this.settings.secured(socket, plain) : fail(refusal);
-    const refusal = this.judge(socket);
-    if (!(refusal instanceof Promise)) return decide(refusal);
-    refusal.then(
+    const decide = (rejection: string | undefined): void =>
+      rejection === undefined ? this.settings.secured(socket, plain) : fail(rejection);
+    const rejection = this.checkClientOrError(socket);
+    if (!(rejection instanceof Promise)) return decide(rejection);
+    rejection.then(
       (text) => socket.destroyed || decide(text),
       (error: Error) => decide(error.message),
     );
   }
 
   /** Calls `refusalOf`, and treats an exception as a rejection. */
-  private judge(socket: TLSSocket): string | undefined | Promise<string | undefined> {
+  private checkClientOrError(socket: TLSSocket): string | undefined | Promise<string | undefined> {
     try {
-      return this.refusalOf(socket);
+      return this.rejectionReason(socket);
     } catch (error) {
       return messageOf(error);
     }
   }
 
   /** Why the client of a finished handshake is refused, or undefined. */
-  private refusalOf(socket: TLSSocket): string | undefined | Promise<string | undefined> {
+  private rejectionReason(socket: TLSSocket): string | undefined | Promise<string | undefined> {
     const mode = this.options.clientCertificate ?? "none";
     if (mode === "none") return undefined;
     if (this.authorities !== undefined && this.verifier === undefined) {
       return loadPeerVerifier().then((verifier) => {
         this.verifier = verifier;
-        return socket.destroyed ? undefined : this.refusalOf(socket);
+        return socket.destroyed ? undefined : this.rejectionReason(socket);
       });
     }
     const leaf = this.authorities === undefined ? socket.getPeerCertificate() : presentedCertificates(socket)[0];
     const fingerprint256 = leaf?.fingerprint256;
     if (fingerprint256 === undefined) return mode === "verify" ? "tls: client didn't provide a certificate" : undefined;
-    const reason = this.whyUnverified(socket, fingerprint256);
+    const reason = this.verifyChain(socket, fingerprint256);
     if (reason !== undefined) return `tls: failed to verify certificate: ${reason}`;
-    return this.options.checkClient?.(socket, () => this.deviates(socket));
+    return this.options.checkClient?.(socket, () => this.isValidOnlyForOpenSsl(socket));
   }
 
-  private deviates(socket: TLSSocket): boolean {
+  private isValidOnlyForOpenSsl(socket: TLSSocket): boolean {
     const { authorities, verifier } = this;
     if (authorities === undefined || verifier === undefined) return false;
     const presented = presentedCertificates(socket);
@@ -186,10 +186,10 @@ export class TlsAcceptor {
   }
 
   /** A resumed session is verified like a new one, since its certificates may have expired or been revoked meanwhile. */
-  private whyUnverified(socket: TLSSocket, fingerprint256: string): string | undefined {
+  private verifyChain(socket: TLSSocket, fingerprint256: string): string | undefined {
     const { authorities, verifier } = this;
     if (authorities === undefined || verifier === undefined)
-      return socket.authorized ? undefined : reasonOfRefusal(socket);
+      return socket.authorized ? undefined : verificationErrorMessage(socket);
     const isResumed = socket.isSessionReused();
     const sent = presentedCertificates(socket, isResumed ? this.resumableChains.get(fingerprint256) : undefined);
     const key = sent.map((one) => one.fingerprint256).join();
@@ -197,7 +197,7 @@ export class TlsAcceptor {
     const presented = presentedCertificates(socket, known?.chain);
     const reason = verifier({ role: "client", presented, isAuthorized: socket.authorized, authorities });
     if (reason !== undefined) return reason;
-    if (!isResumed && presented.length > 1) this.remember(fingerprint256, presented);
+    if (!isResumed && presented.length > 1) this.storeResumableChain(fingerprint256, presented);
     const accepted = known ?? { chain: presented, commonName: commonNameOf(socket) };
     if (known === undefined && this.knownChains.size === knownChainsMax) this.knownChains.clear();
     this.knownChains.set(key, accepted);
@@ -205,7 +205,7 @@ export class TlsAcceptor {
     return undefined;
   }
 
-  private remember(fingerprint: string, chain: readonly X509Certificate[]): void {
+  private storeResumableChain(fingerprint: string, chain: readonly X509Certificate[]): void {
     if (this.resumableChains.size >= resumableChainsMax && !this.resumableChains.has(fingerprint)) {
       // A new context has new ticket keys. That ends all sessions, so the clients whose chains are dropped send them again.
       this.contexts = undefined;
@@ -231,18 +231,18 @@ function ignoreLeftoverErrors(socket: TLSSocket, isHandshaking: () => boolean): 
 }
 
 /** Node starts with an input buffer of 1 KiB, and permanently adds 16 KiB if a single chunk fills it. */
-const helloPieceBytes = 1000;
+const helloChunkBytes = 1000;
 
 /**
  * Feeds the already buffered ClientHello to TLS in small chunks, through an undocumented method. Otherwise Node would
  * feed it in one chunk.
  */
-function passHello(plain: Socket, socket: TLSSocket): void {
+function feedClientHello(plain: Socket, socket: TLSSocket): void {
   const { ssl } = socket as { ssl?: { receive?(bytes: Buffer): void } | null };
   while (ssl?.receive !== undefined && plain.readableLength > 0 && !socket.destroyed) {
-    const piece = plain.read(Math.min(plain.readableLength, helloPieceBytes)) as Buffer | null;
-    if (piece === null) return;
-    ssl.receive(piece);
+    const chunk = plain.read(Math.min(plain.readableLength, helloChunkBytes)) as Buffer | null;
+    if (chunk === null) return;
+    ssl.receive(chunk);
   }
 }
 
@@ -251,12 +251,12 @@ export function addressOf(socket: Socket): string {
 }
 
 /** The verification error with Go's message, which operators search for. Rare errors keep OpenSSL's code. */
-function reasonOfRefusal(socket: TLSSocket): string {
+function verificationErrorMessage(socket: TLSSocket): string {
   const code = String(socket.authorizationError);
-  return refusals.find(([codes]) => codes.test(code))?.[1] ?? code;
+  return goMessagesByCode.find(([codes]) => codes.test(code))?.[1] ?? code;
 }
 
-const refusals: readonly (readonly [RegExp, string])[] = [
+const goMessagesByCode: readonly (readonly [RegExp, string])[] = [
   [/^UNABLE_TO_(?:GET_ISSUER|VERIFY_LEAF)|SELF_SIGNED/, "x509: certificate signed by unknown authority"],
   [/^CERT_(?:HAS_EXPIRED|NOT_YET_VALID)$/, "x509: certificate has expired or is not yet valid"],
   [/^INVALID_PURPOSE$/, "x509: certificate specifies an incompatible key usage"],
@@ -282,9 +282,9 @@ function contextsOf(options: SecureContextOptions): Contexts {
     // A second handshake could bring a certificate that nobody verifies. Go refuses it too.
     secureOptions: (options.secureOptions ?? 0) | constants.SSL_OP_NO_RENEGOTIATION,
   };
-  const whole = createSecureContext(all);
-  if (options.allowPartialTrustChain !== true || options.cert === undefined) return { options, initial: whole };
-  return { options, initial: createSecureContext({ ...all, ca: [] }), verifying: whole };
+  const fullContext = createSecureContext(all);
+  if (options.allowPartialTrustChain !== true || options.cert === undefined) return { options, initial: fullContext };
+  return { options, initial: createSecureContext({ ...all, ca: [] }), verifying: fullContext };
 }
 
 /** Common name of the client's certificate. Only trustworthy when it was verified. */

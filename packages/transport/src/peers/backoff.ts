@@ -10,10 +10,10 @@ export function backoffMs(
   bounds: Readonly<{ reconnectMinMs: number; reconnectMaxMs: number }>,
   random: Random,
 ): number {
-  return partly(Math.min(bounds.reconnectMaxMs, bounds.reconnectMinMs * 2 ** Math.min(failedRounds, 30)), random);
+  return withJitter(Math.min(bounds.reconnectMaxMs, bounds.reconnectMinMs * 2 ** Math.min(failedRounds, 30)), random);
 }
 
 /** A random duration between half of `ms` and `ms`. */
-export function partly(ms: number, random: Random): number {
+export function withJitter(ms: number, random: Random): number {
   return random.integer(Math.ceil(ms / 2), Math.ceil(ms));
 }

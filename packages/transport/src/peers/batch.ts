@@ -5,7 +5,7 @@ const lengthBytes = 4;
 /**
  * The header holds the CRC-32C of the rest. Without TLS, nothing else detects corruption that TCP's checksum misses.
  */
-export const batchHeadBytes = 4;
+export const batchHeaderBytes = 4;
 
 /** Bytes that a message of `length` bytes takes in a batch. */
 export function framedBytes(length: number): number {
@@ -24,7 +24,7 @@ export function writeFrame(target: Buffer, at: number, parts: readonly Uint8Arra
 
 /** Writes the checksum of a batch whose messages are complete. */
 export function sealBatch(batch: Buffer): Buffer {
-  batch.writeUInt32BE(crc32c(batch.subarray(batchHeadBytes)), 0);
+  batch.writeUInt32BE(crc32c(batch.subarray(batchHeaderBytes)), 0);
   return batch;
 }
 
@@ -32,20 +32,21 @@ export function sealBatch(batch: Buffer): Buffer {
  * Passes each message of a batch to `run`, as a view of the batch.
  * @returns false, without passing any message, if the checksum or the lengths are wrong.
  */
-export function readFrames(batch: Uint8Array, run: (message: Uint8Array) => void): boolean {
+export function readFrames(batch: Uint8Array, onMessage: (message: Uint8Array) => void): boolean {
   const bytes = batch instanceof Buffer ? batch : Buffer.from(batch.buffer, batch.byteOffset, batch.length);
-  if (!isWhole(bytes)) return false;
-  for (let at = batchHeadBytes; at < bytes.length; ) {
+  if (!isValidBatch(bytes)) return false;
+  for (let at = batchHeaderBytes; at < bytes.length; ) {
     const start = at + lengthBytes;
     at = start + bytes.readUInt32BE(at);
-    run(bytes.subarray(start, at));
+    onMessage(bytes.subarray(start, at));
   }
   return true;
 }
 
-function isWhole(bytes: Buffer): boolean {
-  if (bytes.length < batchHeadBytes || bytes.readUInt32BE(0) !== crc32c(bytes.subarray(batchHeadBytes))) return false;
-  let at = batchHeadBytes;
+function isValidBatch(bytes: Buffer): boolean {
+  if (bytes.length < batchHeaderBytes || bytes.readUInt32BE(0) !== crc32c(bytes.subarray(batchHeaderBytes)))
+    return false;
+  let at = batchHeaderBytes;
   while (at + lengthBytes <= bytes.length) at += lengthBytes + bytes.readUInt32BE(at);
   return at === bytes.length;
 }

@@ -20,10 +20,10 @@ export type PeerIdentity = Readonly<{
 /**
  * The reason for rejecting a peer's call. "member" means a wrong member ID, and "origin" a conflict of data origins.
  */
-export type Refusal = "malformed" | "version" | "cluster" | "member" | "removed" | "origin";
+export type RejectionReason = "malformed" | "version" | "cluster" | "member" | "removed" | "origin";
 
 /** The status message for each reason, as in etcd. The caller maps it back to the reason, so it must not change. */
-const words: Readonly<Record<Refusal, string>> = {
+const rejectionMessages: Readonly<Record<RejectionReason, string>> = {
   malformed: "malformed peer headers",
   version: "incompatible version",
   cluster: "cluster ID mismatch",
@@ -66,17 +66,17 @@ export function callerHeader(from: MemberId): readonly [string, string] {
 }
 
 /** The result of checking a caller. A rejection has the status for the caller and the fields for the log. */
-export type Admission =
+export type HandshakeResult =
   | Readonly<{ kind: "admitted"; from: MemberId }>
-  | Readonly<{ kind: "refused"; refusal: Refusal; status: Status; fields: LogFields; from: string }>;
+  | Readonly<{ kind: "refused"; rejection: RejectionReason; status: Status; fields: LogFields; from: string }>;
 
 /** Checks the handshake headers of an incoming call. */
-export function admit(
+export function checkHandshake(
   call: Pick<CallInfo, "metadata" | "peer">,
   identity: PeerIdentity,
   isRemoved: (member: MemberId) => boolean,
   origins?: OriginChecker,
-): Admission {
+): HandshakeResult {
   const { metadata } = call;
   const given = {
     cluster: metadata.get(name.cluster) ?? "",
@@ -86,20 +86,20 @@ export function admit(
     minCluster: metadata.get(name.minCluster) ?? "",
   };
   const from = parseId(given.from);
-  const refusal = from === undefined ? "malformed" : refusalOf(given, from, identity, isRemoved);
-  const [to, claim] = [parseId(given.to), metadata.get(name.origin)];
+  const rejection = from === undefined ? "malformed" : rejectionReasonOf(given, from, identity, isRemoved);
+  const [to, originStatement] = [parseId(given.to), metadata.get(name.origin)];
   let conflict: string | undefined;
-  if (from !== undefined && refusal === undefined) {
-    conflict = origins?.refusal(from, claim);
+  if (from !== undefined && rejection === undefined) {
+    conflict = origins?.refusal(from, originStatement);
     if (conflict === undefined) return { kind: "admitted", from };
-  } else if (from !== undefined && to !== undefined && refusal !== "malformed" && refusal !== "version") {
-    conflict = origins?.mismatch?.({ from, to, isSameCluster: refusal !== "cluster", claim });
+  } else if (from !== undefined && to !== undefined && rejection !== "malformed" && rejection !== "version") {
+    conflict = origins?.mismatch?.({ from, to, isSameCluster: rejection !== "cluster", claim: originStatement });
   }
-  const why = conflict === undefined && refusal !== undefined ? refusal : "origin";
+  const reason = conflict === undefined && rejection !== undefined ? rejection : "origin";
   return {
     kind: "refused",
-    refusal: why,
-    status: { code: Code.FailedPrecondition, message: words[why] },
+    rejection: reason,
+    status: { code: Code.FailedPrecondition, message: rejectionMessages[reason] },
     from: given.from.slice(0, 16),
     fields: {
       "local-member-id": formatId(identity.self),
@@ -117,12 +117,12 @@ export function admit(
   };
 }
 
-function refusalOf(
+function rejectionReasonOf(
   given: Readonly<{ cluster: string; to: string; version: string; minCluster: string }>,
   from: MemberId,
   { self, cluster, version }: PeerIdentity,
   isRemoved: (member: MemberId) => boolean,
-): Refusal | undefined {
+): RejectionReason | undefined {
   const [theirs, theirMin] = [parseVersion(given.version), parseVersion(given.minCluster)];
   if (theirs === undefined || theirMin === undefined) return "malformed";
   const [ours, ourMin] = [parseVersion(version.server) ?? 0, parseVersion(version.minCluster) ?? 0];
@@ -133,9 +133,11 @@ function refusalOf(
 }
 
 /** The rejection reason in a peer's status, or undefined for any other failure. */
-export function refusalIn(status: Status): Refusal | undefined {
+export function parseRejection(status: Status): RejectionReason | undefined {
   if (status.code !== Code.FailedPrecondition) return undefined;
-  return (Object.keys(words) as Refusal[]).find((refusal) => words[refusal] === status.message);
+  return (Object.keys(rejectionMessages) as RejectionReason[]).find(
+    (rejection) => rejectionMessages[rejection] === status.message,
+  );
 }
 
 function parseId(text: string): MemberId | undefined {

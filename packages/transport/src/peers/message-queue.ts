@@ -1,4 +1,4 @@
-import { batchHeadBytes, framedBytes, sealBatch, writeFrame } from "./batch.js";
+import { batchHeaderBytes, framedBytes, sealBatch, writeFrame } from "./batch.js";
 
 type Bounds = Readonly<{ queueBytesMax: number; queueMessagesMax: number; batchBytesMax: number }>;
 
@@ -42,16 +42,16 @@ export class MessageQueue {
     const { messages, lengths, first } = this;
     if (first === messages.length) return undefined;
     let end = first;
-    let size = batchHeadBytes;
+    let size = batchHeaderBytes;
     do size += framedBytes(lengths[end++] as number);
     while (end < messages.length && size + framedBytes(lengths[end] as number) <= this.bounds.batchBytesMax);
     const batch = Buffer.allocUnsafe(size);
-    let at = batchHeadBytes;
-    for (let place = first; place < end; place++) {
-      const length = lengths[place] as number;
-      at = writeFrame(batch, at, messages[place] as readonly Uint8Array[], length);
+    let at = batchHeaderBytes;
+    for (let index = first; index < end; index++) {
+      const length = lengths[index] as number;
+      at = writeFrame(batch, at, messages[index] as readonly Uint8Array[], length);
       this.waitingBytes -= length;
-      messages[place] = [];
+      messages[index] = [];
     }
     this.first = end;
     if (end === messages.length) this.clear();

@@ -9,7 +9,7 @@ type Link = Readonly<{
   /** Opens and closes a TCP connection, without the cost of a handshake. */
   dial(signal: AbortSignal): Promise<void>;
   /** Called when a connection attempt succeeds after an earlier one did not. */
-  returned(tookMs: number): void;
+  onRecovered(tookMs: number): void;
 }>;
 
 /**
@@ -48,7 +48,7 @@ export class PathCheck {
     this.cancel();
     this.#nextMs = nowMs + pauseMs.up;
     // If the first attempt works, the path was never down, and the link is probably just backlogged.
-    if (!isFirst) this.#link.returned(nowMs - startMs);
+    if (!isFirst) this.#link.onRecovered(nowMs - startMs);
   }
 
   cancel(): void {

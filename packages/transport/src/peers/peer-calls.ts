@@ -1,12 +1,12 @@
 import { type MemberId, PeerError, type PeerFault } from "@quorate/common";
 import type { CallChannel } from "../calls/call-channel.js";
 import type { CallFailure, CallRequest, StreamRequest } from "../calls/call-outcome.js";
-import type { CallStream, CallStreamEvents } from "../calls/running-stream.js";
-import type { CallEnd, StreamCall, UnaryCall } from "../grpc/call.js";
+import type { CallStream, CallStreamEvents } from "../calls/streaming-client-call.js";
+import type { ServerCall, StreamCall, UnaryCall } from "../grpc/call.js";
 import { Code } from "../grpc/status.js";
 
 /** An incoming peer call. It arrives on the caller's connection or on a reverse stream (see `ReverseCalls`). */
-export type IncomingCall = Pick<CallEnd, "metadata" | "peer" | "fail" | "onCancel">;
+export type IncomingCall = Pick<ServerCall, "metadata" | "peer" | "fail" | "onCancel">;
 export type IncomingUnary = IncomingCall & Pick<UnaryCall, "reply">;
 export type IncomingStream = IncomingCall &
   Pick<StreamCall, "send" | "end" | "onMessage" | "onHalfClose" | "pauseReading" | "resumeReading">;
@@ -19,7 +19,7 @@ export type StreamClient = Readonly<{
 }>;
 
 /** Wraps a shared connection, so that `close` leaves it open. */
-export function borrowed(client: Pick<StreamClient, "stream">): StreamClient {
+export function sharedStreamClient(client: Pick<StreamClient, "stream">): StreamClient {
   return { stream: (request, events) => client.stream(request, events), close: () => {} };
 }
 
@@ -30,10 +30,10 @@ export async function callPeer(
 ): Promise<Uint8Array> {
   const outcome = await client.call({ ...request, signal: undefined });
   if (outcome.kind === "answer") return outcome.message;
-  throw new PeerError(faultOf(member, outcome.failure));
+  throw new PeerError(errorDetailOf(member, outcome.failure));
 }
 
-function faultOf(member: MemberId, { status, message }: CallFailure): PeerFault {
+function errorDetailOf(member: MemberId, { status, message }: CallFailure): PeerFault {
   // ABORTED means that the peer's handler rejected the request. All other codes are transport failures.
   if (status === Code.Aborted) return { code: "peer/refused", member, reason: message };
   if (status === Code.DeadlineExceeded) return { code: "peer/timeout", member };

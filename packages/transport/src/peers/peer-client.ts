@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { clientContext, type Clock, parseServerAddress, proxyFor, type SocketPlace } from "@quorate/common";
 import { authorityOf, serverNameOf, withCode } from "@quorate/common/internal";
 import { type CallChannel, createCallChannel } from "../calls/call-channel.js";
-import { Http1Response } from "../calls/frame-cutter.js";
+import { Http1Response } from "../calls/frame-parser.js";
 import type { DialTarget } from "../calls/http-get.js";
 import { describeLoss, isRejected } from "../calls/lost-connection.js";
 import { type ClientTls, openSocket } from "../calls/open-socket.js";
@@ -38,12 +38,12 @@ export function openPeerClient(
   { tls, limits, onRejected }: { tls: PeerTls | undefined; limits: PeerLimits; onRejected?: (() => void) | undefined },
   ports: { clock: Clock },
 ): CallChannel {
-  const { place, tls: secure, route } = peerTarget(url, tls);
+  const { socketAddress, tls: secure, route } = peerTarget(url, tls);
   return createCallChannel(
     {
       scheme: secure === undefined ? "http" : "https",
-      authority: authorityOf(place),
-      connect: (signal) => openSocket(place, secure, signal, route),
+      authority: authorityOf(socketAddress),
+      connect: (signal) => openSocket(socketAddress, secure, signal, route),
       connectTimeoutMs: limits.connectMs,
       answerBytesMax: limits.messageBytesMax + limits.batchBytesMax,
       pings: { everyMs: limits.keepAliveIntervalMs, timeoutMs: limits.keepAliveTimeoutMs },
@@ -59,21 +59,21 @@ export function openPeerClient(
 
 /** Resolves if the peer's port accepts a connection. */
 export async function dialPeer(url: string, signal: AbortSignal): Promise<void> {
-  const { place, route } = peerPlace(url);
-  (await openSocket(place, undefined, signal, route)).destroy();
+  const { socketAddress, route } = parsePeerUrl(url);
+  (await openSocket(socketAddress, undefined, signal, route)).destroy();
 }
 
 /** Any server responds in a few bytes: to an empty ClientHello with an alert, and to HTTP/2's preface with its settings. */
-const greetings = { tls: tlsProbe.request, plain: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" };
+const smallProbes = { tls: tlsProbe.request, plain: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" };
 
 /**
  * Whether the peer responds on a new connection that carries only small packets, as a TLS handshake does not.
  * A connection alone would not do, because a proxy or the kernel of a frozen process accepts it too.
  */
-export async function greetPeer(url: string, signal: AbortSignal): Promise<boolean> {
-  const { place, isTls, route } = peerPlace(url);
-  const socket = addAbortSignal(signal, await openSocket(place, undefined, signal, route));
-  socket.write(isTls ? greetings.tls : greetings.plain);
+export async function respondsToSmallProbe(url: string, signal: AbortSignal): Promise<boolean> {
+  const { socketAddress, isTls, route } = parsePeerUrl(url);
+  const socket = addAbortSignal(signal, await openSocket(socketAddress, undefined, signal, route));
+  socket.write(isTls ? smallProbes.tls : smallProbes.plain);
   return new Promise<boolean>((resolve) => {
     socket.once("data", () => resolve(true)).once("close", () => resolve(false));
   }).finally(() => socket.destroy());
@@ -85,18 +85,18 @@ export async function greetPeer(url: string, signal: AbortSignal): Promise<boole
  * @throws TypeError for an invalid peer URL, and any error from `tls.context`.
  */
 export function peerTarget(url: string, tls: PeerTls | undefined): DialTarget {
-  const { place, isTls, route } = peerPlace(url);
-  return { place, tls: isTls ? clientTls(place, tls) : undefined, route };
+  const { socketAddress, isTls, route } = parsePeerUrl(url);
+  return { socketAddress, tls: isTls ? clientTls(socketAddress, tls) : undefined, route };
 }
 
-function peerPlace(url: string): Omit<DialTarget, "tls"> & Readonly<{ isTls: boolean }> {
+function parsePeerUrl(url: string): Omit<DialTarget, "tls"> & Readonly<{ isTls: boolean }> {
   if (!/^(?:https?|unixs?):/i.test(url)) throw withCode("argument/invalid", new TypeError(`not a peer URL: ${url}`));
   const address = parseServerAddress(url, /^https:/i.test(url) ? 443 : 80);
   if (typeof address === "string")
     throw withCode("argument/invalid", new TypeError(`not a peer URL: ${url}: ${address}`));
-  const { place, isTls = false } = address;
-  const proxy = proxyFor(place, isTls ? "https" : "http", process.env);
-  return { place, isTls, route: { proxy, isDirectFirst: true } };
+  const { place: socketAddress, isTls = false } = address;
+  const proxy = proxyFor(socketAddress, isTls ? "https" : "http", process.env);
+  return { socketAddress, isTls, route: { proxy, isDirectFirst: true } };
 }
 
 type Context = ReturnType<typeof clientContext>;
@@ -114,7 +114,7 @@ function contextOf(tls: PeerTls | undefined): Context {
   return context;
 }
 
-function clientTls(place: SocketPlace, tls: PeerTls | undefined): ClientTls {
-  const { checkServer, verifiesServer, serverName = serverNameOf(place) } = tls ?? {};
+function clientTls(socketAddress: SocketPlace, tls: PeerTls | undefined): ClientTls {
+  const { checkServer, verifiesServer, serverName = serverNameOf(socketAddress) } = tls ?? {};
   return { ...contextOf(tls), verifiesServer: verifiesServer !== false, serverName, checkServer };
 }

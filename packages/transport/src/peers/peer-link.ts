@@ -11,15 +11,15 @@ import {
 } from "@quorate/common";
 import { formatId, RejectionLog } from "@quorate/common/internal";
 import type { CallChannel } from "../calls/call-channel.js";
-import { backoffMs, partly } from "./backoff.js";
-import { capabilitiesHeader, encodeDeclaration } from "./declaration.js";
-import { callHeaders, type PeerIdentity, type Refusal } from "./handshake.js";
-import { type LaneChoice, LaneStream, laneHeader, peerMethods, type StreamEnd } from "./lane-stream.js";
+import { backoffMs, withJitter } from "./backoff.js";
+import { capabilitiesHeader, encodeCapabilities } from "./capability-header.js";
+import { callHeaders, type PeerIdentity, type RejectionReason } from "./handshake.js";
+import { type ChannelChoice, ChannelStream, channelHeader, peerMethods, type StreamEnd } from "./channel-stream.js";
 import { logLinkLost, logLinkUp } from "./link-log.js";
 import { MessageQueue } from "./message-queue.js";
 import { PathCheck } from "./path-check.js";
-import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
-import { dialPeer, greetPeer } from "./peer-client.js";
+import { sharedStreamClient, callPeer, type StreamClient } from "./peer-calls.js";
+import { dialPeer, respondsToSmallProbe } from "./peer-client.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { Prober } from "./prober.js";
@@ -41,7 +41,7 @@ export interface LinkHost {
   receiver(): PeerReceiver | undefined;
   readonly serve: ReverseHost["serve"];
   linkLost(member: MemberId): void;
-  refused(by: MemberId, refusal: Refusal, peerCluster: string | undefined): void;
+  refused(by: MemberId, rejection: RejectionReason, peerCluster: string | undefined): void;
   /** A connection to or from that member has ended or failed. */
   disconnected(member: MemberId): void;
 }
@@ -52,9 +52,9 @@ export interface LinkHost {
  */
 const redialMs = [0, 5, 20];
 /** The minimum time that an existing connection gets to respond to a probe after a new connection has succeeded. */
-const answerMsMin = 150;
+const probeTimeoutMsMin = 150;
 
-type Lane = { readonly name: MessageUrgency; readonly queue: MessageQueue; stream: LaneStream | undefined };
+type Channel = { readonly name: MessageUrgency; readonly queue: MessageQueue; stream: ChannelStream | undefined };
 
 /**
  * The outgoing link to one peer. It has two channels, each a stream on its own connection, so that urgent messages
@@ -67,12 +67,12 @@ export class PeerLink {
   private isDirty = false;
   private urls: readonly string[];
   private readonly host: LinkHost;
-  private readonly ordered: Lane;
-  private readonly urgent: Lane;
+  private readonly ordered: Channel;
+  private readonly urgent: Channel;
   /** Present while the link is up. */
   private reverse: ReverseCalls | undefined;
   /** The number of requests that await a response. */
-  private questions = 0;
+  private pendingRequests = 0;
   private readonly prober: Prober;
   private readonly pathCheck: PathCheck;
   private readonly overflowLog: RejectionLog;
@@ -80,23 +80,23 @@ export class PeerLink {
   private isTurnedAway = false;
   private readonly toLabel: Readonly<{ To: string }>;
   /** The URL in use, or tried last. */
-  private urlPlace = 0;
+  private urlIndex = 0;
   /** Attempts that failed since the link was last up for a while. */
   private failures = 0;
   /** Consecutive attempts whose connection the other end refused or closed. */
-  private rejections = 0;
+  private connectionRefusals = 0;
   /** True if the other end has refused or closed a connection of the current attempt or link. */
-  private isRejected = false;
+  private wasConnectionRefused = false;
   private attemptAtMs = 0;
   /** True if the last attempt failed with an error, such as a bad certificate, and not by timing out. */
   private hasFailedPromptly = false;
-  private greeting: AbortController | undefined;
-  private redials: number[] = [];
+  private smallProbe: AbortController | undefined;
+  private redialDelaysMs: number[] = [];
   private timer: Timer | undefined;
-  private isWaiting = false;
+  private isWaitingToReconnect = false;
   private activeSinceMs: number | undefined;
   private lastReason = "not connected yet";
-  private hasOverflown = false;
+  private hasOverflowed = false;
   private isClosed = false;
 
   constructor(member: MemberId, urls: readonly string[], host: LinkHost) {
@@ -108,14 +108,14 @@ export class PeerLink {
     this.urgent = { name: "urgent", queue: new MessageQueue(host.limits), stream: undefined };
     const { limits } = host;
     this.prober = new Prober(
-      { member, limits, ask: (timeoutMs) => this.unary(peerMethods.probe, noBytes, timeoutMs) },
+      { member, limits, sendProbe: (timeoutMs) => this.unary(peerMethods.probe, noBytes, timeoutMs) },
       host,
     );
     this.overflowLog = new RejectionLog("dropped internal Raft message since sending buffer is full", host);
     this.pathCheck = new PathCheck(
       {
         dial: (signal) => dialPeer(this.url, signal),
-        returned: (tookMs) => void this.pathReturned(tookMs),
+        onRecovered: (tookMs) => void this.onPathRecovered(tookMs),
       },
       host,
     );
@@ -128,7 +128,7 @@ export class PeerLink {
   }
 
   private get url(): string {
-    return this.urls[this.urlPlace % this.urls.length] ?? "";
+    return this.urls[this.urlIndex % this.urls.length] ?? "";
   }
 
   get isUp(): boolean {
@@ -142,7 +142,7 @@ export class PeerLink {
 
   /** True if the last connection attempt at each of the peer's URLs was refused or closed. */
   get isRefusing(): boolean {
-    return this.rejections >= Math.max(1, this.urls.length);
+    return this.connectionRefusals >= Math.max(1, this.urls.length);
   }
 
   /** Bytes that wait in its queues. */
@@ -151,10 +151,11 @@ export class PeerLink {
   }
 
   /** @returns false when the message was dropped. */
-  send(parts: readonly Uint8Array[], length: number, urgency: LaneChoice): boolean {
+  send(parts: readonly Uint8Array[], length: number, urgency: ChannelChoice): boolean {
     if (!this.isUp) return false;
-    const lane = urgency === "separate" || (urgency === "urgent" && this.isBehind) ? this.urgent : this.ordered;
-    const isQueued = lane.queue.push(parts, length);
+    const channel =
+      urgency === "separate" || (urgency === "urgent" && this.isOrderedBacklogged) ? this.urgent : this.ordered;
+    const isQueued = channel.queue.push(parts, length);
     if (!isQueued) this.overflow();
     if (!this.isDirty) {
       this.isDirty = true;
@@ -164,9 +165,9 @@ export class PeerLink {
   }
 
   /** Whether the ordered channel has a backlog. Without one, urgent messages share its batch, which saves a write. */
-  private get isBehind(): boolean {
+  private get isOrderedBacklogged(): boolean {
     const { queue, stream } = this.ordered;
-    return queue.bytes > this.host.limits.batchBytesMax || stream?.hasRoom !== true;
+    return queue.bytes > this.host.limits.batchBytesMax || stream?.canWrite !== true;
   }
 
   /** Sends queued messages as far as the streams allow. Reports the link as lost if a queue has overflowed. */
@@ -174,18 +175,18 @@ export class PeerLink {
     this.isDirty = false;
     this.pump(this.urgent);
     this.pump(this.ordered);
-    if (!this.hasOverflown) return;
-    this.hasOverflown = false;
+    if (!this.hasOverflowed) return;
+    this.hasOverflowed = false;
     this.host.linkLost(this.member);
   }
 
-  async ask(question: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
-    if (this.questions >= this.host.limits.questionsMax) throw this.unreachable("too many questions");
-    this.questions++;
+  async ask(request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    if (this.pendingRequests >= this.host.limits.questionsMax) throw this.unreachable("too many questions");
+    this.pendingRequests++;
     try {
-      return await this.unary(peerMethods.ask, question, timeoutMs);
+      return await this.unary(peerMethods.ask, request, timeoutMs);
     } finally {
-      this.questions--;
+      this.pendingRequests--;
     }
   }
 
@@ -197,7 +198,7 @@ export class PeerLink {
   /** The ordered channel's connection, as a fallback if no new one can be made. Undefined while the link is down. */
   sharedClient(): StreamClient | undefined {
     const { stream } = this.ordered;
-    return this.isUp && stream !== undefined ? borrowed(stream.client) : undefined;
+    return this.isUp && stream !== undefined ? sharedStreamClient(stream.client) : undefined;
   }
 
   status(): PeerStatus {
@@ -213,23 +214,23 @@ export class PeerLink {
 
   /** Reconnects to the new URLs, unless they are unchanged. */
   setUrls(urls: readonly string[]): void {
-    if (urls.length === this.urls.length && urls.every((url, place) => url === this.urls[place])) return;
+    if (urls.length === this.urls.length && urls.every((url, index) => url === this.urls[index])) return;
     this.urls = urls;
-    this.urlPlace = 0;
+    this.urlIndex = 0;
     this.failures = 0;
-    this.rejections = 0;
+    this.connectionRefusals = 0;
     this.host.logger.info("updated remote peer", {
       "local-member-id": formatId(this.host.identity.self),
       "updated-remote-peer-id": formatId(this.member),
       "updated-remote-peer-urls": urls,
     });
-    this.down("its URLs have changed");
+    this.disconnect("its URLs have changed");
     this.connect();
   }
 
   /** Cuts the backoff short, because the peer is known to be reachable. */
-  wake(): void {
-    if (!this.isWaiting || this.failures === 0) return;
+  reconnectSoon(): void {
+    if (!this.isWaitingToReconnect || this.failures === 0) return;
     this.failures = 0;
     this.connectLater(this.host.limits.reconnectMinMs);
   }
@@ -242,31 +243,31 @@ export class PeerLink {
   /** @see PeerNetwork.passesSmallPackets */
   async passesSmallPackets(timeoutMs: number): Promise<boolean> {
     if (!this.isUp && this.hasFailedPromptly) return false;
-    this.greeting?.abort();
-    const greeting = new AbortController();
-    this.greeting = greeting;
-    const timer = this.host.clock.after(timeoutMs, () => greeting.abort());
-    const hasPassed = await greetPeer(this.url, greeting.signal).catch(() => false);
+    this.smallProbe?.abort();
+    const smallProbe = new AbortController();
+    this.smallProbe = smallProbe;
+    const timer = this.host.clock.after(timeoutMs, () => smallProbe.abort());
+    const hasPassed = await respondsToSmallProbe(this.url, smallProbe.signal).catch(() => false);
     timer.cancel();
     return hasPassed;
   }
 
-  private async answers(client: CallChannel, timeoutMs: number): Promise<boolean> {
+  private async respondsToProbe(client: CallChannel, timeoutMs: number): Promise<boolean> {
     const request = { path: peerMethods.probe, metadata: this.headers, message: noBytes, timeoutMs, signal: undefined };
     return (await client.call(request)).kind === "answer";
   }
 
-  private async pathReturned(tookMs: number): Promise<void> {
+  private async onPathRecovered(tookMs: number): Promise<void> {
     const { stream } = this.ordered;
     if (stream !== undefined && this.isUp) {
-      const waitMs = Math.max(answerMsMin, 2 * tookMs);
+      const waitMs = Math.max(probeTimeoutMsMin, 2 * tookMs);
       const isWorking = await new Promise<boolean>((resolve) => {
         this.host.clock.after(waitMs, () => resolve(false));
-        void this.answers(stream.client, waitMs).then(resolve);
+        void this.respondsToProbe(stream.client, waitMs).then(resolve);
       });
       if (isWorking || this.ordered.stream !== stream) return;
     }
-    this.down("it is silent, and a new connection is not");
+    this.disconnect("it is silent, and a new connection is not");
     this.failures = 0;
     if (!this.isClosed) this.connect();
   }
@@ -274,117 +275,119 @@ export class PeerLink {
   close(): void {
     this.isClosed = true;
     this.pathCheck.cancel();
-    this.greeting?.abort();
+    this.smallProbe?.abort();
     this.prober.stop();
     this.timer?.cancel();
-    this.down("closed");
+    this.disconnect("closed");
   }
 
   private connect(): void {
     this.timer?.cancel();
-    this.isWaiting = false;
-    this.isRejected = false;
+    this.isWaitingToReconnect = false;
+    this.wasConnectionRefused = false;
     const { limits, clock } = this.host;
     this.attemptAtMs = clock.monotonicMs();
     try {
       this.open(this.urgent);
       this.open(this.ordered);
     } catch (error) {
-      this.ended({ refusal: undefined, reason: (error as Error).message }); // The URL or the certificate is unusable.
+      this.ended({ rejection: undefined, reason: (error as Error).message }); // The URL or the certificate is unusable.
       return;
     }
     const reason = `no answer within ${limits.connectMs} ms`;
-    this.timer = clock.after(limits.connectMs, () => this.ended({ refusal: undefined, reason }));
+    this.timer = clock.after(limits.connectMs, () => this.ended({ rejection: undefined, reason }));
   }
 
-  private open(lane: Lane): void {
-    const metadata = new Map([...this.headers, [laneHeader, lane.name]]);
-    const declaration = encodeDeclaration(this.host.receiver()?.capabilities);
+  private open(channel: Channel): void {
+    const metadata = new Map([...this.headers, [channelHeader, channel.name]]);
+    const declaration = encodeCapabilities(this.host.receiver()?.capabilities);
     if (declaration !== undefined) metadata.set(capabilitiesHeader, declaration);
     const events = {
-      up: () => this.laneUp(),
+      up: () => this.onChannelUp(),
       ended: (end: StreamEnd) => this.ended(end),
       batch: (bytes: Buffer) => this.host.batch(this.member, bytes),
-      room: () => this.pump(lane),
+      writable: () => this.pump(channel),
     };
     const client = this.openClient(() => {
-      this.isRejected = true;
+      this.wasConnectionRefused = true;
     });
-    lane.stream = new LaneStream(client, metadata, { limits: this.host.limits, events });
+    channel.stream = new ChannelStream(client, metadata, { limits: this.host.limits, events });
   }
 
-  private laneUp(): void {
+  private onChannelUp(): void {
     if (this.ordered.stream?.isUp !== true || this.urgent.stream?.isUp !== true) return;
     this.timer?.cancel();
     const { clock, identity, logger, metrics } = this.host;
     this.activeSinceMs = clock.monotonicMs();
-    this.rejections = 0;
-    this.redials = [];
+    this.connectionRefusals = 0;
+    this.redialDelaysMs = [];
     this.isTurnedAway = false;
     this.pathCheck.cancel();
     this.reverse = new ReverseCalls(this.urgent.stream.client, this.headers, {
       member: this.member,
       limits: this.host.limits,
       serve: this.host.serve,
-      broken: (reason) => this.ended({ refusal: undefined, reason }),
+      onBroken: (reason) => this.ended({ rejection: undefined, reason }),
     });
-    metrics.linked(identity.self, this.member, true);
+    metrics.recordLinkState(identity.self, this.member, true);
     logLinkUp(logger, { self: identity.self, peer: this.member });
     void this.prober.probe();
   }
 
   /** An attempt has failed, or the link has broken. */
-  private ended({ refusal, reason, peerCluster }: StreamEnd): void {
+  private ended({ rejection, reason, peerCluster }: StreamEnd): void {
     const { clock, limits, random } = this.host;
     const upMs = this.activeSinceMs === undefined ? 0 : clock.monotonicMs() - this.activeSinceMs;
     if (upMs > limits.reconnectMaxMs) this.failures = 0;
     // A link that breaks as soon as it is up gets the usual pauses, so that it cannot spin.
-    if (this.isRejected && upMs >= limits.reconnectMinMs) this.redials = [...redialMs];
-    this.rejections = this.isRejected && !this.isUp ? this.rejections + 1 : 0;
-    this.isTurnedAway = refusal !== undefined;
+    if (this.wasConnectionRefused && upMs >= limits.reconnectMinMs) this.redialDelaysMs = [...redialMs];
+    this.connectionRefusals = this.wasConnectionRefused && !this.isUp ? this.connectionRefusals + 1 : 0;
+    this.isTurnedAway = rejection !== undefined;
     this.hasFailedPromptly = clock.monotonicMs() - this.attemptAtMs < limits.connectMs / 2;
-    this.down(reason);
-    if (refusal !== undefined) this.host.refused(this.member, refusal, peerCluster);
+    this.disconnect(reason);
+    if (rejection !== undefined) this.host.refused(this.member, rejection, peerCluster);
     this.host.disconnected(this.member);
     if (this.isClosed) return; // One of the callbacks above has closed the link.
-    this.urlPlace = (this.urlPlace + 1) % Math.max(1, this.urls.length);
-    const soonMs = this.isRejected ? this.redials.shift() : undefined;
+    this.urlIndex = (this.urlIndex + 1) % Math.max(1, this.urls.length);
+    const soonMs = this.wasConnectionRefused ? this.redialDelaysMs.shift() : undefined;
     if (soonMs !== undefined) return this.connectLater(soonMs);
     this.failures++;
     const rounds = Math.floor((this.failures - 1) / Math.max(1, this.urls.length));
-    this.connectLater(refusal === undefined ? backoffMs(rounds, limits, random) : partly(limits.refusedMs, random));
+    this.connectLater(
+      rejection === undefined ? backoffMs(rounds, limits, random) : withJitter(limits.refusedMs, random),
+    );
   }
 
   private connectLater(delayMs: number): void {
     this.timer?.cancel();
-    this.isWaiting = true;
+    this.isWaitingToReconnect = true;
     this.timer = this.host.clock.after(delayMs, () => this.connect());
   }
 
   /** Closes both channels and drops their queued messages. */
-  private down(reason: string): void {
+  private disconnect(reason: string): void {
     this.timer?.cancel();
     this.lastReason = reason;
     this.reverse?.close();
     this.reverse = undefined;
-    for (const lane of [this.ordered, this.urgent]) {
-      lane.stream?.close();
-      lane.stream = undefined;
-      lane.queue.clear();
+    for (const channel of [this.ordered, this.urgent]) {
+      channel.stream?.close();
+      channel.stream = undefined;
+      channel.queue.clear();
     }
     if (!this.isUp) return;
     this.activeSinceMs = undefined;
     const { identity, logger, metrics } = this.host;
-    metrics.linked(identity.self, this.member, false);
+    metrics.recordLinkState(identity.self, this.member, false);
     if (this.isClosed) return logger.info("stopped remote peer", { "remote-peer-id": formatId(this.member) });
     metrics.sendFailures.add(1, this.toLabel);
     logLinkLost(logger, { self: identity.self, peer: this.member }, reason);
     this.host.linkLost(this.member);
   }
 
-  private pump(lane: Lane): void {
-    const { stream, queue } = lane;
-    while (stream?.hasRoom === true) {
+  private pump(channel: Channel): void {
+    const { stream, queue } = channel;
+    while (stream?.canWrite === true) {
       const batch = queue.takeBatch();
       if (batch === undefined) return;
       this.host.metrics.sent.add(batch.length, this.toLabel);
@@ -394,7 +397,7 @@ export class PeerLink {
 
   private overflow(): void {
     this.host.metrics.sendFailures.add(1, this.toLabel);
-    this.hasOverflown = true;
+    this.hasOverflowed = true;
     this.overflowLog.add("the peer receives too slowly", {
       "local-member-id": formatId(this.host.identity.self),
       "remote-peer-id": formatId(this.member),

@@ -58,31 +58,31 @@ export class PeerMetrics {
   }
 
   /** Records that the link from `local` to `remote` went up or down. */
-  linked(local: MemberId, remote: MemberId, isUp: boolean): void {
+  recordLinkState(local: MemberId, remote: MemberId, isUp: boolean): void {
     const labels = { Local: formatId(local), Remote: formatId(remote) };
     this.active.set(isUp ? 1 : 0, labels);
     if (!isUp) this.disconnected.add(1, labels);
   }
 
   /** Records the start of a snapshot transfer. @returns a function that records its end. */
-  snapshotBegins(
+  startSnapshot(
     direction: "send" | "receive",
     peer: MemberId,
-  ): (end: Readonly<{ isGood: boolean; tookMs: number }>) => void {
+  ): (end: Readonly<{ isSuccess: boolean; tookMs: number }>) => void {
     const metrics = this.snapshots[direction];
     const labels = direction === "send" ? { To: formatId(peer) } : { From: formatId(peer) };
     metrics.running.set(1, labels); // There is at most one transfer per peer.
-    return ({ isGood, tookMs }) => {
+    return ({ isSuccess, tookMs }) => {
       metrics.running.set(0, labels);
-      (isGood ? metrics.good : metrics.bad).add(1, labels);
-      if (isGood) metrics.duration.record(tookMs / 1000, labels);
+      (isSuccess ? metrics.successes : metrics.failures).add(1, labels);
+      if (isSuccess) metrics.duration.record(tookMs / 1000, labels);
     };
   }
 }
 
 type SnapshotMetrics = {
-  readonly good: Counter;
-  readonly bad: Counter;
+  readonly successes: Counter;
+  readonly failures: Counter;
   readonly running: Gauge;
   readonly duration: Histogram;
 };
@@ -91,8 +91,13 @@ function snapshotMetrics(meter: Meter, direction: "send" | "receive"): SnapshotM
   const labels = [direction === "send" ? "To" : "From"];
   const name = (what: string): string => `transport.snapshot.${direction}.${what}`;
   return {
-    good: meter.counter({ name: name("success"), unit: "1", description: "Snapshots that arrived.", labels }),
-    bad: meter.counter({ name: name("failures"), unit: "1", description: "Snapshots that did not arrive.", labels }),
+    successes: meter.counter({ name: name("success"), unit: "1", description: "Snapshots that arrived.", labels }),
+    failures: meter.counter({
+      name: name("failures"),
+      unit: "1",
+      description: "Snapshots that did not arrive.",
+      labels,
+    }),
     running: meter.gauge({ name: name("running"), unit: "1", description: "Snapshots on their way.", labels }),
     duration: meter.histogram({
       name: name("duration"),

@@ -22,19 +22,19 @@ import type { GrpcServices } from "../grpc/registry.js";
 import { checkLimits } from "../limits.js";
 import { checkParts, lengthOf } from "../grpc/message-writer.js";
 import { readFrames } from "./batch.js";
-import { commonDeclaration } from "./declaration.js";
-import { callHeaders, type PeerIdentity, type Refusal } from "./handshake.js";
-import { type LaneChoice, peerMethods } from "./lane-stream.js";
-import { borrowed, callPeer, type StreamClient } from "./peer-calls.js";
+import { commonCapabilities } from "./capability-header.js";
+import { callHeaders, type PeerIdentity, type RejectionReason } from "./handshake.js";
+import { type ChannelChoice, peerMethods } from "./channel-stream.js";
+import { sharedStreamClient, callPeer, type StreamClient } from "./peer-calls.js";
 import { defaultPeerLimits, type PeerLimits } from "./peer-limits.js";
 import { openPeerClient, type PeerTls } from "./peer-client.js";
 import { type LinkHost, PeerLink } from "./peer-link.js";
 import { PeerMetrics } from "./peer-metrics.js";
 import { PeerService } from "./peer-service.js";
 import type { ServiceHost } from "./service-host.js";
-import { logRefused } from "./refusal-lines.js";
+import { logRejectedByPeer } from "./rejection-log.js";
 import { SnapshotSender } from "./snapshot-sender.js";
-import { TurnEnd } from "../turn-end.js";
+import { FlushScheduler } from "../flush-scheduler.js";
 
 /** This member's identity, and the settings for connections to its peers. */
 export type PeerNetworkOptions = Readonly<{
@@ -91,8 +91,8 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   private readonly links = new Map<MemberId, PeerLink>();
   private readonly redials = new Map<MemberId, Timer>();
   private readonly senders = new Set<SnapshotSender>();
-  private readonly turnEnd = new TurnEnd();
-  private current: PeerReceiver | undefined;
+  private readonly flushScheduler = new FlushScheduler();
+  private currentReceiver: PeerReceiver | undefined;
   private isStopped = false;
 
   constructor(options: PeerNetworkOptions, ports: PeerNetworkPorts) {
@@ -153,14 +153,14 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     return this.sendOn(to, parts, "separate");
   }
 
-  private sendOn(to: MemberId, parts: readonly Uint8Array[], urgency: LaneChoice): boolean {
+  private sendOn(to: MemberId, parts: readonly Uint8Array[], urgency: ChannelChoice): boolean {
     checkType(to, "to", "bigint");
     checkParts(parts);
     const length = lengthOf(parts);
     if (this.isStopped || length > this.limits.messageBytesMax) return false;
     const link = this.links.get(to);
     if (link?.isUp === true) return link.send(parts, length, urgency);
-    if (this.service.reply(to, parts, length, urgency)) return true;
+    if (this.service.sendOnInbound(to, parts, length, urgency)) return true;
     // Each dropped message counts, as in etcd: its alert for members that are down asks for the rate.
     if (link !== undefined) this.metrics.sendFailures.add(1, { To: formatId(to) });
     return false;
@@ -188,7 +188,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   private snapshotClient(to: MemberId, unanswered: number): StreamClient {
     const link = this.links.get(to);
     const reverse = this.service.reverseChannel(to);
-    const existing = link?.sharedClient() ?? (reverse && borrowed(reverse));
+    const existing = link?.sharedClient() ?? (reverse && sharedStreamClient(reverse));
     if (existing !== undefined && (link?.isUp !== true || unanswered % 2 === 1)) return existing;
     if (link === undefined) throw new PeerError({ code: "peer/unknown", member: to });
     return link.openClient();
@@ -200,32 +200,32 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
 
   readonly serve: LinkHost["serve"] = (path, call) => this.service.serveReverse(path, call);
 
-  ask(to: MemberId, question: Uint8Array, { timeoutMs }: { timeoutMs: number }): Promise<Uint8Array> {
+  ask(to: MemberId, query: Uint8Array, { timeoutMs }: { timeoutMs: number }): Promise<Uint8Array> {
     checkType(to, "to", "bigint");
-    checkBytes(question, "question");
+    checkBytes(query, "question");
     const link = this.links.get(to);
     const client = link?.isUp === true ? undefined : this.service.reverseChannel(to);
     if (client !== undefined) {
-      const request = { path: peerMethods.ask, metadata: this.headers(to), message: question, timeoutMs };
+      const request = { path: peerMethods.ask, metadata: this.headers(to), message: query, timeoutMs };
       return callPeer({ client, member: to }, request);
     }
-    if (link !== undefined) return link.ask(question, timeoutMs);
+    if (link !== undefined) return link.ask(query, timeoutMs);
     return Promise.reject(new PeerError({ code: "peer/unknown", member: to }));
   }
 
   receive(receiver: PeerReceiver): void {
     checkType(receiver, "receiver", "object");
-    this.current = receiver;
+    this.currentReceiver = receiver;
   }
 
   receiver(): PeerReceiver | undefined {
-    return this.isStopped ? undefined : this.current;
+    return this.isStopped ? undefined : this.currentReceiver;
   }
 
   status(member: MemberId): PeerStatus | undefined {
     const link = this.links.get(member);
     if (link === undefined) return undefined;
-    const capabilities = commonDeclaration([link.capabilities, this.service.capabilitiesOf(member)]);
+    const capabilities = commonCapabilities([link.capabilities, this.service.capabilitiesOf(member)]);
     return { ...link.status(), inboundSinceMs: this.service.reverseChannel(member)?.sinceMs, capabilities };
   }
 
@@ -261,18 +261,18 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   }
 
   flushLater(link: PeerLink): void {
-    this.turnEnd.add(link);
+    this.flushScheduler.add(link);
   }
 
   flush(): void {
-    this.turnEnd.flush();
+    this.flushScheduler.flush();
   }
 
   batch(from: MemberId, bytes: Buffer): void {
     const label = { From: formatId(from) };
     this.metrics.received.add(bytes.length, label);
-    const isWhole = readFrames(bytes, (message) => this.receiver()?.message(from, message));
-    if (!isWhole) this.metrics.receiveFailures.add(1, label);
+    const isValid = readFrames(bytes, (message) => this.receiver()?.message(from, message));
+    if (!isValid) this.metrics.receiveFailures.add(1, label);
   }
 
   linkLost(member: MemberId): void {
@@ -288,7 +288,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     const redial = (): void => {
       this.redials.delete(member);
       const link = this.links.get(member);
-      if (link?.isRefusing === true) link.wake();
+      if (link?.isRefusing === true) link.reconnectSoon();
     };
     this.redials.set(member, this.clock.after(this.limits.reconnectMinMs, redial));
   }
@@ -297,18 +297,18 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     return this.options.isRemoved?.(member) === true;
   }
 
-  heardFrom(member: MemberId): void {
-    this.links.get(member)?.wake();
+  onInboundStream(member: MemberId): void {
+    this.links.get(member)?.reconnectSoon();
   }
 
-  refused(by: MemberId, refusal: Refusal, peerCluster?: string): void {
+  refused(by: MemberId, rejection: RejectionReason, peerCluster?: string): void {
     const { self, cluster } = this.identity;
-    logRefused(this.logger, refusal, {
+    logRejectedByPeer(this.logger, rejection, {
       self: formatId(self),
       cluster: formatId(cluster),
       peer: formatId(by),
       peerCluster,
     });
-    if (refusal === "removed" && !this.isStopped) this.options.onRemoved?.(by);
+    if (rejection === "removed" && !this.isStopped) this.options.onRemoved?.(by);
   }
 }

@@ -4,30 +4,30 @@ import type { StreamCall } from "../grpc/call.js";
 import type { GrpcServices } from "../grpc/registry.js";
 import { toMetadata } from "../grpc/metadata.js";
 import { Code } from "../grpc/status.js";
-import { batchHeadBytes, framedBytes, readFrames, sealBatch, writeFrame } from "./batch.js";
-import { capabilitiesHeader, decodeDeclaration, encodeDeclaration } from "./declaration.js";
-import { admit, clusterTrailer } from "./handshake.js";
-import { type LaneChoice, laneHeader, peerMethods } from "./lane-stream.js";
+import { batchHeaderBytes, framedBytes, readFrames, sealBatch, writeFrame } from "./batch.js";
+import { capabilitiesHeader, decodeCapabilities, encodeCapabilities } from "./capability-header.js";
+import { checkHandshake, clusterTrailer } from "./handshake.js";
+import { type ChannelChoice, channelHeader, peerMethods } from "./channel-stream.js";
 import type { IncomingCall, IncomingStream, IncomingUnary } from "./peer-calls.js";
-import { probeAnswer } from "./prober.js";
-import { refusingLines } from "./refusal-lines.js";
+import { probeResponse } from "./prober.js";
+import { rejecterLogMessages } from "./rejection-log.js";
 import { ReverseChannel } from "./reverse-channel.js";
 import type { ServiceHost } from "./service-host.js";
 import { SnapshotReceivers } from "./snapshot-receiver.js";
 
 const logEveryMs = 5000;
 /** The maximum size of the map that rate-limits the log of rejected callers. */
-const refusedMax = 64;
+const loggedRejectionsMax = 64;
 
 /** The server side of the peer protocol: message streams, requests, probes, snapshots and reverse streams. */
 export class PeerService {
   private readonly host: ServiceHost;
   /** The latest inbound stream of each channel of each member, keyed by "<member ID> <channel>". */
   private readonly inbound = new Map<string, StreamCall>();
-  private readonly declarations = new WeakMap<StreamCall, readonly string[]>();
+  private readonly capabilitiesByCall = new WeakMap<StreamCall, readonly string[]>();
   private readonly reverse = new Map<MemberId, Readonly<{ call: StreamCall; channel: ReverseChannel }>>();
-  private readonly questions = new Map<MemberId, number>();
-  private readonly refused = new Map<string, number>();
+  private readonly pendingRequests = new Map<MemberId, number>();
+  private readonly rejectionLoggedMs = new Map<string, number>();
   private readonly snapshots: SnapshotReceivers;
 
   constructor(host: ServiceHost) {
@@ -36,19 +36,19 @@ export class PeerService {
   }
 
   register(services: GrpcServices): void {
-    services.bidi(peerMethods.messages, (call) => this.messages(call));
+    services.bidi(peerMethods.messages, (call) => this.acceptMessageStream(call));
     services.bidi(peerMethods.reverse, (call) => this.acceptReverse(call));
-    services.bidi(peerMethods.snapshot, (call) => this.snapshot(call));
-    services.unary(peerMethods.ask, (call, question) => this.ask(call, question));
+    services.bidi(peerMethods.snapshot, (call) => this.acceptSnapshot(call));
+    services.unary(peerMethods.ask, (call, request) => this.handleRequest(call, request));
     services.unary(peerMethods.probe, (call) => {
-      if (this.admitted(call) !== undefined) call.reply(probeAnswer(this.host.clock));
+      if (this.verifyCaller(call) !== undefined) call.reply(probeResponse(this.host.clock));
     });
   }
 
   /** Serves a call from a reverse stream. Message streams and probes need a real connection and are not accepted. */
   serveReverse(path: string, call: IncomingStream & IncomingUnary): void {
-    if (path === peerMethods.snapshot) this.snapshot(call);
-    else if (path === peerMethods.ask) call.onMessage((question) => this.ask(call, question));
+    if (path === peerMethods.snapshot) this.acceptSnapshot(call);
+    else if (path === peerMethods.ask) call.onMessage((request) => this.handleRequest(call, request));
     else call.fail({ code: Code.Unimplemented, message: "unknown method" });
   }
 
@@ -63,11 +63,11 @@ export class PeerService {
    * Sends a message on the member's inbound stream, for when the outgoing link is down.
    * @returns false if it was dropped.
    */
-  reply(to: MemberId, parts: readonly Uint8Array[], length: number, urgency: LaneChoice): boolean {
+  sendOnInbound(to: MemberId, parts: readonly Uint8Array[], length: number, urgency: ChannelChoice): boolean {
     const ordered = this.inbound.get(`${to} ordered`);
     const isBehind = (ordered?.queuedBytes ?? 0) > this.host.limits.batchBytesMax;
-    const overtakes = urgency === "separate" || (urgency === "urgent" && isBehind);
-    const call = (overtakes ? this.inbound.get(`${to} urgent`) : undefined) ?? ordered;
+    const usesUrgentChannel = urgency === "separate" || (urgency === "urgent" && isBehind);
+    const call = (usesUrgentChannel ? this.inbound.get(`${to} urgent`) : undefined) ?? ordered;
     if (call === undefined || call.isOver) return false;
     // A message of any size is accepted while the backlog is small. The listener would close a connection with a much
     // larger one.
@@ -76,8 +76,8 @@ export class PeerService {
       call.queuedBytes + length > this.host.limits.queueBytesMax / 2
     )
       return false;
-    const batch = Buffer.allocUnsafe(batchHeadBytes + framedBytes(length));
-    writeFrame(batch, batchHeadBytes, parts, length);
+    const batch = Buffer.allocUnsafe(batchHeaderBytes + framedBytes(length));
+    writeFrame(batch, batchHeaderBytes, parts, length);
     call.send(sealBatch(batch));
     return true;
   }
@@ -89,7 +89,7 @@ export class PeerService {
   /** What a member has declared on its own link to this one. Undefined while there is no connection. */
   capabilitiesOf(member: MemberId): readonly string[] | undefined {
     const call = this.inbound.get(`${member} ordered`);
-    return call && this.declarations.get(call);
+    return call && this.capabilitiesByCall.get(call);
   }
 
   /** Ends the inbound streams of removed members. */
@@ -108,30 +108,35 @@ export class PeerService {
   }
 
   /** Checks the call's handshake headers. Returns the caller's ID, or fails the call and returns undefined. */
-  admitted(call: IncomingCall): MemberId | undefined {
+  verifyCaller(call: IncomingCall): MemberId | undefined {
     const { identity, logger, clock } = this.host;
-    const admission = admit(call, identity, (member) => this.host.isRemoved(member), this.host.receiver()?.origins);
-    if (admission.kind === "admitted") return admission.from;
-    const key = `${admission.from} ${admission.refusal}`;
+    const handshake = checkHandshake(
+      call,
+      identity,
+      (member) => this.host.isRemoved(member),
+      this.host.receiver()?.origins,
+    );
+    if (handshake.kind === "admitted") return handshake.from;
+    const key = `${handshake.from} ${handshake.rejection}`;
     const nowMs = clock.monotonicMs();
-    if (nowMs - (this.refused.get(key) ?? Number.NEGATIVE_INFINITY) >= logEveryMs) {
-      if (this.refused.size >= refusedMax) this.refused.clear();
-      this.refused.set(key, nowMs);
-      for (const line of refusingLines[admission.refusal]) logger.warn(line, admission.fields);
+    if (nowMs - (this.rejectionLoggedMs.get(key) ?? Number.NEGATIVE_INFINITY) >= logEveryMs) {
+      if (this.rejectionLoggedMs.size >= loggedRejectionsMax) this.rejectionLoggedMs.clear();
+      this.rejectionLoggedMs.set(key, nowMs);
+      for (const line of rejecterLogMessages[handshake.rejection]) logger.warn(line, handshake.fields);
     }
-    call.fail(admission.status, toMetadata({ [clusterTrailer]: formatId(identity.cluster) }));
+    call.fail(handshake.status, toMetadata({ [clusterTrailer]: formatId(identity.cluster) }));
     return undefined;
   }
 
-  private messages(call: StreamCall): void {
-    const from = this.admitted(call);
+  private acceptMessageStream(call: StreamCall): void {
+    const from = this.verifyCaller(call);
     if (from === undefined) return;
-    const lane = call.metadata.get(laneHeader) === "urgent" ? "urgent" : "ordered";
+    const lane = call.metadata.get(channelHeader) === "urgent" ? "urgent" : "ordered";
     const key = `${from} ${lane}`;
-    const before = this.inbound.get(key);
-    if (before !== undefined) this.drop(key, before, "another stream of the same member has come");
+    const previous = this.inbound.get(key);
+    if (previous !== undefined) this.drop(key, previous, "another stream of the same member has come");
     this.inbound.set(key, call);
-    this.declarations.set(call, decodeDeclaration(call.metadata.get(capabilitiesHeader)));
+    this.capabilitiesByCall.set(call, decodeCapabilities(call.metadata.get(capabilitiesHeader)));
     const label = { From: formatId(from) };
     const fields = { "local-member-id": formatId(this.host.identity.self), "remote-peer-id": formatId(from), lane };
     call.onMessage((batch) => {
@@ -146,10 +151,10 @@ export class PeerService {
       if (this.inbound.get(key) === call) this.inbound.delete(key);
       this.host.disconnected(from);
     });
-    const declaration = encodeDeclaration(this.host.receiver()?.capabilities);
+    const declaration = encodeCapabilities(this.host.receiver()?.capabilities);
     if (declaration !== undefined) call.setHead(toMetadata({ [capabilitiesHeader]: declaration }));
     call.sendHead();
-    if (lane === "ordered") this.host.heardFrom(from);
+    if (lane === "ordered") this.host.onInboundStream(from);
   }
 
   private drop(key: string, call: StreamCall, message: string, code: number = Code.Unavailable): void {
@@ -158,7 +163,7 @@ export class PeerService {
   }
 
   private acceptReverse(call: StreamCall): void {
-    const from = this.admitted(call);
+    const from = this.verifyCaller(call);
     if (from === undefined) return;
     this.dropReverse(from, "another stream of the same member has come");
     const channel = new ReverseChannel(call, this.host);
@@ -178,34 +183,34 @@ export class PeerService {
     const reverse = this.reverse.get(from);
     this.reverse.delete(from);
     reverse?.call.fail({ code: Code.Unavailable, message });
-    reverse?.channel.lost(message);
+    reverse?.channel.failAll(message);
   }
 
-  private snapshot(call: IncomingStream): void {
-    const from = this.admitted(call);
+  private acceptSnapshot(call: IncomingStream): void {
+    const from = this.verifyCaller(call);
     if (from !== undefined) this.snapshots.accept(from, call);
   }
 
-  private ask(call: IncomingUnary, question: Uint8Array): void {
-    const from = this.admitted(call);
+  private handleRequest(call: IncomingUnary, request: Uint8Array): void {
+    const from = this.verifyCaller(call);
     if (from === undefined) return;
     const receiver = this.host.receiver();
-    const open = this.questions.get(from) ?? 0;
+    const open = this.pendingRequests.get(from) ?? 0;
     if (receiver === undefined) return call.fail({ code: Code.Unavailable, message: "the member is starting" });
     if (open >= this.host.limits.questionsMax)
       return call.fail({ code: Code.ResourceExhausted, message: "too many questions" });
-    this.questions.set(from, open + 1);
+    this.pendingRequests.set(from, open + 1);
     const done = (): void => {
-      const left = (this.questions.get(from) ?? 1) - 1;
-      if (left === 0) this.questions.delete(from);
-      else this.questions.set(from, left);
+      const left = (this.pendingRequests.get(from) ?? 1) - 1;
+      if (left === 0) this.pendingRequests.delete(from);
+      else this.pendingRequests.set(from, left);
     };
     call.onCancel(() => {}); // The request runs to completion anyway, and counts in `questions` until then.
     // Copy the request, because the view is valid only during this callback.
-    receiver.answer(from, Uint8Array.prototype.slice.call(question)).then(
-      (answer) => {
+    receiver.answer(from, Uint8Array.prototype.slice.call(request)).then(
+      (response) => {
         done();
-        call.reply(answer);
+        call.reply(response);
       },
       (error: unknown) => {
         done();

@@ -6,13 +6,13 @@ import type { PeerMetrics } from "./peer-metrics.js";
 /** The measurements of a successful probe. */
 export type ProbeResult = Readonly<{ roundTripMs: number; clockDifferenceMs: number }>;
 
-const tripper = { "round-tripper-name": "ROUND_TRIPPER_RAFT_MESSAGE" };
+const roundTripperField = { "round-tripper-name": "ROUND_TRIPPER_RAFT_MESSAGE" };
 
 /** Encodes the response to a probe: the wall clock time in milliseconds since the Unix epoch. */
-export function probeAnswer(clock: Pick<Clock, "wallMs">): Buffer {
-  const answer = Buffer.alloc(8);
-  answer.writeDoubleBE(clock.wallMs());
-  return answer;
+export function probeResponse(clock: Pick<Clock, "wallMs">): Buffer {
+  const response = Buffer.alloc(8);
+  response.writeDoubleBE(clock.wallMs());
+  return response;
 }
 
 /** Periodically measures the round-trip time and clock difference to a peer, and warns of failures and clock drift. */
@@ -21,41 +21,41 @@ export class Prober {
   private readonly member: MemberId;
   private readonly limits: PeerLimits;
   private readonly ports: Readonly<{ clock: Clock; logger: Logger; metrics: PeerMetrics }>;
-  private readonly ask: (timeoutMs: number) => Promise<Uint8Array>;
+  private readonly sendProbe: (timeoutMs: number) => Promise<Uint8Array>;
   private timer: Timer | undefined;
   private isStopped = false;
-  private isAsking = false;
+  private isProbing = false;
 
   constructor(
-    options: Readonly<{ member: MemberId; limits: PeerLimits; ask: (timeoutMs: number) => Promise<Uint8Array> }>,
+    options: Readonly<{ member: MemberId; limits: PeerLimits; sendProbe: (timeoutMs: number) => Promise<Uint8Array> }>,
     ports: Readonly<{ clock: Clock; logger: Logger; metrics: PeerMetrics }>,
   ) {
     this.member = options.member;
     this.limits = options.limits;
-    this.ask = options.ask;
+    this.sendProbe = options.sendProbe;
     this.ports = ports;
-    this.later();
+    this.scheduleNext();
   }
 
   /** Probes immediately, in addition to the schedule. Never rejects. */
   async probe(): Promise<void> {
-    if (this.isAsking || this.isStopped) return;
-    this.isAsking = true;
+    if (this.isProbing || this.isStopped) return;
+    this.isProbing = true;
     const { clock } = this.ports;
     const startMs = clock.monotonicMs();
     try {
-      const answer = await this.ask(this.limits.probeIntervalMs);
-      if (answer.length !== 8) throw withCode("transport/malformed", new Error("malformed answer to a probe"));
+      const response = await this.sendProbe(this.limits.probeIntervalMs);
+      if (response.length !== 8) throw withCode("transport/malformed", new Error("malformed answer to a probe"));
       const roundTripMs = clock.monotonicMs() - startMs;
-      this.found({
+      this.recordResult({
         roundTripMs,
         clockDifferenceMs:
-          new DataView(answer.buffer, answer.byteOffset).getFloat64(0) + roundTripMs / 2 - clock.wallMs(),
+          new DataView(response.buffer, response.byteOffset).getFloat64(0) + roundTripMs / 2 - clock.wallMs(),
       });
     } catch (error) {
       if (!this.isStopped) this.failed(error as Error); // A failure is only logged. The next probe retries.
     } finally {
-      this.isAsking = false;
+      this.isProbing = false;
     }
   }
 
@@ -64,21 +64,21 @@ export class Prober {
     this.timer?.cancel();
   }
 
-  private later(): void {
+  private scheduleNext(): void {
     this.timer = this.ports.clock.after(this.limits.probeIntervalMs, () => {
       void this.probe();
-      this.later();
+      this.scheduleNext();
     });
   }
 
-  private found(result: ProbeResult): void {
+  private recordResult(result: ProbeResult): void {
     if (this.isStopped) return;
     this.last = result;
     const { metrics, logger } = this.ports;
     metrics.roundTrip.record(result.roundTripMs / 1000, { To: formatId(this.member) });
     if (!(Math.abs(result.clockDifferenceMs) > this.limits.clockDifferenceMsMax)) return;
     logger.warn("prober found high clock drift", {
-      ...tripper,
+      ...roundTripperField,
       "remote-peer-id": formatId(this.member),
       "clock-drift": `${Math.abs(result.clockDifferenceMs) / 1000}s`,
       rtt: `${result.roundTripMs / 1000}s`,
@@ -87,12 +87,12 @@ export class Prober {
 
   private failed(error: Error): void {
     this.last = undefined;
-    const fault = error instanceof PeerError ? error.fault : undefined;
+    const detail = error instanceof PeerError ? error.fault : undefined;
     this.ports.logger.warn("prober detected unhealthy status", {
-      ...tripper,
+      ...roundTripperField,
       "remote-peer-id": formatId(this.member),
       rtt: "0s",
-      error: fault !== undefined && "reason" in fault ? fault.reason : error.message,
+      error: detail !== undefined && "reason" in detail ? detail.reason : error.message,
     });
   }
 }

@@ -1,11 +1,11 @@
 import type { MemberId } from "@quorate/common";
 import type { CallChannel } from "../calls/call-channel.js";
-import type { CallStream } from "../calls/running-stream.js";
+import type { CallStream } from "../calls/streaming-client-call.js";
 import type { CallInfo } from "../grpc/call.js";
 import { Metadata } from "../grpc/metadata.js";
 import { Code, type Status } from "../grpc/status.js";
 import { callerHeader } from "./handshake.js";
-import { peerMethods } from "./lane-stream.js";
+import { peerMethods } from "./channel-stream.js";
 import type { IncomingStream, IncomingUnary } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import { decodeReverseFrame, encodeReverseFrame, type ReverseFrame } from "./reverse-frames.js";
@@ -20,7 +20,7 @@ export type ReverseHost = Readonly<{
   /** Dispatches a call from the peer to the handler of its method. */
   serve(path: string, call: IncomingStream & IncomingUnary): void;
   /** Called when the stream fails. Not called if the peer's release does not implement reverse streams. */
-  broken(reason: string): void;
+  onBroken(reason: string): void;
 }>;
 
 /**
@@ -40,7 +40,7 @@ export class ReverseCalls {
       {
         message: (bytes) => this.#receive(bytes),
         ended: ({ code, message }) => {
-          if (code !== Code.Unimplemented) host.broken(message);
+          if (code !== Code.Unimplemented) host.onBroken(message);
         },
       },
     );
@@ -53,7 +53,7 @@ export class ReverseCalls {
 
   #receive(bytes: Buffer): void {
     const frame = decodeReverseFrame(bytes);
-    if (frame === undefined || frame.kind === "status") return this.#host.broken("malformed frame");
+    if (frame === undefined || frame.kind === "status") return this.#host.onBroken("malformed frame");
     const call = this.#calls.get(frame.call);
     if (frame.kind === "message") call?.receive(frame.bytes);
     else if (frame.kind === "half-close") call?.halfClose();
@@ -61,23 +61,23 @@ export class ReverseCalls {
     if (frame.kind === "open") this.#open(frame);
   }
 
-  #open({ call: number, path, metadata }: Extract<ReverseFrame, { kind: "open" }>): void {
+  #open({ call: callId, path, metadata }: Extract<ReverseFrame, { kind: "open" }>): void {
     const { member, limits } = this.#host;
     // The caller is the member that this link leads to, whatever it claims.
     const fields = Metadata.fromWire([callerHeader(member), ...metadata]);
-    const call = new ReverseCall(number, fields, limits, {
+    const call = new ReverseCall(callId, fields, limits, {
       send: (frame) => this.#send(frame),
-      over: () => this.#calls.delete(number),
+      onEnded: () => this.#calls.delete(callId),
     });
     // The limit allows one call more than `questionsMax`, for a snapshot.
     if (this.#calls.size > limits.questionsMax)
       return call.fail({ code: Code.ResourceExhausted, message: "too many calls" });
-    this.#calls.set(number, call);
+    this.#calls.set(callId, call);
     this.#host.serve(path, call);
   }
 
   #send(frame: ReverseFrame): void {
-    if (this.#unsentBytes > this.#host.limits.queueBytesMax) return this.#host.broken("responses are not read");
+    if (this.#unsentBytes > this.#host.limits.queueBytesMax) return this.#host.onBroken("responses are not read");
     const bytes = encodeReverseFrame(frame);
     this.#unsentBytes += bytes.length;
     this.#stream.write(bytes, () => {
@@ -86,15 +86,15 @@ export class ReverseCalls {
   }
 }
 
-type Line = Readonly<{ send(frame: ReverseFrame): void; over(): void }>;
+type CallTransport = Readonly<{ send(frame: ReverseFrame): void; onEnded(): void }>;
 
 /** One call on a reverse stream, as its handler sees it. */
 class ReverseCall implements IncomingStream, IncomingUnary {
   readonly metadata: Metadata;
   readonly peer: CallInfo["peer"] = { remoteAddress: "", remotePort: 0, isTls: false, commonName: undefined };
-  readonly #number: number;
+  readonly #callId: number;
   readonly #limits: PeerLimits;
-  readonly #line: Line;
+  readonly #transport: CallTransport;
   #onMessage: ((message: Uint8Array) => void) | undefined;
   #onHalfClose: (() => void) | undefined;
   #onCancel: (() => void) | undefined;
@@ -102,11 +102,11 @@ class ReverseCall implements IncomingStream, IncomingUnary {
   #pausedBytes: number | undefined;
   #isOver = false;
 
-  constructor(number: number, metadata: Metadata, limits: PeerLimits, line: Line) {
-    this.#number = number;
+  constructor(callId: number, metadata: Metadata, limits: PeerLimits, transport: CallTransport) {
+    this.#callId = callId;
     this.metadata = metadata;
     this.#limits = limits;
-    this.#line = line;
+    this.#transport = transport;
   }
 
   receive(message: Uint8Array): void {
@@ -125,16 +125,16 @@ class ReverseCall implements IncomingStream, IncomingUnary {
     if (this.#close()) this.#onCancel?.();
   }
 
-  onMessage(run: (message: Uint8Array) => void): void {
-    this.#onMessage = run;
+  onMessage(callback: (message: Uint8Array) => void): void {
+    this.#onMessage = callback;
   }
 
-  onHalfClose(run: () => void): void {
-    this.#onHalfClose = run;
+  onHalfClose(callback: () => void): void {
+    this.#onHalfClose = callback;
   }
 
-  onCancel(run: () => void): void {
-    this.#onCancel = run;
+  onCancel(callback: () => void): void {
+    this.#onCancel = callback;
   }
 
   pauseReading(): void {
@@ -146,7 +146,7 @@ class ReverseCall implements IncomingStream, IncomingUnary {
   }
 
   send(bytes: Uint8Array): boolean {
-    if (!this.#isOver) this.#line.send({ kind: "message", call: this.#number, bytes });
+    if (!this.#isOver) this.#transport.send({ kind: "message", call: this.#callId, bytes });
     return true;
   }
 
@@ -163,14 +163,14 @@ class ReverseCall implements IncomingStream, IncomingUnary {
   }
 
   fail(status: Status): void {
-    if (this.#close()) this.#line.send({ kind: "status", call: this.#number, status });
+    if (this.#close()) this.#transport.send({ kind: "status", call: this.#callId, status });
   }
 
   /** @returns false when the call was over already. */
   #close(): boolean {
     if (this.#isOver) return false;
     this.#isOver = true;
-    this.#line.over();
+    this.#transport.onEnded();
     return true;
   }
 }

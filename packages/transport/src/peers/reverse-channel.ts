@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/common";
 import type { CallOutcome, CallRequest, StreamRequest } from "../calls/call-outcome.js";
-import type { CallStreamEvents } from "../calls/running-stream.js";
+import type { CallStreamEvents } from "../calls/streaming-client-call.js";
 import type { StreamCall } from "../grpc/call.js";
 import { Code, type Status } from "../grpc/status.js";
 import type { OutgoingStream } from "./peer-calls.js";
@@ -36,20 +36,20 @@ export class ReverseChannel {
       return Promise.resolve({ kind: "failed", failure });
     }
     return new Promise((resolve) => {
-      let answer: Uint8Array | undefined;
+      let response: Uint8Array | undefined;
       const ended = (status: Status): void => {
         timer?.cancel();
-        if (status.code === Code.OK && answer !== undefined) return resolve({ kind: "answer", message: answer });
+        if (status.code === Code.OK && response !== undefined) return resolve({ kind: "answer", message: response });
         resolve({ kind: "failed", failure: { status: status.code, message: status.message, wasSent: true } });
       };
-      const late = (): void => {
+      const onTimeout = (): void => {
         stream.cancel();
         ended({ code: Code.DeadlineExceeded, message: "context deadline exceeded" });
       };
-      const timer = timeoutMs === undefined ? undefined : this.#clock.after(timeoutMs, late);
+      const timer = timeoutMs === undefined ? undefined : this.#clock.after(timeoutMs, onTimeout);
       const stream = this.stream(request, {
         message: (bytes) => {
-          answer = bytes;
+          response = bytes;
         },
         ended,
       });
@@ -87,7 +87,7 @@ export class ReverseChannel {
   }
 
   /** Fails all calls, because the stream has ended. */
-  lost(message: string): void {
+  failAll(message: string): void {
     const calls = [...this.#calls.values()];
     this.#calls.clear();
     for (const events of calls) events.ended({ code: Code.Unavailable, message });

@@ -16,31 +16,31 @@ export type ReverseFrame = Readonly<
 
 const Tag = { open: 1, message: 2, "half-close": 3, cancel: 4, status: 5 } as const;
 /** A one-byte tag and the 32-bit call ID. */
-const headBytes = 5;
+const headerBytes = 5;
 
 export function encodeReverseFrame(frame: ReverseFrame): Buffer {
-  const head = Buffer.allocUnsafe(headBytes);
-  head[0] = Tag[frame.kind];
-  head.writeUInt32BE(frame.call, 1);
+  const header = Buffer.allocUnsafe(headerBytes);
+  header[0] = Tag[frame.kind];
+  header.writeUInt32BE(frame.call, 1);
   switch (frame.kind) {
     case "open":
       // No header has a line break.
-      return Buffer.concat([head, Buffer.from([frame.path, ...frame.metadata.flat()].join("\n"))]);
+      return Buffer.concat([header, Buffer.from([frame.path, ...frame.metadata.flat()].join("\n"))]);
     case "message":
-      return Buffer.concat([head, frame.bytes]);
+      return Buffer.concat([header, frame.bytes]);
     case "status":
-      return Buffer.concat([head, Buffer.of(frame.status.code), Buffer.from(frame.status.message)]);
+      return Buffer.concat([header, Buffer.of(frame.status.code), Buffer.from(frame.status.message)]);
     default:
-      return head;
+      return header;
   }
 }
 
 /** The bytes of a message are a view. Undefined when the frame cannot be read. */
 export function decodeReverseFrame(bytes: Uint8Array): ReverseFrame | undefined {
-  if (bytes.length < headBytes) return undefined;
+  if (bytes.length < headerBytes) return undefined;
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const call = view.readUInt32BE(1);
-  const rest = view.subarray(headBytes);
+  const rest = view.subarray(headerBytes);
   switch (view[0]) {
     case Tag.open: {
       const [path = "", ...lines] = rest.toString().split("\n");

@@ -13,7 +13,7 @@ export interface ServiceHost {
   receiver(): PeerReceiver | undefined;
   isRemoved(member: MemberId): boolean;
   /** Called when a member has opened its message stream to this one. */
-  heardFrom(member: MemberId): void;
+  onInboundStream(member: MemberId): void;
   /** A connection to or from that member has ended or failed. */
   disconnected(member: MemberId): void;
 }

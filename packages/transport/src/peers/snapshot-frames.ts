@@ -19,7 +19,7 @@ export type ReceiverFrame =
 const Tag = { begin: 1, chunk: 2, end: 3, taken: 5, begun: 6 } as const;
 const digestBytes = 4;
 /** Tag, CRC-32C of the rest, offset. */
-const chunkHeadBytes = 13;
+const chunkHeaderBytes = 13;
 
 /** Encodes a frame of the sender. */
 export function encodeSenderFrame(frame: SenderFrame): Buffer {
@@ -34,10 +34,10 @@ export function encodeSenderFrame(frame: SenderFrame): Buffer {
 }
 
 function encodeChunk(offset: number, data: Uint8Array): Buffer {
-  const bytes = Buffer.allocUnsafe(chunkHeadBytes + data.length);
+  const bytes = Buffer.allocUnsafe(chunkHeaderBytes + data.length);
   bytes[0] = Tag.chunk;
   bytes.writeBigUInt64BE(BigInt(offset), 5);
-  bytes.set(data, chunkHeadBytes);
+  bytes.set(data, chunkHeaderBytes);
   bytes.writeUInt32BE(crc32c(bytes.subarray(5)), 1);
   return bytes;
 }
@@ -47,10 +47,10 @@ export function decodeSenderFrame(bytes: Uint8Array): SenderFrame | string {
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   if (view.length < 9) return "malformed frame";
   if (view[0] === Tag.chunk) {
-    if (view.length < chunkHeadBytes) return "malformed frame";
+    if (view.length < chunkHeaderBytes) return "malformed frame";
     if (crc32c(view.subarray(5)) !== view.readUInt32BE(1)) return "corrupt chunk";
     const offset = countAt(view, 5);
-    return offset === undefined ? "malformed frame" : { kind: "chunk", offset, data: view.subarray(chunkHeadBytes) };
+    return offset === undefined ? "malformed frame" : { kind: "chunk", offset, data: view.subarray(chunkHeaderBytes) };
   }
   const count = countAt(view, 1);
   if (count === undefined) return "malformed frame";

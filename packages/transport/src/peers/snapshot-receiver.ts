@@ -12,7 +12,7 @@ type Digest = { readonly header: Uint8Array; readonly from: number; upTo: number
 /** Receives snapshots, at most one from each member at a time. */
 export class SnapshotReceivers {
   private readonly host: ServiceHost;
-  private readonly active = new Map<MemberId, SnapshotReceive>();
+  private readonly active = new Map<MemberId, ReceiveAttempt>();
   /** The digest of each member's last attempt, so that a resumed transfer can verify the whole snapshot. */
   private readonly digests = new Map<MemberId, Digest>();
 
@@ -27,45 +27,45 @@ export class SnapshotReceivers {
       return call.fail({ code: Code.FailedPrecondition, message });
     }
     const receiver = this.host.receiver();
-    const before = this.active.get(from);
-    before?.cancel();
+    const previous = this.active.get(from);
+    previous?.cancel();
     if (receiver === undefined || this.active.has(from)) {
       const message = receiver === undefined ? "the member is starting" : "the attempt before is not over";
       call.fail({ code: Code.Unavailable, message });
       return;
     }
-    const receive = new SnapshotReceive(from, call, this.host, receiver, this.digests, () => this.active.delete(from));
-    this.active.set(from, receive);
-    receive.start();
+    const attempt = new ReceiveAttempt(from, call, this.host, receiver, this.digests, () => this.active.delete(from));
+    this.active.set(from, attempt);
+    attempt.start();
   }
 
   stop(): void {
-    for (const receive of this.active.values()) receive.cancel();
+    for (const attempt of this.active.values()) attempt.cancel();
   }
 }
 
 /** One attempt to receive a snapshot from a member. Frames are processed sequentially. */
-class SnapshotReceive {
+class ReceiveAttempt {
   private readonly from: MemberId;
   private readonly call: IncomingStream;
   private readonly host: ServiceHost;
   private readonly receiver: PeerReceiver;
   private readonly digests: Map<MemberId, Digest>;
-  private readonly over: () => void;
+  private readonly onEnded: () => void;
   private readonly waiting: SenderFrame[] = [];
   private waitingBytes = 0;
   private sink: SnapshotSink | undefined;
   private sizeBytes = 0;
   /** The digest that continues from earlier attempts, if any, and the digest of this attempt's bytes alone. */
-  private running: Digest[] = [];
-  private takenBytes = 0;
+  private activeDigests: Digest[] = [];
+  private receivedBytes = 0;
   private isWorking = false;
   private isInputEnded = false;
   /** True once `sink.finish` has been called. The sink must not be aborted after that. */
   private isFinishing = false;
   private isCancelled = false;
   private isOver = false;
-  private metric: ReturnType<ServiceHost["metrics"]["snapshotBegins"]> | undefined;
+  private recordEnd: ReturnType<ServiceHost["metrics"]["startSnapshot"]> | undefined;
   private startMs = 0;
 
   constructor(
@@ -74,23 +74,23 @@ class SnapshotReceive {
     host: ServiceHost,
     receiver: PeerReceiver,
     digests: Map<MemberId, Digest>,
-    over: () => void,
+    onEnded: () => void,
   ) {
     this.from = from;
     this.call = call;
     this.host = host;
     this.receiver = receiver;
     this.digests = digests;
-    this.over = over;
+    this.onEnded = onEnded;
   }
 
   start(): void {
     const { call } = this;
     call.onCancel(() => this.cancel());
-    call.onMessage((bytes) => this.take(bytes));
+    call.onMessage((bytes) => this.onFrame(bytes));
     call.onHalfClose(() => {
       this.isInputEnded = true;
-      if (!this.isWorking) void this.work();
+      if (!this.isWorking) void this.processFrames();
     });
   }
 
@@ -100,7 +100,7 @@ class SnapshotReceive {
     if (!this.isWorking) this.fail(Code.Canceled, "cancelled");
   }
 
-  private take(bytes: Uint8Array): void {
+  private onFrame(bytes: Uint8Array): void {
     if (this.isOver || this.isCancelled) return;
     // Copy the bytes, because the view is valid only during this callback. `giveAway` lets the sink free the copy.
     const frame = decodeSenderFrame(giveAway(Buffer.from(bytes)));
@@ -112,11 +112,11 @@ class SnapshotReceive {
     this.waiting.push(frame);
     this.waitingBytes += bytes.length;
     if (this.waitingBytes > this.host.limits.snapshotWindowBytes) this.call.pauseReading();
-    if (!this.isWorking) void this.work();
+    if (!this.isWorking) void this.processFrames();
   }
 
   /** Never rejects. */
-  private async work(): Promise<void> {
+  private async processFrames(): Promise<void> {
     this.isWorking = true;
     try {
       for (let frame = this.waiting.shift(); frame !== undefined && !this.isCancelled; frame = this.waiting.shift()) {
@@ -148,44 +148,44 @@ class SnapshotReceive {
     if (sink === undefined) return this.fail(Code.FailedPrecondition, "the snapshot is not wanted");
     this.sink = sink;
     this.sizeBytes = sizeBytes;
-    this.takenBytes = sink.receivedBytes;
+    this.receivedBytes = sink.receivedBytes;
     this.startMs = host.clock.monotonicMs();
-    this.metric = host.metrics.snapshotBegins("receive", from);
+    this.recordEnd = host.metrics.startSnapshot("receive", from);
     const known = this.digests.get(from);
-    const isKnown = known?.upTo === this.takenBytes && equalBytes(known.header, header);
-    const fresh = { header, from: this.takenBytes, upTo: this.takenBytes, hash: new SnapshotDigest() };
-    this.running = isKnown && known.from !== this.takenBytes ? [known, fresh] : [fresh];
-    this.digests.set(from, this.running[0] as Digest);
-    const digestFrom = (this.running[0] as Digest).from;
+    const isKnown = known?.upTo === this.receivedBytes && equalBytes(known.header, header);
+    const fresh = { header, from: this.receivedBytes, upTo: this.receivedBytes, hash: new SnapshotDigest() };
+    this.activeDigests = isKnown && known.from !== this.receivedBytes ? [known, fresh] : [fresh];
+    this.digests.set(from, this.activeDigests[0] as Digest);
+    const digestFrom = (this.activeDigests[0] as Digest).from;
     host.logger.info("receiving database snapshot", {
       "local-member-id": formatId(host.identity.self),
       "remote-snapshot-sender-id": formatId(from),
       "incoming-snapshot-bytes": sizeBytes,
-      "received-bytes": this.takenBytes,
+      "received-bytes": this.receivedBytes,
     });
-    call.send(encodeReceiverFrame({ kind: "begun", receivedBytes: this.takenBytes, digestFrom }));
+    call.send(encodeReceiverFrame({ kind: "begun", receivedBytes: this.receivedBytes, digestFrom }));
   }
 
   private async write(offset: number, first: Uint8Array): Promise<void> {
     const { sink } = this;
-    const data = this.withNext(offset, first);
-    if (sink === undefined || offset !== this.takenBytes || offset + data.length > this.sizeBytes)
+    const data = this.coalesceChunks(offset, first);
+    if (sink === undefined || offset !== this.receivedBytes || offset + data.length > this.sizeBytes)
       return this.fail(Code.DataLoss, "chunk out of place");
     // The sink may free the bytes.
     const { length } = data;
-    for (const digest of this.running) {
+    for (const digest of this.activeDigests) {
       digest.hash.update(data);
       digest.upTo = offset + length;
     }
     await sink.write(data);
     this.host.metrics.received.add(length, { From: formatId(this.from) });
-    this.takenBytes += length;
-    this.call.send(encodeReceiverFrame({ kind: "taken", receivedBytes: this.takenBytes }));
+    this.receivedBytes += length;
+    this.call.send(encodeReceiverFrame({ kind: "taken", receivedBytes: this.receivedBytes }));
     if (this.waitingBytes > 0 && this.waiting.length === 0) this.resume();
   }
 
   /** Joins a chunk with the queued chunks that follow it, because each write costs a round trip to another thread. */
-  private withNext(offset: number, first: Uint8Array): Uint8Array {
+  private coalesceChunks(offset: number, first: Uint8Array): Uint8Array {
     const parts = [first];
     let end = offset + first.length;
     for (let next = this.waiting[0]; next?.kind === "chunk" && next.offset === end; next = this.waiting[0]) {
@@ -201,10 +201,10 @@ class SnapshotReceive {
 
   private async finish(digestFrom: number, digest: Uint8Array): Promise<void> {
     const { sink, host } = this;
-    const ours = this.running.find((known) => known.from === digestFrom);
+    const ours = this.activeDigests.find((known) => known.from === digestFrom);
     this.digests.delete(this.from); // A finalized digest cannot be resumed.
-    const isWhole = sink !== undefined && this.takenBytes === this.sizeBytes && ours !== undefined;
-    if (!isWhole || !equalBytes(ours.hash.digest(), digest)) {
+    const isComplete = sink !== undefined && this.receivedBytes === this.sizeBytes && ours !== undefined;
+    if (!isComplete || !equalBytes(ours.hash.digest(), digest)) {
       this.fail(Code.FailedPrecondition, "the snapshot's checksum is wrong", { isCorrupt: true });
       return;
     }
@@ -212,13 +212,13 @@ class SnapshotReceive {
     await sink.finish();
     this.isOver = true;
     this.sink = undefined;
-    this.metric?.({ isGood: true, tookMs: host.clock.monotonicMs() - this.startMs });
+    this.recordEnd?.({ isSuccess: true, tookMs: host.clock.monotonicMs() - this.startMs });
     host.logger.info("received and saved database snapshot", {
       "local-member-id": formatId(host.identity.self),
       "remote-snapshot-sender-id": formatId(this.from),
       "incoming-snapshot-bytes": this.sizeBytes,
     });
-    this.over();
+    this.onEnded();
     this.call.end();
   }
 
@@ -228,15 +228,15 @@ class SnapshotReceive {
     this.waiting.length = 0;
     if (!this.isFinishing) this.sink?.abort(options);
     if (this.sink !== undefined) {
-      this.metric?.({ isGood: false, tookMs: this.host.clock.monotonicMs() - this.startMs });
+      this.recordEnd?.({ isSuccess: false, tookMs: this.host.clock.monotonicMs() - this.startMs });
       this.host.logger.warn("failed to receive database snapshot", {
         "local-member-id": formatId(this.host.identity.self),
         "remote-snapshot-sender-id": formatId(this.from),
-        "received-bytes": this.takenBytes,
+        "received-bytes": this.receivedBytes,
         error: message,
       });
     }
-    this.over();
+    this.onEnded();
     this.call.fail({ code, message });
   }
 }

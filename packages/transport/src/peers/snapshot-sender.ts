@@ -11,7 +11,7 @@ import {
 import { formatId, withCode } from "@quorate/common/internal";
 import { Code, type Status } from "../grpc/status.js";
 import { backoffMs } from "./backoff.js";
-import { peerMethods } from "./lane-stream.js";
+import { peerMethods } from "./channel-stream.js";
 import type { OutgoingStream, StreamClient } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
@@ -44,10 +44,10 @@ export class SnapshotSender {
   /** How the running attempt has ended, or undefined. */
   private outcome: Outcome | undefined;
   private lastReason = "";
-  private takenBytes = 0;
+  private acknowledgedBytes = 0;
   private hasBegun = false;
   private isCancelled = false;
-  private changed: (() => void) | undefined;
+  private notifyChange: (() => void) | undefined;
   private stallTimer: Timer | undefined;
   private digestFrom = 0;
   private hash = new SnapshotDigest();
@@ -67,11 +67,11 @@ export class SnapshotSender {
     const fields = { "remote-peer-id": formatId(this.member), bytes: this.source.sizeBytes };
     const startMs = clock.monotonicMs();
     logger.info("sending database snapshot", fields);
-    const end = this.ports.metrics.snapshotBegins("send", this.member);
+    const end = this.ports.metrics.startSnapshot("send", this.member);
     const outcome = await this.attempts();
     this.source.close();
     const isDelivered = outcome === "delivered";
-    end({ isGood: isDelivered, tookMs: clock.monotonicMs() - startMs });
+    end({ isSuccess: isDelivered, tookMs: clock.monotonicMs() - startMs });
     if (isDelivered) logger.info("sent database snapshot", fields);
     else logger.warn("failed to send database snapshot", { ...fields, error: this.lastReason });
     return isDelivered;
@@ -90,8 +90,8 @@ export class SnapshotSender {
     for (let unanswered = 0; ; unanswered = this.hasBegun ? 0 : unanswered + 1) {
       const outcome = await this.attempt(unanswered);
       if (outcome !== "broken" || this.isCancelled) return outcome;
-      failures = this.takenBytes > furthestBytes ? 1 : failures + 1;
-      furthestBytes = Math.max(furthestBytes, this.takenBytes);
+      failures = this.acknowledgedBytes > furthestBytes ? 1 : failures + 1;
+      furthestBytes = Math.max(furthestBytes, this.acknowledgedBytes);
       if (failures >= limits.snapshotAttemptsMax) return outcome;
       await new Promise<void>((resolve) => {
         clock.after(backoffMs(failures, limits, random), resolve);
@@ -113,21 +113,21 @@ export class SnapshotSender {
     const request = { path: peerMethods.snapshot, metadata: new Map([...this.route.headers, crcOffer]) };
     const call = client.stream(request, {
       message: (bytes) => {
-        if (this.outcome === undefined) this.answered(bytes);
+        if (this.outcome === undefined) this.onReceiverFrame(bytes);
       },
       ended: (status) => this.ended(status),
     });
     this.call = call;
-    this.watch();
+    this.restartStallTimer();
     const { header, sizeBytes } = this.source;
     call.write(encodeSenderFrame({ kind: "begin", sizeBytes, header }));
-    while (!this.hasBegun && this.outcome === undefined) await this.change();
+    while (!this.hasBegun && this.outcome === undefined) await this.waitForChange();
     try {
       if (this.outcome === undefined) await this.sendRest(call);
     } catch (error) {
       this.end("unreadable", (error as Error).message); // The source cannot be read, so a retry would not help.
     }
-    while (this.outcome === undefined) await this.change();
+    while (this.outcome === undefined) await this.waitForChange();
     this.stallTimer?.cancel();
     call.cancel();
     client.close();
@@ -136,21 +136,22 @@ export class SnapshotSender {
 
   private async sendRest(call: OutgoingStream): Promise<void> {
     const { snapshotChunkBytes, snapshotWindowBytes } = this.ports.limits;
-    let offset = this.takenBytes;
-    const pace = this.startPace(offset);
-    for await (const piece of this.source.chunks(offset)) {
-      for (let at = 0; at < piece.length; at += snapshotChunkBytes) {
-        while (this.outcome === undefined && offset - this.takenBytes >= snapshotWindowBytes) await this.change();
+    let offset = this.acknowledgedBytes;
+    const pace = this.createRateLimiter(offset);
+    for await (const sourceChunk of this.source.chunks(offset)) {
+      for (let at = 0; at < sourceChunk.length; at += snapshotChunkBytes) {
+        while (this.outcome === undefined && offset - this.acknowledgedBytes >= snapshotWindowBytes)
+          await this.waitForChange();
         await pace(offset);
         if (this.outcome !== undefined) return;
-        const data = piece.subarray(at, at + snapshotChunkBytes);
+        const data = sourceChunk.subarray(at, at + snapshotChunkBytes);
         call.write(giveAway(encodeSenderFrame({ kind: "chunk", offset, data })));
         this.ports.metrics.sent.add(data.length, { To: formatId(this.member) });
         offset += data.length;
         this.hash.update(data);
         this.digests.set(offset, this.hash.copy());
       }
-      free(piece);
+      free(sourceChunk);
     }
     if (offset !== this.source.sizeBytes)
       throw withCode("transport/wrong-size", new Error(`snapshot of ${offset} bytes, not ${this.source.sizeBytes}`));
@@ -159,7 +160,7 @@ export class SnapshotSender {
   }
 
   /** Returns a function that delays the chunk at an offset as long as the rate limit requires. */
-  private startPace(fromByte: number): (offset: number) => Promise<void> | undefined {
+  private createRateLimiter(fromByte: number): (offset: number) => Promise<void> | undefined {
     const { clock, limits } = this.ports;
     const startMs = clock.monotonicMs();
     return (offset) => {
@@ -170,25 +171,25 @@ export class SnapshotSender {
     };
   }
 
-  private answered(bytes: Buffer): void {
+  private onReceiverFrame(bytes: Buffer): void {
     const frame = decodeReceiverFrame(bytes);
-    const isSound = frame !== undefined && frame.receivedBytes <= this.source.sizeBytes;
-    if (!isSound) return this.end("broken", "malformed answer");
+    const isValid = frame !== undefined && frame.receivedBytes <= this.source.sizeBytes;
+    if (!isValid) return this.end("broken", "malformed answer");
     if (frame.kind === "begun") {
       if (this.hasBegun) return this.end("broken", "malformed answer");
       this.hasBegun = true;
-      this.takenBytes = frame.receivedBytes;
-      this.goOnDigesting(frame.receivedBytes, frame.digestFrom);
-    } else this.takenBytes = Math.max(this.takenBytes, frame.receivedBytes);
-    for (const offset of this.digests.keys()) if (offset < this.takenBytes) this.digests.delete(offset);
-    this.watch();
-    this.changed?.();
+      this.acknowledgedBytes = frame.receivedBytes;
+      this.resumeDigest(frame.receivedBytes, frame.digestFrom);
+    } else this.acknowledgedBytes = Math.max(this.acknowledgedBytes, frame.receivedBytes);
+    for (const offset of this.digests.keys()) if (offset < this.acknowledgedBytes) this.digests.delete(offset);
+    this.restartStallTimer();
+    this.notifyChange?.();
   }
 
   /**
    * Resumes the digest at `offset` if a saved state matches the receiver's digest. Otherwise starts a new one there.
    */
-  private goOnDigesting(offset: number, digestFrom: number): void {
+  private resumeDigest(offset: number, digestFrom: number): void {
     const known = digestFrom === this.digestFrom ? this.digests.get(offset) : undefined;
     if (known === undefined) this.digestFrom = offset;
     this.hash = known?.copy() ?? new SnapshotDigest();
@@ -197,7 +198,7 @@ export class SnapshotSender {
   }
 
   /** Ends the attempt when the receiver is silent for too long. */
-  private watch(): void {
+  private restartStallTimer(): void {
     this.stallTimer?.cancel();
     const { clock, limits } = this.ports;
     this.stallTimer = clock.after(limits.snapshotStallMs, () => this.end("broken", "the receiver is silent"));
@@ -213,12 +214,12 @@ export class SnapshotSender {
     this.outcome = outcome;
     this.lastReason = reason;
     this.call?.cancel();
-    this.changed?.();
+    this.notifyChange?.();
   }
 
-  private change(): Promise<void> {
+  private waitForChange(): Promise<void> {
     return new Promise((resolve) => {
-      this.changed = resolve;
+      this.notifyChange = resolve;
     });
   }
 }

@@ -1,5 +1,5 @@
 import { withCode } from "@quorate/common/internal";
-import { FrameCutter, lengthBytes } from "./frames.js";
+import { MessageParser, lengthBytes } from "./frames.js";
 
 /** A whole encoded MsgApp, or only the encoded entries and commit index of one that continues the last. */
 export type AppendFrame =
@@ -9,8 +9,8 @@ export type AppendFrame =
 const frameType = { heartbeat: 0, entries: 1, message: 2 } as const;
 
 /** Cuts a `msgapp` stream, etcd's compact format for appends, into frames. Heartbeats are skipped. */
-export class AppendCutter {
-  private readonly frames: FrameCutter;
+export class AppendFrameParser {
+  private readonly frames: MessageParser;
   private readonly frameBytesMax: number;
   /** What has been read of the current frame. */
   private type: number | undefined;
@@ -19,7 +19,7 @@ export class AppendCutter {
   private bytes = 0;
 
   constructor(frameBytesMax: number) {
-    this.frames = new FrameCutter(frameBytesMax);
+    this.frames = new MessageParser(frameBytesMax);
     this.frameBytesMax = frameBytesMax;
   }
 
@@ -30,7 +30,7 @@ export class AppendCutter {
   /** @returns undefined until a frame is complete. @throws RangeError for an unknown or too long frame. */
   next(): AppendFrame | undefined {
     while (this.type === undefined || this.type === frameType.heartbeat) {
-      this.type = this.frames.exactly(1)?.[0];
+      this.type = this.frames.readBytes(1)?.[0];
       if (this.type === undefined) return undefined;
     }
     if (this.type > frameType.message)
@@ -46,7 +46,7 @@ export class AppendCutter {
   }
 
   private nextEntries(): AppendFrame | undefined {
-    this.count ??= this.frames.number();
+    this.count ??= this.frames.readUint64();
     if (this.count === undefined) return undefined;
     while (this.entries.length < this.count) {
       const entry = this.frames.next();
@@ -56,7 +56,7 @@ export class AppendCutter {
       if (this.bytes > this.frameBytesMax)
         throw withCode("transport/too-large", new RangeError(`a frame exceeds the limit of ${this.frameBytesMax}`));
     }
-    const commit = this.frames.number();
+    const commit = this.frames.readUint64();
     if (commit === undefined) return undefined;
     this.count = undefined;
     this.bytes = 0;

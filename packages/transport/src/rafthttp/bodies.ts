@@ -2,10 +2,10 @@ import type { Clock } from "@quorate/common";
 import { withCode } from "@quorate/common/internal";
 
 /** A pending read of the next chunk. `giveUp` fails the read, unless the chunk has already arrived. */
-export type BodyWait = Readonly<{ sinceMs: number; giveUp(): void }>;
+export type BodyWait = Readonly<{ sinceMs: number; abort(): void }>;
 
 /** Yields the chunks of a body. @throws if no chunk arrives for `stallMs`. */
-export async function* withoutStalls(
+export async function* withStallTimeout(
   body: AsyncIterable<Uint8Array> | undefined,
   stallMs: number,
   clock: Clock,
@@ -20,7 +20,7 @@ export async function* withoutStalls(
     );
     waiting?.({
       sinceMs: clock.monotonicMs(),
-      giveUp: () => reject(withCode("transport/timeout", new Error("the sender is silent, and another one waits"))),
+      abort: () => reject(withCode("transport/timeout", new Error("the sender is silent, and another one waits"))),
     });
     chunks.next().then(resolve, reject);
     const next = await promise.finally(() => timer.cancel());
@@ -34,7 +34,7 @@ export async function* withoutStalls(
  * @param admit is called with each chunk's size, and may throw.
  * @throws RangeError above `bytesMax`.
  */
-export async function readWhole(
+export async function readAll(
   body: AsyncIterable<Uint8Array>,
   bytesMax: number,
   admit?: (bytes: number) => void,
@@ -49,13 +49,13 @@ export async function readWhole(
     chunks.push(chunk);
   }
   // Not from Buffer's pool: log entries stay views of it.
-  const whole = new Uint8Array(bytes);
+  const joined = new Uint8Array(bytes);
   let at = 0;
   for (const chunk of chunks) {
-    whole.set(chunk, at);
+    joined.set(chunk, at);
     at += chunk.length;
   }
-  return whole;
+  return joined;
 }
 
 function deferred<T>(): { promise: Promise<T>; resolve: (value: T) => void; reject: (error: unknown) => void } {

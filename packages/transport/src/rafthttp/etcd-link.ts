@@ -1,12 +1,12 @@
 import type { IncomingMessage } from "node:http";
 import { AssertionError, type MemberId, PeerError, type PeerStatus, type Timer } from "@quorate/common";
 import { formatId, parseJsonText, withCode } from "@quorate/common/internal";
-import { logRefused } from "../peers/refusal-lines.js";
+import { logRejectedByPeer } from "../peers/rejection-log.js";
 import { logLinkLost, logLinkUp } from "../peers/link-log.js";
-import { Prober, probeAnswer } from "../peers/prober.js";
-import { AppendCutter } from "./append-frames.js";
-import { withoutStalls } from "./bodies.js";
-import { appendStreamHeartbeat, FrameCutter, messageStreamHeartbeat } from "./frames.js";
+import { Prober, probeResponse } from "../peers/prober.js";
+import { AppendFrameParser } from "./append-frames.js";
+import { withStallTimeout } from "./bodies.js";
+import { appendStreamHeartbeat, MessageParser, messageStreamHeartbeat } from "./frames.js";
 import { HttpClient, type RafthttpRequest, type RafthttpResponse, RequestTimeout } from "./http-client.js";
 import { type LinkHost, type PeerProgram, quorateHeader } from "./link-host.js";
 import { OutboundStream } from "./outbound-stream.js";
@@ -32,7 +32,7 @@ export class EtcdLink {
   private readonly toLabel: Readonly<{ To: string }>;
   private urls: readonly string[] = [];
   private clients: readonly HttpClient[] = [];
-  private urlPlace = 0;
+  private urlIndex = 0;
   /** The program that was last reported to `programFound`. */
   private reported: PeerProgram | undefined;
   private prober: Prober | undefined;
@@ -59,7 +59,7 @@ export class EtcdLink {
   }
 
   /** Assumes that the peer runs etcd, because it made a request that only etcd makes, until its `/version` is known. */
-  heardFromEtcd(version: string): void {
+  markAsEtcd(version: string): void {
     this.program ??= { kind: "etcd", version, clusterVersion: "" };
   }
 
@@ -118,13 +118,13 @@ export class EtcdLink {
   close(): void {
     this.isClosed = true;
     this.timer?.cancel();
-    this.down("closed");
+    this.disconnect("closed");
     this.dropOutbound();
     for (const client of this.clients) client.close();
   }
 
   private get client(): HttpClient {
-    const client = this.clients[this.urlPlace % this.clients.length];
+    const client = this.clients[this.urlIndex % this.clients.length];
     if (client === undefined) throw withCode("transport/unreachable", new Error("the peer has no URL"));
     return client;
   }
@@ -133,10 +133,10 @@ export class EtcdLink {
     if (this.isClosed) return;
     this.timer = this.host.clock.after(delayMs, async () => {
       try {
-        if (this.clients.length > 0 && !this.host.owner.hasOwnLink(this.member)) await this.dial();
+        if (this.clients.length > 0 && !this.host.owner.hasNativeLink(this.member)) await this.dial();
       } catch (error) {
         if (error instanceof AssertionError) throw error;
-        this.urlPlace++;
+        this.urlIndex++;
         this.failed((error as Error).message);
       }
       this.dialAfter(this.host.limits.reconnectMinMs);
@@ -144,7 +144,7 @@ export class EtcdLink {
   }
 
   private failed(reason: string): void {
-    if (this.activeSinceMs !== undefined) return this.down(reason);
+    if (this.activeSinceMs !== undefined) return this.disconnect(reason);
     // Quorate's own protocol reports on its peers.
     if (this.isClosed || this.program?.kind === "quorate") return;
     this.host.warn("failed to dial remote peer", { "remote-peer-id": formatId(this.member), error: reason });
@@ -157,7 +157,7 @@ export class EtcdLink {
       await this.client.request({ method: "GET", path: "/version", timeoutMs: limits.connectMs }),
     );
     if (this.isClosed) return;
-    this.found(program);
+    this.onProgramDetected(program);
     if (program.kind === "quorate") return;
     const responses: IncomingMessage[] = [];
     try {
@@ -166,10 +166,10 @@ export class EtcdLink {
       const messages = await this.openStream("message", responses);
       const appends = await this.openStream("msgapp", responses);
       if (this.isClosed) return;
-      this.up();
+      this.onConnected();
       await Promise.race([
-        this.read(messages, new FrameCutter(limits.messageBytesMax), (message) => message),
-        this.read(appends, new AppendCutter(limits.messageBytesMax), owner.appendExpander(this.member)),
+        this.read(messages, new MessageParser(limits.messageBytesMax), (message) => message),
+        this.read(appends, new AppendFrameParser(limits.messageBytesMax), owner.appendExpander(this.member)),
       ]);
       throw withCode("transport/closed", new Error("the stream has ended"));
     } finally {
@@ -196,7 +196,7 @@ export class EtcdLink {
     if ((isMismatch || isIncompatible) && !this.isClosed) {
       const own = { self: formatId(this.host.self), cluster: formatId(this.host.cluster) };
       const parties = { ...own, peer: formatId(this.member), peerCluster: cluster?.toString() };
-      logRefused(this.host, isIncompatible ? "version" : "cluster", parties);
+      logRejectedByPeer(this.host, isIncompatible ? "version" : "cluster", parties);
     }
     throw withCode(
       "transport/unexpected-status",
@@ -206,7 +206,7 @@ export class EtcdLink {
 
   /** etcd sends the reason for a refusal as one short line. */
   private async reasonIn(response: IncomingMessage): Promise<string> {
-    for await (const chunk of withoutStalls(response, this.host.limits.connectMs, this.host.clock)) {
+    for await (const chunk of withStallTimeout(response, this.host.limits.connectMs, this.host.clock)) {
       return Buffer.from(chunk).toString().trim();
     }
     return "";
@@ -218,7 +218,7 @@ export class EtcdLink {
     messageOf: (frame: Frame) => Uint8Array,
   ): Promise<void> {
     const { limits, clock } = this.host;
-    for await (const chunk of withoutStalls(response, Math.max(limits.keepAliveTimeoutMs, silenceMsMin), clock)) {
+    for await (const chunk of withStallTimeout(response, Math.max(limits.keepAliveTimeoutMs, silenceMsMin), clock)) {
       frames.push(chunk);
       for (let frame = frames.next(); frame !== undefined && !this.isClosed; frame = frames.next()) {
         this.host.deliver(this.member, messageOf(frame), "stream");
@@ -226,10 +226,10 @@ export class EtcdLink {
     }
   }
 
-  private found(program: PeerProgram): void {
-    const isNews = program.kind !== this.reported?.kind || program.version !== this.reported.version;
+  private onProgramDetected(program: PeerProgram): void {
+    const hasChanged = program.kind !== this.reported?.kind || program.version !== this.reported.version;
     this.program = program;
-    if (!isNews) return;
+    if (!hasChanged) return;
     this.reported = program;
     if (program.kind === "quorate") this.dropOutbound();
     this.host.logger.info("detected the program of a remote peer", {
@@ -240,22 +240,25 @@ export class EtcdLink {
     this.host.owner.programFound(this.member, program);
   }
 
-  private up(): void {
+  private onConnected(): void {
     const { clock, self, metrics, logger, limits } = this.host;
     this.activeSinceMs = clock.monotonicMs();
-    metrics.linked(self, this.member, true);
+    metrics.recordLinkState(self, this.member, true);
     logLinkUp(logger, { self, peer: this.member });
-    this.prober = new Prober({ member: this.member, limits, ask: (timeoutMs) => this.probe(timeoutMs) }, this.host);
+    this.prober = new Prober(
+      { member: this.member, limits, sendProbe: (timeoutMs) => this.probe(timeoutMs) },
+      this.host,
+    );
     void this.prober.probe();
   }
 
-  private down(reason: string): void {
+  private disconnect(reason: string): void {
     if (this.activeSinceMs === undefined) return;
     const { self, metrics, logger, owner } = this.host;
     this.activeSinceMs = undefined;
     this.prober?.stop();
     this.prober = undefined;
-    metrics.linked(self, this.member, false);
+    metrics.recordLinkState(self, this.member, false);
     if (this.isClosed) return;
     // After a partition the other direction is dead too, and TCP would take minutes to notice.
     this.dropOutbound();
@@ -273,7 +276,7 @@ export class EtcdLink {
     const { body } = await this.request({ method: "GET", path: "/raft/probing", timeoutMs });
     const wallMs = Date.parse((parseJsonText(Buffer.from(body).toString()) as { Now: string }).Now);
     if (Number.isNaN(wallMs)) throw withCode("transport/malformed", new Error("malformed response to a probe"));
-    return probeAnswer({ wallMs: () => wallMs });
+    return probeResponse({ wallMs: () => wallMs });
   }
 
   /** A 403 is not taken for this member's removal: it is about the message's origin, which may be another member. */

@@ -18,7 +18,7 @@ export function lengthPrefix(length: number): Uint8Array {
 /**
  * Splits a byte stream into length-prefixed messages. It allocates only for received bytes, never for a claimed length.
  */
-export class FrameCutter {
+export class MessageParser {
   private readonly messageBytesMax: number;
   private chunks: Uint8Array[] = [];
   private bytes = 0;
@@ -37,7 +37,7 @@ export class FrameCutter {
   /** @returns a copy of the next message, or undefined until it is complete. @throws RangeError when it is too long. */
   next(): Uint8Array | undefined {
     if (this.length === undefined) {
-      const length = this.number();
+      const length = this.readUint64();
       if (length === undefined) return undefined;
       if (length > this.messageBytesMax) {
         throw withCode(
@@ -54,13 +54,13 @@ export class FrameCutter {
   }
 
   /** Takes that many bytes, once they have arrived. */
-  exactly(length: number): Uint8Array | undefined {
+  readBytes(length: number): Uint8Array | undefined {
     return this.bytes < length ? undefined : this.take(length);
   }
 
   /** Reads a 64-bit big-endian integer, or returns undefined until it has arrived. */
-  number(): bigint | undefined {
-    const bytes = this.exactly(lengthBytes);
+  readUint64(): bigint | undefined {
+    const bytes = this.readBytes(lengthBytes);
     return bytes && new DataView(bytes.buffer).getBigUint64(0);
   }
 

@@ -7,7 +7,7 @@ import { openSocket } from "../calls/open-socket.js";
 import { nodeHttp } from "../http/node-http.js";
 import { type PeerTls, peerTarget } from "../peers/peer-client.js";
 import type { PeerLimits } from "../peers/peer-limits.js";
-import { readWhole, withoutStalls } from "./bodies.js";
+import { readAll, withStallTimeout } from "./bodies.js";
 
 /** Connections to one peer. Further requests wait for one of them, within their timeout. */
 const connectionsMax = 64;
@@ -58,7 +58,7 @@ export class HttpClient {
       return undefined;
     };
     try {
-      this.host = authorityOf(peerTarget(url, { context: () => ({}) }).place);
+      this.host = authorityOf(peerTarget(url, { context: () => ({}) }).socketAddress);
     } catch {
       // Each attempt to connect reports what is wrong with the URL.
     }
@@ -107,7 +107,10 @@ export class HttpClient {
   async request(request: RafthttpRequest): Promise<RafthttpResponse> {
     const response = await this.open(request);
     try {
-      const body = await readWhole(withoutStalls(response, request.timeoutMs, this.clock), this.limits.messageBytesMax);
+      const body = await readAll(
+        withStallTimeout(response, request.timeoutMs, this.clock),
+        this.limits.messageBytesMax,
+      );
       return { status: response.statusCode ?? 0, header: (name) => response.headers[name]?.toString(), body };
     } catch (error) {
       response.destroy();
@@ -122,9 +125,9 @@ export class HttpClient {
 
   /** etcd's listener would agree to HTTP/2 and then speak HTTP/1.1, so only that is offered. */
   private async connect(peerTls: PeerTls | undefined): Promise<Duplex> {
-    const { place, tls, route } = peerTarget(this.url, peerTls);
+    const { socketAddress, tls, route } = peerTarget(this.url, peerTls);
     const signal = AbortSignal.timeout(this.limits.connectMs);
-    const socket = await openSocket(place, tls && { ...tls, protocol: "http/1.1" }, signal, route);
+    const socket = await openSocket(socketAddress, tls && { ...tls, protocol: "http/1.1" }, signal, route);
     if (!this.isClosed) return socket.setNoDelay(true);
     socket.destroy();
     throw withCode("transport/closed", new Error("the link is closed"));

@@ -8,7 +8,7 @@ import type { AppendFrame } from "./append-frames.js";
 export type PeerProgram = Readonly<{ kind: "etcd" | "quorate"; version: string; clusterVersion: string }>;
 
 /** How a message arrived: on a stream that this member dialed, or in a POST ("pipeline") that anybody may have sent. */
-export type MessageWay = "stream" | "pipeline";
+export type MessageSource = "stream" | "pipeline";
 
 /** The callbacks through which the rafthttp transport reaches the local member. */
 export interface RafthttpOwner {
@@ -18,11 +18,11 @@ export interface RafthttpOwner {
   /** A peer says that this member was removed. */
   wasRemoved(by: MemberId): void;
   /** Whether Quorate's own protocol is connected to the peer, which makes polling its `/version` unnecessary. */
-  hasOwnLink(member: MemberId): boolean;
+  hasNativeLink(member: MemberId): boolean;
   /** A listed peer runs another program or release than before, or is reached for the first time. */
   programFound(member: MemberId, program: PeerProgram): void;
   /** @param message an encoded raftpb.Message, which the owner may keep. @returns why it is refused, if it is. */
-  message(from: MemberId, message: Uint8Array, way: MessageWay): string | undefined;
+  message(from: MemberId, message: Uint8Array, source: MessageSource): string | undefined;
   /**
    * @returns a function that expands the frames of a new `msgapp` stream to encoded messages, and throws for a
    * malformed frame.
@@ -51,7 +51,7 @@ export type LinkHost = Readonly<{
   /** The same for an error. */
   error(message: string, fields: Readonly<Record<string, string>>): void;
   /** Hands a message to the owner, and counts it. @returns why it was refused, if it was. */
-  deliver(from: MemberId, message: Uint8Array, way: MessageWay): string | undefined;
+  deliver(from: MemberId, message: Uint8Array, source: MessageSource): string | undefined;
 }>;
 
 /** Quorate members send this header in their requests to etcd's routes and with `/version`. */

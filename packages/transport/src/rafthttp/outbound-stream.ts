@@ -38,7 +38,7 @@ export class OutboundStream {
       },
       { highWaterMark: 0 },
     );
-    this.beat(); // The response headers are sent only with the first body bytes.
+    this.sendHeartbeat(); // The response headers are sent only with the first body bytes.
   }
 
   /** @returns false when the queue is full and the message was dropped. */
@@ -61,9 +61,9 @@ export class OutboundStream {
     this.options.ended();
   }
 
-  private beat(): void {
+  private sendHeartbeat(): void {
     if (this.queue.length === 0) this.push(this.options.heartbeat);
-    this.timer = this.clock.after(heartbeatMs, () => this.beat());
+    this.timer = this.clock.after(heartbeatMs, () => this.sendHeartbeat());
   }
 
   private push(bytes: Uint8Array): void {

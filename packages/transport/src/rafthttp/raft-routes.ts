@@ -1,9 +1,9 @@
 import { AssertionError, type MemberId } from "@quorate/common";
 import { formatId, withCode } from "@quorate/common/internal";
-import { refusingLines } from "../peers/refusal-lines.js";
-import { type BodyWait, readWhole, withoutStalls } from "./bodies.js";
+import { rejecterLogMessages } from "../peers/rejection-log.js";
+import { type BodyWait, readAll, withStallTimeout } from "./bodies.js";
 import type { EtcdLink, StreamKind } from "./etcd-link.js";
-import { FrameCutter } from "./frames.js";
+import { MessageParser } from "./frames.js";
 import { type LinkHost, quorateHeader } from "./link-host.js";
 
 /** A request to the peer port. */
@@ -22,7 +22,7 @@ export interface Links {
 }
 
 /** An error response. 403 and 410 are reserved for removed members: etcd exits when it gets one. */
-class Refusal extends Error {
+class HttpRejection extends Error {
   readonly code = "transport/refused";
   readonly status: number;
 
@@ -33,12 +33,12 @@ class Refusal extends Error {
 }
 
 /** The lines that etcd logs for each rejection message. */
-const etcdLines: Readonly<Record<string, readonly string[]>> = {
-  "incompatible version": refusingLines.version,
-  "cluster ID mismatch": refusingLines.cluster,
-  "to field mismatch": refusingLines.member,
-  "removed member": refusingLines.removed,
-  "cannot process message from removed member": refusingLines.removed,
+const etcdLogMessages: Readonly<Record<string, readonly string[]>> = {
+  "incompatible version": rejecterLogMessages.version,
+  "cluster ID mismatch": rejecterLogMessages.cluster,
+  "to field mismatch": rejecterLogMessages.member,
+  "removed member": rejecterLogMessages.removed,
+  "cannot process message from removed member": rejecterLogMessages.removed,
   "error sender not found": ["failed to find remote peer in cluster"],
 };
 
@@ -59,12 +59,12 @@ export class RaftRoutes {
   }
 
   serve(call: RouteCall): Promise<Response> {
-    return this.refusing(call, () => {
+    return this.catchRejections(call, () => {
       if (call.path === "/raft") return this.message(call);
       if (call.path === "/raft/snapshot") return this.snapshot(call);
       if (call.path === "/raft/probing") return this.probe();
       const [, kind, caller = ""] = streamPath.exec(call.path) ?? [];
-      if (kind === undefined) throw new Refusal(404, "404 page not found");
+      if (kind === undefined) throw new HttpRejection(404, "404 page not found");
       return this.stream(call, kind as StreamKind, caller);
     });
   }
@@ -75,14 +75,14 @@ export class RaftRoutes {
     bytesMax: number,
     route: (body: Uint8Array) => Promise<Response> | Response,
   ): Promise<Response> {
-    return this.refusing(call, async () => route(await this.read(call, bytesMax)));
+    return this.catchRejections(call, async () => route(await this.read(call, bytesMax)));
   }
 
-  private async refusing(call: RouteCall, run: () => Promise<Response> | Response): Promise<Response> {
+  private async catchRejections(call: RouteCall, run: () => Promise<Response> | Response): Promise<Response> {
     try {
       return await run();
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof HttpRejection)) throw error;
       const { status, message } = error;
       const fields = {
         "local-member-id": formatId(this.host.self),
@@ -92,7 +92,7 @@ export class RaftRoutes {
         "url.path": call.path.slice(0, 64),
         error: message,
       };
-      for (const line of ["rejected a request in etcd's peer protocol", ...(etcdLines[message] ?? [])])
+      for (const line of ["rejected a request in etcd's peer protocol", ...(etcdLogMessages[message] ?? [])])
         this.host.warn(line, fields);
       // Closing also frees a connection whose body has stalled.
       const headers = { ...this.headers(), "content-type": "text/plain; charset=utf-8", connection: "close" };
@@ -107,80 +107,83 @@ export class RaftRoutes {
 
   private stream(call: RouteCall, kind: StreamKind, caller: string): Response {
     const from = this.caller(call, "GET", caller);
-    if (this.host.owner.isRemoved(from)) throw new Refusal(410, "removed member");
+    if (this.host.owner.isRemoved(from)) throw new HttpRejection(410, "removed member");
     const link = this.links.get(from);
-    if (link === undefined) throw new Refusal(404, "error sender not found");
-    if (call.headers.get("x-raft-to") !== formatId(this.host.self)) throw new Refusal(412, "to field mismatch");
-    link.heardFromEtcd(versionOf(call));
-    if (link.program?.kind !== "etcd") throw new Refusal(503, "this peer ran Quorate a moment ago");
+    if (link === undefined) throw new HttpRejection(404, "error sender not found");
+    if (call.headers.get("x-raft-to") !== formatId(this.host.self)) throw new HttpRejection(412, "to field mismatch");
+    link.markAsEtcd(versionOf(call));
+    if (link.program?.kind !== "etcd") throw new HttpRejection(503, "this peer ran Quorate a moment ago");
     return new Response(link.attach(kind), { headers: this.headers() });
   }
 
   private async message(call: RouteCall): Promise<Response> {
-    const from = this.poster(call);
+    const from = this.verifyPostSender(call);
     const message = await this.read(call, this.host.limits.messageBytesMax);
     const problem = this.host.deliver(from, message, "pipeline");
-    if (problem !== undefined) throw new Refusal(400, problem);
+    if (problem !== undefined) throw new HttpRejection(400, problem);
     // A lagging member must be able to respond to a leader that is not yet in its member list.
-    this.links.admit(from).heardFromEtcd(versionOf(call));
+    this.links.admit(from).markAsEtcd(versionOf(call));
     return new Response(null, { status: 204, headers: this.headers() });
   }
 
   private async snapshot(call: RouteCall): Promise<Response> {
-    const from = this.poster(call);
+    const from = this.verifyPostSender(call);
     // An unlisted leader has posted a heartbeat before it sends a snapshot.
-    if (this.links.get(from) === undefined) throw new Refusal(404, "error sender not found");
+    if (this.links.get(from) === undefined) throw new HttpRejection(404, "error sender not found");
     const { limits, clock, metrics, owner } = this.host;
     const startMs = clock.monotonicMs();
     if (this.isReceivingSnapshot) {
       // An upload over a broken link leaves its connection open. Abort it, so that the sender's next attempt is
       // accepted.
-      if (startMs - (this.snapshotWait?.sinceMs ?? startMs) >= limits.keepAliveTimeoutMs) this.snapshotWait?.giveUp();
-      throw new Refusal(503, "another snapshot is being received");
+      if (startMs - (this.snapshotWait?.sinceMs ?? startMs) >= limits.keepAliveTimeoutMs) this.snapshotWait?.abort();
+      throw new HttpRejection(503, "another snapshot is being received");
     }
-    const ended = metrics.snapshotBegins("receive", from);
-    let isGood = false;
+    const ended = metrics.startSnapshot("receive", from);
+    let isSuccess = false;
     this.isReceivingSnapshot = true;
     try {
-      const chunks = withoutStalls(call.body, limits.snapshotStallMs, clock, (wait) => {
+      const chunks = withStallTimeout(call.body, limits.snapshotStallMs, clock, (wait) => {
         this.snapshotWait = wait;
       });
       const { store, file } = await splitSnapshot(chunks, limits.messageBytesMax)
         .then(({ message, file }) => ({ store: owner.snapshot(from, message), file }))
         .catch((error: Error) => {
-          throw new Refusal(400, `failed to decode raft message (${error.message})`);
+          throw new HttpRejection(400, `failed to decode raft message (${error.message})`);
         });
       await store(file);
-      isGood = true;
+      isSuccess = true;
       return new Response(null, { status: 204, headers: this.headers() });
     } catch (error) {
-      if (error instanceof AssertionError || error instanceof Refusal) throw error;
-      throw new Refusal(500, `failed to save KV snapshot (${(error as Error).message})`);
+      if (error instanceof AssertionError || error instanceof HttpRejection) throw error;
+      throw new HttpRejection(500, `failed to save KV snapshot (${(error as Error).message})`);
     } finally {
       this.isReceivingSnapshot = false;
-      ended({ isGood, tookMs: clock.monotonicMs() - startMs });
+      ended({ isSuccess, tookMs: clock.monotonicMs() - startMs });
     }
   }
 
-  private poster(call: RouteCall): MemberId {
+  private verifyPostSender(call: RouteCall): MemberId {
     const from = this.caller(call, "POST", call.headers.get("x-server-from") ?? "");
-    if (this.host.owner.isRemoved(from)) throw new Refusal(403, "cannot process message from removed member");
+    if (this.host.owner.isRemoved(from)) throw new HttpRejection(403, "cannot process message from removed member");
     return from;
   }
 
   private caller(call: RouteCall, method: string, id: string): MemberId {
     const { headers } = call;
     const { owner, cluster, self } = this.host;
-    if (call.method !== method) throw new Refusal(405, "Method Not Allowed");
-    const [theirs, theirMin] = [rankOf(versionOf(call)), rankOf(headers.get("x-min-cluster-version") ?? "3.0.0")];
-    if (!(theirs >= rankOf("3.0.0") && theirMin <= rankOf(owner.version()))) {
-      throw new Refusal(412, "incompatible version");
+    if (call.method !== method) throw new HttpRejection(405, "Method Not Allowed");
+    const [theirs, theirMin] = [
+      versionRank(versionOf(call)),
+      versionRank(headers.get("x-min-cluster-version") ?? "3.0.0"),
+    ];
+    if (!(theirs >= versionRank("3.0.0") && theirMin <= versionRank(owner.version()))) {
+      throw new HttpRejection(412, "incompatible version");
     }
-    if (headers.get("x-etcd-cluster-id") !== formatId(cluster)) throw new Refusal(412, "cluster ID mismatch");
+    if (headers.get("x-etcd-cluster-id") !== formatId(cluster)) throw new HttpRejection(412, "cluster ID mismatch");
     const from = (/^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : 0n) as MemberId;
-    if (from === 0n || from === self) throw new Refusal(method === "GET" ? 404 : 400, "invalid from");
-    if (headers.has(quorateHeader) || owner.hasOwnLink(from)) {
-      throw new Refusal(409, "Quorate members use their own peer protocol with each other");
+    if (from === 0n || from === self) throw new HttpRejection(method === "GET" ? 404 : 400, "invalid from");
+    if (headers.has(quorateHeader) || owner.hasNativeLink(from)) {
+      throw new HttpRejection(409, "Quorate members use their own peer protocol with each other");
     }
     return from;
   }
@@ -192,17 +195,21 @@ export class RaftRoutes {
     const admit = (bytes: number): void => {
       held += bytes;
       this.heldBytes += bytes;
-      if (this.heldBytes > 2 * limits.messageBytesMax) throw new Refusal(503, "too many requests are being received");
-      if (clock.monotonicMs() > untilMs) throw new Refusal(408, "the body arrives too slowly");
+      if (this.heldBytes > 2 * limits.messageBytesMax)
+        throw new HttpRejection(503, "too many requests are being received");
+      if (clock.monotonicMs() > untilMs) throw new HttpRejection(408, "the body arrives too slowly");
     };
     try {
       if (Number(call.headers.get("content-length")) > bytesMax) {
         throw withCode("transport/too-large", new RangeError(`the body exceeds the limit of ${bytesMax} bytes`));
       }
-      return await readWhole(withoutStalls(call.body, limits.keepAliveTimeoutMs, clock), bytesMax, admit);
+      return await readAll(withStallTimeout(call.body, limits.keepAliveTimeoutMs, clock), bytesMax, admit);
     } catch (error) {
-      if (error instanceof Refusal) throw error;
-      throw new Refusal(error instanceof RangeError ? 413 : 400, `error reading body (${(error as Error).message})`);
+      if (error instanceof HttpRejection) throw error;
+      throw new HttpRejection(
+        error instanceof RangeError ? 413 : 400,
+        `error reading body (${(error as Error).message})`,
+      );
     } finally {
       this.heldBytes -= held;
     }
@@ -218,7 +225,7 @@ async function splitSnapshot(
   chunks: AsyncGenerator<Uint8Array, void>,
   messageBytesMax: number,
 ): Promise<{ message: Uint8Array; file: AsyncIterable<Uint8Array> }> {
-  const frames = new FrameCutter(messageBytesMax);
+  const frames = new MessageParser(messageBytesMax);
   async function* file(): AsyncGenerator<Uint8Array> {
     const first = frames.rest();
     if (first.length > 0) yield first;
@@ -238,7 +245,7 @@ function versionOf({ headers }: RouteCall): string {
 }
 
 /** Packs major.minor into a number that sorts like it. NaN for an invalid version. */
-function rankOf(version: string): number {
+function versionRank(version: string): number {
   const [, major, minor] = /^(\d{1,3})\.(\d{1,3})\.\d/.exec(version) ?? [];
   return Number(major) * 1000 + Number(minor);
 }

@@ -64,14 +64,14 @@ export class Rafthttp {
         "x-peerurls": options.peerUrls.join(","),
         [quorateHeader]: "true",
       }),
-      deliver: (from, message, way) => {
-        const problem = this.isStopped ? "the member stops" : owner.message(from, message, way);
+      deliver: (from, message, source) => {
+        const problem = this.isStopped ? "the member stops" : owner.message(from, message, source);
         // A caller chooses its ID, so only listed ones become labels.
         const label = { From: this.links.has(from) && !this.unlisted.has(from) ? formatId(from) : "0" };
         metrics.received.add(message.length, label);
         if (problem === undefined) return undefined;
         metrics.receiveFailures.add(1, label);
-        if (way === "stream")
+        if (source === "stream")
           warn("dropped a Raft message of etcd", { "remote-peer-id": formatId(from), error: problem });
         return problem;
       },
@@ -89,8 +89,8 @@ export class Rafthttp {
       else link.setUrls(urls);
     }
     for (const member of [...this.links.keys()]) {
-      const isGuest = this.unlisted.has(member) && !this.host.owner.isRemoved(member);
-      if (!isGuest && !peers.some((peer) => peer.member === member)) this.drop(member);
+      const isUnlisted = this.unlisted.has(member) && !this.host.owner.isRemoved(member);
+      if (!isUnlisted && !peers.some((peer) => peer.member === member)) this.drop(member);
     }
   }
 
@@ -127,8 +127,8 @@ export class Rafthttp {
       yield* file;
     }
     const startMs = clock.monotonicMs();
-    const ended = metrics.snapshotBegins("send", to);
-    let isGood = false;
+    const ended = metrics.startSnapshot("send", to);
+    let isSuccess = false;
     try {
       const response = await this.request(to, {
         method: "POST",
@@ -137,15 +137,15 @@ export class Rafthttp {
         body: body(),
         timeoutMs: limits.snapshotStallMs,
       });
-      isGood = response.status === 204;
+      isSuccess = response.status === 204;
       const text = Buffer.from(response.body.subarray(0, 200)).toString().trim();
-      if (!isGood)
+      if (!isSuccess)
         throw withCode(
           "transport/unexpected-status",
           new Error(`the snapshot was refused with status ${response.status}: ${text}`),
         );
     } finally {
-      ended({ isGood, tookMs: clock.monotonicMs() - startMs });
+      ended({ isSuccess, tookMs: clock.monotonicMs() - startMs });
     }
   }
 

@@ -48,9 +48,11 @@ export class CallSpans {
   }
 
   /** Adds the trace context to `metadata`. */
-  client(path: string, place: SocketPlace, metadata: Map<string, string>): CallSpan {
+  client(path: string, socketAddress: SocketPlace, metadata: Map<string, string>): CallSpan {
     const attributes =
-      "path" in place ? { "server.address": place.path } : { "server.address": place.host, "server.port": place.port };
+      "path" in socketAddress
+        ? { "server.address": socketAddress.path }
+        : { "server.address": socketAddress.host, "server.port": socketAddress.port };
     const span = this.#start(path, { kind: SpanKind.CLIENT, attributes }, context.active());
     propagation.inject(span.context, metadata, { set: (map, name, value) => map.set(name.toLowerCase(), value) });
     const own = trace.getSpanContext(span.context);

@@ -5,7 +5,7 @@ import { type MetadataValue, toMetadata } from "../grpc/metadata.js";
 import { Code } from "../grpc/status.js";
 import type { CallSpans } from "./call-spans.js";
 import { GrpcError } from "./grpc-error.js";
-import { Inbox } from "./inbox.js";
+import { ReceiveQueue } from "./receive-queue.js";
 import { type CalledMethod, copySerialized } from "./method.js";
 import { type Messages, sendAll } from "./send-all.js";
 
@@ -18,11 +18,16 @@ export type GrpcCallOptions = Readonly<{
   signal?: AbortSignal | undefined;
 }>;
 
-export type ClientParts = Readonly<{ channel: CallChannel; clock: Clock; spans: CallSpans; place: SocketPlace }>;
+export type ClientParts = Readonly<{
+  channel: CallChannel;
+  clock: Clock;
+  spans: CallSpans;
+  socketAddress: SocketPlace;
+}>;
 
 /** Starts a call of any kind, and returns its responses. Leaving their loop cancels the call. */
 export function startCall<Request, Response>(
-  { channel, clock, spans, place }: ClientParts,
+  { channel, clock, spans, socketAddress }: ClientParts,
   method: CalledMethod<Request, Response>,
   input: Readonly<{ request: Request }> | Readonly<{ requests: Messages<Request> }>,
   options: GrpcCallOptions = {},
@@ -38,8 +43,8 @@ export function startCall<Request, Response>(
   const outgoing = "request" in input ? { message: encode(input.request) } : input;
   const metadata = new Map(toMetadata(options.metadata ?? {}).wireFields);
 
-  const span = spans.client(method.path, place, metadata);
-  const inbox = new Inbox({ pause: () => stream.pause(), resume: () => stream.resume() });
+  const span = spans.client(method.path, socketAddress, metadata);
+  const receiveQueue = new ReceiveQueue({ pause: () => stream.pause(), resume: () => stream.resume() });
   const sending = new AbortController();
   let isFinished = false;
   const finish = (code: Code): void => {
@@ -53,7 +58,7 @@ export function startCall<Request, Response>(
   const cancel = (code: Code, outcome?: { error: unknown }): void => {
     if (isFinished) return;
     stream.cancel();
-    inbox.abort(outcome);
+    receiveQueue.abort(outcome);
     finish(code);
   };
   const onAbort = (): void => cancel(Code.Canceled, { error: signal?.reason });
@@ -67,10 +72,10 @@ export function startCall<Request, Response>(
   const stream = channel.stream(
     { path: method.path, metadata, timeoutMs },
     {
-      message: (message) => inbox.push(message),
+      message: (message) => receiveQueue.push(message),
       ended({ code, message }) {
         const status = Number.isSafeInteger(code) && code > 0 ? code : Code.Unknown;
-        inbox.end(code === Code.OK ? {} : { error: new GrpcError(status, message) });
+        receiveQueue.end(code === Code.OK ? {} : { error: new GrpcError(status, message) });
         finish(code);
       },
     },
@@ -100,5 +105,5 @@ export function startCall<Request, Response>(
       throw new GrpcError(Code.Internal, "the response cannot be decoded", { cause });
     }
   };
-  return interruptible(inbox.read(decode), () => cancel(Code.Canceled));
+  return interruptible(receiveQueue.read(decode), () => cancel(Code.Canceled));
 }

@@ -78,31 +78,31 @@ function openChannel(
   address: string,
   options: GrpcClientOptions,
   clock: Clock,
-): Pick<ClientParts, "channel" | "place"> {
+): Pick<ClientParts, "channel" | "socketAddress"> {
   checkType(address, "address", "string");
   checkOptionNames(options, ["tls", "connectTimeoutMs", "maxReceiveBytes"]);
   const { connectTimeoutMs = 20_000, maxReceiveBytes = 4 << 20 } = options;
   checkNumber(maxReceiveBytes, "options.maxReceiveBytes");
   const parsed = parseServerAddress(address, /^http:/i.test(address) ? 80 : 443);
   if (typeof parsed === "string") throw withCode("argument/invalid", new TypeError(`address is invalid: ${parsed}`));
-  const { place, isTls = options.tls !== undefined } = parsed;
+  const { place: socketAddress, isTls = options.tls !== undefined } = parsed;
   if (!isTls && options.tls !== undefined)
     throw withCode("argument/invalid", new TypeError("options.tls contradicts the address's http://"));
   if (options.tls !== undefined) checkSecureContext(options.tls, "options.tls");
-  const { serverName = serverNameOf(place), ...secure } = options.tls ?? {};
+  const { serverName = serverNameOf(socketAddress), ...secure } = options.tls ?? {};
   const tls = isTls ? { ...clientContext(secure), verifiesServer: true, serverName } : undefined;
   const channel = createCallChannel(
     {
       scheme: isTls ? "https" : "http",
-      authority: authorityOf(place),
-      connect: (signal) => openSocket(place, tls, signal),
+      authority: authorityOf(socketAddress),
+      connect: (signal) => openSocket(socketAddress, tls, signal),
       connectTimeoutMs,
       answerBytesMax: maxReceiveBytes,
       answerWindow: 1 << 20,
     },
     { clock },
   );
-  return { channel, place };
+  return { channel, socketAddress };
 }
 
 function checked<Request, Response>(method: CalledMethod<Request, Response>, kind: CallKind): typeof method {

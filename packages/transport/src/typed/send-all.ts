@@ -30,19 +30,19 @@ export async function sendAll<T>(
     resume?.();
   };
   // In a function of its own, the message is not kept alive during the wait that follows.
-  const sendNext = async (onRoom: () => void): Promise<boolean> => {
+  const sendNext = async (onWritable: () => void): Promise<boolean> => {
     const { done, value } = await iterator.next();
     if (done === true || signal.aborted) return false;
-    if (send(value, onRoom)) onRoom();
+    if (send(value, onWritable)) onWritable();
     return true;
   };
   signal.addEventListener("abort", close);
   try {
     for (let count = 1; !signal.aborted; count++) {
-      const room = Promise.withResolvers<void>();
-      resume = room.resolve;
-      if (!(await sendNext(room.resolve))) return;
-      await room.promise;
+      const writable = Promise.withResolvers<void>();
+      resume = writable.resolve;
+      if (!(await sendNext(writable.resolve))) return;
+      await writable.promise;
       if (count % messagesPerIteration === 0) await nextIteration();
     }
   } finally {

@@ -8,7 +8,7 @@ import { Code, type Status } from "../grpc/status.js";
 import type { CallSpan } from "./call-spans.js";
 import type { GrpcContext, GrpcInterceptor, InterceptedCall } from "./context.js";
 import { GrpcError } from "./grpc-error.js";
-import { Inbox } from "./inbox.js";
+import { ReceiveQueue } from "./receive-queue.js";
 import { copySerialized, type ServedMethod, streamsResponses } from "./method.js";
 import type { ResponsePacer } from "./response-pacer.js";
 import { type Messages, sendAll } from "./send-all.js";
@@ -29,7 +29,7 @@ export class ServedCall<Request, Response> {
   readonly #method: ServedMethod<Request, Response>;
   readonly #ports: Ports;
   readonly #cancellation = new AbortController();
-  #inbox: Inbox | undefined;
+  #receiveQueue: ReceiveQueue | undefined;
   #headers = emptyMetadata;
   #trailers = emptyMetadata;
   /** The only response, which is held until no interceptor can fail the call. */
@@ -51,10 +51,10 @@ export class ServedCall<Request, Response> {
    * @param message undefined if the requests are a stream.
    */
   async run(handler: AnyHandler, message: Uint8Array | undefined): Promise<void> {
-    const turn = Promise.withResolvers<void>();
-    if (this.#ports.pacer.mayStart(this, turn.resolve)) turn.resolve();
+    const mayStart = Promise.withResolvers<void>();
+    if (this.#ports.pacer.mayStart(this, mayStart.resolve)) mayStart.resolve();
     // Within a microtask, a handler's result arrives before the next tick, on which a failed stream emits its error.
-    await turn.promise;
+    await mayStart.promise;
     try {
       const call = this.#context();
       await context.with(this.#ports.span.context, () =>
@@ -76,12 +76,12 @@ export class ServedCall<Request, Response> {
     this.#ports.pacer.release(this);
     if (this.#isHandlerDone && this.#areInterceptorsDone) {
       // A reader that outlives its handler must not take a partial stream for a whole one.
-      return this.#inbox?.end({ error: new GrpcError(Code.Canceled, "the handler ended before its requests") });
+      return this.#receiveQueue?.end({ error: new GrpcError(Code.Canceled, "the handler ended before its requests") });
     }
     // The transport is still ending the call, so the handler's listeners must not run yet.
     queueMicrotask(() => {
       const error = new GrpcError(code, "the call ended before its handler");
-      this.#inbox?.abort({ error });
+      this.#receiveQueue?.abort({ error });
       this.#cancellation.abort(error);
     });
   }
@@ -152,13 +152,13 @@ export class ServedCall<Request, Response> {
 
   #requests(): AsyncIterable<Request> {
     const call = this.#call;
-    const inbox = new Inbox({ pause: () => call.pauseReading(), resume: () => call.resumeReading() });
-    this.#inbox = inbox;
-    call.onMessage((message) => inbox.push(message));
-    call.onHalfClose(() => inbox.end());
+    const receiveQueue = new ReceiveQueue({ pause: () => call.pauseReading(), resume: () => call.resumeReading() });
+    this.#receiveQueue = receiveQueue;
+    call.onMessage((message) => receiveQueue.push(message));
+    call.onHalfClose(() => receiveQueue.end());
     return interruptible(
-      inbox.read((message) => this.#decode(message)),
-      () => inbox.abort(),
+      receiveQueue.read((message) => this.#decode(message)),
+      () => receiveQueue.abort(),
     );
   }
 

@@ -67,27 +67,27 @@ async function listen(take: (socket: Socket) => void): Promise<number> {
 describe("CallChannel", () => {
   it("carries many calls at once, with their metadata", async () => {
     const channel = channelTo((await serve()).port);
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 500 }, (_, i) =>
         channel.call(request("Echo", `${i}`, { metadata: new Map([["name", "n"]]) })),
       ),
     );
-    expect(answers.map((one) => (one.kind === "answer" ? text(one.message) : one.failure))).toEqual(
+    expect(responses.map((one) => (one.kind === "answer" ? text(one.message) : one.failure))).toEqual(
       Array.from({ length: 500 }, (_, i) => `n${i}`),
     );
   });
 
   it("opens more connections when the server takes fewer calls on each than wait", async () => {
     const channel = channelTo((await serve({ maxConcurrentStreams: 10 })).port);
-    const answers = await Promise.all(Array.from({ length: 95 }, () => channel.call(request("Echo"))));
-    expect(answers.filter(({ kind }) => kind !== "answer")).toEqual([]);
+    const responses = await Promise.all(Array.from({ length: 95 }, () => channel.call(request("Echo"))));
+    expect(responses.filter(({ kind }) => kind !== "answer")).toEqual([]);
   });
 
   it("keeps to the windows of both sides when messages are long", async () => {
     const channel = channelTo((await serve()).port);
     const long = "x".repeat(4_000_000);
-    const answers = await Promise.all([channel.call(request("Echo", long)), channel.call(request("Echo", long))]);
-    for (const one of answers) expect(one.kind === "answer" && text(one.message) === long).toBe(true);
+    const responses = await Promise.all([channel.call(request("Echo", long)), channel.call(request("Echo", long))]);
+    for (const one of responses) expect(one.kind === "answer" && text(one.message) === long).toBe(true);
   });
 
   it("tells what the server says of a failure", async () => {
@@ -100,9 +100,9 @@ describe("CallChannel", () => {
   });
 
   it("knows what a balancer means that answers without the server", async () => {
-    const balancer = createHttp2Server((asked, answer) => {
-      answer.writeHead(Number(asked.url.split("/").at(-1)));
-      answer.end("no server");
+    const balancer = createHttp2Server((asked, response) => {
+      response.writeHead(Number(asked.url.split("/").at(-1)));
+      response.end("no server");
     });
     await new Promise<void>((resolve) => balancer.listen(0, "127.0.0.1", resolve));
     onTestFinished(() => void balancer.close());
@@ -382,9 +382,9 @@ describe("CallChannel.stream", () => {
     ],
   ] as const) {
     it(`takes ${title} for no answer`, async () => {
-      const web = createHttp2Server((_, answer) => {
-        answer.writeHead(status, { "content-type": type });
-        answer.end(type === "application/grpc" ? "" : "hello, nobody is here");
+      const web = createHttp2Server((_, response) => {
+        response.writeHead(status, { "content-type": type });
+        response.end(type === "application/grpc" ? "" : "hello, nobody is here");
       });
       await new Promise<void>((resolve) => web.listen(0, "127.0.0.1", resolve));
       onTestFinished(() => void web.close());

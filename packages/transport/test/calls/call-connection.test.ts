@@ -6,7 +6,7 @@ import { Duplex } from "node:stream";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type CallChannelOptions, createCallChannel } from "../../src/calls/call-channel.js";
 import type { CallRequest } from "../../src/calls/call-outcome.js";
-import { FrameCutter } from "../../src/calls/frame-cutter.js";
+import { FrameParser } from "../../src/calls/frame-parser.js";
 import { HpackDecoder } from "../../src/hpack/hpack-decoder.js";
 import { encodeHeaders } from "../../src/hpack/hpack-encoder.js";
 import { clientPreface, ErrorCode, FrameType, Setting } from "../../src/http2/protocol.js";
@@ -24,7 +24,7 @@ import {
   uint32,
 } from "../support/raw-peer.js";
 import { settle } from "../support/recorder.js";
-import { RunningStream } from "../../src/calls/running-stream.js";
+import { StreamingClientCall } from "../../src/calls/streaming-client-call.js";
 
 const request = { path: "/a.B/C", metadata: new Map(), message: Buffer.of(1), timeoutMs: undefined, signal: undefined };
 const headers = (flags: number, fields: Record<string, string>, id = 1) =>
@@ -52,7 +52,7 @@ function build(options: Partial<CallChannelOptions> = {}) {
   const channel = createCallChannel({ ...defaults, connect: async () => socket, ...options }, { clock });
   const decoder = new HpackDecoder({ tableBytesMax: 4096, listBytesMax: 1 << 20 });
   const seen: SeenFrame[] = [];
-  const cutter = new FrameCutter((type, flags, id, payload) => {
+  const cutter = new FrameParser((type, flags, id, payload) => {
     const decoded = type === FrameType.HEADERS && flags === 4 ? decoder.decode(payload, 0, payload.length).fields : [];
     seen.push({ type, flags, id, payload, fields: decoded.map(({ name, value }) => [name, value]) });
   });
@@ -135,7 +135,7 @@ describe("a call", () => {
     });
   });
 
-  const answer = (...bytes: number[]) => ({ kind: "answer", message: Buffer.from(bytes) });
+  const respond = (...bytes: number[]) => ({ kind: "answer", message: Buffer.from(bytes) });
   const notWhole = failed(Code.Internal, "the answer is not one whole message");
   const padded = (...bytes: number[]) => [2, ...bytes, 0, 0];
   const block = [...encodeHeaders([["grpc-status", "0"]])];
@@ -145,13 +145,13 @@ describe("a call", () => {
   ];
 
   it.each<[object, Buffer[]]>([
-    [answer(), [head, data([0, 0, 0, 0, 0]), ok]],
-    [answer(...Array(10).fill(0)), [head, data(grpcMessage(Buffer.alloc(10))), ok]],
-    [answer(7), [head, data(padded(0, 0, 0, 0, 1), 8), data([0], 8), data([7]), ok]],
-    [answer(7), [head, data([0, 0, 0, 0, 1, 7]), frame(FrameType.HEADERS, 0x25, 1, [0, 0, 0, 0, 0, ...block])]],
-    [answer(7), [head, data([0, 0, 0, 0, 1, 7]), frame(FrameType.HEADERS, 0x2d, 1, padded(0, 0, 0, 0, 0, ...block))]],
+    [respond(), [head, data([0, 0, 0, 0, 0]), ok]],
+    [respond(...Array(10).fill(0)), [head, data(grpcMessage(Buffer.alloc(10))), ok]],
+    [respond(7), [head, data(padded(0, 0, 0, 0, 1), 8), data([0], 8), data([7]), ok]],
+    [respond(7), [head, data([0, 0, 0, 0, 1, 7]), frame(FrameType.HEADERS, 0x25, 1, [0, 0, 0, 0, 0, ...block])]],
+    [respond(7), [head, data([0, 0, 0, 0, 1, 7]), frame(FrameType.HEADERS, 0x2d, 1, padded(0, 0, 0, 0, 0, ...block))]],
     [
-      answer(7),
+      respond(7),
       [
         head,
         data([0, 0, 0, 0, 1, 7]),
@@ -183,7 +183,7 @@ describe("a call", () => {
     reset(ErrorCode.PROTOCOL_ERROR, Code.Internal),
     [failed(Code.Unavailable, "the server ends the connection", false), [goaway(0, ErrorCode.NO_ERROR)]],
     [failed(Code.Unavailable, "the server ends the connection: why", false), [goaway(0, ErrorCode.ENHANCE_YOUR_CALM)]],
-    [answer(), [goaway(1, ErrorCode.NO_ERROR), head, data([0, 0, 0, 0, 0]), ok]],
+    [respond(), [goaway(1, ErrorCode.NO_ERROR), head, data([0, 0, 0, 0, 0]), ok]],
     [broken("frame inside a header block"), [headers(0, grpcHead), data([])]],
     [broken("ping of a wrong size"), [frame(FrameType.PING, 0, 0, Buffer.alloc(7))]],
     [broken("frame too large"), [data(Buffer.alloc(16_385))]],
@@ -362,7 +362,7 @@ it("sends every byte once when the system takes only a part of a write", async (
   }
   socket.end();
   const received: Buffer[] = [];
-  const cutter = new FrameCutter((type, _, __, payload) => type === FrameType.DATA && received.push(payload));
+  const cutter = new FrameParser((type, _, __, payload) => type === FrameType.DATA && received.push(payload));
   cutter.push(Buffer.concat((await accepted?.toArray()) ?? []).subarray(clientPreface.length));
   expect(Buffer.concat(received).equals(Buffer.concat(expected))).toBe(true);
 });
@@ -450,7 +450,7 @@ describe("a channel", () => {
 
 it.each([0, 6])("a stream cuts a long message from its pieces, with %i bytes of the next in the last", (more) => {
   const [long, received] = [randomBytes(1 << 20), [] as Buffer[]];
-  const stream = new RunningStream(
+  const stream = new StreamingClientCall(
     { message: (bytes) => received.push(bytes), ended() {} },
     { messageBytesMax: long.length },
   );

@@ -167,12 +167,12 @@ describe("the requests of a call", () => {
     [[message(11).subarray(0, 9)], failure(8, "grpc: too many bytes of unfinished messages")],
     [[message(10), message(0)], failure(13, "cardinality violation: received multiple")],
     [[message(10).subarray(0, 9), reset], undefined],
-  ])("of a unary call are held within the limit, and released at its end (%#)", (pieces, line) => {
+  ])("of a unary call are held within the limit, and released at its end (%#)", (chunks, line) => {
     const services = new GrpcServices();
     services.unary("/t.S/M", () => expect.unreachable());
     const peer = new RawPeer(services, { heldBytesPerConnection: 10 }).begin().send(callHeaders(1, "/t.S/M"));
     peer.lines();
-    peer.send(...pieces.map((piece) => (piece === reset ? piece : data(piece))));
+    peer.send(...chunks.map((chunk) => (chunk === reset ? chunk : data(chunk))));
     expect([peer.lines()[0], peer.engine.counts.heldBytes]).toEqual([line, 0]);
   });
 

@@ -67,11 +67,11 @@ describe("requests that are not gRPC, in clear", () => {
       `:status=200 ${rest} grpc-status=12 grpc-message=grpc: Decompressor is not installed for grpc-encoding "br" grpc-accept-encoding=gzip`,
     ],
   ];
-  for (const [title, fields, answer] of cases) {
+  for (const [title, fields, response] of cases) {
     it(title, () => {
       const { peer } = begin();
       peer.send(frame(HEADERS, 5, 1, encodeHeaders([[":scheme", "http"], ...Object.entries(fields)])));
-      expect(peer.lines()).toEqual([`HEADERS 1 end ${answer}`]);
+      expect(peer.lines()).toEqual([`HEADERS 1 end ${response}`]);
     });
   }
 
@@ -335,7 +335,7 @@ describe("deadlines and cancels", () => {
     peer.send(frame(RST_STREAM, 0, 1, uint32(8)));
     expect([service.seen, service.held[0]?.isOver]).toEqual([["cancelled"], true]);
     service.held[0]?.reply(Buffer.from("late"));
-    peer.connection.closed();
+    peer.connection.onWireClosed();
     expect(service.seen).toEqual(["cancelled", "cancelled"]);
     expect(service.streams[0]?.send(Buffer.from("late"))).toBe(true);
     service.streams[0]?.end();

@@ -169,10 +169,10 @@ describe("MetricReport", () => {
     const report = new MetricReport(service.services, { meter });
     peer.send(unaryRequest(1, "/t.S/Echo", Buffer.from("four")), unaryRequest(3, "/t.S/Echo", Buffer.from("four")));
     peer.turn();
-    report.run(peer.engine.counts);
-    report.run(peer.engine.counts);
+    report.report(peer.engine.counts);
+    report.report(peer.engine.counts);
     peer.send(callHeaders(5, "/t.S/Stream"), frame(3, 0, 5, uint32(8)));
-    report.run(peer.engine.counts);
+    report.report(peer.engine.counts);
     const { bytesIn, bytesOut } = peer.engine.counts;
     expect(Object.fromEntries(samples)).toEqual({
       "transport.received": bytesIn,

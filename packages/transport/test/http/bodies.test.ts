@@ -4,9 +4,9 @@ import { describe, expect, it, vi } from "vitest";
 import { BodyQueue } from "../../src/http/body-queue.js";
 import { HeadNormalizer } from "../../src/http/head-normalizer.js";
 import { sendResponse } from "../../src/http/http-handler.js";
-import { answerTo } from "../../src/http/http1-errors.js";
+import { responseForParseError } from "../../src/http/http1-errors.js";
 import { HttpApplication } from "../../src/http/http2-exchange.js";
-import { PipelineBound } from "../../src/http/pipeline-bound.js";
+import { PipelineLimiter } from "../../src/http/pipeline-limiter.js";
 import { bodyError } from "../../src/http/unwanted-body.js";
 import { encodeHeaders } from "../../src/hpack/hpack-encoder.js";
 import { GrpcServices, type HttpHandler, type Limits } from "../../src/index.js";
@@ -24,8 +24,8 @@ describe("BodyQueue", () => {
     ["push fail push end fail", "failed", [1]],
     ["push cancel push fail end", [], [1, 2]],
   ])("after %s gives %j and releases %j", async (steps, expected, released) => {
-    const taken = vi.fn();
-    const queue = new BodyQueue({ wanted() {}, taken });
+    const onConsumed = vi.fn();
+    const queue = new BodyQueue({ onDemand() {}, onConsumed });
     let length = 0;
     for (const step of steps.split(" ")) {
       if (step === "push") queue.push(new Uint8Array(++length));
@@ -37,18 +37,18 @@ describe("BodyQueue", () => {
       (chunks) => chunks.map(({ length }) => length),
       (error) => error.message,
     );
-    expect([lengths, taken.mock.calls.flat()]).toEqual([expected, released]);
+    expect([lengths, onConsumed.mock.calls.flat()]).toEqual([expected, released]);
   });
 
   it("asks for data only when it is empty, and releases a chunk only when it is read", async () => {
-    const [wanted, taken] = [vi.fn(), vi.fn()];
-    const queue = new BodyQueue({ wanted, taken });
+    const [onDemand, onConsumed] = [vi.fn(), vi.fn()];
+    const queue = new BodyQueue({ onDemand, onConsumed });
     const reader = queue.stream.getReader();
     await settle();
     const first = reader.read();
     for (const length of [1, 2, 3]) queue.push(new Uint8Array(length));
     await Promise.all([first, reader.read()]);
-    expect([wanted.mock.calls.length, taken.mock.calls.flat()]).toEqual([1, [1, 2]]);
+    expect([onDemand.mock.calls.length, onConsumed.mock.calls.flat()]).toEqual([1, [1, 2]]);
   });
 });
 
@@ -70,7 +70,7 @@ it.each([
   if (moment === "before") gone.abort();
   const sent = sendResponse(
     new Response(body),
-    { head: note("head"), write: note("write"), end: note("end"), abort: note("abort") },
+    { writeHead: note("head"), write: note("write"), end: note("end"), abort: note("abort") },
     gone.signal,
   );
   for (const _ of [1, 2]) await settle();
@@ -95,7 +95,11 @@ it("a client that is gone or too slow gets no answer, and other errors of a body
   const errors = ["ECONNRESET", "ERR_HTTP_REQUEST_TIMEOUT", "OTHER"].map((code) =>
     Object.assign(new Error("why"), { code }),
   );
-  expect(errors.map((error) => answerTo(error)?.slice(-15))).toEqual([undefined, undefined, "400 Bad Request"]);
+  expect(errors.map((error) => responseForParseError(error)?.slice(-15))).toEqual([
+    undefined,
+    undefined,
+    "400 Bad Request",
+  ]);
   expect(bodyError(errors[2] as Error).message).toBe("why");
 });
 
@@ -103,7 +107,7 @@ it.each([false, true])(
   "a pipeline pauses at 64 requests, and resumes below unless Node has paused it: %s",
   async (_paused) => {
     const socket = Object.assign(new FakeSocket(), { _paused });
-    const bound = new PipelineBound(socket.asSocket);
+    const bound = new PipelineLimiter(socket.asSocket);
     const responses = Array.from({ length: 65 }, () => new EventEmitter());
     const paused = responses.map((response) => {
       bound.add(response as ServerResponse);
@@ -199,8 +203,8 @@ describe("a request over HTTP/2", () => {
     ["GET", { headers: { a: "b", "content-length": "0" } }, ":status=200 a=b content-length=0"],
     ["HEAD", {}, ":status=200"],
   ])("for %s with %j gets only the head %s", async (method, init, head) => {
-    const pieces = method === "HEAD" ? ReadableStream.from([Buffer.of(1), Buffer.of(2)]) : null;
-    const { peer } = open(method, {}, {}, () => new Response(pieces, init));
+    const chunks = method === "HEAD" ? ReadableStream.from([Buffer.of(1), Buffer.of(2)]) : null;
+    const { peer } = open(method, {}, {}, () => new Response(chunks, init));
     for (const _ of [1, 2]) await settle();
     expect(peer.send(frame(8, 0, 0, uint32(99))).lines()).toEqual([
       `HEADERS 1 ${head}`,

@@ -90,8 +90,8 @@ describe("HTTP without Fetch", () => {
       `POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
     const chunked = `POST /echo HTTP/1.1\r\n${close}Transfer-Encoding: chunked\r\n\r\n3\r\nend\r\n0\r\n\r\n`;
     const seen = await exchange(port, plain("one") + plain("") + plain("two") + chunked);
-    const [, ...answers] = seen.split("HTTP/1.1 201 Created");
-    expect(answers.map((one) => one.slice(one.indexOf("\r\n\r\n") + 4))).toEqual(["one", "", "two", "end"]);
+    const [, ...responses] = seen.split("HTTP/1.1 201 Created");
+    expect(responses.map((one) => one.slice(one.indexOf("\r\n\r\n") + 4))).toEqual(["one", "", "two", "end"]);
   });
 
   it.each([

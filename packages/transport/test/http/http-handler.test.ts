@@ -82,7 +82,7 @@ it.each([
   const sent = sendResponse(
     new Response(body),
     {
-      head: (_, __, length) => note(`head ${length}`),
+      writeHead: (_, __, length) => note(`head ${length}`),
       write: (chunk) => note(`write ${chunk}`),
       end: (last) => note(`end ${last}`),
       abort: () => note("abort"),
@@ -108,7 +108,10 @@ it.each([
   ["1 cancel 2 end fail read", ["taken 1", "taken 2", "got end"]],
 ])("tells the source of a body with '%s' what has been taken", async (steps, expected) => {
   const told: string[] = [];
-  const queue = new BodyQueue({ wanted: () => told.push("wanted"), taken: (bytes) => told.push(`taken ${bytes}`) });
+  const queue = new BodyQueue({
+    onDemand: () => told.push("wanted"),
+    onConsumed: (bytes) => told.push(`taken ${bytes}`),
+  });
   const reader = queue.stream.getReader();
   for (const step of steps.split(" ")) {
     if (step === "read") {
@@ -134,9 +137,9 @@ it.each(["drain", "close"])("counts what waits in a socket twice, from its first
   );
   const socket = new EventEmitter() as Socket;
   for (const writableLength of [1, 10, 30])
-    backlog.wrote(Object.assign(socket, { writableLength, writableNeedDrain: writableLength > 1 }));
+    backlog.recordWrite(Object.assign(socket, { writableLength, writableNeedDrain: writableLength > 1 }));
   expect([state.bytes, [...backlog.all]]).toEqual([60, [{ socket, queuedBytes: 60, stalledSinceMs: 1 }]]);
   socket.emit(event);
-  backlog.forget(socket);
+  backlog.remove(socket);
   expect([state.bytes, [...backlog.all], socket.eventNames()]).toEqual([0, [], []]);
 });

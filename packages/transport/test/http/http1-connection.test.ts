@@ -57,22 +57,25 @@ function read(call: HttpCall, wantsMore = true) {
 }
 
 describe("a request", () => {
-  const refusal = (status: string, body = status) =>
+  const rejection = (status: string, body = status) =>
     `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n${body}`;
   const [bad, unknownCoding] = [
-    refusal("400 Bad Request"),
-    refusal("501 Not Implemented", "Unsupported transfer encoding"),
+    rejection("400 Bad Request"),
+    rejection("501 Not Implemented", "Unsupported transfer encoding"),
   ];
   it.each([
     [request("GET /", "HOST: b"), bad],
     [request("GET /call", "Host: b", ...upgrade), bad],
-    ["GET / HTTP/1.1\r\nA: host\r\n\r\n", refusal("400 Bad Request", "400 Bad Request: missing required Host header")],
-    [request("GET /", "a b: c"), refusal("400 Bad Request", "400 Bad Request: invalid header name")],
+    [
+      "GET / HTTP/1.1\r\nA: host\r\n\r\n",
+      rejection("400 Bad Request", "400 Bad Request: missing required Host header"),
+    ],
+    [request("GET /", "a b: c"), rejection("400 Bad Request", "400 Bad Request: invalid header name")],
     [`${request("GET /a:b", "Content-Length: x", "no colon")}a b: c`, bad],
     [request("G(T /"), bad],
     [request("POST /", "Transfer-Encoding: gzip, chunked"), unknownCoding],
     [request("POST /", "Transfer-Encoding: chunked, gzip"), unknownCoding],
-    [request("GET /", `A: ${"a".repeat(200)}`), refusal("431 Request Header Fields Too Large")],
+    [request("GET /", `A: ${"a".repeat(200)}`), rejection("431 Request Header Fields Too Large")],
   ])("is refused (%#)", async (text, expected) => {
     const { output, socket, lines } = await connect(text, undefined, { maxHeaderListBytes: 200 });
     expect([output, socket.writableEnded]).toEqual([expected, true]);
@@ -233,17 +236,17 @@ describe("a connection", () => {
 
   it("is idle since its last response, and ends with that once the server stops", async () => {
     const { socket, calls, idleSinceMs, clock, server } = await connect(request("GET /call").repeat(2));
-    const answer = (number: number): Promise<string> => {
+    const respond = (number: number): Promise<string> => {
       calls[number]?.answer(200, [], "");
       return socket.exchange();
     };
-    await answer(0);
+    await respond(0);
     expect(idleSinceMs()).toBeUndefined();
-    await answer(1);
+    await respond(1);
     expect(idleSinceMs()).toBe(clock.monotonicMs());
     await socket.exchange(request("GET /call"));
     server.stop();
-    await answer(2);
+    await respond(2);
     expect(socket.writableEnded).toBe(true);
   });
 

@@ -64,15 +64,15 @@ function exchange(
   });
 }
 
-const bodyOf = (answer: string): string => answer.slice(answer.indexOf("\r\n\r\n") + 4);
+const bodyOf = (response: string): string => response.slice(response.indexOf("\r\n\r\n") + 4);
 
 describe("HTTP/1.1 through a fetch-style handler", () => {
   it("answers with status, headers and body, and keeps the target as sent", async () => {
     const port = await start();
-    const answer = await exchange(port, "GET /./version?x=1 HTTP/1.1\r\nHost: a:1\r\nConnection: close\r\n\r\n");
-    expect(answer).toMatch(/^HTTP\/1\.1 200 OK\r\n/);
-    expect(answer.toLowerCase()).toContain("content-length: ");
-    expect(JSON.parse(bodyOf(answer))).toEqual({
+    const response = await exchange(port, "GET /./version?x=1 HTTP/1.1\r\nHost: a:1\r\nConnection: close\r\n\r\n");
+    expect(response).toMatch(/^HTTP\/1\.1 200 OK\r\n/);
+    expect(response.toLowerCase()).toContain("content-length: ");
+    expect(JSON.parse(bodyOf(response))).toEqual({
       method: "GET",
       target: "/./version?x=1",
       host: "a:1",
@@ -98,19 +98,19 @@ describe("HTTP/1.1 through a fetch-style handler", () => {
 
   it("streams a body of unknown length", async () => {
     const port = await start();
-    const answer = await exchange(port, "GET /stream HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-    expect(answer.toLowerCase()).toContain("transfer-encoding: chunked");
-    expect(bodyOf(answer)).toBe("7\r\npart 1\n\r\n7\r\npart 2\n\r\n7\r\npart 3\n\r\n0\r\n\r\n");
+    const response = await exchange(port, "GET /stream HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+    expect(response.toLowerCase()).toContain("transfer-encoding: chunked");
+    expect(bodyOf(response)).toBe("7\r\npart 1\n\r\n7\r\npart 2\n\r\n7\r\npart 3\n\r\n0\r\n\r\n");
   });
 
   it("serves several requests of one connection", async () => {
     const port = await start();
-    const answer = await exchange(
+    const response = await exchange(
       port,
       "GET /a HTTP/1.1\r\nHost: a\r\n\r\nPOST /read HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nhiGET /c HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n",
     );
-    expect([...answer.matchAll(/"target":"([^"]*)"/g)].map((match) => match[1])).toEqual(["/a", "/c"]);
-    expect(answer).toContain("\r\n\r\nhi");
+    expect([...response.matchAll(/"target":"([^"]*)"/g)].map((match) => match[1])).toEqual(["/a", "/c"]);
+    expect(response).toContain("\r\n\r\nhi");
   });
 
   it("sends 100 Continue only when the handler reads the body", async () => {
@@ -130,9 +130,9 @@ describe("HTTP/1.1 through a fetch-style handler", () => {
 
   it("answers other expectations with 417 and takes an empty one for none", async () => {
     const port = await start();
-    const answer = await exchange(port, "GET /x HTTP/1.1\r\nHost: a\r\nExpect: banana\r\n\r\n");
-    expect(answer).toMatch(/^HTTP\/1\.1 417 /);
-    expect(bodyOf(answer)).toBe("");
+    const response = await exchange(port, "GET /x HTTP/1.1\r\nHost: a\r\nExpect: banana\r\n\r\n");
+    expect(response).toMatch(/^HTTP\/1\.1 417 /);
+    expect(bodyOf(response)).toBe("");
     expect(await exchange(port, "GET /x HTTP/1.1\r\nHost: a\r\nExpect: \r\nConnection: close\r\n\r\n")).toMatch(
       /^HTTP\/1\.1 200 /,
     );
@@ -223,9 +223,9 @@ describe("HTTP/1.1 through a fetch-style handler", () => {
   ];
   for (const [title, text, status, body] of refused) {
     it(`answers ${status}: ${title}`, async () => {
-      const answer = await exchange(await start(), text);
-      expect(answer).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
-      expect(bodyOf(answer)).toBe(body);
+      const response = await exchange(await start(), text);
+      expect(response).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
+      expect(bodyOf(response)).toBe(body);
     });
   }
 

@@ -1,19 +1,19 @@
 import { describe, expect, it } from "vitest";
 import { AbuseGuard } from "../../src/http2/abuse-guard.js";
-import type { Applicant } from "../../src/http2/admission.js";
-import { Bucket } from "../../src/http2/bucket.js";
+import type { AdmissionCandidate } from "../../src/http2/admission.js";
+import { LeakyBucket } from "../../src/http2/leaky-bucket.js";
 import { KeepAlive, noKeepAlive } from "../../src/http2/keep-alive.js";
-import { BufferPool, ReplyBlocks } from "../../src/http2/output.js";
+import { BufferPool, ResponseHeaderBlocks } from "../../src/http2/output.js";
 import { QueuedMemory } from "../../src/http2/queued-memory.js";
 import { type Limits, resolveLimits } from "../../src/limits.js";
 import { buildEngine } from "../support/raw-peer.js";
 
 it("a bucket forgives by time and by whole events, but never in advance", () => {
-  const bucket = new Bucket({ burst: 2, perSecond: 4 });
-  bucket.forgive();
-  expect([1000, 1000, 1250].map((nowMs) => bucket.isOverflowing(nowMs))).toEqual([false, false, false]);
-  for (const _ of [1, 2, 3]) bucket.forgive();
-  expect([2, 0.5].map((weight) => bucket.isOverflowing(1250, weight))).toEqual([false, true]);
+  const bucket = new LeakyBucket({ burst: 2, perSecond: 4 });
+  bucket.refund();
+  expect([1000, 1000, 1250].map((nowMs) => bucket.addAndCheckOverflow(nowMs))).toEqual([false, false, false]);
+  for (const _ of [1, 2, 3]) bucket.refund();
+  expect([2, 0.5].map((weight) => bucket.addAndCheckOverflow(1250, weight))).toEqual([false, true]);
 });
 
 it("the guard allows two follow-ups for each event, and remembers 256 resets exactly", () => {
@@ -23,19 +23,19 @@ it("the guard allows two follow-ups for each event, and remembers 256 resets exa
   expect(() => guard.countFollowUp(0)).toThrow(
     expect.objectContaining({ limit: "idleFrameBurst", message: "too many idle frames" }),
   );
-  for (const id of [9, 5, ...Array.from({ length: 254 }, (_, at) => 100 + at)]) guard.resetByUs(id);
-  expect(guard.wasResetByUs(7)).toBe(false);
-  for (const id of [400, 401]) guard.resetByUs(id);
-  expect([7, 9, 11, 100].map((id) => guard.wasResetByUs(id))).toEqual([true, true, false, true]);
+  for (const id of [9, 5, ...Array.from({ length: 254 }, (_, at) => 100 + at)]) guard.recordLocalReset(id);
+  expect(guard.wasResetLocally(7)).toBe(false);
+  for (const id of [400, 401]) guard.recordLocalReset(id);
+  expect([7, 9, 11, 100].map((id) => guard.wasResetLocally(id))).toEqual([true, true, false, true]);
 });
 
 it.each([
   [1023, [1023, 2046, 1023, 0, 1023]],
   [1024, [1024, 1024, 1024, 0, 1024]],
 ])("a piece of %i bytes that is queued twice counts as %j", (length, expected) => {
-  const [memory, piece] = [new QueuedMemory(), new Uint8Array(length)];
+  const [memory, chunk] = [new QueuedMemory(), new Uint8Array(length)];
   const after = (step: "add" | "remove"): number => {
-    memory[step](piece);
+    memory[step](chunk);
     return memory.bytes;
   };
   expect((["add", "add", "remove", "remove", "add"] as const).map(after)).toEqual(expected);
@@ -45,7 +45,7 @@ it("the pool keeps a few whole buffers, and fits further ones to short output", 
   const pool = new BufferPool(1);
   const taken = [1, 1, 8192, 8193, 65_573].map((bytes) => pool.take(bytes));
   expect(taken.map(({ length }) => length)).toEqual([65_572, 256, 16_384, 65_572, 65_573]);
-  for (const buffer of taken.toReversed()) pool.give(buffer);
+  for (const buffer of taken.toReversed()) pool.release(buffer);
   expect([pool.take(65_572) === taken[3], pool.take(1).length]).toEqual([true, 256]);
 });
 
@@ -58,7 +58,7 @@ describe("the header table of responses", () => {
     [[30, 5000], "3e3fe11f"],
     [[5000], undefined],
   ])("announces the sizes %j once as %s", (sizes, update) => {
-    const blocks = new ReplyBlocks();
+    const blocks = new ResponseHeaderBlocks();
     for (const size of sizes) blocks.resize(size);
     expect([blocks.takeSizeUpdate()?.toString("hex"), blocks.isResized]).toEqual([update, false]);
     blocks.resize(200);
@@ -71,7 +71,7 @@ describe("the header table of responses", () => {
     [147, false],
     [148, true],
   ])("of %i bytes is used: %s", (size, isUsed) => {
-    const blocks = new ReplyBlocks();
+    const blocks = new ResponseHeaderBlocks();
     blocks.trailersWritten();
     expect(blocks.trailers.length).toBeGreaterThan(2);
     blocks.headWritten();
@@ -97,11 +97,11 @@ describe("KeepAlive", () => {
 
   it.each(["an answer", "five seconds"])("confirms a drain once, after %s", (cause) => {
     const alive = new KeepAlive(noKeepAlive, 0);
-    expect(alive.answered(0xd7)).toBe(false);
+    expect(alive.onPingAck(0xd7)).toBe(false);
     const [mark = 0] = alive.drainPing(1000);
-    expect([alive.answered(0xa1), alive.check(5999), alive.nextCheckMs()]).toEqual([false, "nothing", 6000]);
-    expect(cause === "an answer" ? alive.answered(mark) : alive.check(6000) === "drained").toBe(true);
-    expect([alive.answered(mark), alive.check(9000), alive.nextCheckMs()]).toEqual([
+    expect([alive.onPingAck(0xa1), alive.check(5999), alive.nextCheckMs()]).toEqual([false, "nothing", 6000]);
+    expect(cause === "an answer" ? alive.onPingAck(mark) : alive.check(6000) === "drained").toBe(true);
+    expect([alive.onPingAck(mark), alive.check(9000), alive.nextCheckMs()]).toEqual([
       false,
       "nothing",
       Number.POSITIVE_INFINITY,
@@ -127,7 +127,7 @@ describe("Admission", () => {
     const { admission, clock, deadlines } = buildEngine({ stalledRequestMs: 500, ...limits });
     const events: string[] = [];
     const senders = { a: { dataBytes: 7 }, b: { dataBytes: 7 }, c: { dataBytes: 7 } };
-    function ask(name: `${keyof typeof senders}${number}`, bytes: number): Applicant {
+    function ask(name: `${keyof typeof senders}${number}`, bytes: number): AdmissionCandidate {
       const applicant = {
         connection: senders[name[0] as "a"],
         admit: () => void events.push(name),
@@ -158,8 +158,8 @@ describe("Admission", () => {
     const { admission, deadlines, ask, after } = build({ heldBytesPerConnection: 40 });
     const all = [ask("a1", 6), ask("a2", 4), ask("a3", 1), ask("a4", 1), ask("b1", 99)];
     expect(after(0)).toBe("a1,a2,b1");
-    admission.received(all[2] as Applicant);
-    admission.release(all[1] as Applicant);
+    admission.received(all[2] as AdmissionCandidate);
+    admission.release(all[1] as AdmissionCandidate);
     expect(after(0)).toBe("a4");
     for (const applicant of all) admission.release(applicant);
     expect([after(100), deadlines.entries]).toEqual(["", 0]);

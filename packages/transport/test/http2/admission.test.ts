@@ -24,7 +24,7 @@ function begin(limits: Partial<Limits> = {}) {
   const service = new EchoService();
   const engine = buildEngine({ ...scaled, ...limits });
   const connect = (): Uploader => new Uploader(new RawPeer(service.services, {}, { engine }));
-  const answer = (): number => service.held.splice(0).map((call) => call.reply(Buffer.alloc(0))).length;
+  const respond = (): number => service.held.splice(0).map((call) => call.reply(Buffer.alloc(0))).length;
   /** Runs until nothing moves. @returns the most bytes that were held and handled at once. */
   const run = (clients: readonly Uploader[]): number => {
     let peak = 0;
@@ -32,11 +32,11 @@ function begin(limits: Partial<Limits> = {}) {
       moved = 0;
       for (const client of clients) moved += client.send();
       peak = Math.max(peak, engine.counts.heldBytes + engine.counts.handledBytes);
-      moved += answer();
+      moved += respond();
     }
     return peak;
   };
-  return { service, engine, connect, answer, run };
+  return { service, engine, connect, answer: respond, run };
 }
 
 describe("admission of large messages", () => {
@@ -76,20 +76,20 @@ describe("admission of large messages", () => {
   });
 
   it("lets connections take turns", () => {
-    const { connect, answer } = begin();
+    const { connect, answer: response } = begin();
     const busy = connect().start(hold, { count: 100, size: 100 * kib });
     while (busy.send() > 0);
     const other = connect().start(hold, { count: 1, size: 100 * kib });
     other.send();
-    answer();
+    response();
     while (other.send() > 0);
-    answer();
+    response();
     other.read();
     expect(other.outcomes).toEqual(["0"]);
   });
 
   it("lets others pass a slow client, which completes too", () => {
-    const { engine, connect, answer, run } = begin();
+    const { engine, connect, answer: response, run } = begin();
     const slow = connect().start(hold, { count: 100, size: 100 * kib });
     slow.send();
     const fast = connect().start(hold, { count: 5, size: 100 * kib });
@@ -97,7 +97,7 @@ describe("admission of large messages", () => {
       slow.send(20 * kib);
       engine.clock.advance(1000);
       fast.send();
-      answer();
+      response();
     }
     expect(fast.outcomes).toEqual(Array(5).fill("0"));
     run([slow]);
@@ -127,7 +127,7 @@ describe("admission of large messages", () => {
     ];
     gone.send();
     other.send();
-    gone.peer.connection.closed();
+    gone.peer.connection.onWireClosed();
     run([other]);
     expect(other.outcomes).toEqual(Array(20).fill("0"));
     engine.clock.advance(200);

@@ -18,7 +18,7 @@ function build(limits: Partial<Limits> = {}, pairs: [number, number][] = []) {
     streams.push(stream);
     const note = (event: string) => () => void heard.push(`${stream.id} ${event}`);
     const onData = (_: Buffer, start: number, end: number) => note(`data ${end - start}`)();
-    return { onData, onEnd: note("end"), onAbort: note("abort"), onRoom: note("room") };
+    return { onData, onEnd: note("end"), onAbort: note("abort"), onWritable: note("room") };
   }
   const peer = new RawPeer(new GrpcServices(), limits, { application: { open } }).begin(pairs);
   const [first] = peer.frames();
@@ -131,7 +131,7 @@ describe("a header block", () => {
     lines(frame(HEADERS, 0, 1, Buffer.alloc(600)), Buffer.of(0));
     expect(peer.reader.heldBytes - heldBytes).toBe(1200 + 256);
     engine.clock.advance(500);
-    connection.closed();
+    connection.onWireClosed();
     expect([exceeded(), peer.reader.heldBytes - heldBytes]).toEqual([["headersMs: slow header block"], 256]);
   });
 
@@ -172,7 +172,7 @@ describe("a connection", () => {
 
   it("names the limit that held bytes exceed, and never refuses to release them", () => {
     const { connection, exceeded } = build({ heldBytesPerConnection: 10, heldBytesTotal: 11 });
-    expect([10, 1, 2, -1, 0].map((bytes) => connection.hold(bytes))).toEqual([true, false, false, true, true]);
+    expect([10, 1, 2, -1, 0].map((bytes) => connection.reserveBytes(bytes))).toEqual([true, false, false, true, true]);
     const reason = "too many bytes of unfinished or unread requests";
     expect(exceeded()).toEqual([`heldBytesPerConnection: ${reason}`, `heldBytesTotal: ${reason}`]);
   });
@@ -180,7 +180,7 @@ describe("a connection", () => {
   it("shrinks new windows beyond the admitted bytes, until half of them are free", () => {
     const { peer, connection, engine } = build({ admittedBytes: 2000 });
     const windows = (bytes: number, ms: number) => {
-      connection.hold(bytes);
+      connection.reserveBytes(bytes);
       engine.clock.advance(ms);
       return peer.frames().map(({ payload }) => payload.readUInt32BE(2));
     };
@@ -233,7 +233,7 @@ describe("a connection", () => {
     start();
     connection.fail(2, "why");
     connection.fail(2, "again");
-    connection.exceeded("idleMs", 2, "again");
+    connection.failForLimit("idleMs", 2, "again");
     connection.drain();
     connection.writeWindowUpdate(0, 1);
     expect([lines(), heard, exceeded()]).toEqual([["GOAWAY last=1 code=2 why"], ["1 abort"], []]);
@@ -243,14 +243,14 @@ describe("a connection", () => {
     expect(wire.isDestroyed).toBe(false);
     engine.clock.advance(100);
     expect(wire.isDestroyed).toBe(true);
-    for (const _ of [1, 2]) connection.closed();
+    for (const _ of [1, 2]) connection.onWireClosed();
     connection.writeReset(1, 0);
     expect([onClosed.mock.calls.length, connection.isEnding, lines()]).toEqual([1, true, []]);
   });
 
   it("that is closed leaves the wheel, and logs a silent client before", () => {
     const [open, silent] = [build(), build({ keepAliveIntervalMs: 100, keepAliveTimeoutMs: 100 })];
-    open.connection.closed();
+    open.connection.onWireClosed();
     silent.engine.clock.advance(200);
     expect([open.engine.timers.entries, silent.exceeded()]).toEqual([
       0,
@@ -299,9 +299,9 @@ describe("a stream", () => {
     const stream = start(1, { end: true });
     if (step === "end") stream.end(undefined);
     else stream.reset(8);
-    stream.sendHead(status, false);
+    stream.sendHeaders(status, false);
     stream.sendInterim(status);
-    stream.sendGrpcHead();
+    stream.sendGrpcHeaders();
     stream.write(Buffer.of(1));
     stream.consumed(1 << 20);
     stream.endOk();

@@ -130,7 +130,7 @@ describe("sending", () => {
     peer.send(unaryRequest(1, "/t.S/Hold", Buffer.alloc(0)));
     service.held[0]?.reply(Buffer.alloc(1000));
     expect(peer.engine.counts.queuedBytes).toBe(1005);
-    peer.connection.closed();
+    peer.connection.onWireClosed();
     expect([peer.engine.counts.queuedBytes, peer.engine.counts.streams]).toEqual([0, 0]);
   });
 });
@@ -213,7 +213,7 @@ describe("receiving", () => {
     );
     expect(peer.engine.counts.heldBytes).toBeGreaterThan(500);
     expect(service.streams.length).toBe(1);
-    peer.connection.closed();
+    peer.connection.onWireClosed();
     expect(peer.engine.counts.heldBytes).toBe(0);
   });
 });

@@ -85,7 +85,7 @@ describe("an ordinary client keeps its connection", () => {
     for (const call of service.streams) call.send(event);
     expect([peer.engine.counts.streams, peer.engine.relieved]).toEqual([1000, 0]);
     peer.send(frame(WINDOW_UPDATE, 0, 0, uint32(2 ** 20)), frame(WINDOW_UPDATE, 0, 1, uint32(2 ** 20)));
-    peer.connection.closed();
+    peer.connection.onWireClosed();
     expect(peer.engine.queued.bytes).toBe(0);
   });
 });

@@ -65,7 +65,7 @@ describe("Output", () => {
     const output = new Output(wire, new BufferPool(), () => {});
     const at = output.reserve(3);
     output.buffer.set([1, 2, 3], at);
-    output.flushQuietly();
+    output.flushWithoutCallback();
     expect(seen.map(({ first }) => first)).toEqual(rest);
     expect([output.backlog, output.total]).toEqual([3 - taken, 3]);
   });

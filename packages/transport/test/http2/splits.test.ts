@@ -72,11 +72,11 @@ function conversation(): Buffer {
 }
 
 /** What the server said and the handlers saw when the bytes come in these pieces. */
-function answersTo(pieces: readonly Uint8Array[]): { lines: string[]; bytes: string; seen: string[] } {
+function responsesTo(chunks: readonly Uint8Array[]): { lines: string[]; bytes: string; seen: string[] } {
   const service = new EchoService();
   const peer = new RawPeer(service.services);
-  for (const piece of pieces) {
-    const copy = Buffer.from(piece); // as sockets do it, in memory of their own ...
+  for (const chunk of chunks) {
+    const copy = Buffer.from(chunk); // as sockets do it, in memory of their own ...
     peer.reader.receive(copy);
     copy.fill(0xee); // ... which may be gone after the call
   }
@@ -87,7 +87,7 @@ function answersTo(pieces: readonly Uint8Array[]): { lines: string[]; bytes: str
 
 describe("any split of the byte stream gives the same answers", () => {
   const whole = conversation();
-  const expected = answersTo([whole]);
+  const expected = responsesTo([whole]);
 
   it("the conversation is what it should be", () => {
     expect(expected.seen).toEqual([
@@ -109,7 +109,7 @@ describe("any split of the byte stream gives the same answers", () => {
   it("cut once, at every offset", () => {
     const every = process.env.QUORATE_TESTS === "quick" ? 13 : 1;
     for (let cut = 1; cut < whole.length; cut += every) {
-      const got = answersTo([whole.subarray(0, cut), whole.subarray(cut)]);
+      const got = responsesTo([whole.subarray(0, cut), whole.subarray(cut)]);
       if (got.bytes !== expected.bytes || got.seen.length !== expected.seen.length) {
         expect({ cut, ...got }).toEqual({ cut, ...expected });
       }
@@ -117,15 +117,15 @@ describe("any split of the byte stream gives the same answers", () => {
   });
 
   it("byte by byte", () => {
-    expect(answersTo(Array.from(whole, (byte) => Buffer.from([byte])))).toEqual(expected);
+    expect(responsesTo(Array.from(whole, (byte) => Buffer.from([byte])))).toEqual(expected);
   });
 
   it("in random pieces", () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: whole.length - 1 }), { maxLength: 60 }), (cuts) => {
         const sorted = [0, ...new Set(cuts)].sort((a, b) => a - b);
-        const pieces = sorted.map((from, i) => whole.subarray(from, sorted[i + 1] ?? whole.length));
-        expect(answersTo(pieces)).toEqual(expected);
+        const chunks = sorted.map((from, i) => whole.subarray(from, sorted[i + 1] ?? whole.length));
+        expect(responsesTo(chunks)).toEqual(expected);
       }),
       { numRuns: 200 },
     );
@@ -139,7 +139,7 @@ describe("any bytes", () => {
     expect(counts.heldBytes).toBeGreaterThanOrEqual(0);
     expect(counts.queuedBytes).toBeGreaterThanOrEqual(0);
     expect(counts.streams).toBe(peer.connection.streams.size);
-    peer.connection.closed();
+    peer.connection.onWireClosed();
     expect([counts.heldBytes, counts.queuedBytes, counts.streams]).toEqual([0, 0, 0]);
     expect(peer.engine.timers.entries).toBe(0);
   };

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { batchHeadBytes, framedBytes, readFrames, sealBatch, writeFrame } from "../../src/peers/batch.js";
+import { batchHeaderBytes, framedBytes, readFrames, sealBatch, writeFrame } from "../../src/peers/batch.js";
 
 function batchOf(...messages: readonly string[]): Buffer {
   const parts = messages.map((message) => Buffer.from(message));
-  const size = parts.reduce((sum, part) => sum + framedBytes(part.length), batchHeadBytes);
+  const size = parts.reduce((sum, part) => sum + framedBytes(part.length), batchHeaderBytes);
   const batch = Buffer.alloc(size);
-  let at = batchHeadBytes;
+  let at = batchHeaderBytes;
   for (const part of parts) at = writeFrame(batch, at, [part.subarray(0, 1), part.subarray(1)], part.length);
   expect(at).toBe(size);
   return sealBatch(batch);

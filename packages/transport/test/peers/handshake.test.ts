@@ -2,7 +2,7 @@ import type { ClusterId, MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import type { CallInfo } from "../../src/grpc/call.js";
 import { Metadata } from "../../src/index.js";
-import { admit, callHeaders, refusalIn } from "../../src/peers/handshake.js";
+import { checkHandshake, callHeaders, parseRejection } from "../../src/peers/handshake.js";
 
 const one = 1n as MemberId;
 const two = 0xfedcba9876543210n as MemberId;
@@ -14,26 +14,27 @@ function admitted(sender: { server?: string; minCluster?: string }, isRemoved = 
   const headers = callHeaders({ self: one, cluster, version: { ...version, ...sender } }, two);
   const peer = { remoteAddress: "10.0.0.1", remotePort: 5, isTls: false, commonName: undefined };
   const call = { metadata: new Metadata(headers), peer } as Partial<CallInfo> as CallInfo;
-  const admission = admit(call, receiver, (member) => isRemoved && member === one);
+  const admission = checkHandshake(call, receiver, (member) => isRemoved && member === one);
   if (admission.kind === "admitted") return admission.from;
-  expect(refusalIn({ code: admission.status.code, message: admission.status.message })).toBe(admission.refusal);
-  return admission.refusal;
+  expect(parseRejection({ code: admission.status.code, message: admission.status.message })).toBe(admission.rejection);
+  return admission.rejection;
 }
 
 describe("admit", () => {
   it("lets the member judge the origin of a caller's data, and logs its reason", () => {
     const judge = (own: string) => ({
       claim: () => own,
-      refusal: (_from: MemberId, claim: string | undefined) => (claim === own ? undefined : `not ${claim}`),
+      refusal: (_from: MemberId, originStatement: string | undefined) =>
+        originStatement === own ? undefined : `not ${originStatement}`,
     });
     const admitFrom = (origin: string | undefined) => {
       const headers = callHeaders({ self: one, cluster, version }, two, origin === undefined ? origin : judge(origin));
       const peer = { remoteAddress: "10.0.0.1", remotePort: 5, isTls: false, commonName: undefined };
       const call = { metadata: new Metadata(headers), peer } as Partial<CallInfo> as CallInfo;
-      return admit(call, receiver, () => false, judge("a"));
+      return checkHandshake(call, receiver, () => false, judge("a"));
     };
     expect(admitFrom("a")).toEqual({ kind: "admitted", from: one });
-    expect(admitFrom("b")).toMatchObject({ refusal: "origin", fields: { error: "not b" } });
+    expect(admitFrom("b")).toMatchObject({ rejection: "origin", fields: { error: "not b" } });
     expect(admitFrom(undefined)).toMatchObject({ fields: { error: "not undefined" } });
   });
 
@@ -55,7 +56,7 @@ describe("admit", () => {
   });
 
   it("finds no refusal in other failures", () => {
-    expect(refusalIn({ code: 14, message: "removed member" })).toBeUndefined();
-    expect(refusalIn({ code: 9, message: "something" })).toBeUndefined();
+    expect(parseRejection({ code: 14, message: "removed member" })).toBeUndefined();
+    expect(parseRejection({ code: 9, message: "something" })).toBeUndefined();
   });
 });

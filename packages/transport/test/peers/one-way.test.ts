@@ -53,8 +53,8 @@ describe("a member that cannot be dialed", () => {
   it("answers questions, also of a member that does not list it", async () => {
     const { open, closed } = await oneWay();
     expect(open.network.status(closed.id)?.isConnected).toBe(false);
-    const answers = ["a", "b"].map((question) => open.network.ask(closed.id, Buffer.from(question), patient));
-    expect((await Promise.all(answers)).map(text)).toEqual(["1 asked a", "1 asked b"]);
+    const responses = ["a", "b"].map((request) => open.network.ask(closed.id, Buffer.from(request), patient));
+    expect((await Promise.all(responses)).map(text)).toEqual(["1 asked a", "1 asked b"]);
     open.network.setPeers([]);
     expect(text(await open.network.ask(closed.id, Buffer.from("c"), patient))).toBe("1 asked c");
   });
@@ -62,13 +62,13 @@ describe("a member that cannot be dialed", () => {
   it("tells a refusal from a timeout and from a lost connection", async () => {
     const asked: string[] = [];
     const { open, closed, relay } = await oneWay({
-      answer: (_, question) => {
-        asked.push(text(question));
-        return text(question) === "refused" ? Promise.reject(new Error("no")) : new Promise(() => {});
+      answer: (_, request) => {
+        asked.push(text(request));
+        return text(request) === "refused" ? Promise.reject(new Error("no")) : new Promise(() => {});
       },
     });
-    const fault = (question: string, options = patient): Promise<unknown> =>
-      open.network.ask(closed.id, Buffer.from(question), options).catch((error: { fault: unknown }) => error.fault);
+    const fault = (request: string, options = patient): Promise<unknown> =>
+      open.network.ask(closed.id, Buffer.from(request), options).catch((error: { fault: unknown }) => error.fault);
     expect(await fault("refused")).toMatchObject({ code: "peer/refused", reason: "no" });
     expect(await fault("late", { timeoutMs: 1 })).toMatchObject({ code: "peer/timeout" });
     const lost = fault("lost");
@@ -79,23 +79,23 @@ describe("a member that cannot be dialed", () => {
 
   it("does not count finished questions against its limit", async () => {
     const { open, closed } = await oneWay({}, { questionsMax: 1 });
-    for (const question of "abcd")
-      expect(text(await open.network.ask(closed.id, Buffer.from(question), patient))).toBe(`1 asked ${question}`);
+    for (const request of "abcd")
+      expect(text(await open.network.ask(closed.id, Buffer.from(request), patient))).toBe(`1 asked ${request}`);
   });
 
   it("takes a snapshot while it has the most questions that it allows", async () => {
     const { snapshot, send, isWhole } = snapshotOf();
     const [asked, response] = [Promise.withResolvers<void>(), Promise.withResolvers<Uint8Array>()];
-    const answer = (): Promise<Uint8Array> => {
+    const respond = (): Promise<Uint8Array> => {
       asked.resolve();
       return response.promise;
     };
-    const { open, closed } = await oneWay({ snapshot, answer }, { questionsMax: 1 });
-    const question = open.network.ask(closed.id, Buffer.from("a"), patient);
+    const { open, closed } = await oneWay({ snapshot, answer: respond }, { questionsMax: 1 });
+    const request = open.network.ask(closed.id, Buffer.from("a"), patient);
     await asked.promise;
     expect([await send(open, closed), isWhole()]).toEqual([true, true]);
     response.resolve(Buffer.from("b"));
-    expect(text(await question)).toBe("b");
+    expect(text(await request)).toBe("b");
   });
 
   it("gets messages of several megabytes, in order", async () => {

@@ -4,20 +4,20 @@ import { ManualClock } from "../support/manual-clock.js";
 import { settle } from "../support/recorder.js";
 
 function build() {
-  const [clock, returned] = [new ManualClock(), vi.fn()];
+  const [clock, onRecovered] = [new ManualClock(), vi.fn()];
   const attempts: (PromiseWithResolvers<void> & { signal: AbortSignal })[] = [];
   const dial = (signal: AbortSignal): Promise<void> => {
     const attempt = { ...Promise.withResolvers<void>(), signal };
     attempts.push(attempt);
     return attempt.promise;
   };
-  const check = new PathCheck({ dial, returned }, { clock });
+  const check = new PathCheck({ dial, onRecovered }, { clock });
   const runAfter = (ms: number): number => {
     clock.advance(ms);
     void check.run();
     return attempts.length;
   };
-  return { check, clock, attempts, runAfter, returned: returned.mock.calls };
+  return { check, clock, attempts, runAfter, returned: onRecovered.mock.calls };
 }
 
 it("dials every 300 ms, gives each attempt 900 ms, and rests for two seconds after a success", async () => {

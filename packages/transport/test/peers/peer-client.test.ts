@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { defaultPeerLimits } from "../../src/peers/peer-limits.js";
-import { dialPeer, greetPeer, openPeerClient, peerTarget } from "../../src/peers/peer-client.js";
+import { dialPeer, respondsToSmallProbe, openPeerClient, peerTarget } from "../../src/peers/peer-client.js";
 import { isRejected } from "../../src/calls/lost-connection.js";
 import { often, serveTcp } from "../support/loopback.js";
 import { ManualClock } from "../support/manual-clock.js";
@@ -13,7 +13,7 @@ it.each([
   vi.stubEnv("HTTPS_PROXY", "http://proxy.invalid:2");
   vi.stubEnv("NO_PROXY", "other.invalid");
   expect(peerTarget(`${scheme}://peer.invalid`, { context: () => ({ ca: [] }) })).toMatchObject({
-    place: { host: "peer.invalid", port },
+    socketAddress: { host: "peer.invalid", port },
     route: { proxy: { host: "proxy.invalid", port: proxyPort }, isDirectFirst: true },
   });
 });
@@ -24,8 +24,8 @@ it("takes the name and the checks of a TLS peer from its options, and no TLS for
   const own = { serverName: "b", verifiesServer: false, checkServer };
   expect(peerTarget("HTTPS://a", { context, ...own }).tls).toMatchObject(own);
   expect(["unix://a:1", "http://a/https:"].map((url) => peerTarget(url, { context }))).toMatchObject([
-    { tls: undefined, place: { path: "a:1" } },
-    { tls: undefined, place: { port: 80 } },
+    { tls: undefined, socketAddress: { path: "a:1" } },
+    { tls: undefined, socketAddress: { port: 80 } },
   ]);
 });
 
@@ -33,8 +33,8 @@ it.each([
   ["HTTP/1.1 400 Bad Request\r\n\r\n", /^frame too large: the peer URL responds in HTTP\/1.1 instead of HTTP\/2/, 0],
   ["SSH-2.0-OpenSSH\r\n", /^frame too large$/, 0],
   ["", /^the connection to the server is lost$/, 1],
-])("says why a peer that answers %j cannot be used", async (answer, message, rejections) => {
-  const { address } = await serveTcp((socket) => socket.once("data", () => socket.end(answer)));
+])("says why a peer that answers %j cannot be used", async (response, message, rejections) => {
+  const { address } = await serveTcp((socket) => socket.once("data", () => socket.end(response)));
   const onRejected = vi.fn();
   const options = { tls: undefined, limits: defaultPeerLimits, onRejected };
   const client = openPeerClient(`http://${address}`, options, { clock: new ManualClock() });
@@ -52,7 +52,7 @@ it.each([
     socket.on("data", (bytes) => (heard.push(bytes.toString()) === 1 ? socket.write("hello") : socket.end())),
   );
   const [url, { signal }] = [`${scheme}://${address}`, new AbortController()];
-  expect([await greetPeer(url, signal), await greetPeer(url, signal), heard]).toEqual([
+  expect([await respondsToSmallProbe(url, signal), await respondsToSmallProbe(url, signal), heard]).toEqual([
     true,
     false,
     [greeting, greeting],

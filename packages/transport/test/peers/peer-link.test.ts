@@ -5,7 +5,7 @@ import type { IncomingStream, IncomingUnary } from "../../src/peers/peer-calls.j
 import { defaultPeerLimits, type PeerLimits } from "../../src/peers/peer-limits.js";
 import { type LinkHost, PeerLink } from "../../src/peers/peer-link.js";
 import { PeerMetrics } from "../../src/peers/peer-metrics.js";
-import { probeAnswer } from "../../src/peers/prober.js";
+import { probeResponse } from "../../src/peers/prober.js";
 import { decodeReverseFrame, encodeReverseFrame, type ReverseFrame } from "../../src/peers/reverse-frames.js";
 import { FakeChannel, type FakeStream } from "../support/fake-channel.js";
 import { buildRecorder, settle } from "../support/recorder.js";
@@ -37,7 +37,7 @@ function build(limits: Partial<PeerLimits> = {}, urls = ["a"]) {
     receiver: () => undefined,
     serve: (_, call) => void served.push(call),
     linkLost: () => void told.push("lost"),
-    refused: (_, refusal) => void told.push(`refused ${refusal}`),
+    refused: (_, rejection) => void told.push(`refused ${rejection}`),
     disconnected: () => void told.push("disconnected"),
   };
   const link = new PeerLink(2n as MemberId, urls, host);
@@ -131,12 +131,12 @@ describe("a link", () => {
 
   it("waits long after a refusal, unless it is woken", () => {
     const { link, end, up, pauseMs, told } = build();
-    const refusal = { code: Code.FailedPrecondition, message: "removed member" };
-    end(refusal);
+    const rejection = { code: Code.FailedPrecondition, message: "removed member" };
+    end(rejection);
     expect([link.status().isTurnedAway, told, pauseMs()]).toEqual([true, ["refused removed", "disconnected"], 5000]);
-    link.wake();
-    end(refusal);
-    link.wake();
+    link.reconnectSoon();
+    end(rejection);
+    link.reconnectSoon();
     expect(pauseMs()).toBe(100);
     up();
     expect(link.status()).not.toHaveProperty("isTurnedAway");
@@ -210,7 +210,7 @@ describe("the probes of a link", () => {
   it.each([1000, 1500, -1500])("measure the round trip, and a clock that is %i ms ahead", async (aheadMs) => {
     const { link, up, channel, clock, lines, values } = build();
     up();
-    const message = probeAnswer({ wallMs: () => clock.wallMs() + 10 + aheadMs });
+    const message = probeResponse({ wallMs: () => clock.wallMs() + 10 + aheadMs });
     clock.advance(20);
     channel("urgent").calls[0]?.resolve({ kind: "answer", message });
     await settle();
@@ -400,7 +400,7 @@ it("starts at the first of its new URLs, with the shortest pause and no earlier 
 it("forgets its queued messages and its last probe when it breaks", async () => {
   const { link, up, end, channel, clock } = build();
   up();
-  channel("urgent").calls[0]?.resolve({ kind: "answer", message: probeAnswer(clock) });
+  channel("urgent").calls[0]?.resolve({ kind: "answer", message: probeResponse(clock) });
   await settle();
   link.send([Buffer.of(1)], 1, "ordered");
   end();

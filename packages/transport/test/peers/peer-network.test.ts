@@ -49,9 +49,9 @@ describe("createPeerNetwork", () => {
     const a = await startPeer(1);
     const b = await startPeer(2, {
       receiver: {
-        answer: async (_, question) => {
-          if (question.length === 0) throw new Error("not the leader: élsewhere");
-          return Buffer.from(question).reverse();
+        answer: async (_, request) => {
+          if (request.length === 0) throw new Error("not the leader: élsewhere");
+          return Buffer.from(request).reverse();
         },
       },
     });

@@ -129,9 +129,9 @@ it.each<[string, string, string]>([
 
 describe("a question", () => {
   const ask = ({ call }: ReturnType<typeof build>) => {
-    const question = call("Ask");
-    question.local.request(batch);
-    return question;
+    const request = call("Ask");
+    request.local.request(batch);
+    return request;
   };
 
   it("is refused by a member that is starting", () => {
@@ -139,18 +139,18 @@ describe("a question", () => {
   });
 
   it("counts against the limit until it is answered, even if its caller has gone", async () => {
-    const answers: PromiseWithResolvers<Uint8Array>[] = [];
-    const answer = () => (answers[answers.push(Promise.withResolvers()) - 1] as (typeof answers)[0]).promise;
-    const member = build({ answer }, { questionsMax: 2 });
+    const responses: PromiseWithResolvers<Uint8Array>[] = [];
+    const respond = () => (responses[responses.push(Promise.withResolvers()) - 1] as (typeof responses)[0]).promise;
+    const member = build({ answer: respond }, { questionsMax: 2 });
     const tooMany = { code: Code.ResourceExhausted, message: "too many questions" };
     ask(member).local.cancel();
     const second = ask(member);
     expect(ask(member).status).toEqual(tooMany);
-    answers[1]?.reject(new Error("no"));
+    responses[1]?.reject(new Error("no"));
     await settle();
     expect(second.status).toEqual({ code: Code.Aborted, message: "no" });
     expect([ask(member).status, ask(member).status]).toEqual([undefined, tooMany]);
-    for (const { resolve } of answers) resolve(batch);
+    for (const { resolve } of responses) resolve(batch);
     await settle();
     expect([ask(member).status, ask(member).status, ask(member).status]).toEqual([undefined, undefined, tooMany]);
   });
@@ -241,9 +241,9 @@ describe("a snapshot", () => {
       { code: Code.OK, message: "" },
     ]);
     expect(told.join()).toMatch(/^write a,abort,write b(,write )?cd,finish$/);
-    const answers = second.messages.map(decodeReceiverFrame);
-    expect(answers[0]).toEqual({ kind: "begun", receivedBytes: 1, digestFrom: 0 });
-    expect(answers.at(-1)).toEqual({ kind: "taken", receivedBytes: 4 });
+    const responses = second.messages.map(decodeReceiverFrame);
+    expect(responses[0]).toEqual({ kind: "begun", receivedBytes: 1, digestFrom: 0 });
+    expect(responses.at(-1)).toEqual({ kind: "taken", receivedBytes: 4 });
     const sized = { ...ids, "incoming-snapshot-bytes": 4 };
     expect(lines).toEqual([
       ["info: receiving database snapshot", { ...sized, "received-bytes": 0 }],

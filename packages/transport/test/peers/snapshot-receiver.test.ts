@@ -23,7 +23,7 @@ it("a snapshot that is cancelled during a write ends after it, and refuses the n
     clock: { monotonicMs: () => 0 },
     identity: { self: 1n },
     limits: defaultPeerLimits,
-    metrics: { snapshotBegins: () => () => {}, received: { add() {} } },
+    metrics: { startSnapshot: () => () => {}, received: { add() {} } },
     receiver: () => ({ snapshot: () => sink }),
   } as never);
   const [first, second] = [buildCall(), buildCall()];

@@ -53,7 +53,7 @@ function start(limits: Partial<PeerLimits> = {}, content = "abcdef") {
   return {
     ...recorder,
     ...{ sender, channels, state, stream, sent, isDelivered: sender.run() },
-    answer(frame: ReceiverFrame): Promise<string> {
+    respond(frame: ReceiverFrame): Promise<string> {
       stream().events.message(encodeReceiverFrame(frame));
       return sent();
     },
@@ -67,12 +67,22 @@ function start(limits: Partial<PeerLimits> = {}, content = "abcdef") {
 }
 
 it("keeps within its window, and logs and counts a delivery", async () => {
-  const { answer, sent, stream, isDelivered, state, lines, values, clock, channels } = start({
+  const {
+    respond: response,
+    sent,
+    stream,
+    isDelivered,
+    state,
+    lines,
+    values,
+    clock,
+    channels,
+  } = start({
     snapshotWindowBytes: 4,
   });
-  expect([await sent(), await answer(begun(0))]).toEqual(["begin", "ab,cd"]);
+  expect([await sent(), await response(begun(0))]).toEqual(["begin", "ab,cd"]);
   clock.advance(59_000);
-  expect([await answer({ kind: "taken", receivedBytes: 2 }), stream().isEnded]).toEqual(["ef,end 0", true]);
+  expect([await response({ kind: "taken", receivedBytes: 2 }), stream().isEnded]).toEqual(["ef,end 0", true]);
   clock.advance(59_000);
   stream().events.ended({ code: Code.OK, message: "" });
   expect([await isDelivered, state.closed, channels[0]?.isClosed, clock.pending]).toEqual([true, 1, true, 0]);
@@ -89,8 +99,8 @@ it("keeps within its window, and logs and counts a delivery", async () => {
 });
 
 it("keeps to its rate, counted from where it resumes", async () => {
-  const { answer, sent, clock } = start({ snapshotBytesPerSecondMax: 2 });
-  expect(await answer(begun(2, 2))).toBe("begin,cd");
+  const { respond: response, sent, clock } = start({ snapshotBytesPerSecondMax: 2 });
+  expect(await response(begun(2, 2))).toBe("begin,cd");
   clock.advance(999);
   expect(await sent()).toBe("");
   clock.advance(1);
@@ -102,16 +112,16 @@ it.each([
   [begun(3), "de,f,end 3"],
   [begun(2, 2), "cd,ef,end 2"],
 ])("continues its digest only where the receiver's is the same: %j", async (frame, expected) => {
-  const { answer, breakAttempt } = start();
-  await answer(begun(0));
+  const { respond: response, breakAttempt } = start();
+  await response(begun(0));
   await breakAttempt();
-  expect(await answer(frame)).toBe(`begin,${expected}`);
+  expect(await response(frame)).toBe(`begin,${expected}`);
 });
 
 it("gives up after attempts in a row that bring no progress", async () => {
-  const { answer, breakAttempt, isDelivered, state } = start({ snapshotAttemptsMax: 3 });
+  const { respond: response, breakAttempt, isDelivered, state } = start({ snapshotAttemptsMax: 3 });
   for (const receivedBytes of [undefined, undefined, 2, 2, undefined]) {
-    if (receivedBytes !== undefined) await answer(begun(receivedBytes));
+    if (receivedBytes !== undefined) await response(begun(receivedBytes));
     await breakAttempt();
   }
   expect([await isDelivered, state.unanswered]).toEqual([false, [0, 1, 2, 0, 0]]);
@@ -120,11 +130,11 @@ it("gives up after attempts in a row that bring no progress", async () => {
 it.each<[string, number, (sending: ReturnType<typeof start>) => unknown]>([
   ["cancelled", 2, ({ sender }) => sender.cancel()],
   ["no", 2, ({ stream }) => stream().events.ended({ code: Code.FailedPrecondition, message: "no" })],
-  ["snapshot of 3 bytes, not 6", 2, ({ answer }) => answer(begun(0))],
+  ["snapshot of 3 bytes, not 6", 2, ({ respond: response }) => response(begun(0))],
   ["the receiver is silent", 1, ({ clock }) => clock.advance(60_000)],
   ["malformed answer", 1, ({ stream }) => stream().events.message(Buffer.of(1))],
-  ["malformed answer", 1, ({ answer }) => answer(begun(7))],
-  ["malformed answer", 1, ({ answer }) => Promise.all([answer(begun(6)), answer(begun(6))])],
+  ["malformed answer", 1, ({ respond: response }) => response(begun(7))],
+  ["malformed answer", 1, ({ respond: response }) => Promise.all([response(begun(6)), response(begun(6))])],
 ])("fails with '%s' after the first of %i attempts", async (error, snapshotAttemptsMax, cause) => {
   const sending = start({ snapshotAttemptsMax }, "abc");
   await cause(sending);

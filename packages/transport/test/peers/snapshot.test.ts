@@ -18,7 +18,7 @@ function contents(length: number): Buffer {
 
 type Source = SnapshotSource & { readonly asked: number[]; closed: number };
 
-function sourceOf(bytes: Buffer, pieceBytes = 300_000): Source {
+function sourceOf(bytes: Buffer, chunkBytes = 300_000): Source {
   const asked: number[] = [];
   return {
     header,
@@ -27,7 +27,7 @@ function sourceOf(bytes: Buffer, pieceBytes = 300_000): Source {
     closed: 0,
     async *chunks(fromByte) {
       asked.push(fromByte);
-      for (let at = fromByte; at < bytes.length; at += pieceBytes) yield bytes.subarray(at, at + pieceBytes);
+      for (let at = fromByte; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
     },
     close() {
       this.closed++;

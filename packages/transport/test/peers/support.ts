@@ -93,7 +93,7 @@ export async function startPeer(
     message: (from, frame) => void messages.push(`${from}:${Buffer.from(frame).toString()}`),
     linkLost: (member) => void lost.push(member),
     snapshot: () => undefined,
-    answer: (from, question) => Promise.resolve(Buffer.from(`${from} asked ${Buffer.from(question).toString()}`)),
+    answer: (from, request) => Promise.resolve(Buffer.from(`${from} asked ${Buffer.from(request).toString()}`)),
     ...changed,
   };
   network.receive(receiver);

@@ -48,12 +48,12 @@ describe("a peer in trouble", () => {
     const { a, c, relay } = await startThree({ limits: bounds });
     relay.stall();
     const shared = Buffer.alloc(20_000);
-    let refusals = 0;
+    let rejections = 0;
     // What the system buffers comes on top: turns of the event loop until the queue stays full.
     await until(() => {
-      for (let count = 0; count < 50; count++) if (!a.network.send(two, [shared])) refusals++;
+      for (let count = 0; count < 50; count++) if (!a.network.send(two, [shared])) rejections++;
       expect(a.network.stats().queuedBytes).toBeLessThanOrEqual(bounds.queueBytesMax);
-      return refusals > 1000;
+      return rejections > 1000;
     });
     await until(() => a.lost.includes(two)); // its messages were dropped: whoever sends has to know
     expect(a.network.status(two)?.isConnected).toBe(true);

@@ -134,7 +134,7 @@ describe("a request to etcd", () => {
   const unreachable = (reason: string) => ({ fault: { code: "peer/unreachable", member: 2n, reason } });
 
   it("fails without a member, a URL, room or a response", async () => {
-    const { wire, clock } = buildMember([], { questionsMax: 1 }, { hasOwnLink: () => true });
+    const { wire, clock } = buildMember([], { questionsMax: 1 }, { hasNativeLink: () => true });
     await expect(wire.request(removed, get)).rejects.toMatchObject({
       fault: { code: "peer/unknown", member: removed },
     });
@@ -200,7 +200,7 @@ describe("a request to etcd", () => {
         response.writeHead(bodies.length === 1 ? 204 : 500).end(` ${"x".repeat(300)}`);
       },
     });
-    const { wire, clock, values } = buildMember([url], { snapshotStallMs: 1000 }, { hasOwnLink: () => true });
+    const { wire, clock, values } = buildMember([url], { snapshotStallMs: 1000 }, { hasNativeLink: () => true });
     const upload = (...file: Parameters<typeof chunks>) => wire.upload(peer, Buffer.from("m"), chunks(...file));
     const pause = () => clock.advance(750);
     await upload(pause, "a", pause, "b");

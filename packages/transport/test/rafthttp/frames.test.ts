@@ -1,7 +1,7 @@
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { AppendCutter, type AppendFrame } from "../../src/rafthttp/append-frames.js";
-import { FrameCutter, lengthPrefix, messageStreamHeartbeat } from "../../src/rafthttp/frames.js";
+import { AppendFrameParser, type AppendFrame } from "../../src/rafthttp/append-frames.js";
+import { MessageParser, lengthPrefix, messageStreamHeartbeat } from "../../src/rafthttp/frames.js";
 import { OutboundStream } from "../../src/rafthttp/outbound-stream.js";
 import { Pipeline } from "../../src/rafthttp/pipeline.js";
 
@@ -13,7 +13,7 @@ describe("FrameCutter", () => {
     for (let round = 0; round < 300; round++) {
       const messages = Array.from({ length: random.integer(1, 8) }, () => random.bytes(random.integer(0, 40)));
       const stream = Buffer.concat(messages.flatMap((message) => [lengthPrefix(message.length), message]));
-      const frames = new FrameCutter(40);
+      const frames = new MessageParser(40);
       const found: Uint8Array[] = [];
       for (let at = 0; at < stream.length; ) {
         const end = at + random.integer(0, 30);
@@ -28,7 +28,7 @@ describe("FrameCutter", () => {
   it(`refuses any length above its limit before the message arrives (SEED=${seed})`, () => {
     const random = new SimulatedRandom(seed);
     for (let round = 0; round < 300; round++) {
-      const frames = new FrameCutter(255);
+      const frames = new MessageParser(255);
       const prefix = new Uint8Array(8);
       prefix[random.integer(0, 6)] = random.integer(1, 255);
       frames.push(prefix);
@@ -61,7 +61,7 @@ describe("AppendCutter", () => {
             : { kind: "entries", entries: some(bytes), commit: BigInt(round) },
       );
       const stream = Buffer.concat(frames.flatMap(encode));
-      const cutter = new AppendCutter(140);
+      const cutter = new AppendFrameParser(140);
       const found: AppendFrame[] = [];
       for (let at = 0; at < stream.length; ) {
         const end = at + random.integer(0, 30);
@@ -77,7 +77,7 @@ describe("AppendCutter", () => {
     ["an unknown type", Uint8Array.of(3), /unknown type 3/],
     ["endless empty entries", Buffer.concat([Uint8Array.of(1), Buffer.alloc(8, 255), Buffer.alloc(200)]), /limit/],
   ])("refuses %s", (_, bytes, reason) => {
-    const cutter = new AppendCutter(140);
+    const cutter = new AppendFrameParser(140);
     cutter.push(bytes);
     expect(() => cutter.next()).toThrow(reason);
   });

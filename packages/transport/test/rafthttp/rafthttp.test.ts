@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { type MemberId, silentLogger } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { createListener, loadRafthttp, type RafthttpOwner } from "../../src/index.js";
-import { FrameCutter, lengthPrefix } from "../../src/rafthttp/frames.js";
+import { MessageParser, lengthPrefix } from "../../src/rafthttp/frames.js";
 import { atEnd, cluster, until } from "../peers/support.js";
 import { realPorts } from "../support/ports.js";
 
@@ -32,12 +32,12 @@ async function start(handle: (request: IncomingMessage, response: ServerResponse
     version: () => "3.4.0",
     isRemoved: (member) => member === removed,
     wasRemoved: () => void events.push("removed"),
-    hasOwnLink: () => false,
+    hasNativeLink: () => false,
     programFound: (_, { kind }) => void events.push(kind),
-    message: (from, message, way) => {
+    message: (from, message, source) => {
       const text = Buffer.from(message).toString();
       if (text === "bad") return "invalid";
-      events.push(`${way} ${from}:${text}`);
+      events.push(`${source} ${from}:${text}`);
       return undefined;
     },
     snapshot: (_, message) => async (file) => {
@@ -101,7 +101,7 @@ describe("etcd's peer protocol", () => {
     const response = await ask("/raft/stream/message/2");
     expect(response.headers.get("x-server-version")).toBe("3.4.0");
     expect(wire.send(peer, Buffer.from("hello"), { needsLink: true })).toBe(true);
-    const frames = new FrameCutter(1000);
+    const frames = new MessageParser(1000);
     const found: string[] = [];
     for await (const chunk of response.body ?? []) {
       frames.push(chunk);

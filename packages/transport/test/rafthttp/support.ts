@@ -15,9 +15,9 @@ export const etcdHeaders = {
 };
 
 export async function* chunks(...pieces: (string | Uint8Array | (() => unknown))[]): AsyncGenerator<Uint8Array> {
-  for (const piece of pieces) {
-    if (typeof piece === "function") await piece();
-    else yield Buffer.from(piece);
+  for (const chunk of pieces) {
+    if (typeof chunk === "function") await chunk();
+    else yield Buffer.from(chunk);
   }
 }
 
@@ -33,7 +33,7 @@ export function buildMember(
     version: () => "3.4.0",
     isRemoved: (member) => member === removed,
     wasRemoved: () => void events.push("removed"),
-    hasOwnLink: (member) => member === 5n,
+    hasNativeLink: (member) => member === 5n,
     programFound: (_, { kind, version, clusterVersion }) => void events.push(`${kind} ${version} ${clusterVersion}`),
     message: (_, message) => (Buffer.from(message).toString() === "bad" ? "invalid" : undefined),
     snapshot: () => async (file) => void events.push(`file of ${(await Readable.from(file).toArray()).length} chunks`),

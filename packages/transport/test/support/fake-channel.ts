@@ -1,6 +1,6 @@
 import type { CallChannel } from "../../src/calls/call-channel.js";
 import type { CallOutcome, CallRequest, StreamRequest } from "../../src/calls/call-outcome.js";
-import type { CallStream, CallStreamEvents } from "../../src/calls/running-stream.js";
+import type { CallStream, CallStreamEvents } from "../../src/calls/streaming-client-call.js";
 
 /** A stream whose server is the test. */
 export class FakeStream implements CallStream {

@@ -39,8 +39,8 @@ export class FakeSocket extends Duplex {
 
   /** Lets the input arrive, where null is its end. @returns what has been written since the last call. */
   async exchange(...input: (string | Uint8Array | null)[]): Promise<string> {
-    for (const piece of input) {
-      this.push(typeof piece === "string" ? Buffer.from(piece, "latin1") : piece);
+    for (const chunk of input) {
+      this.push(typeof chunk === "string" ? Buffer.from(chunk, "latin1") : chunk);
       await settle();
     }
     for (const _ of [1, 2]) await settle();

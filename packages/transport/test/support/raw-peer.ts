@@ -6,14 +6,14 @@ import { encodeHeaders } from "../../src/hpack/hpack-encoder.js";
 import { Admission } from "../../src/http2/admission.js";
 import type { Application } from "../../src/http2/application.js";
 import { Connection } from "../../src/http2/connection.js";
-import { Counts, type Engine } from "../../src/http2/engine.js";
+import { ListenerCounters, type Engine } from "../../src/http2/engine.js";
 import { FrameReader } from "../../src/http2/frame-reader.js";
 import { BufferPool, type Wire } from "../../src/http2/output.js";
 import { clientPreface, FrameType } from "../../src/http2/protocol.js";
 import { QueuedMemory } from "../../src/http2/queued-memory.js";
 import { LimitLog } from "../../src/limit-log.js";
 import { type Limits, resolveLimits } from "../../src/limits.js";
-import { Wheel } from "../../src/wheel.js";
+import { TimingWheel } from "../../src/timing-wheel.js";
 import { ManualClock } from "./manual-clock.js";
 
 /** A frame as the server sent it. `fields` for HEADERS. */
@@ -136,7 +136,7 @@ export function buildEngine(
   const clock = new ManualClock();
   const dirty: { flush(): void }[] = [];
   const limits = resolveLimits(given);
-  const deadlines = new Wheel({ tickMs: 10, slots: 64 }, { clock });
+  const deadlines = new TimingWheel({ tickMs: 10, slots: 64 }, { clock });
   const warnings: LogFields[] = [];
   const logger = { ...silentLogger, warn: (msg: string, fields?: LogFields) => void warnings.push({ msg, ...fields }) };
   const engine = {
@@ -149,13 +149,13 @@ export function buildEngine(
     random: { integer: (min: number) => min, bytes: (length: number) => new Uint8Array(length) },
     logger: silentLogger,
     pool,
-    counts: new Counts(),
+    counts: new ListenerCounters(),
     deadlines,
-    timers: new Wheel({ tickMs: 100, slots: 64 }, { clock }),
+    timers: new TimingWheel({ tickMs: 100, slots: 64 }, { clock }),
     dirty,
     relieved: 0,
     flushLater: (connection: { flush(): void }) => void dirty.push(connection),
-    relieve: () => {
+    dropLongestStalled: () => {
       engine.relieved++;
     },
   };

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { Code } from "../../src/index.js";
 import { collect, method, rawMethod, serve } from "./support.js";
 
-const piece = createHash("shake128", { outputLength: 1 << 20 }).digest();
+const chunk = createHash("shake128", { outputLength: 1 << 20 }).digest();
 const request = Buffer.alloc(0);
 const times = <T>(length: number, make: () => T): T[] => Array.from({ length }, make);
 const limits = { queuedBytesTotal: 16 << 20 };
@@ -21,16 +21,16 @@ it("serves 100 downloads that each produce 1 MiB at the same moment", async () =
     server.serverStream(rawMethod, async function* () {
       if (++started === 100) all.resolve();
       await all.promise;
-      yield piece;
+      yield chunk;
     }),
   );
-  expect(await Promise.all(times(100, () => countEqual(client.serverStream(rawMethod, request), piece)))).toEqual(
+  expect(await Promise.all(times(100, () => countEqual(client.serverStream(rawMethod, request), chunk)))).toEqual(
     times(100, () => 1),
   );
 });
 
 it("slows calls whose responses together exceed the limit", async () => {
-  const part = piece.subarray(0, 100_000);
+  const part = chunk.subarray(0, 100_000);
   const get = { ...rawMethod, path: "/test.Service/Get" };
   const { client } = await serve(
     (server) => {
@@ -46,9 +46,9 @@ it("slows calls whose responses together exceed the limit", async () => {
 });
 
 it("serves the download that is read while the others are not", async () => {
-  const { client } = await serve((server) => server.serverStream(rawMethod, () => times(4, () => piece)), { limits });
+  const { client } = await serve((server) => server.serverStream(rawMethod, () => times(4, () => chunk)), { limits });
   for (const download of times(6, () => client.serverStream(rawMethod, request)).reverse())
-    expect(await countEqual(download, piece)).toBe(4);
+    expect(await countEqual(download, chunk)).toBe(4);
 });
 
 it.each([
@@ -60,7 +60,7 @@ it.each([
     (server) =>
       server.serverStream(rawMethod, (_, { signal }) => {
         signal.addEventListener("abort", () => ended.resolve());
-        return times(4, () => piece);
+        return times(4, () => chunk);
       }),
     { limits: { [limit]: 2 << 20 } },
   );

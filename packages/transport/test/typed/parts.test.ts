@@ -7,7 +7,7 @@ import { Code, GrpcError, type GrpcInterceptor, jsonMethod, type StreamCall } fr
 import { emptyMetadata } from "../../src/grpc/metadata.js";
 import { CallSpans } from "../../src/typed/call-spans.js";
 import { startCall } from "../../src/typed/client-call.js";
-import { Inbox } from "../../src/typed/inbox.js";
+import { ReceiveQueue } from "../../src/typed/receive-queue.js";
 import { toJsonText } from "../../src/typed/json-text.js";
 import { ResponsePacer } from "../../src/typed/response-pacer.js";
 import { RunningHandlers } from "../../src/typed/running-handlers.js";
@@ -36,7 +36,7 @@ it.each([
   ["push end abort", ["aborted"]],
   ["push return abort", []],
 ])("an inbox after %s yields %j", async (steps, expected) => {
-  const inbox = new Inbox({ pause() {}, resume() {} });
+  const inbox = new ReceiveQueue({ pause() {}, resume() {} });
   const actions: Record<string, () => void> = {
     push: () => inbox.push(Buffer.of(1)),
     end: () => inbox.end(),
@@ -125,7 +125,7 @@ it("a source is closed once, leaves no listener, and passes on the failure of a 
 describe("a client's call", () => {
   function start(
     input: Parameters<typeof startCall>[2],
-    place: Parameters<CallSpans["client"]>[1] = { host: "a", port: 1 },
+    socketAddress: Parameters<CallSpans["client"]>[1] = { host: "a", port: 1 },
   ) {
     const [channel, { clock }, { spans, finished }, abort] = [
       new FakeChannel(),
@@ -133,7 +133,7 @@ describe("a client's call", () => {
       buildSpans(),
       new AbortController(),
     ];
-    const responses = startCall({ channel, clock, spans, place }, method, input, {
+    const responses = startCall({ channel, clock, spans, socketAddress }, method, input, {
       timeoutMs: 5,
       signal: abort.signal,
     });

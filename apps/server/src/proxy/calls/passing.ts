@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/common";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
-import type { CallEnd } from "@quorate/transport/internal";
+import type { ServerCall } from "@quorate/transport/internal";
 import type { KeyChange } from "../keys/namespaced-calls.js";
 import { passedOn } from "../members/caller-identity.js";
 import { type Members, type Passage, statusOf } from "../members/members.js";
@@ -21,7 +21,7 @@ export class Passing {
   }
 
   /** A copy of a client's request, with the namespace prefix added to its keys. */
-  requestOf(call: CallEnd, message: Uint8Array): Uint8Array {
+  requestOf(call: ServerCall, message: Uint8Array): Uint8Array {
     const copy = new Uint8Array(message);
     return this.#keys.get(call.path)?.request(copy) ?? copy;
   }
@@ -32,7 +32,7 @@ export class Passing {
   }
 
   /** Forwards a unary call to a member. @throws ClientError */
-  ask(call: CallEnd, request: Uint8Array): Promise<Uint8Array> {
+  ask(call: ServerCall, request: Uint8Array): Promise<Uint8Array> {
     return this.#members.call(call.path, request, this.#passageOf(call).passage);
   }
 
@@ -58,11 +58,11 @@ export class Passing {
     }
   }
 
-  #answerOf(call: CallEnd, answer: Uint8Array): Uint8Array {
+  #answerOf(call: ServerCall, answer: Uint8Array): Uint8Array {
     return this.#keys.get(call.path)?.answer(answer) ?? answer;
   }
 
-  #passageOf(call: CallEnd): { passage: Passage; whenOver: Promise<void> } {
+  #passageOf(call: ServerCall): { passage: Passage; whenOver: Promise<void> } {
     const over = new AbortController();
     const { deadlineMs } = call;
     const timeoutMs = deadlineMs === undefined ? Number.POSITIVE_INFINITY : deadlineMs - this.#clock.monotonicMs();

@@ -57,7 +57,10 @@ export async function probePeerPaths(
 }
 
 /** The stream stays open, because a proxy that buffers requests cannot carry the peer protocol either. */
-async function isEchoed({ place, tls, route }: ReturnType<typeof peerTarget>, clock: Clock): Promise<boolean> {
+async function isEchoed(
+  { socketAddress: place, tls, route }: ReturnType<typeof peerTarget>,
+  clock: Clock,
+): Promise<boolean> {
   const channel = createCallChannel(
     {
       scheme: tls === undefined ? "http" : "https",

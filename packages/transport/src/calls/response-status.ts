@@ -2,7 +2,7 @@ import type { HeaderField } from "../hpack/header-field.js";
 import { Code, type Status } from "../grpc/status.js";
 
 /** The value of the first header with this name. */
-function textOf(fields: readonly HeaderField[], name: string): string | undefined {
+function headerValue(fields: readonly HeaderField[], name: string): string | undefined {
   return fields.find((field) => field.name === name)?.value;
 }
 
@@ -11,25 +11,25 @@ function textOf(fields: readonly HeaderField[], name: string): string | undefine
  * @param last the header block that ended the stream. Empty if a DATA frame ended it.
  * @param first the initial headers. Empty for a trailers-only response.
  */
-export function statusOf(last: readonly HeaderField[], first: readonly HeaderField[]): Status {
-  const fields = textOf(last, "grpc-status") === undefined ? first : last;
-  const status = textOf(fields, "grpc-status");
+export function statusOf(trailers: readonly HeaderField[], headers: readonly HeaderField[]): Status {
+  const fields = headerValue(trailers, "grpc-status") === undefined ? headers : trailers;
+  const status = headerValue(fields, "grpc-status");
   if (status !== undefined) {
-    return { code: Number(status), message: decodeText(textOf(fields, "grpc-message") ?? "") };
+    return { code: Number(status), message: percentDecode(headerValue(fields, "grpc-message") ?? "") };
   }
   const missing = { code: Code.Unavailable, message: "error reading from server: the answer ends without a status" };
-  return refusalIn(first.length === 0 ? last : first) ?? missing;
+  return nonGrpcStatus(headers.length === 0 ? trailers : headers) ?? missing;
 }
 
 /** Returns an error status if the initial headers show that the response is not gRPC. */
-export function refusalIn(first: readonly HeaderField[]): Status | undefined {
-  if (textOf(first, "grpc-status") !== undefined) return undefined;
-  const http = textOf(first, ":status") ?? "none";
+export function nonGrpcStatus(headers: readonly HeaderField[]): Status | undefined {
+  if (headerValue(headers, "grpc-status") !== undefined) return undefined;
+  const http = headerValue(headers, ":status") ?? "none";
   if (http !== "200") {
     const message = `unexpected HTTP status code received from server: ${http}`;
     return { code: codeOfHttp[http] ?? Code.Unknown, message };
   }
-  const type = textOf(first, "content-type") ?? "";
+  const type = headerValue(headers, "content-type") ?? "";
   if (type.startsWith("application/grpc")) return undefined;
   return { code: Code.Unknown, message: `unexpected content-type "${type}": is a member listening there?` };
 }
@@ -47,7 +47,7 @@ const codeOfHttp: Readonly<Record<string, number>> = {
 };
 
 /** Decodes percent-encoding. Invalid escapes are left unchanged. */
-function decodeText(text: string): string {
+function percentDecode(text: string): string {
   if (!text.includes("%")) return text;
   const bytes = text.replace(/%([0-9a-f]{2})/gi, (_, digits: string) =>
     String.fromCharCode(Number.parseInt(digits, 16)),

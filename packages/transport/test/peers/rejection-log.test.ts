@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { logRefused, refusingLines } from "../../src/peers/refusal-lines.js";
+import { logRejectedByPeer, rejecterLogMessages } from "../../src/peers/rejection-log.js";
 import { buildRecorder } from "../support/recorder.js";
 
 const ignored = "warn: request sent was ignored by remote peer";
@@ -25,14 +25,14 @@ it.each([
       ["error: request sent was ignored due to cluster ID mismatch", fields],
     ],
   ],
-] as const)("a member that is refused for '%s' logs why", (refusal, expected) => {
+] as const)("a member that is refused for '%s' logs why", (rejection, expected) => {
   const { ports, lines } = buildRecorder();
-  logRefused(ports.logger, refusal, { self: "1", cluster: "c1", peer: "2", peerCluster: undefined });
+  logRejectedByPeer(ports.logger, rejection, { self: "1", cluster: "c1", peer: "2", peerCluster: undefined });
   expect(lines).toEqual(expected);
 });
 
 it("a member that refuses a removed one, or one with other data, logs why", () => {
-  expect(refusingLines).toMatchObject({
+  expect(rejecterLogMessages).toMatchObject({
     removed: ["rejected stream from remote peer because it was removed", "rejected Raft message from removed member"],
     origin: ["rejected stream from remote peer because its data differs"],
   });

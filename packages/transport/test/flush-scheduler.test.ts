@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { TurnEnd } from "../src/turn-end.js";
+import { FlushScheduler } from "../src/flush-scheduler.js";
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe("TurnEnd", () => {
   it("has everybody send once: at the end of the turn, or sooner when told so", async () => {
     const sent: string[] = [];
-    const turnEnd = new TurnEnd();
+    const turnEnd = new FlushScheduler();
     const add = (name: string): void => turnEnd.add({ flush: () => void sent.push(name) });
     add("a");
     add("b");
@@ -22,7 +22,7 @@ describe("TurnEnd", () => {
 
   it("leaves to the next turn what comes of sending", async () => {
     const sent: string[] = [];
-    const turnEnd = new TurnEnd();
+    const turnEnd = new FlushScheduler();
     const second = { flush: () => void sent.push("second") };
     turnEnd.add({
       flush: () => {

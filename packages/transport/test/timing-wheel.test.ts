@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
-import { Wheel, type WheelEntry } from "../src/wheel.js";
+import { TimingWheel, type WheelEntry } from "../src/timing-wheel.js";
 import { ManualClock } from "./support/manual-clock.js";
 
 function entryAt(expiresMs: number, run: () => void): WheelEntry {
@@ -12,7 +12,7 @@ describe("Wheel", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.integer({ min: 0, max: 3000 }), fc.boolean()), { maxLength: 60 }), (plan) => {
         const clock = new ManualClock();
-        const wheel = new Wheel({ tickMs: 10, slots: 16 }, { clock });
+        const wheel = new TimingWheel({ tickMs: 10, slots: 16 }, { clock });
         const begin = clock.monotonicMs();
         const rung: number[] = [];
         const entries = plan.map(([delay], i) => entryAt(begin + delay, () => rung.push(i)));
@@ -42,14 +42,14 @@ describe("Wheel", () => {
   it("sleeps until the first entry is due", () => {
     const clock = new ManualClock();
     const [after, expired] = [vi.spyOn(clock, "after"), vi.fn()];
-    new Wheel({ tickMs: 10, slots: 1024 }, { clock }).add(entryAt(clock.monotonicMs() + 5000, expired));
+    new TimingWheel({ tickMs: 10, slots: 1024 }, { clock }).add(entryAt(clock.monotonicMs() + 5000, expired));
     clock.advance(5010);
     expect([after.mock.calls.length, expired.mock.calls.length]).toEqual([1, 1]);
   });
 
   it("keeps one timer for all entries, and none when it is empty", () => {
     const clock = new ManualClock();
-    const wheel = new Wheel({ tickMs: 10, slots: 16 }, { clock });
+    const wheel = new TimingWheel({ tickMs: 10, slots: 16 }, { clock });
     for (let i = 0; i < 100; i++) wheel.add(entryAt(clock.monotonicMs() + i, () => {}));
     expect(clock.pending).toBe(1);
     wheel.close();
@@ -58,7 +58,7 @@ describe("Wheel", () => {
 
   it("takes an entry again while it rings", () => {
     const clock = new ManualClock();
-    const wheel = new Wheel({ tickMs: 10, slots: 16 }, { clock });
+    const wheel = new TimingWheel({ tickMs: 10, slots: 16 }, { clock });
     let rings = 0;
     const entry = entryAt(clock.monotonicMs() + 5, () => {
       if (++rings === 3) return;

@@ -8,20 +8,20 @@ import type { Duplex } from "node:stream";
 type Handle = { readonly fd?: number; useUserBuffer?: (buffer: Uint8Array) => void };
 type NodeSocket = Duplex & { readonly _handle?: Handle | null; readonly encrypted?: boolean };
 
-const readBytes = 65_536;
+const readBufferBytes = 65_536;
 
 /**
  * Read buffers that all sockets of a thread share. TLS sockets have a separate one, because they may deliver decrypted
  * data while a plaintext read is still being parsed.
  */
-const landings: { plain?: Buffer; secure?: Buffer } = {};
+const readBuffers: { plain?: Buffer; secure?: Buffer } = {};
 
 /**
  * Passes all further input of a socket to `receive`, beginning with the data that its stream has buffered.
  * This is Node's option `onread`, which cannot be given for a socket that a server has accepted.
  * @param receive must not retain a chunk of exactly 64 KiB, which is the shared read buffer. Shorter ones are copies.
  */
-export function readBare(socket: NodeSocket, receive: (chunk: Buffer) => void): void {
+export function readDirectly(socket: NodeSocket, receive: (chunk: Buffer) => void): void {
   socket.on("data", receive);
   const symbols = Object.getOwnPropertySymbols(socket);
   const buffer = symbols.find(({ description }) => description === "kBuffer");
@@ -31,21 +31,21 @@ export function readBare(socket: NodeSocket, receive: (chunk: Buffer) => void): 
   const handle = socket._handle;
   if (handle?.useUserBuffer === undefined) return;
   const kind = socket.encrypted === true ? "secure" : "plain";
-  landings[kind] ??= Buffer.allocUnsafeSlow(readBytes);
-  const landing = landings[kind];
-  const memory = landing.buffer;
-  const landed = (length: number): boolean => {
-    const chunk = length === readBytes ? landing : Buffer.allocUnsafe(length);
-    if (chunk !== landing) chunk.set(new Uint8Array(memory, 0, length));
+  readBuffers[kind] ??= Buffer.allocUnsafeSlow(readBufferBytes);
+  const readBuffer = readBuffers[kind];
+  const memory = readBuffer.buffer;
+  const onRead = (length: number): boolean => {
+    const chunk = length === readBufferBytes ? readBuffer : Buffer.allocUnsafe(length);
+    if (chunk !== readBuffer) chunk.set(new Uint8Array(memory, 0, length));
     receive(chunk);
     return !socket.isPaused(); // False stops the reads, which a paused stream may have started to fill itself.
   };
-  Object.assign(socket, { [buffer]: landing, [callback]: landed });
-  handle.useUserBuffer(landing);
+  Object.assign(socket, { [buffer]: readBuffer, [callback]: onRead });
+  handle.useUserBuffer(readBuffer);
 }
 
 /** Writes directly to the file descriptor, if the socket is not TLS and its stream has no buffered output. */
-export class BareWriter {
+export class DirectWriter {
   readonly #socket: NodeSocket;
   readonly #descriptor: number;
 

@@ -7,11 +7,11 @@ const namesMax = 64;
 const validName = /^[a-z0-9-]{1,32}$/;
 
 /** The header's value, or undefined if there is nothing to declare. */
-export function encodeDeclaration(names: readonly string[] = []): string | undefined {
+export function encodeCapabilities(names: readonly string[] = []): string | undefined {
   return withinLimits(names).join(",") || undefined;
 }
 
-export function decodeDeclaration(header: string | undefined): readonly string[] {
+export function decodeCapabilities(header: string | undefined): readonly string[] {
   return withinLimits(header?.split(",", namesMax) ?? []);
 }
 
@@ -19,7 +19,7 @@ export function decodeDeclaration(header: string | undefined): readonly string[]
  * The names that all open streams of a peer have declared, or undefined without any stream. They differ while
  * a stream of its previous process has not yet been found dead.
  */
-export function commonDeclaration(streams: readonly (readonly string[] | undefined)[]): readonly string[] | undefined {
+export function commonCapabilities(streams: readonly (readonly string[] | undefined)[]): readonly string[] | undefined {
   const open = streams.filter((names) => names !== undefined);
   return open[0]?.filter((name) => open.every((names) => names.includes(name)));
 }

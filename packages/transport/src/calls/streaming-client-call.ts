@@ -1,10 +1,10 @@
 import { checkBytes } from "@quorate/common";
 import type { HeaderField } from "../hpack/header-field.js";
 import { Code, type Status } from "../grpc/status.js";
-import { refusalIn, statusOf } from "./answer-status.js";
+import { nonGrpcStatus, statusOf } from "./response-status.js";
 import type { CallFailure } from "./call-outcome.js";
 import { type OpenCall, prefixBytes, writePrefix } from "./open-call.js";
-import { Unsent } from "./unsent.js";
+import { SendQueue } from "./send-queue.js";
 
 /** The callbacks of a streaming call. None runs after `ended` or after a cancellation. */
 export type CallStreamEvents = Readonly<{
@@ -34,33 +34,33 @@ export interface CallStream {
 }
 
 /** The operations that a connection provides to one streaming call. */
-export interface StreamLine {
+export interface StreamTransport {
   /** Sends and flushes as much queued data as flow control allows. */
   push(): void;
   /** Sends a WINDOW_UPDATE if one is due. */
-  widen(): void;
+  replenishWindow(): void;
   /** Removes the call from the connection, and sends RST_STREAM unless the stream has ended for the server too. */
-  drop(isKnown: boolean): void;
+  drop(isClosedByServer: boolean): void;
 }
 
 const longMessageBytes = 1024 * 1024;
 
 /** The client's state of a streaming call. It queues messages until `attach` gives it a connection. */
-export class RunningStream implements OpenCall, CallStream {
-  readonly unsent: Unsent = new Unsent();
+export class StreamingClientCall implements OpenCall, CallStream {
+  readonly unsent: SendQueue = new SendQueue();
   sendWindow = 0;
-  unopened = 0;
+  unacknowledgedBytes = 0;
   readonly #events: CallStreamEvents;
   readonly #messageBytesMax: number;
-  #line: StreamLine | undefined;
+  #transport: StreamTransport | undefined;
   /** The callbacks of `write`, each with the stream offset at which its message ends. */
-  #waiting: { readonly end: number; readonly taken: () => void }[] = [];
+  #writeCallbacks: { readonly end: number; readonly taken: () => void }[] = [];
   #written = 0;
-  #pieces: Buffer[] = [];
+  #chunks: Buffer[] = [];
   /** The preallocated buffer of a long message, filled up to `#length`. Joining chunks would take twice the memory. */
-  #long: Buffer | undefined;
+  #longMessage: Buffer | undefined;
   #length = 0;
-  #head: readonly HeaderField[] = [];
+  #headers: readonly HeaderField[] = [];
   #wasSent = false;
   #isPaused = false;
   #isOver = false;
@@ -83,8 +83,8 @@ export class RunningStream implements OpenCall, CallStream {
   }
 
   /** Binds the call to a connection. */
-  attach(line: StreamLine, sendWindow: number): void {
-    this.#line = line;
+  attach(transport: StreamTransport, sendWindow: number): void {
+    this.#transport = transport;
     this.#wasSent = true;
     this.sendWindow = sendWindow;
   }
@@ -99,14 +99,14 @@ export class RunningStream implements OpenCall, CallStream {
       message instanceof Buffer ? message : Buffer.from(message.buffer, message.byteOffset, message.length),
     );
     this.#written += prefixBytes + message.length;
-    if (taken !== undefined) this.#waiting.push({ end: this.#written, taken });
-    this.#line?.push();
+    if (taken !== undefined) this.#writeCallbacks.push({ end: this.#written, taken });
+    this.#transport?.push();
   }
 
   end(): void {
     if (this.#isOver) return;
     this.unsent.isLast = true;
-    this.#line?.push();
+    this.#transport?.push();
   }
 
   pause(): void {
@@ -115,43 +115,43 @@ export class RunningStream implements OpenCall, CallStream {
 
   resume(): void {
     this.#isPaused = false;
-    if (!this.#isOver) this.#line?.widen();
+    if (!this.#isOver) this.#transport?.replenishWindow();
   }
 
   cancel(): void {
     this.#close(false);
   }
 
-  taken(waiting: (() => void)[]): void {
+  collectWriteCallbacks(callbacks: (() => void)[]): void {
     const sent = this.#written - this.unsent.length;
     let count = 0;
-    for (const { end, taken } of this.#waiting) {
+    for (const { end, taken } of this.#writeCallbacks) {
       if (end > sent) break;
-      waiting.push(() => this.#isOver || taken());
+      callbacks.push(() => this.#isOver || taken());
       count++;
     }
-    if (count > 0) this.#waiting = this.#waiting.slice(count);
+    if (count > 0) this.#writeCallbacks = this.#writeCallbacks.slice(count);
   }
 
-  begin(fields: readonly HeaderField[]): void {
-    this.#head = fields;
-    const refusal = refusalIn(fields);
-    if (refusal === undefined) this.#events.begun?.(fields);
-    else this.#refuse(refusal.code, refusal.message);
+  onHeaders(fields: readonly HeaderField[]): void {
+    this.#headers = fields;
+    const rejection = nonGrpcStatus(fields);
+    if (rejection === undefined) this.#events.begun?.(fields);
+    else this.#abort(rejection.code, rejection.message);
   }
 
   /** Always returns true, because a streaming call resets its stream itself when it fails. */
-  receive(piece: Buffer): true {
-    if (this.#long === undefined) this.#pieces.push(piece);
+  receive(chunk: Buffer): true {
+    if (this.#longMessage === undefined) this.#chunks.push(chunk);
     else {
-      const rest = piece.subarray(piece.copy(this.#long, this.#length));
-      if (this.#length + piece.length >= this.#long.length) {
-        this.#pieces = rest.length > 0 ? [this.#long, rest] : [this.#long];
-        this.#long = undefined;
+      const rest = chunk.subarray(chunk.copy(this.#longMessage, this.#length));
+      if (this.#length + chunk.length >= this.#longMessage.length) {
+        this.#chunks = rest.length > 0 ? [this.#longMessage, rest] : [this.#longMessage];
+        this.#longMessage = undefined;
       }
     }
-    this.#length += piece.length;
-    while (!this.#isOver && this.#long === undefined && this.#length >= prefixBytes) {
+    this.#length += chunk.length;
+    while (!this.#isOver && this.#longMessage === undefined && this.#length >= prefixBytes) {
       const message = this.#takeMessage();
       if (message === undefined) break;
       this.#events.message(message);
@@ -159,11 +159,11 @@ export class RunningStream implements OpenCall, CallStream {
     return true;
   }
 
-  finish(fields: readonly HeaderField[]): void {
-    const status = statusOf(fields, this.#head);
-    const isCut = status.code === Code.OK && this.#length > 0;
-    const cut = { code: Code.Internal, message: "the answer ends in the middle of a message" };
-    this.#finish(isCut ? cut : status, fields);
+  onTrailers(fields: readonly HeaderField[]): void {
+    const status = statusOf(fields, this.#headers);
+    const isTruncated = status.code === Code.OK && this.#length > 0;
+    const truncated = { code: Code.Internal, message: "the answer ends in the middle of a message" };
+    this.#finish(isTruncated ? truncated : status, fields);
   }
 
   fail({ status, message, wasSent }: CallFailure): void {
@@ -172,39 +172,39 @@ export class RunningStream implements OpenCall, CallStream {
   }
 
   #takeMessage(): Buffer | undefined {
-    let bytes = this.#pieces[0] as Buffer;
+    let bytes = this.#chunks[0] as Buffer;
     if (bytes.length < prefixBytes) bytes = this.#join();
     const length = bytes.readUInt32BE(1);
     if (bytes[0] !== 0) {
-      return this.#refuse(Code.Internal, `grpc: received unexpected payload format ${bytes[0]}`);
+      return this.#abort(Code.Internal, `grpc: received unexpected payload format ${bytes[0]}`);
     }
     if (length > this.#messageBytesMax) {
       const message = `grpc: received message larger than max (${length} vs. ${this.#messageBytesMax})`;
-      return this.#refuse(Code.ResourceExhausted, message);
+      return this.#abort(Code.ResourceExhausted, message);
     }
     const end = prefixBytes + length;
     if (this.#length < end) {
       if (length >= longMessageBytes) {
-        this.#long = Buffer.allocUnsafe(end);
-        this.#join().copy(this.#long);
-        this.#pieces = [];
+        this.#longMessage = Buffer.allocUnsafe(end);
+        this.#join().copy(this.#longMessage);
+        this.#chunks = [];
       }
       return undefined;
     }
     if (bytes.length < end) bytes = this.#join();
     this.#length -= end;
-    if (bytes.length === end) this.#pieces.shift();
-    else this.#pieces[0] = bytes.subarray(end);
+    if (bytes.length === end) this.#chunks.shift();
+    else this.#chunks[0] = bytes.subarray(end);
     return bytes.subarray(prefixBytes, end);
   }
 
   #join(): Buffer {
-    const bytes = Buffer.concat(this.#pieces);
-    this.#pieces = [bytes];
+    const bytes = Buffer.concat(this.#chunks);
+    this.#chunks = [bytes];
     return bytes;
   }
 
-  #refuse(code: number, message: string): undefined {
+  #abort(code: number, message: string): undefined {
     this.#close(false);
     this.#events.ended({ code, message });
   }
@@ -215,13 +215,13 @@ export class RunningStream implements OpenCall, CallStream {
     this.#events.ended(status, trailers);
   }
 
-  #close(isKnown: boolean): void {
+  #close(isClosedByServer: boolean): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#pieces = [];
-    this.#long = undefined;
-    this.#waiting = [];
+    this.#chunks = [];
+    this.#longMessage = undefined;
+    this.#writeCallbacks = [];
     this.unsent.clear();
-    this.#line?.drop(isKnown);
+    this.#transport?.drop(isClosedByServer);
   }
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { commonDeclaration, decodeDeclaration, encodeDeclaration } from "../../src/peers/declaration.js";
+import { commonCapabilities, decodeCapabilities, encodeCapabilities } from "../../src/peers/capability-header.js";
 import { introduce, startPeer, until, untilLinked } from "./support.js";
 
 it("forgets the capabilities of a peer with its connections, and learns that its next process has none", async () => {
@@ -20,18 +20,18 @@ it("forgets the capabilities of a peer with its connections, and learns that its
 });
 
 it("counts only what the streams of an old and a new process have in common", () => {
-  expect(commonDeclaration([["a", "b"], ["b"]])).toEqual(["b"]);
-  expect(commonDeclaration([["a"], []])).toEqual([]);
-  expect(commonDeclaration([undefined, ["a"]])).toEqual(["a"]);
-  expect(commonDeclaration([undefined, undefined])).toBeUndefined();
+  expect(commonCapabilities([["a", "b"], ["b"]])).toEqual(["b"]);
+  expect(commonCapabilities([["a"], []])).toEqual([]);
+  expect(commonCapabilities([undefined, ["a"]])).toEqual(["a"]);
+  expect(commonCapabilities([undefined, undefined])).toBeUndefined();
 });
 
 it("drops malformed names, and those beyond the limit", () => {
   const names = ["a".repeat(32), "a".repeat(33), "", "A", "a b", "ä", "b"];
-  expect(decodeDeclaration(names.join())).toEqual([names[0], "b"]);
-  expect(encodeDeclaration(names)).toBe(`${names[0]},b`);
+  expect(decodeCapabilities(names.join())).toEqual([names[0], "b"]);
+  expect(encodeCapabilities(names)).toBe(`${names[0]},b`);
   const many = Array.from({ length: 65 }, (_, at) => `n${at}`);
-  expect(decodeDeclaration(many.join())).toEqual(many.slice(0, 64));
-  expect(encodeDeclaration(many)).toBe(many.slice(0, 64).join());
-  expect([encodeDeclaration([]), decodeDeclaration(undefined)]).toEqual([undefined, []]);
+  expect(decodeCapabilities(many.join())).toEqual(many.slice(0, 64));
+  expect(encodeCapabilities(many)).toBe(many.slice(0, 64).join());
+  expect([encodeCapabilities([]), decodeCapabilities(undefined)]).toEqual([undefined, []]);
 });

@@ -10,7 +10,7 @@ const blockBytesMax = 1024;
  * that did not change the dynamic table are cached, and an entry is valid only for the table's `version` at that time.
  * The cache is direct-mapped: a new block replaces the one with the same hash.
  */
-export class BlockCache {
+export class HeaderBlockCache {
   private readonly slots: (Slot | undefined)[] = new Array(slotCount).fill(undefined);
 
   find(bytes: Uint8Array, start: number, end: number, version: number): RequestHead | undefined {
@@ -21,7 +21,7 @@ export class BlockCache {
     return slot.head;
   }
 
-  keep(bytes: Uint8Array, start: number, end: number, version: number, head: RequestHead): void {
+  set(bytes: Uint8Array, start: number, end: number, version: number, head: RequestHead): void {
     if (end - start > blockBytesMax) return;
     this.slots[slotOf(bytes, start, end)] = {
       version,

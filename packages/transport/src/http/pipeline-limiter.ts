@@ -2,12 +2,12 @@ import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
 /** With so many unanswered requests, a connection is not read. The rest of the last read is still parsed. */
-const openMax = 64;
+const pendingRequestsMax = 64;
 
 /** Slows a client that pipelines HTTP/1.1 requests. Node does that only when finished responses pile up. */
-export class PipelineBound {
+export class PipelineLimiter {
   readonly #socket: Socket;
-  #open = 0;
+  #pendingRequests = 0;
 
   /** @param socket has been handed to Node's HTTP server, so that its listeners run first. */
   constructor(socket: Socket) {
@@ -17,7 +17,7 @@ export class PipelineBound {
   }
 
   add(response: ServerResponse): void {
-    this.#open++;
+    this.#pendingRequests++;
     this.#pauseIfFull();
     response.on("close", this.#closed);
   }
@@ -25,10 +25,10 @@ export class PipelineBound {
   readonly #closed = (): void => {
     // While Node has paused the socket for unsent responses, it must get no input. It resumes the socket itself.
     const { _paused: isPausedByNode } = this.#socket as { _paused?: boolean };
-    if (this.#open-- === openMax && isPausedByNode !== true) this.#socket.resume();
+    if (this.#pendingRequests-- === pendingRequestsMax && isPausedByNode !== true) this.#socket.resume();
   };
 
   #pauseIfFull(): void {
-    if (this.#open >= openMax) this.#socket.pause();
+    if (this.#pendingRequests >= pendingRequestsMax) this.#socket.pause();
   }
 }

@@ -3,7 +3,7 @@ import { pushable } from "it-pushable";
 type FlowControl = Readonly<{ pause(): void; resume(): void }>;
 
 /** Turns the messages that a stream pushes into an async iterator. The stream is paused while any are unread. */
-export class Inbox {
+export class ReceiveQueue {
   readonly #flow: FlowControl;
   // The wrapper makes an empty message count too: the library counts an array of bytes by its length.
   readonly #messages = pushable<{ message: Uint8Array }>({ objectMode: true });

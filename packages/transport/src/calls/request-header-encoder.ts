@@ -1,18 +1,18 @@
 import { encodeHeaders } from "../hpack/hpack-encoder.js";
 
 /** The cache of encoded fields is cleared at this size, which bounds it if callers keep sending new values. */
-const keptMax = 1_000;
+const cacheEntriesMax = 1_000;
 const timeoutDigitsMax = 8;
 
 /**
  * Encodes the HPACK header blocks of requests. It never uses the dynamic table, so equal fields always encode to equal
  * bytes and can be cached.
  */
-export class RequestHeads {
+export class RequestHeaderEncoder {
   readonly #scheme: string;
   readonly #authority: string;
   readonly #userAgent: string;
-  #kept = new Map<string, Buffer>();
+  #cache = new Map<string, Buffer>();
 
   constructor(target: { scheme: "http" | "https"; authority: string; userAgent?: string }) {
     this.#scheme = target.scheme;
@@ -21,14 +21,14 @@ export class RequestHeads {
   }
 
   encode(path: string, metadata: ReadonlyMap<string, string>, timeoutMs: number | undefined): Buffer {
-    const parts = [this.#first(path)];
+    const parts = [this.#fixedHeaders(path)];
     if (timeoutMs !== undefined) parts.push(encodeHeaders([["grpc-timeout", timeoutText(timeoutMs)]]));
-    for (const [name, value] of metadata) parts.push(this.#keep(`${name}\0${value}`, () => [[name, value]]));
+    for (const [name, value] of metadata) parts.push(this.#encodeCached(`${name}\0${value}`, () => [[name, value]]));
     return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
   }
 
-  #first(path: string): Buffer {
-    return this.#keep(path, () => [
+  #fixedHeaders(path: string): Buffer {
+    return this.#encodeCached(path, () => [
       [":method", "POST"],
       [":scheme", this.#scheme],
       [":path", path],
@@ -39,15 +39,15 @@ export class RequestHeads {
     ]);
   }
 
-  #keep(key: string, fields: () => readonly (readonly [string, string])[]): Buffer {
-    const known = this.#kept.get(key);
+  #encodeCached(key: string, fields: () => readonly (readonly [string, string])[]): Buffer {
+    const known = this.#cache.get(key);
     if (known !== undefined) return known;
-    if (this.#kept.size >= keptMax) this.#kept = new Map();
+    if (this.#cache.size >= cacheEntriesMax) this.#cache = new Map();
     // Copy to an exactly sized buffer. The encoder's result, like that of `Buffer.from`, would retain a larger one.
     const encoded = encodeHeaders(fields());
     const bytes = Buffer.alloc(encoded.length);
     bytes.set(encoded);
-    this.#kept.set(key, bytes);
+    this.#cache.set(key, bytes);
     return bytes;
   }
 }

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { clientPreface, FrameType } from "../../src/http2/protocol.js";
 import { LimitLog } from "../../src/limit-log.js";
 import { ConnectionRoom } from "../../src/listener/connection-room.js";
-import { Refusals } from "../../src/listener/refusals.js";
+import { ConnectionRefuser } from "../../src/listener/connection-refuser.js";
 import { frame, settings, uint32 } from "../support/raw-peer.js";
 import { buildRecorder, settle } from "../support/recorder.js";
 
@@ -13,13 +13,13 @@ const reason = "too many connections: no more than 3 may be open (the limit on f
 function build() {
   const { ports, clock } = buildRecorder();
   const room = new ConnectionRoom({ max: 1, reserved: 2, origin: "the limit on files" });
-  const refusals = new Refusals(room, { clock, limitLog: new LimitLog(ports) });
-  async function refuse(...pieces: Buffer[]) {
+  const rejections = new ConnectionRefuser(room, { clock, limitLog: new LimitLog(ports) });
+  async function refuse(...chunks: Buffer[]) {
     const written: Buffer[] = [];
     const socket = new Duplex({ read() {}, write: (chunk, _, done) => done(void written.push(chunk)) });
-    refusals.refuse(socket as Socket);
-    for (const piece of pieces) {
-      socket.push(piece);
+    rejections.refuse(socket as Socket);
+    for (const chunk of chunks) {
+      socket.push(chunk);
       await settle();
     }
     return { socket, written };
@@ -43,9 +43,9 @@ it("says GOAWAY to an HTTP/2 client that makes no call, and closes after a secon
 it.each([
   ["TLS", [Buffer.of(0x16)]],
   ["a frame that is too large", [clientPreface, Buffer.alloc(9, 255)]],
-])("closes a connection with %s at once, and leaves no timer", async (_, pieces) => {
+])("closes a connection with %s at once, and leaves no timer", async (_, chunks) => {
   const { clock, refuse } = build();
-  const { socket } = await refuse(...pieces);
+  const { socket } = await refuse(...chunks);
   expect([socket.destroyed, clock.pending]).toEqual([true, 0]);
 });
 

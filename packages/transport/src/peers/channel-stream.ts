@@ -1,15 +1,15 @@
 import type { MessageUrgency } from "@quorate/common";
 import type { CallChannel } from "../calls/call-channel.js";
-import type { CallStream } from "../calls/running-stream.js";
-import { capabilitiesHeader, decodeDeclaration } from "./declaration.js";
-import { clusterTrailer, type Refusal, refusalIn } from "./handshake.js";
+import type { CallStream } from "../calls/streaming-client-call.js";
+import { capabilitiesHeader, decodeCapabilities } from "./capability-header.js";
+import { clusterTrailer, type RejectionReason, parseRejection } from "./handshake.js";
 import type { PeerLimits } from "./peer-limits.js";
 
 /**
  * Selects one of the two channels (connections) to a peer. "urgent" uses the urgent channel only while the ordered one
  * has a backlog. "separate" always uses it.
  */
-export type LaneChoice = MessageUrgency | "separate";
+export type ChannelChoice = MessageUrgency | "separate";
 
 /** The gRPC methods of the peer protocol. */
 export const peerMethods = {
@@ -21,38 +21,42 @@ export const peerMethods = {
 } as const;
 
 /** The header that names a stream's channel: "ordered" or "urgent". */
-export const laneHeader = "quorate-lane";
+export const channelHeader = "quorate-lane";
 
 /** The reason why a stream has ended. `refusal` is set if the peer rejected the handshake. */
-export type StreamEnd = Readonly<{ refusal: Refusal | undefined; reason: string; peerCluster?: string | undefined }>;
+export type StreamEnd = Readonly<{
+  rejection: RejectionReason | undefined;
+  reason: string;
+  peerCluster?: string | undefined;
+}>;
 
 /** The callbacks of a channel's stream. None runs after `ended` or `close`. */
-export interface LaneEvents {
+export interface ChannelEvents {
   /** The peer has accepted the handshake. */
   up(): void;
   ended(end: StreamEnd): void;
   /** The peer has sent a batch back on this stream. */
   batch(bytes: Buffer): void;
   /** A batch has been written to the socket, so another may be sent. */
-  room(): void;
+  writable(): void;
 }
 
 /** One of the two channels to a peer: a gRPC stream of message batches on a connection of its own. */
-export class LaneStream {
+export class ChannelStream {
   readonly client: CallChannel;
   isUp = false;
   /** What the peer has declared in its response. */
   capabilities: readonly string[] | undefined;
   private readonly call: CallStream;
   private readonly limits: PeerLimits;
-  private readonly events: LaneEvents;
+  private readonly events: ChannelEvents;
   private unsentBytes = 0;
   private unsentBatches = 0;
 
   constructor(
     client: CallChannel,
     metadata: ReadonlyMap<string, string>,
-    { limits, events }: { limits: PeerLimits; events: LaneEvents },
+    { limits, events }: { limits: PeerLimits; events: ChannelEvents },
   ) {
     this.client = client;
     this.limits = limits;
@@ -62,7 +66,7 @@ export class LaneStream {
       { path, metadata },
       {
         begun: (headers) => {
-          this.capabilities = decodeDeclaration(headers?.find(({ name }) => name === capabilitiesHeader)?.value);
+          this.capabilities = decodeCapabilities(headers?.find(({ name }) => name === capabilitiesHeader)?.value);
           this.isUp = true;
           events.up();
         },
@@ -70,14 +74,14 @@ export class LaneStream {
         ended: (status, trailers) => {
           this.close();
           const peerCluster = trailers?.find(({ name }) => name === clusterTrailer)?.value;
-          events.ended({ refusal: refusalIn(status), reason: status.message, peerCluster });
+          events.ended({ rejection: parseRejection(status), reason: status.message, peerCluster });
         },
       },
     );
   }
 
   /** Whether the stream is up and below its limits on unsent data. */
-  get hasRoom(): boolean {
+  get canWrite(): boolean {
     const { unsentBytesMax, unsentBatchesMax } = this.limits;
     return this.isUp && this.unsentBytes < unsentBytesMax && this.unsentBatches < unsentBatchesMax;
   }
@@ -88,7 +92,7 @@ export class LaneStream {
     this.call.write(batch, () => {
       this.unsentBytes -= batch.length;
       this.unsentBatches--;
-      this.events.room();
+      this.events.writable();
     });
   }
 

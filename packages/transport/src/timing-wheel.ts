@@ -18,7 +18,7 @@ export interface WheelEntry {
  * A hashed timing wheel (Varghese and Lauck, 1987). Adding and removing take constant time, and one timer serves all
  * entries. An entry that is more than one revolution away stays in its slot until it is due.
  */
-export class Wheel {
+export class TimingWheel {
   private readonly clock: Clock;
   private readonly tickMs: number;
   private readonly slots: (WheelEntry | undefined)[];
@@ -80,10 +80,10 @@ export class Wheel {
     if (tick >= this.timerTick) return;
     this.timer?.cancel();
     this.timerTick = tick;
-    this.timer = this.clock.after(Math.max(1, Math.ceil(tick * this.tickMs - this.clock.monotonicMs())), this.turn);
+    this.timer = this.clock.after(Math.max(1, Math.ceil(tick * this.tickMs - this.clock.monotonicMs())), this.advance);
   }
 
-  private readonly turn = (): void => {
+  private readonly advance = (): void => {
     this.timer = undefined;
     this.timerTick = Number.POSITIVE_INFINITY;
     const nowMs = this.clock.monotonicMs();

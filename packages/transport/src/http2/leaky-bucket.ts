@@ -1,5 +1,5 @@
 /** A leaky bucket rate limiter. It holds `burst` events and drains `perSecond` of them each second. */
-export class Bucket {
+export class LeakyBucket {
   private readonly burst: number;
   private readonly perSecond: number;
   private level = 0;
@@ -11,15 +11,15 @@ export class Bucket {
   }
 
   /** Adds `weight` events. @returns true if the bucket now overflows. */
-  isOverflowing(nowMs: number, weight = 1): boolean {
-    const forgiven = ((nowMs - this.lastMs) / 1000) * this.perSecond;
+  addAndCheckOverflow(nowMs: number, weight = 1): boolean {
+    const leaked = ((nowMs - this.lastMs) / 1000) * this.perSecond;
     this.lastMs = nowMs;
-    this.level = Math.max(0, this.level - forgiven) + weight;
+    this.level = Math.max(0, this.level - leaked) + weight;
     return this.level > this.burst;
   }
 
   /** Removes one event. */
-  forgive(): void {
+  refund(): void {
     if (this.level >= 1) this.level--;
   }
 }

@@ -5,7 +5,7 @@ import { PassThrough } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { BareWriter, readBare } from "../src/bare-socket.js";
+import { DirectWriter, readDirectly } from "../src/direct-socket-io.js";
 
 const much = createHash("shake128", { outputLength: 3_000_000 }).digest();
 
@@ -28,7 +28,7 @@ describe("readBare", () => {
     client.write(much.subarray(0, 10));
     await once(accepted, "readable");
     const chunks: Buffer[] = [];
-    readBare(accepted, (chunk) => chunks.push(chunk.length < 65_536 ? chunk : Buffer.from(chunk)));
+    readDirectly(accepted, (chunk) => chunks.push(chunk.length < 65_536 ? chunk : Buffer.from(chunk)));
     let streamed = 0;
     accepted.on("data", () => streamed++);
     client.end(much.subarray(10));
@@ -41,7 +41,7 @@ describe("readBare", () => {
     const { client, accepted } = await buildPair();
     let bytes = 0;
     if (when === "before") accepted.pause();
-    readBare(accepted, (chunk) => {
+    readDirectly(accepted, (chunk) => {
       bytes += chunk.length;
     });
     if (when === "after") accepted.pause();
@@ -55,8 +55,8 @@ describe("readBare", () => {
   it("uses the stream of what is no socket of Node's", async () => {
     const stream = new PassThrough();
     const chunks: string[] = [];
-    readBare(stream, (chunk) => chunks.push(String(chunk)));
-    expect(new BareWriter(stream).write(much, 1)).toBe(0);
+    readDirectly(stream, (chunk) => chunks.push(String(chunk)));
+    expect(new DirectWriter(stream).write(much, 1)).toBe(0);
     await once(stream.end("all"), "end");
     expect(chunks).toEqual(["all"]);
   });
@@ -65,7 +65,7 @@ describe("readBare", () => {
 describe("BareWriter", () => {
   it("says how much a socket took until it was full", async () => {
     const { client, accepted } = await buildPair();
-    const writer = new BareWriter(accepted);
+    const writer = new DirectWriter(accepted);
     const sent: Buffer[] = [];
     for (let taken = -1; taken !== 0; sent.push(much.subarray(0, taken))) taken = writer.write(much, 100_000);
     accepted.end();
@@ -77,12 +77,12 @@ describe("BareWriter", () => {
     const { accepted } = await buildPair();
     accepted.cork();
     accepted.write("first");
-    expect(new BareWriter(accepted).write(much, 10)).toBe(0);
+    expect(new DirectWriter(accepted).write(much, 10)).toBe(0);
   });
 
   it("does not write to the descriptor of a closed socket, which another one may have by now", async () => {
     const { accepted } = await buildPair();
-    const writer = new BareWriter(accepted);
+    const writer = new DirectWriter(accepted);
     accepted.destroy();
     await buildPair();
     expect(writer.write(much, 10)).toBe(0);

@@ -6,12 +6,12 @@ export type FrameHandler = (type: number, flags: number, id: number, payload: Bu
 /** The response to HTTP/2's preface is an HTTP/1 status line, which reads as the header of a huge frame. */
 export class Http1Response extends ConnectionError {}
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
 /** Splits a server's byte stream into HTTP/2 frames, regardless of how reads divide it. */
-export class FrameCutter {
+export class FrameParser {
   readonly #handle: FrameHandler;
-  #rest: Buffer = nothing;
+  #rest: Buffer = emptyBuffer;
 
   constructor(handle: FrameHandler) {
     this.#handle = handle;
@@ -34,6 +34,6 @@ export class FrameCutter {
       this.#handle(bytes[at + 3] ?? 0, bytes[at + 4] ?? 0, id, bytes.subarray(start, start + length));
       at = start + length;
     }
-    this.#rest = at === bytes.length ? nothing : bytes.subarray(at);
+    this.#rest = at === bytes.length ? emptyBuffer : bytes.subarray(at);
   }
 }

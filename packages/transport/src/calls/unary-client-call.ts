@@ -1,27 +1,27 @@
 import type { HeaderField } from "../hpack/header-field.js";
 import { Code } from "../grpc/status.js";
-import { statusOf } from "./answer-status.js";
+import { statusOf } from "./response-status.js";
 import type { CallFailure, CallOutcome } from "./call-outcome.js";
 import { type OpenCall, prefixBytes, writePrefix } from "./open-call.js";
-import { Unsent } from "./unsent.js";
+import { SendQueue } from "./send-queue.js";
 
 /** The client's state of a unary call. It buffers the response until the trailers arrive. */
-export class RunningCall implements OpenCall {
-  readonly unsent: Unsent = new Unsent();
+export class UnaryClientCall implements OpenCall {
+  readonly unsent: SendQueue = new SendQueue();
   sendWindow: number;
-  unopened = 0;
+  unacknowledgedBytes = 0;
   readonly isPaused = false;
-  readonly #answerBytesMax: number;
+  readonly #responseBytesMax: number;
   readonly #done: (outcome: CallOutcome) => void;
-  #pieces: Buffer[] = [];
+  #chunks: Buffer[] = [];
   #length = 0;
-  #head: readonly HeaderField[] = [];
+  #headers: readonly HeaderField[] = [];
   #isOver = false;
 
   constructor(options: {
     message: Uint8Array;
     sendWindow: number;
-    answerBytesMax: number;
+    responseBytesMax: number;
     done: (outcome: CallOutcome) => void;
   }) {
     const { message } = options;
@@ -30,32 +30,32 @@ export class RunningCall implements OpenCall {
     this.unsent.push(bytes);
     this.unsent.isLast = true;
     this.sendWindow = options.sendWindow;
-    this.#answerBytesMax = options.answerBytesMax;
+    this.#responseBytesMax = options.responseBytesMax;
     this.#done = options.done;
   }
 
-  receive(piece: Buffer): boolean {
-    this.#pieces.push(piece);
-    this.#length += piece.length;
-    if (this.#length <= prefixBytes + this.#answerBytesMax) return true;
-    const message = `grpc: received message larger than max (${this.#length - prefixBytes} vs. ${this.#answerBytesMax})`;
+  receive(chunk: Buffer): boolean {
+    this.#chunks.push(chunk);
+    this.#length += chunk.length;
+    if (this.#length <= prefixBytes + this.#responseBytesMax) return true;
+    const message = `grpc: received message larger than max (${this.#length - prefixBytes} vs. ${this.#responseBytesMax})`;
     this.fail({ status: Code.ResourceExhausted, message, wasSent: true });
     return false;
   }
 
-  taken(): void {}
+  collectWriteCallbacks(): void {}
 
-  begin(fields: readonly HeaderField[]): void {
-    this.#head = fields;
+  onHeaders(fields: readonly HeaderField[]): void {
+    this.#headers = fields;
   }
 
-  finish(fields: readonly HeaderField[]): void {
-    const { code, message } = statusOf(fields, this.#head);
+  onTrailers(fields: readonly HeaderField[]): void {
+    const { code, message } = statusOf(fields, this.#headers);
     if (code !== Code.OK) return this.fail({ status: code, message, wasSent: true });
-    const bytes = this.#pieces.length === 1 ? (this.#pieces[0] as Buffer) : Buffer.concat(this.#pieces);
-    const isWhole =
+    const bytes = this.#chunks.length === 1 ? (this.#chunks[0] as Buffer) : Buffer.concat(this.#chunks);
+    const isComplete =
       bytes.length >= prefixBytes && bytes[0] === 0 && bytes.readUInt32BE(1) === bytes.length - prefixBytes;
-    if (isWhole) this.#end({ kind: "answer", message: bytes.subarray(prefixBytes) });
+    if (isComplete) this.#end({ kind: "answer", message: bytes.subarray(prefixBytes) });
     else this.fail({ status: Code.Internal, message: "the answer is not one whole message", wasSent: true });
   }
 
@@ -66,7 +66,7 @@ export class RunningCall implements OpenCall {
   #end(outcome: CallOutcome): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#pieces = [];
+    this.#chunks = [];
     this.unsent.clear();
     this.#done(outcome);
   }

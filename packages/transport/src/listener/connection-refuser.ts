@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@quorate/common";
-import { FrameCutter } from "../calls/frame-cutter.js";
+import { FrameParser } from "../calls/frame-parser.js";
 import { Code } from "../grpc/status.js";
 import { trailersOnlyBlock } from "../grpc/trailers.js";
 import { tooManyConnections } from "../http/http1-errors.js";
@@ -13,68 +13,68 @@ import { type Protocol, sniff } from "./sniff.js";
  * At most this many refused connections are sent a reason at once, since each holds a file descriptor meanwhile.
  * Further ones are closed immediately.
  */
-const toldMax = 32;
+const concurrentResponsesMax = 32;
 /** The timeout for protocol detection, and again for the first HTTP/2 call. */
-const patienceMs = 500;
+const readTimeoutMs = 500;
 /** After this long the connection is closed, whatever its client does. */
-const tellMs = 2 * patienceMs;
+const closeTimeoutMs = 2 * readTimeoutMs;
 
 /**
  * Refuses connections above the connection limit, and reports the reason to plaintext HTTP clients. TLS connections are
  * just closed. Over HTTP/2 the reason is the status of the first call, because most gRPC clients do not show the text
  * of a GOAWAY.
  */
-export class Refusals {
-  readonly #room: ConnectionRoom;
+export class ConnectionRefuser {
+  readonly #limit: ConnectionRoom;
   readonly #clock: Clock;
   readonly #log: LimitLog;
-  #told = 0;
+  #responding = 0;
 
-  constructor(room: ConnectionRoom, ports: { clock: Clock; limitLog: LimitLog }) {
-    this.#room = room;
+  constructor(limit: ConnectionRoom, ports: { clock: Clock; limitLog: LimitLog }) {
+    this.#limit = limit;
     this.#clock = ports.clock;
     this.#log = ports.limitLog;
   }
 
   refuse(socket: Socket): void {
-    this.#log.connectionRefused(socket, this.#room.refusal);
-    if (this.#told === toldMax) {
+    this.#log.connectionRefused(socket, this.#limit.refusal);
+    if (this.#responding === concurrentResponsesMax) {
       socket.destroy();
       return;
     }
-    this.#told++;
-    const timer = this.#clock.after(tellMs, () => socket.destroy());
+    this.#responding++;
+    const timer = this.#clock.after(closeTimeoutMs, () => socket.destroy());
     socket.on("error", () => {}); // "close" follows
     socket.on("close", () => {
       timer.cancel();
-      this.#told--;
+      this.#responding--;
     });
-    const after = (run: () => void) => this.#clock.after(patienceMs, run);
-    sniff(socket, after, (protocol, bytes) => this.#tell(socket, protocol, bytes));
+    const after = (run: () => void) => this.#clock.after(readTimeoutMs, run);
+    sniff(socket, after, (protocol, bytes) => this.#sendReason(socket, protocol, bytes));
   }
 
-  #tell(socket: Socket, protocol: Protocol, bytes: Buffer): void {
-    if (protocol === "http2") return this.#answerCall(socket, bytes.subarray(clientPreface.length));
-    if (protocol === "http1") socket.end(tooManyConnections(this.#room.refusal));
+  #sendReason(socket: Socket, protocol: Protocol, bytes: Buffer): void {
+    if (protocol === "http2") return this.#rejectFirstCall(socket, bytes.subarray(clientPreface.length));
+    if (protocol === "http1") socket.end(tooManyConnections(this.#limit.refusal));
     else socket.destroy();
     socket.resume(); // Closing with unread input would reset the connection and lose the response.
   }
 
   /** Waits for the first call, fails it with UNAVAILABLE, and sends GOAWAY. */
-  #answerCall(socket: Socket, bytes: Buffer): void {
-    const { refusal } = this.#room;
+  #rejectFirstCall(socket: Socket, bytes: Buffer): void {
+    const { refusal: refusalMessage } = this.#limit;
     const end = (id: number): void => {
       if (!socket.writable) return;
       timer.cancel();
       if (id > 0) {
-        const block = trailersOnlyBlock("200", { code: Code.Unavailable, message: refusal }, undefined);
+        const block = trailersOnlyBlock("200", { code: Code.Unavailable, message: refusalMessage }, undefined);
         socket.write(frame(FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, id, block));
       }
-      socket.end(frame(FrameType.GOAWAY, 0, 0, farewell(id, refusal)));
+      socket.end(frame(FrameType.GOAWAY, 0, 0, goawayPayload(id, refusalMessage)));
     };
-    const timer = this.#clock.after(patienceMs, () => end(0));
+    const timer = this.#clock.after(readTimeoutMs, () => end(0));
     socket.on("close", () => timer.cancel());
-    const frames = new FrameCutter((type, _flags, id) => {
+    const frames = new FrameParser((type, _flags, id) => {
       if (type === FrameType.HEADERS) end(id);
     });
     const read = (chunk: Buffer): void => {
@@ -91,19 +91,19 @@ export class Refusals {
 }
 
 /** The payload of a GOAWAY frame. `last` is the ID of the stream that got a response, or 0. */
-function farewell(last: number, reason: string): Buffer {
+function goawayPayload(lastStreamId: number, reason: string): Buffer {
   const payload = Buffer.alloc(8 + reason.length);
-  payload.writeUInt32BE(last, 0);
+  payload.writeUInt32BE(lastStreamId, 0);
   payload.writeUInt32BE(ErrorCode.ENHANCE_YOUR_CALM, 4);
   payload.write(reason, 8, "latin1");
   return payload;
 }
 
 function frame(type: number, flags: number, id: number, payload: Buffer): Buffer {
-  const head = Buffer.alloc(frameHeaderBytes);
-  head.writeUIntBE(payload.length, 0, 3);
-  head[3] = type;
-  head[4] = flags;
-  head.writeUInt32BE(id, 5);
-  return Buffer.concat([head, payload]);
+  const header = Buffer.alloc(frameHeaderBytes);
+  header.writeUIntBE(payload.length, 0, 3);
+  header[3] = type;
+  header[4] = flags;
+  header.writeUInt32BE(id, 5);
+  return Buffer.concat([header, payload]);
 }

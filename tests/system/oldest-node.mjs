@@ -23,7 +23,7 @@ const testsOfInternals = {
   "packages/mvcc": ["test/backend/record-format.test.ts", "test/write-buffer.test.ts"],
   "packages/state-machine": ["entry-codec"],
   "packages/transport": [
-    "test/bare-socket.test.ts",
+    "test/direct-socket-io.test.ts",
     "test/http/http-call.test.ts",
     "test/http/framing.test.ts",
     "test/listener/tls.test.ts",

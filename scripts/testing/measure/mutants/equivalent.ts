@@ -49,9 +49,9 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "419e78331c": "The index is within the list.",
   // transport/http/web-socket-call.ts: "error" -> ""
   "7417338ad0": "`openWebSocket` has already added a listener for errors.",
-  // transport/http2/block-cache.ts: at < end -> at <= end
+  // transport/http2/header-block-cache.ts: at < end -> at <= end
   "0c9cc0787b": "The cache misses, and the block is decoded again.",
-  // transport/http2/block-cache.ts: i++ -> i--
+  // transport/http2/header-block-cache.ts: i++ -> i--
   "794d5700eb": "The cache misses, and the block is decoded again.",
   // transport/peers/reverse-calls.ts: false -> true
   e049266a2f: "No handler of a reverse call reads `isTls`.",

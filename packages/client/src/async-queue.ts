@@ -19,7 +19,7 @@ export class AsyncQueue<T> implements AsyncIterable<T> {
     return this.#items.readableLength;
   }
 
-  get isOver(): boolean {
+  get isEnded(): boolean {
     return this.#end !== undefined;
   }
 
@@ -43,7 +43,7 @@ export class AsyncQueue<T> implements AsyncIterable<T> {
         yield item;
       }
     } finally {
-      if (!this.isOver) {
+      if (!this.isEnded) {
         this.finish();
         hooks.onReturn();
       }

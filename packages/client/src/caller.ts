@@ -7,20 +7,20 @@ import {
   ClientError,
   closedError,
   errorOfFailure,
-  isTokenRefusal,
-  mayKnowElsewhere,
-  mayPass,
+  isTokenRejection,
+  mayBeImplementedElsewhere,
+  isRetryable,
 } from "./client-error.js";
 import { type Backoff, backoffMs, boundedMs, checkedMs, type Clock, pause } from "./clock.js";
 import { attributeTimeout, hasPassed } from "./deadline.js";
 import type { Connection, EndpointSet } from "./endpoint-set.js";
-import { hedgedRead, type Sent } from "./hedged-read.js";
+import { hedgedRead, type AttemptResult } from "./hedged-read.js";
 import { type Effect, isLongRead } from "./method-effects.js";
 import { type Rpc, rpcs, type StreamRpc } from "./rpc.js";
 import { failoverHeader, isNotServing } from "./server-errors.js";
 import { StatusCode } from "./status-code.js";
 import { isAuthOff, type TokenSource } from "./token-source.js";
-import { endCall, noteEndpoint, startAttempt, startCall } from "./tracing.js";
+import { endCall, setEndpointAttributes, startAttempt, startCall } from "./tracing.js";
 import type { UnaryOutcome } from "./transport.js";
 
 /** Settings of all calls of a client. */
@@ -42,7 +42,7 @@ export type CallerPorts = {
 };
 
 /** The state of one call across its attempts. */
-type Attempts = {
+type CallState = {
   readonly path: string;
   readonly effect: Effect;
   readonly options: InternalCallOptions;
@@ -60,7 +60,7 @@ const apiVersion = "3.7";
 /** If even a new token is rejected, further ones will be too. */
 const tokenRenewalsMax = 2;
 /** This is high, because every change of users or roles makes the auth revision of requests in flight outdated. */
-const oldRevisionRepeatsMax = 100;
+const oldRevisionRetriesMax = 100;
 const oldRevisionBackoff: Backoff = { firstMs: 2, maxMs: 25 };
 /** Short, because an election takes about a second and a refusal costs the member little. */
 export const notServingBackoff: Backoff = { firstMs: 10, maxMs: 200 };
@@ -140,18 +140,18 @@ export class Caller {
    * Sends a request, and retries it until it succeeds or must not be retried.
    * @throws ClientError
    */
-  async call<Request, Answer>(
-    rpc: Rpc<Request, Answer>,
+  async call<Request, Response>(
+    rpc: Rpc<Request, Response>,
     request: Partial<Request>,
     options: InternalCallOptions = {},
     withToken = true,
-  ): Promise<Answer> {
+  ): Promise<Response> {
     checkCallOptions(options);
     this.checkActive(options.signal, rpc.path);
     const timeoutMs = checkedMs("timeoutMs", options.timeoutMs ?? this.#options.timeoutMs);
     const { span, headers } = startCall(this.ports.tracer, rpc.path);
     const deadlineMs = this.ports.clock.nowMs() + timeoutMs;
-    const attempts: Attempts = {
+    const callState: CallState = {
       path: rpc.path,
       effect: rpc.effect,
       options,
@@ -164,8 +164,8 @@ export class Caller {
     };
     try {
       const encode = () => checked("client/bad-value", () => rpc.request.encode(request));
-      const answer = await this.#attempt(attempts, encode, withToken);
-      const message = decodeAnswer(rpc, answer);
+      const response = await this.#runAttempts(callState, encode, withToken);
+      const message = decodeResponse(rpc, response);
       endCall(span, undefined);
       return message;
     } catch (error) {
@@ -198,11 +198,11 @@ export class Caller {
   mayAuthenticateAgain(error: ClientError, repeats: number, options: Pick<CallOptions, "metadata">): boolean {
     const { tokens } = this.ports;
     if (error.code !== "etcd/auth-revision-old") {
-      return isTokenRefusal(error) && tokens.canRenew && repeats < tokenRenewalsMax;
+      return isTokenRejection(error) && tokens.canRenew && repeats < tokenRenewalsMax;
     }
     // A JWT contains its auth revision, so a retry needs a new one. A proxy passes its clients' tokens as metadata.
     const token = tokens.current ?? options.metadata?.token ?? options.metadata?.authorization;
-    return (tokens.canRenew || token === undefined) && repeats < oldRevisionRepeatsMax;
+    return (tokens.canRenew || token === undefined) && repeats < oldRevisionRetriesMax;
   }
 
   /**
@@ -214,53 +214,56 @@ export class Caller {
     return Number.isFinite(deadlineMs) || retries < notServingRetriesMax;
   }
 
-  async #attempt(attempts: Attempts, encode: () => Uint8Array, withToken: boolean): Promise<Uint8Array> {
+  async #runAttempts(callState: CallState, encode: () => Uint8Array, withToken: boolean): Promise<Uint8Array> {
     let message = encode();
     const { endpoints, tokens } = this.ports;
     let renewals = 0;
-    let overtaken = 0;
-    const unknowing: Connection[] = [];
-    let refusals = 0;
+    let oldRevisionRetries = 0;
+    const unsupportedEndpoints: Connection[] = [];
+    let notServingRetries = 0;
     let last: Connection | undefined;
     for (let attempt = 1; ; attempt += 1) {
-      if (withToken && !tokens.isReady) await this.waitForToken(attempts);
-      if (endpoints.mustConnect(attempts.options.endpoint)) await this.connect(attempts);
+      if (withToken && !tokens.isReady) await this.waitForToken(callState);
+      if (endpoints.mustConnect(callState.options.endpoint)) await this.connect(callState);
       const token = withToken ? tokens.current : undefined;
-      const picked = endpoints.pick(attempts.options.endpoint, last, unknowing);
-      const { connection, outcome } = await this.#sendMonitored(attempts, message, picked, token);
+      const picked = endpoints.pick(callState.options.endpoint, last, unsupportedEndpoints);
+      const { connection, outcome } = await this.#sendMonitored(callState, message, picked, token);
       last = connection;
       if (outcome.kind === "answer") {
         endpoints.succeeded(connection);
         return outcome.message;
       }
-      const error = this.#errorOf(attempts, outcome, connection);
-      attempts.reason = error.code;
-      if (attempts.options.onUncertain !== undefined) message = encode();
-      const isOvertaken = error.code === "etcd/auth-revision-old";
-      if (withToken && this.mayAuthenticateAgain(error, isOvertaken ? overtaken : renewals, attempts.options)) {
+      const error = this.#errorOf(callState, outcome, connection);
+      callState.reason = error.code;
+      if (callState.options.onUncertain !== undefined) message = encode();
+      const isOldAuthRevision = error.code === "etcd/auth-revision-old";
+      if (
+        withToken &&
+        this.mayAuthenticateAgain(error, isOldAuthRevision ? oldRevisionRetries : renewals, callState.options)
+      ) {
         tokens.refused(token);
-        if (!isOvertaken) renewals += 1;
-        else await this.#backOff(attempts, { attempt: ++overtaken, backoff: oldRevisionBackoff }, error);
+        if (!isOldAuthRevision) renewals += 1;
+        else await this.#backOff(callState, { attempt: ++oldRevisionRetries, backoff: oldRevisionBackoff }, error);
         continue;
       }
       endpoints.failed(connection, error);
-      const others = attempts.options.endpoint === undefined ? endpoints.size : 1;
-      if (error.code === "etcd/unimplemented") unknowing.push(connection);
-      if (mayKnowElsewhere(error, unknowing.length, others) && !attempts.mayHaveRun) continue;
-      if (this.waitsForService(error, refusals, attempts.deadlineMs) && this.#mayRepeat(attempts, error)) {
-        await this.#backOff(attempts, { attempt: ++refusals, backoff: notServingBackoff }, error);
-      } else await this.#waitOrThrow(attempts, attempt - overtaken - refusals, error);
+      const others = callState.options.endpoint === undefined ? endpoints.size : 1;
+      if (error.code === "etcd/unimplemented") unsupportedEndpoints.push(connection);
+      if (mayBeImplementedElsewhere(error, unsupportedEndpoints.length, others) && !callState.mayHaveRun) continue;
+      if (this.waitsForService(error, notServingRetries, callState.deadlineMs) && this.#mayRetry(callState, error)) {
+        await this.#backOff(callState, { attempt: ++notServingRetries, backoff: notServingBackoff }, error);
+      } else await this.#waitOrThrow(callState, attempt - oldRevisionRetries - notServingRetries, error);
     }
   }
 
   /** Waits for a first connection. @throws ClientError when the call ends before that. */
-  async connect(attempts: Pick<Attempts, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
+  async connect(callState: Pick<CallState, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
     const { clock, endpoints } = this.ports;
-    const { path: method, options, mayHaveRun } = attempts;
-    await endpoints.connect(attempts.deadlineMs - clock.nowMs(), options.signal);
+    const { path: method, options, mayHaveRun } = callState;
+    await endpoints.connect(callState.deadlineMs - clock.nowMs(), options.signal);
     if (this.#isClosed) throw new ClientError({ ...partsOf(closedError()), mayHaveRun });
     if (options.signal?.aborted === true) throw abortedError(options.signal, { method }, mayHaveRun);
-    if (endpoints.policy.isReady || !hasPassed(attempts.deadlineMs - clock.nowMs())) return;
+    if (endpoints.policy.isReady || !hasPassed(callState.deadlineMs - clock.nowMs())) return;
     const reasons = endpoints.states().map(({ url, lastError }) => lastError ?? `${url} is silent`);
     const message = `the deadline has passed: no connection: ${reasons.join("; ")}`;
     throw new ClientError({
@@ -273,126 +276,130 @@ export class Caller {
   }
 
   /** Waits for a token. If this call's signal or deadline ends the wait, the login continues for other calls. */
-  async waitForToken(attempts: Pick<Attempts, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
+  async waitForToken(callState: Pick<CallState, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
     for (;;) {
       try {
-        return await this.#waitForLogin(attempts);
+        return await this.#waitForLogin(callState);
       } catch (error) {
         // A login has the client's timeout, which may be shorter than this call's.
-        const leftMs = attempts.deadlineMs - this.ports.clock.nowMs();
-        const isLate = error instanceof ClientError && error.code === "client/deadline";
-        if (!isLate || hasPassed(leftMs) || !Number.isFinite(leftMs)) throw error;
-        await this.pause(Math.min(this.retryBackoff.maxMs, leftMs), attempts.options.signal);
+        const remainingMs = callState.deadlineMs - this.ports.clock.nowMs();
+        const isTimedOut = error instanceof ClientError && error.code === "client/deadline";
+        if (!isTimedOut || hasPassed(remainingMs) || !Number.isFinite(remainingMs)) throw error;
+        await this.pause(Math.min(this.retryBackoff.maxMs, remainingMs), callState.options.signal);
       }
     }
   }
 
-  async #waitForLogin(attempts: Pick<Attempts, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
+  async #waitForLogin(callState: Pick<CallState, "path" | "options" | "deadlineMs" | "mayHaveRun">): Promise<void> {
     const { clock, tokens } = this.ports;
-    const { signal } = attempts.options;
-    const over = new AbortController();
+    const { signal } = callState.options;
+    const fetchDone = new AbortController();
     const fetched = tokens
       .fetch()
       .catch((error: unknown) => {
         // A failed login says nothing about earlier attempts of this call.
-        throw error instanceof ClientError && attempts.mayHaveRun
+        throw error instanceof ClientError && callState.mayHaveRun
           ? new ClientError({ ...partsOf(error), mayHaveRun: true })
           : error;
       })
-      .finally(() => over.abort());
-    const leftMs = attempts.deadlineMs - clock.nowMs();
-    await Promise.race([fetched, pause(clock, leftMs, signal, over.signal)]);
-    if (over.signal.aborted) return fetched;
+      .finally(() => fetchDone.abort());
+    const remainingMs = callState.deadlineMs - clock.nowMs();
+    await Promise.race([fetched, pause(clock, remainingMs, signal, fetchDone.signal)]);
+    if (fetchDone.signal.aborted) return fetched;
     fetched.catch(() => {}); // This call has stopped waiting. The next one starts a new login and gets its error.
-    over.abort();
-    if (signal?.aborted === true) throw abortedError(signal, { method: attempts.path }, attempts.mayHaveRun);
+    fetchDone.abort();
+    if (signal?.aborted === true) throw abortedError(signal, { method: callState.path }, callState.mayHaveRun);
     throw new ClientError({
       code: "client/deadline",
       message: "the deadline passed while a token was fetched",
       status: StatusCode.DeadlineExceeded,
-      mayHaveRun: attempts.mayHaveRun,
+      mayHaveRun: callState.mayHaveRun,
       method: rpcs.authenticate.path,
     });
   }
 
   async #sendMonitored(
-    attempts: Attempts,
+    callState: CallState,
     message: Uint8Array,
     connection: Connection,
     token: string | undefined,
-  ): Promise<Sent> {
+  ): Promise<AttemptResult> {
     const { endpoints } = this.ports;
-    const { options } = attempts;
-    const request = { message, metadata: this.metadata(options, attempts.headers, token) };
+    const { options } = callState;
+    const request = { message, metadata: this.metadata(options, callState.headers, token) };
     const hasChoice = options.endpoint === undefined && endpoints.size > 1;
-    const mayRepeat = attempts.effect === "read" || (options.retryWrites ?? this.#options.retryWrites) !== "never";
-    if (hasChoice && mayRepeat && this.#options.attemptsMax > 1 && endpoints.policy.hasAlternativeTo(connection))
+    const mayRetry = callState.effect === "read" || (options.retryWrites ?? this.#options.retryWrites) !== "never";
+    if (hasChoice && mayRetry && this.#options.attemptsMax > 1 && endpoints.policy.hasAlternativeTo(connection))
       request.metadata.set(failoverHeader, "true");
-    if (hasChoice && attempts.effect === "read" && this.#options.attemptsMax > 1 && !isLongRead(attempts.path)) {
+    if (hasChoice && callState.effect === "read" && this.#options.attemptsMax > 1 && !isLongRead(callState.path)) {
       return hedgedRead(endpoints, connection, options.signal, (target, signal) => {
-        if (target !== connection) attempts.reason = "endpoint-avoided";
-        return this.#send(attempts, request, target, signal);
+        if (target !== connection) callState.reason = "endpoint-avoided";
+        return this.#send(callState, request, target, signal);
       });
     }
     const monitor = hasChoice ? endpoints.policy.monitor(connection, "call") : undefined;
     try {
-      return { connection, outcome: await this.#send(attempts, request, connection, options.signal) };
+      return { connection, outcome: await this.#send(callState, request, connection, options.signal) };
     } finally {
       monitor?.cancel();
     }
   }
 
   async #send(
-    attempts: Attempts,
+    callState: CallState,
     { message, metadata: given }: Readonly<{ message: Uint8Array; metadata: ReadonlyMap<string, string> }>,
     { endpoint, transport }: Connection,
     signal: AbortSignal | undefined,
   ): Promise<UnaryOutcome> {
-    noteEndpoint(attempts.span, endpoint, ++attempts.count);
-    const { span, headers } = startAttempt(this.ports.tracer, attempts.span, endpoint, attempts.reason) ?? {};
+    setEndpointAttributes(callState.span, endpoint, ++callState.count);
+    const { span, headers } = startAttempt(this.ports.tracer, callState.span, endpoint, callState.reason) ?? {};
     // The member's spans become children of this attempt, unless the caller has set these headers itself.
-    const own = [...(headers ?? [])].filter(([name]) => given.get(name) === attempts.headers.get(name));
-    const metadata = own.length === 0 ? given : new Map([...given, ...own]);
-    const timeoutMs = boundedMs(attempts.deadlineMs - this.ports.clock.nowMs());
-    const outcome = await transport.unary(attempts.path, message, { metadata, timeoutMs, signal });
+    const attemptHeaders = [...(headers ?? [])].filter(([name]) => given.get(name) === callState.headers.get(name));
+    const metadata = attemptHeaders.length === 0 ? given : new Map([...given, ...attemptHeaders]);
+    const timeoutMs = boundedMs(callState.deadlineMs - this.ports.clock.nowMs());
+    const outcome = await transport.unary(callState.path, message, { metadata, timeoutMs, signal });
     if (outcome.kind === "failed") {
       span?.setAttribute(
         "error.type",
-        errorOfFailure(outcome.failure, { method: attempts.path, endpoint: endpoint.url }).code,
+        errorOfFailure(outcome.failure, { method: callState.path, endpoint: endpoint.url }).code,
       );
     }
     span?.end();
     return outcome;
   }
 
-  #errorOf(attempts: Attempts, outcome: UnaryOutcome & { kind: "failed" }, connection: Connection): ClientError {
-    const place = { method: attempts.path, endpoint: connection.endpoint.url };
-    const error = errorOfFailure(outcome.failure, place);
-    if (attempts.effect === "write") attempts.mayHaveRun ||= error.mayHaveRun;
-    if (error.mayHaveRun) attempts.options.onUncertain?.();
+  #errorOf(callState: CallState, outcome: UnaryOutcome & { kind: "failed" }, connection: Connection): ClientError {
+    const callTarget = { method: callState.path, endpoint: connection.endpoint.url };
+    const error = errorOfFailure(outcome.failure, callTarget);
+    if (callState.effect === "write") callState.mayHaveRun ||= error.mayHaveRun;
+    if (error.mayHaveRun) callState.options.onUncertain?.();
     if (this.#isClosed)
-      return new ClientError({ ...partsOf(closedError()), mayHaveRun: attempts.mayHaveRun, ...place });
-    const { signal } = attempts.options;
-    if (signal?.aborted === true) return abortedError(signal, place, attempts.mayHaveRun);
-    const attributed = attributeTimeout(error, attempts.deadlineMs - this.ports.clock.nowMs(), outcome.failure.wasSent);
-    return new ClientError({ ...partsOf(attributed), mayHaveRun: attempts.mayHaveRun });
+      return new ClientError({ ...partsOf(closedError()), mayHaveRun: callState.mayHaveRun, ...callTarget });
+    const { signal } = callState.options;
+    if (signal?.aborted === true) return abortedError(signal, callTarget, callState.mayHaveRun);
+    const attributed = attributeTimeout(
+      error,
+      callState.deadlineMs - this.ports.clock.nowMs(),
+      outcome.failure.wasSent,
+    );
+    return new ClientError({ ...partsOf(attributed), mayHaveRun: callState.mayHaveRun });
   }
 
   /** Returns when the call may be tried once more. */
-  async #waitOrThrow(attempts: Attempts, attempt: number, error: ClientError): Promise<void> {
-    if (!this.#mayRepeat(attempts, error) || attempt >= this.#options.attemptsMax) throw error;
-    await this.#backOff(attempts, { attempt, backoff: this.#options.retryBackoff }, error);
+  async #waitOrThrow(callState: CallState, attempt: number, error: ClientError): Promise<void> {
+    if (!this.#mayRetry(callState, error) || attempt >= this.#options.attemptsMax) throw error;
+    await this.#backOff(callState, { attempt, backoff: this.#options.retryBackoff }, error);
   }
 
   /** Waits before the next attempt. @throws ClientError when the call ends before that. */
   async #backOff(
-    attempts: Attempts,
+    callState: CallState,
     { attempt, backoff }: { readonly attempt: number; readonly backoff: Backoff },
     error: ClientError,
   ): Promise<void> {
     const { clock, random } = this.ports;
     const waitMs = backoffMs(backoff, attempt, random());
-    if (clock.nowMs() + waitMs >= attempts.deadlineMs) {
+    if (clock.nowMs() + waitMs >= callState.deadlineMs) {
       throw new ClientError({
         ...partsOf(error),
         code: "client/deadline",
@@ -401,25 +408,25 @@ export class Caller {
         cause: error,
       });
     }
-    const { signal } = attempts.options;
+    const { signal } = callState.options;
     await this.pause(waitMs, signal);
-    if (signal?.aborted === true) throw abortedError(signal, partsOf(error), attempts.mayHaveRun);
-    if (this.#isClosed) throw new ClientError({ ...partsOf(closedError()), mayHaveRun: attempts.mayHaveRun });
+    if (signal?.aborted === true) throw abortedError(signal, partsOf(error), callState.mayHaveRun);
+    if (this.#isClosed) throw new ClientError({ ...partsOf(closedError()), mayHaveRun: callState.mayHaveRun });
   }
 
-  #mayRepeat(attempts: Attempts, error: ClientError): boolean {
-    const others = attempts.options.endpoint === undefined && this.ports.endpoints.size > 1;
+  #mayRetry(callState: CallState, error: ClientError): boolean {
+    const others = callState.options.endpoint === undefined && this.ports.endpoints.size > 1;
     // A member that stops, or a proxy on the way, has cancelled the call.
-    if (attempts.effect === "read" && error.code === "etcd/canceled") return true;
-    if (!mayPass(error, others) && error.code !== "etcd/deadline-exceeded") return false;
-    if (attempts.effect === "read") return true;
-    switch (attempts.options.retryWrites ?? this.#options.retryWrites) {
+    if (callState.effect === "read" && error.code === "etcd/canceled") return true;
+    if (!isRetryable(error, others) && error.code !== "etcd/deadline-exceeded") return false;
+    if (callState.effect === "read") return true;
+    switch (callState.options.retryWrites ?? this.#options.retryWrites) {
       case "never":
         return false;
       case "always":
         return true;
       case "unsent":
-        return !attempts.mayHaveRun;
+        return !callState.mayHaveRun;
     }
   }
 }
@@ -428,8 +435,8 @@ export class Caller {
 export function authenticateBy(caller: () => Caller) {
   return async (user: string, password: string, signal: AbortSignal | undefined): Promise<string | undefined> => {
     try {
-      const answer = await caller().call(rpcs.authenticate, { name: user, password }, { signal }, false);
-      return answer.token;
+      const response = await caller().call(rpcs.authenticate, { name: user, password }, { signal }, false);
+      return response.token;
     } catch (error) {
       if (error instanceof ClientError && isAuthOff(error)) return undefined;
       throw error;
@@ -438,10 +445,10 @@ export function authenticateBy(caller: () => Caller) {
 }
 
 /** @throws ClientError "client/bad-answer" */
-export function decodeAnswer<Request, Answer>(
-  rpc: StreamRpc<Request, Answer> & { readonly effect?: Effect },
+export function decodeResponse<Request, Response>(
+  rpc: StreamRpc<Request, Response> & { readonly effect?: Effect },
   bytes: Uint8Array,
-): Answer {
+): Response {
   try {
     return rpc.answer.decode(bytes);
   } catch (error) {

@@ -70,38 +70,43 @@ export class ClientError extends Error {
 }
 
 /** The method and the endpoint of a failed call. */
-export type CallPlace = { readonly method: string; readonly endpoint: string };
+export type CallTarget = { readonly method: string; readonly endpoint: string };
 
 /** The error of a failed call. */
-export function errorOfFailure(failure: CallFailure, place: CallPlace): ClientError {
+export function errorOfFailure(failure: CallFailure, callTarget: CallTarget): ClientError {
   const { status, message, wasSent } = failure;
   if (!wasSent && status === StatusCode.Unavailable) {
-    return new ClientError({ ...place, code: "client/unreachable", message: `${place.endpoint}: ${message}`, status });
+    return new ClientError({
+      ...callTarget,
+      code: "client/unreachable",
+      message: `${callTarget.endpoint}: ${message}`,
+      status,
+    });
   }
   const { code, mayHaveRun } = classify(status, message);
-  return new ClientError({ ...place, code, message, status, mayHaveRun: wasSent && mayHaveRun });
+  return new ClientError({ ...callTarget, code, message, status, mayHaveRun: wasSent && mayHaveRun });
 }
 
 const statusText = /^rpc error: code = (\w+) desc = (.*)$/s;
 
 /** Parses the `cancel_reason` of a watch, which is a plain message or a gRPC status as Go prints it. */
-export function errorOfReason(reason: string, place: CallPlace & { readonly header?: Header }): ClientError {
+export function errorOfReason(reason: string, callTarget: CallTarget & { readonly header?: Header }): ClientError {
   const match = statusText.exec(reason);
   const message = match?.[2] ?? reason;
   const status = statusByName(match?.[1] ?? "") ?? StatusCode.Unknown;
-  return new ClientError({ ...place, code: classify(status, message).code, message, status });
+  return new ClientError({ ...callTarget, code: classify(status, message).code, message, status });
 }
 
 /** The error for a call that was aborted by its signal. The cause is the signal's reason. */
 export function abortedError(
   signal: AbortSignal,
-  place: { readonly method?: string | undefined; readonly endpoint?: string | undefined },
+  callTarget: { readonly method?: string | undefined; readonly endpoint?: string | undefined },
   mayHaveRun: boolean,
 ): ClientError {
   const message = "the call was aborted by its signal";
   return new ClientError({
-    method: place.method,
-    endpoint: place.endpoint,
+    method: callTarget.method,
+    endpoint: callTarget.endpoint,
     code: "client/aborted",
     message,
     status: StatusCode.Canceled,
@@ -119,8 +124,8 @@ export function closedError(): ClientError {
  * Whether the same request may succeed later, or at another member.
  * @param others whether the client has another endpoint, which helps if this one is a learner.
  */
-export function mayPass(error: ClientError, others: boolean): boolean {
-  if (error.code === "etcd/learner") return others;
+export function isRetryable(error: ClientError, hasOtherEndpoints: boolean): boolean {
+  if (error.code === "etcd/learner") return hasOtherEndpoints;
   // This concerns the whole cluster and lasts at least five seconds, so a membership change should fail at once.
   if (error.code === "etcd/unhealthy-cluster") return false;
   return error.status === StatusCode.Unavailable || error.code === "etcd/too-many-requests";
@@ -131,13 +136,13 @@ export function mayPass(error: ClientError, others: boolean): boolean {
  * member. Each endpoint is tried once.
  * @param tried how many endpoints have lacked the method, including this one.
  */
-export function mayKnowElsewhere(error: ClientError, tried: number, endpoints: number): boolean {
+export function mayBeImplementedElsewhere(error: ClientError, tried: number, endpoints: number): boolean {
   return error.code === "etcd/unimplemented" && tried < endpoints;
 }
 
 const tokenCodes: ReadonlySet<ErrorCode> = new Set(["etcd/invalid-token", "etcd/auth-revision-old", "etcd/user-empty"]);
 
 /** Whether the request was rejected for its credentials, without effect, so that a new token may help. */
-export function isTokenRefusal(error: ClientError): boolean {
+export function isTokenRejection(error: ClientError): boolean {
   return tokenCodes.has(error.code);
 }

@@ -5,7 +5,7 @@ import { Auth } from "./admin/auth.js";
 import { Cluster } from "./admin/cluster.js";
 import { Maintenance } from "./admin/maintenance.js";
 import type { CallOptions, StreamOptions, WriteRetry } from "./call-options.js";
-import { authenticateBy, Caller, decodeAnswer } from "./caller.js";
+import { authenticateBy, Caller, decodeResponse } from "./caller.js";
 import { checked } from "./checks.js";
 import { ClientError, closedError } from "./client-error.js";
 import { type Backoff, checkedMs, type Clock, systemClock } from "./clock.js";
@@ -14,7 +14,7 @@ import { Election } from "./concurrency/election.js";
 import { acquireLock, type Lock, type LockOptions, tryLock } from "./concurrency/lock.js";
 import { runStm, type StmOptions } from "./concurrency/stm.js";
 import type { StmView } from "./concurrency/stm-view.js";
-import type { LinePorts } from "./concurrency/queue.js";
+import type { WaitQueuePorts } from "./concurrency/wait-queue.js";
 import { type Endpoint, parseEndpoint, splitEndpoints } from "./endpoint.js";
 import { EndpointSet, type EndpointState } from "./endpoint-set.js";
 import type { KeepAlivePings, TlsOptions } from "./grpc/channel-options.js";
@@ -186,7 +186,11 @@ export class Client implements AsyncDisposable {
   }
 
   /** Calls any unary method with messages of `@quorate/proto`; see `rpcs`. @throws ClientError */
-  call<Request, Answer>(rpc: Rpc<Request, Answer>, request: Partial<Request>, options?: CallOptions): Promise<Answer> {
+  call<Request, Response>(
+    rpc: Rpc<Request, Response>,
+    request: Partial<Request>,
+    options?: CallOptions,
+  ): Promise<Response> {
     return this.#caller.call(rpc, request, options);
   }
 
@@ -195,14 +199,14 @@ export class Client implements AsyncDisposable {
    * cancels it.
    * @throws ClientError
    */
-  async *stream<Request, Answer>(
-    rpc: StreamRpc<Request, Answer>,
+  async *stream<Request, Response>(
+    rpc: StreamRpc<Request, Response>,
     request: Partial<Request>,
     options: StreamOptions = {},
-  ): AsyncGenerator<Answer, void, undefined> {
+  ): AsyncGenerator<Response, void, undefined> {
     const message = checked("client/bad-value", () => rpc.request.encode(request));
     for await (const bytes of readStream(this.#caller, { path: rpc.path, message, kind: "server" }, options)) {
-      yield decodeAnswer(rpc, bytes);
+      yield decodeResponse(rpc, bytes);
     }
   }
 
@@ -268,7 +272,7 @@ export class Client implements AsyncDisposable {
     this.close();
   }
 
-  #ports(): LinePorts {
+  #ports(): WaitQueuePorts {
     return { caller: this.#caller, leases: this.leases, hubFor: (wanted) => this.#hubFor(wanted) };
   }
 

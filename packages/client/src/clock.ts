@@ -15,8 +15,8 @@ const delayMsMax = 2_147_483_647;
  * Converts the remaining time of a call to a timeout for the transport.
  * @returns undefined above 24.8 days, which servers written in Node would treat as one millisecond.
  */
-export function boundedMs(leftMs: number | undefined): number | undefined {
-  return leftMs === undefined || leftMs > delayMsMax ? undefined : Math.max(1, leftMs);
+export function boundedMs(remainingMs: number | undefined): number | undefined {
+  return remainingMs === undefined || remainingMs > delayMsMax ? undefined : Math.max(1, remainingMs);
 }
 
 /** The clock of this machine. */
@@ -25,9 +25,9 @@ export const systemClock: Clock = {
   after(delayMs, run) {
     const untilMs = performance.now() + delayMs;
     let timer: NodeJS.Timeout;
-    const start = (leftMs: number) => {
-      if (leftMs > delayMsMax) timer = setTimeout(() => start(untilMs - performance.now()), delayMsMax);
-      else timer = setTimeout(run, Math.max(leftMs, 0));
+    const start = (remainingMs: number) => {
+      if (remainingMs > delayMsMax) timer = setTimeout(() => start(untilMs - performance.now()), delayMsMax);
+      else timer = setTimeout(run, Math.max(remainingMs, 0));
     };
     start(delayMs);
     return { cancel: () => clearTimeout(timer) };
@@ -66,6 +66,6 @@ export type Backoff = { readonly firstMs: number; readonly maxMs: number };
 
 /** @param attempt 1 for the wait after the first failure. @param random from 0 to 1. */
 export function backoffMs(backoff: Backoff, attempt: number, random: number): number {
-  const whole = Math.min(backoff.maxMs, backoff.firstMs * 2 ** Math.min(attempt - 1, 30));
-  return whole * (1 - random / 2);
+  const baseMs = Math.min(backoff.maxMs, backoff.firstMs * 2 ** Math.min(attempt - 1, 30));
+  return baseMs * (1 - random / 2);
 }

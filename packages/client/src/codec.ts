@@ -75,22 +75,22 @@ export function json<T = unknown>(check?: (value: unknown) => T): Codec<T> {
 
 /** A key codec that adds the prefix `start` when it encodes, and removes it when it decodes. */
 export function prefixed<T>(start: Bytes, rest: Codec<T>): Codec<T> {
-  const head = new Uint8Array(toBytes(start));
+  const prefixBytes = new Uint8Array(toBytes(start));
   return {
-    keyPrefix: Uint8Array.from([...head, ...(rest?.keyPrefix ?? [])]),
+    keyPrefix: Uint8Array.from([...prefixBytes, ...(rest?.keyPrefix ?? [])]),
     encode(value) {
-      const tail = checkedBytes(rest.encode(value), "the result of a codec");
-      const whole = new Uint8Array(head.length + tail.length);
-      whole.set(head);
-      whole.set(tail, head.length);
-      return whole;
+      const suffix = checkedBytes(rest.encode(value), "the result of a codec");
+      const joined = new Uint8Array(prefixBytes.length + suffix.length);
+      joined.set(prefixBytes);
+      joined.set(suffix, prefixBytes.length);
+      return joined;
     },
     decode(value) {
-      for (let at = 0; at < head.length; at += 1) {
-        if (value[at] !== head[at])
+      for (let at = 0; at < prefixBytes.length; at += 1) {
+        if (value[at] !== prefixBytes[at])
           throw withCode("client/bad-value", new RangeError("the key does not begin with the prefix of its codec"));
       }
-      return rest.decode(value.subarray(head.length));
+      return rest.decode(value.subarray(prefixBytes.length));
     },
   };
 }

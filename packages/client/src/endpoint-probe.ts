@@ -1,5 +1,5 @@
 import type { EndpointFailure, ProbeKind } from "@quorate/common/internal";
-import { type ClientError, errorOfFailure, mayPass } from "./client-error.js";
+import { type ClientError, errorOfFailure, isRetryable } from "./client-error.js";
 import type { Endpoint } from "./endpoint.js";
 import { rpcs } from "./rpc.js";
 import { failoverHeader, isNotServing } from "./server-errors.js";
@@ -25,15 +25,15 @@ export async function probeEndpoint(
   if (outcome.kind === "answer") return undefined;
   const error = errorOfFailure(outcome.failure, { method, endpoint: endpoint.url });
   const isCutShort = error.status === StatusCode.Canceled || error.status === StatusCode.DeadlineExceeded;
-  return isCutShort ? { reason: error.message, responds: false } : faultOf(error);
+  return isCutShort ? { reason: error.message, responds: false } : endpointFailureOf(error);
 }
 
 /** The failure to record for an endpoint, or undefined if a healthy member could return the same error. */
-export function faultOf(error: ClientError): EndpointFailure | undefined {
+export function endpointFailureOf(error: ClientError): EndpointFailure | undefined {
   const { code, message: reason } = error;
-  const isShared = ["etcd/leader-changed", "etcd/timeout-leader-failure", "etcd/too-many-requests"].includes(code);
-  if (isShared || !mayPass(error, true)) return undefined;
+  const isClusterWide = ["etcd/leader-changed", "etcd/timeout-leader-failure", "etcd/too-many-requests"].includes(code);
+  if (isClusterWide || !isRetryable(error, true)) return undefined;
   // A learner will refuse the next call too, so it is no better than a member that may have restarted.
-  const isUseless = ["client/unreachable", "etcd/unavailable", "etcd/learner"].includes(code);
-  return { reason, responds: isNotServing(error) || !isUseless };
+  const countsAsUnreachable = ["client/unreachable", "etcd/unavailable", "etcd/learner"].includes(code);
+  return { reason, responds: isNotServing(error) || !countsAsUnreachable };
 }

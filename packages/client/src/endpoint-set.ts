@@ -1,8 +1,8 @@
 import { EndpointPolicy } from "@quorate/common/internal";
 import { ClientError } from "./client-error.js";
 import { type Clock, pause } from "./clock.js";
-import { type Endpoint, withoutLogin } from "./endpoint.js";
-import { faultOf, probeEndpoint } from "./endpoint-probe.js";
+import { type Endpoint, redactUserinfo } from "./endpoint.js";
+import { endpointFailureOf, probeEndpoint } from "./endpoint-probe.js";
 import { detached } from "./tracing.js";
 import type { Transport } from "./transport.js";
 
@@ -73,12 +73,15 @@ export class EndpointSet {
    * @param excluded endpoints that do not implement the method.
    * @throws ClientError "client/bad-endpoint" for a URL that is not among the client's.
    */
-  pick(url?: string, not?: Connection, excluded?: readonly Connection[]): Connection {
-    if (url === undefined) return this.policy.pick(not, excluded);
-    const shown = withoutLogin(url);
-    const connection = this.#connections.find(({ endpoint }) => endpoint.url === shown);
+  pick(url?: string, previous?: Connection, excluded?: readonly Connection[]): Connection {
+    if (url === undefined) return this.policy.pick(previous, excluded);
+    const redactedUrl = redactUserinfo(url);
+    const connection = this.#connections.find(({ endpoint }) => endpoint.url === redactedUrl);
     if (connection !== undefined) return connection;
-    throw new ClientError({ code: "client/bad-endpoint", message: `"${shown}" is not among the client's endpoints` });
+    throw new ClientError({
+      code: "client/bad-endpoint",
+      message: `"${redactedUrl}" is not among the client's endpoints`,
+    });
   }
 
   succeeded(connection: Connection): void {
@@ -87,8 +90,8 @@ export class EndpointSet {
 
   /** Reports an error to the policy, if it reflects on the endpoint. */
   failed(connection: Connection, error: ClientError): void {
-    const fault = faultOf(error);
-    if (fault !== undefined) this.policy.failed(connection, fault);
+    const failure = endpointFailureOf(error);
+    if (failure !== undefined) this.policy.failed(connection, failure);
     else if (error.code === "client/deadline" || error.code === "etcd/deadline-exceeded")
       this.policy.suspect(connection);
   }

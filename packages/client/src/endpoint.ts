@@ -48,23 +48,29 @@ export function parseEndpoint(url: string, isTlsDefault: boolean): Endpoint {
   }
   const address = parseServerAddress(url, defaultPort);
   if (typeof address === "string") throw badEndpoint(url, address);
-  const { place, isTls = isTlsDefault } = address;
-  if ("path" in place) return { url, isTls, target: `unix:${place.path}`, host: place.path, port: undefined };
-  return { url: withoutLogin(url), isTls, target: `dns:${joinHostPort(place.host, place.port)}`, ...place };
+  const { place: socketAddress, isTls = isTlsDefault } = address;
+  if ("path" in socketAddress)
+    return { url, isTls, target: `unix:${socketAddress.path}`, host: socketAddress.path, port: undefined };
+  return {
+    url: redactUserinfo(url),
+    isTls,
+    target: `dns:${joinHostPort(socketAddress.host, socketAddress.port)}`,
+    ...socketAddress,
+  };
 }
 
 /** The TCP address of an endpoint, or the path of its socket. */
-export function placeOf({ host, port }: Endpoint): SocketPlace {
+export function socketAddressOf({ host, port }: Endpoint): SocketPlace {
   return port === undefined ? { path: host } : { host, port };
 }
 
 /** Hides the user name and password of a URL. They are ignored anyway, and must not reach logs. */
-export function withoutLogin(url: string): string {
+export function redactUserinfo(url: string): string {
   return /^unix(?:s|-abstract)?:/i.test(url) ? url : url.replace(/(^|\/\/)[^/]*@/, "$1***@");
 }
 
 function badEndpoint(url: string, why: string): ClientError {
-  const endpoint = withoutLogin(url);
+  const endpoint = redactUserinfo(url);
   const message = `cannot use the endpoint "${endpoint}": ${why}`;
   return new ClientError({ code: "client/bad-endpoint", message, endpoint });
 }

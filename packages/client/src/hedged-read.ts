@@ -2,7 +2,7 @@ import type { Connection, EndpointSet } from "./endpoint-set.js";
 import type { UnaryOutcome } from "./transport.js";
 
 /** The outcome of an attempt, and where it came from. */
-export type Sent = Readonly<{ connection: Connection; outcome: UnaryOutcome }>;
+export type AttemptResult = Readonly<{ connection: Connection; outcome: UnaryOutcome }>;
 
 /**
  * Sends a read, and also sends it to another endpoint if the policy starts to avoid the first. The first attempt
@@ -14,29 +14,29 @@ export function hedgedRead(
   first: Connection,
   signal: AbortSignal | undefined,
   send: (connection: Connection, signal: AbortSignal) => Promise<UnaryOutcome>,
-): Promise<Sent> {
-  const over = new AbortController();
-  const abort = (): void => over.abort();
-  const asked: Connection[] = [];
+): Promise<AttemptResult> {
+  const attemptsAbort = new AbortController();
+  const abort = (): void => attemptsAbort.abort();
+  const tried: Connection[] = [];
   let monitor: { cancel(): void } | undefined;
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort);
-  return new Promise<Sent>((resolve, reject) => {
+  return new Promise<AttemptResult>((resolve, reject) => {
     const start = (connection: Connection): void => {
-      asked.push(connection);
+      tried.push(connection);
       monitor?.cancel();
       monitor = endpoints.policy.monitor(connection, "call", () => {
-        const other = endpoints.policy.preferred().find((one) => !asked.includes(one));
+        const other = endpoints.policy.preferred().find((one) => !tried.includes(one));
         if (other !== undefined) start(other);
       });
-      send(connection, over.signal).then((outcome) => {
-        if (outcome.kind === "answer" || connection === asked.at(-1)) resolve({ connection, outcome });
+      send(connection, attemptsAbort.signal).then((outcome) => {
+        if (outcome.kind === "answer" || connection === tried.at(-1)) resolve({ connection, outcome });
       }, reject);
     };
     start(first);
   }).finally(() => {
     monitor?.cancel();
     signal?.removeEventListener("abort", abort);
-    if (asked.length > 1) abort();
+    if (tried.length > 1) abort();
   });
 }

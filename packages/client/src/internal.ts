@@ -1,7 +1,7 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { originalMessage } from "./deadline.js";
 export { probeEndpoint } from "./endpoint-probe.js";
-export { type Endpoint, parseEndpoint, placeOf, splitEndpoints, withoutLogin } from "./endpoint.js";
+export { type Endpoint, parseEndpoint, socketAddressOf, splitEndpoints, redactUserinfo } from "./endpoint.js";
 export { createGrpcTransport } from "./grpc/grpc-transport.js";
 export { effectOf } from "./method-effects.js";
 export { StatusCode, statusName } from "./status-code.js";

@@ -1,11 +1,11 @@
 import type { Link, Span } from "@opentelemetry/api";
 import type { StreamOptions } from "./call-options.js";
 import type { Caller } from "./caller.js";
-import { ClientError, errorOfFailure, mayKnowElsewhere, mayPass } from "./client-error.js";
+import { ClientError, errorOfFailure, mayBeImplementedElsewhere, isRetryable } from "./client-error.js";
 import { backoffMs } from "./clock.js";
 import type { Connection } from "./endpoint-set.js";
 import { StatusCode } from "./status-code.js";
-import { detached, endCall, linkToCaller, noteEndpoint, startCall } from "./tracing.js";
+import { detached, endCall, linkToCaller, setEndpointAttributes, startCall } from "./tracing.js";
 import type { CallFailure, DuplexStream } from "./transport.js";
 
 /** The callbacks of a persistent stream. */
@@ -20,12 +20,12 @@ export interface PersistentStreamHooks {
 }
 
 /** A stream on which nothing has come for so long after it was opened is given up. */
-const firstAnswerMs = 10_000;
+const firstResponseTimeoutMs = 10_000;
 /**
  * A stream that left a silent endpoint stays on the next for this long, doubled each time. On a slow link its own backlog can
  * delay the probes, and it must get the time to receive that.
  */
-const stayBackoff = { firstMs: 4_000, maxMs: 60_000 };
+const minimumStayBackoff = { firstMs: 4_000, maxMs: 60_000 };
 /** The default limit of OpenTelemetry's SDK. */
 const linksMax = 128;
 
@@ -40,7 +40,7 @@ const finalStatuses = new Set<number>([
   StatusCode.Unauthenticated,
 ]);
 
-type Live = { stream: DuplexStream; connection: Connection; span: Span; token: string | undefined };
+type ActiveStream = { stream: DuplexStream; connection: Connection; span: Span; token: string | undefined };
 
 /**
  * A bidirectional stream that is reopened whenever it breaks, on another endpoint if necessary, until it is stopped.
@@ -53,15 +53,15 @@ export class PersistentStream {
   /** The spans in which the current users of the stream began to use it. */
   readonly #links = new Map<object, Link>();
   #state: "idle" | "opening" | "open" | "waiting" = "idle";
-  #live: Live | undefined;
+  #active: ActiveStream | undefined;
   /** The connection of the stream that broke last. The next stream avoids it. */
   #failed: Connection | undefined;
   /** The endpoints that did not know the method, since a stream last worked. */
-  #unknowing: Connection[] = [];
+  #unsupportedEndpoints: Connection[] = [];
   /** Increases for each stream, so that callbacks of earlier ones are ignored. */
   #generation = 0;
   #failures = 0;
-  #renewals = 0;
+  #tokenRenewals = 0;
   #moves = 0;
   /** Why the next stream is opened. */
   #reason = "first";
@@ -81,7 +81,7 @@ export class PersistentStream {
 
   /** URL of the endpoint in use. */
   get endpoint(): string {
-    return this.#live?.connection.endpoint.url ?? "";
+    return this.#active?.connection.endpoint.url ?? "";
   }
 
   start(): void {
@@ -94,7 +94,7 @@ export class PersistentStream {
     if (link === undefined) return;
     this.#links.set(user, link);
     // Spans have `addLink` from version 1.9 of the API.
-    this.#live?.span.addLink?.(link);
+    this.#active?.span.addLink?.(link);
   }
 
   /** @internal */
@@ -104,16 +104,16 @@ export class PersistentStream {
 
   /** Drops the message unless the stream is open. Use `onOpen` to send requests again. */
   send(message: Uint8Array): void {
-    this.#live?.stream.send(message);
+    this.#active?.stream.send(message);
   }
 
   /** Pauses delivery, apart from messages in flight. A reopened stream is not paused. */
   pause(): void {
-    this.#live?.stream.pause();
+    this.#active?.stream.pause();
   }
 
   resume(): void {
-    this.#live?.stream.resume();
+    this.#active?.stream.resume();
   }
 
   /** Closes the stream without calling the hooks. `start` opens it again. */
@@ -123,24 +123,24 @@ export class PersistentStream {
     this.#state = "idle";
     this.#failures = 0;
     this.#reason = "first";
-    this.#unknowing = [];
-    this.#endLive(undefined);
+    this.#unsupportedEndpoints = [];
+    this.#closeActive(undefined);
   }
 
   /** Records that the member has responded, which resets the backoff. */
-  proved(): void {
-    if (this.#live === undefined || (this.#failures === 0 && this.#timer === undefined)) return;
+  markHealthy(): void {
+    if (this.#active === undefined || (this.#failures === 0 && this.#timer === undefined)) return;
     this.#failures = 0;
-    this.#renewals = 0;
-    this.#unknowing = [];
+    this.#tokenRenewals = 0;
+    this.#unsupportedEndpoints = [];
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#caller.ports.endpoints.succeeded(this.#live.connection);
+    this.#caller.ports.endpoints.succeeded(this.#active.connection);
   }
 
   /** Abandons a misbehaving stream and opens another. */
   restart(why: ClientError): void {
-    if (this.#state === "open") this.#broken(this.#generation, why);
+    if (this.#state === "open") this.#onBroken(this.#generation, why);
   }
 
   async #open(): Promise<void> {
@@ -152,10 +152,10 @@ export class PersistentStream {
       if (endpoints.mustConnect(this.#options.endpoint)) await endpoints.connect();
       if (generation !== this.#generation) return;
       this.#caller.checkActive(undefined);
-      const connection = endpoints.pick(this.#options.endpoint, this.#failed, this.#unknowing);
+      const connection = endpoints.pick(this.#options.endpoint, this.#failed, this.#unsupportedEndpoints);
       this.#failed = undefined;
       const { span, headers } = startCall(tracer, this.#path, [...this.#links.values()].slice(-linksMax));
-      noteEndpoint(span, connection.endpoint, this.#failures + 1);
+      setEndpointAttributes(span, connection.endpoint, this.#failures + 1);
       span.setAttribute("client.attempt.reason", this.#reason);
       const token = tokens.current;
       const metadata = this.#caller.metadata(this.#options, headers, token);
@@ -166,20 +166,20 @@ export class PersistentStream {
           onMessage: (message) => {
             if (generation === this.#generation) detached(() => this.#hooks.onMessage(message));
           },
-          onEnd: (failure) => this.#broken(generation, this.#errorOf(failure, connection)),
+          onEnd: (failure) => this.#onBroken(generation, this.#errorOf(failure, connection)),
         },
       );
-      this.#live = { stream, connection, span, token };
+      this.#active = { stream, connection, span, token };
       if (this.#options.endpoint === undefined) this.#leaveWhenDown(connection);
     } catch (error) {
       // A failed login or an unknown endpoint is handled like a stream that could not be opened.
       if (!(error instanceof ClientError)) throw error;
-      this.#broken(generation, error);
+      this.#onBroken(generation, error);
       return;
     }
     this.#state = "open";
-    this.#timer = clock.after(firstAnswerMs, () =>
-      this.#broken(generation, this.#unavailable(`no response within ${firstAnswerMs} ms`)),
+    this.#timer = clock.after(firstResponseTimeoutMs, () =>
+      this.#onBroken(generation, this.#unavailable(`no response within ${firstResponseTimeoutMs} ms`)),
     );
     this.#hooks.onOpen();
   }
@@ -187,37 +187,37 @@ export class PersistentStream {
   #leaveWhenDown(connection: Connection): void {
     const { clock, endpoints } = this.#caller.ports;
     const openedMs = clock.nowMs();
-    this.#monitor = endpoints.policy.monitor(connection, "stream", ({ reason, responds }, isDown) => {
+    this.#monitor = endpoints.policy.monitor(connection, "stream", ({ reason, responds: isResponsive }, isDown) => {
       const ageMs = clock.nowMs() - openedMs;
-      const mustStay = !responds && this.#moves > 0 && ageMs < backoffMs(stayBackoff, this.#moves, 0);
+      const mustStay = !isResponsive && this.#moves > 0 && ageMs < backoffMs(minimumStayBackoff, this.#moves, 0);
       if (!isDown || mustStay || this.#hooks.mayMove?.() === false) return;
-      this.#moves = responds || ageMs > 2 * stayBackoff.maxMs ? 0 : this.#moves + 1;
+      this.#moves = isResponsive || ageMs > 2 * minimumStayBackoff.maxMs ? 0 : this.#moves + 1;
       this.restart(this.#unavailable(reason));
     });
   }
 
-  #broken(generation: number, error: ClientError): void {
+  #onBroken(generation: number, error: ClientError): void {
     if (generation !== this.#generation) return;
     const { endpoints, tokens, random } = this.#caller.ports;
     this.#generation += 1;
     this.#timer?.cancel();
-    const live = this.#live;
-    this.#failed = live?.connection;
+    const active = this.#active;
+    this.#failed = active?.connection;
     this.#reason = error.code;
-    if (live !== undefined) endpoints.failed(live.connection, error);
-    if (live !== undefined && error.code === "etcd/unimplemented") this.#unknowing.push(live.connection);
-    this.#endLive(error);
+    if (active !== undefined) endpoints.failed(active.connection, error);
+    if (active !== undefined && error.code === "etcd/unimplemented") this.#unsupportedEndpoints.push(active.connection);
+    this.#closeActive(error);
     const size = this.#options.endpoint === undefined ? endpoints.size : 1;
     let isFinal =
       this.#caller.isClosed ||
       (finalStatuses.has(error.status ?? -1) &&
-        !mayPass(error, size > 1) &&
-        !mayKnowElsewhere(error, this.#failures + 1, size)) ||
+        !isRetryable(error, size > 1) &&
+        !mayBeImplementedElsewhere(error, this.#failures + 1, size)) ||
       error.code === "client/bad-endpoint" ||
       error.code === "client/bad-option";
-    if (this.#caller.mayAuthenticateAgain(error, this.#renewals, this.#options)) {
-      this.#renewals += 1;
-      tokens.refused(live?.token);
+    if (this.#caller.mayAuthenticateAgain(error, this.#tokenRenewals, this.#options)) {
+      this.#tokenRenewals += 1;
+      tokens.refused(active?.token);
       isFinal = false;
     }
     this.#failures += 1;
@@ -229,21 +229,21 @@ export class PersistentStream {
     this.#hooks.onBroken(error, isFinal);
   }
 
-  #endLive(error: ClientError | undefined): void {
-    const live = this.#live;
-    this.#live = undefined;
+  #closeActive(error: ClientError | undefined): void {
+    const active = this.#active;
+    this.#active = undefined;
     this.#monitor?.cancel();
     this.#timer = undefined;
-    if (live === undefined) return;
-    endCall(live.span, error);
-    live.stream.cancel();
+    if (active === undefined) return;
+    endCall(active.span, error);
+    active.stream.cancel();
   }
 
   #errorOf(failure: CallFailure | undefined, connection: Connection): ClientError {
-    const place = { method: this.#path, endpoint: connection.endpoint.url };
-    if (failure !== undefined) return errorOfFailure(failure, place);
+    const callTarget = { method: this.#path, endpoint: connection.endpoint.url };
+    if (failure !== undefined) return errorOfFailure(failure, callTarget);
     const message = "the member ended the stream";
-    return new ClientError({ ...place, code: "etcd/unavailable", message, status: StatusCode.Unavailable });
+    return new ClientError({ ...callTarget, code: "etcd/unavailable", message, status: StatusCode.Unavailable });
   }
 
   #unavailable(message: string): ClientError {

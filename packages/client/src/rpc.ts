@@ -2,20 +2,20 @@ import * as proto from "@quorate/proto";
 import { type Effect, effectOf, type MethodPath } from "./method-effects.js";
 
 /** A unary method. */
-export type Rpc<Request, Answer> = {
+export type Rpc<Request, Response> = {
   /** As "/etcdserverpb.KV/Put". */
   readonly path: string;
   readonly request: proto.MessageCodec<Request>;
-  readonly answer: proto.MessageCodec<Answer>;
+  readonly answer: proto.MessageCodec<Response>;
   readonly effect: Effect;
 };
 
 /** @param codecs is called lazily, so that a program loads only the codecs of the methods that it uses. */
-function rpc<Request, Answer>(
+function rpc<Request, Response>(
   path: MethodPath,
-  codecs: () => readonly [proto.MessageCodec<Request>, proto.MessageCodec<Answer>],
+  codecs: () => readonly [proto.MessageCodec<Request>, proto.MessageCodec<Response>],
   effect = effectOf(path),
-): Rpc<Request, Answer> {
+): Rpc<Request, Response> {
   return {
     path,
     get request() {
@@ -126,7 +126,7 @@ export const rpcs = {
 } as const;
 
 /** A server-streaming method. */
-export type StreamRpc<Request, Answer> = Omit<Rpc<Request, Answer>, "effect">;
+export type StreamRpc<Request, Response> = Omit<Rpc<Request, Response>, "effect">;
 
 /** The read-only server-streaming methods, for `client.stream`. */
 export const streamRpcs = {

@@ -1,9 +1,9 @@
 import { StatusCode } from "./status-code.js";
 
 /** A server error that is recognized by its message, as in etcd's own clients. */
-type Known = readonly [message: string, code: `etcd/${string}`, happened?: "may have run"];
+type KnownError = readonly [message: string, code: `etcd/${string}`, happened?: "may have run"];
 
-const known = [
+const knownErrors = [
   ["etcdserver: key is not provided", "etcd/key-empty"],
   ["etcdserver: key not found", "etcd/key-not-found"],
   ["etcdserver: value is provided", "etcd/value-provided"],
@@ -78,10 +78,10 @@ const known = [
   ["etcdserver: no inflight downgrade job", "etcd/no-downgrade"],
   ["auth: authentication failed, password was given for no password user", "etcd/no-password-user"],
   ["raft proposal dropped", "etcd/proposal-dropped", "may have run"],
-] as const satisfies readonly Known[];
+] as const satisfies readonly KnownError[];
 
 /** An error that is recognized by its message. */
-export type KnownServerCode = (typeof known)[number][1];
+export type KnownServerCode = (typeof knownErrors)[number][1];
 
 /** A failure that is known by its status only. */
 export type StatusServerCode =
@@ -101,10 +101,10 @@ export type StatusServerCode =
   | "etcd/data-loss"
   | "etcd/unauthenticated";
 
-const byMessage = new Map<string, Known>(known.map((one) => [one[0], one]));
+const byMessage = new Map<string, KnownError>(knownErrors.map((one) => [one[0], one]));
 
 /** Statuses with which a server rejects a request before it has any effect, unless the message is known otherwise. */
-const refusals = new Set<number>([
+const noEffectStatuses = new Set<number>([
   StatusCode.InvalidArgument,
   StatusCode.NotFound,
   StatusCode.AlreadyExists,
@@ -147,7 +147,7 @@ export function classify(
   if (isNotServing({ status, message })) return { code: "etcd/unavailable", mayHaveRun: false };
   const entry = byMessage.get(message);
   if (entry !== undefined) return { code: entry[1] as KnownServerCode, mayHaveRun: entry[2] !== undefined };
-  return { code: byStatus.get(status) ?? "etcd/unknown", mayHaveRun: !refusals.has(status) };
+  return { code: byStatus.get(status) ?? "etcd/unknown", mayHaveRun: !noEffectStatuses.has(status) };
 }
 
 /** Asks a Quorate member that cannot serve to refuse the call, instead of letting it wait. */

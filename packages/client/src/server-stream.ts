@@ -6,20 +6,20 @@ import {
   ClientError,
   closedError,
   errorOfFailure,
-  isTokenRefusal,
-  mayKnowElsewhere,
-  mayPass,
+  isTokenRejection,
+  mayBeImplementedElsewhere,
+  isRetryable,
 } from "./client-error.js";
 import { checkCallOptions } from "./checks.js";
 import { backoffMs, boundedMs, checkedMs } from "./clock.js";
 import { attributeTimeout } from "./deadline.js";
 import type { Connection } from "./endpoint-set.js";
 import { StatusCode } from "./status-code.js";
-import { endCall, noteEndpoint, startCall } from "./tracing.js";
+import { endCall, setEndpointAttributes, startCall } from "./tracing.js";
 import type { CallFailure, ReadStream } from "./transport.js";
 
 /** The number of messages that are buffered for a slow consumer before the stream is paused. */
-const keptMessagesMax = 8;
+const bufferedMessagesMax = 8;
 const attemptsMax = 5;
 
 /** A request with a streamed response. "once" is a bidirectional stream on which only this request is sent. */
@@ -39,18 +39,18 @@ export async function* readStream(
   const { clock, endpoints, random, tokens } = caller.ports;
   const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
   let renewals = 0;
-  let refusals = 0;
+  let notServingRetries = 0;
   let reason = "first";
   let connection: Connection | undefined;
-  const unknowing: Connection[] = [];
+  const unsupportedEndpoints: Connection[] = [];
   const call = { path: request.path, options, deadlineMs, mayHaveRun: false };
   for (let attempt = 1; ; attempt += 1) {
     caller.checkActive(options.signal, request.path);
     if (!tokens.isReady) await caller.waitForToken(call);
     if (endpoints.mustConnect(options.endpoint)) await caller.connect(call);
-    connection = endpoints.pick(options.endpoint, connection, unknowing);
+    connection = endpoints.pick(options.endpoint, connection, unsupportedEndpoints);
     const timeoutMs = deadlineMs - clock.nowMs();
-    let isBegun = false;
+    let hasReceived = false;
     try {
       for await (const message of openOnce(
         caller,
@@ -58,29 +58,29 @@ export async function* readStream(
         { ...options, timeoutMs },
         { connection, attempt, reason, deadlineMs },
       )) {
-        isBegun = true;
+        hasReceived = true;
         yield message;
       }
       return;
     } catch (error) {
-      if (isBegun || !(error instanceof ClientError)) throw error;
+      if (hasReceived || !(error instanceof ClientError)) throw error;
       reason = error.code;
-      if (reason === "etcd/unimplemented") unknowing.push(connection);
+      if (reason === "etcd/unimplemented") unsupportedEndpoints.push(connection);
       if (caller.mayAuthenticateAgain(error, renewals, options)) {
         renewals += 1;
         continue;
       }
-      if (caller.waitsForService(error, refusals, deadlineMs) && clock.nowMs() < deadlineMs) {
-        const waitMs = backoffMs(notServingBackoff, ++refusals, random());
+      if (caller.waitsForService(error, notServingRetries, deadlineMs) && clock.nowMs() < deadlineMs) {
+        const waitMs = backoffMs(notServingBackoff, ++notServingRetries, random());
         await caller.pause(Math.min(waitMs, deadlineMs - clock.nowMs()), options.signal);
         continue;
       }
       const size = options.endpoint === undefined ? endpoints.size : 1;
-      if (attempt - renewals - refusals >= Math.max(attemptsMax, size)) throw error;
-      if (mayKnowElsewhere(error, attempt, size)) continue;
-      if (!mayPass(error, size > 1)) throw error;
+      if (attempt - renewals - notServingRetries >= Math.max(attemptsMax, size)) throw error;
+      if (mayBeImplementedElsewhere(error, attempt, size)) continue;
+      if (!isRetryable(error, size > 1)) throw error;
       await caller.pause(
-        Math.min(50 * (attempt - refusals) * (1 - random() / 2), deadlineMs - clock.nowMs()),
+        Math.min(50 * (attempt - notServingRetries) * (1 - random() / 2), deadlineMs - clock.nowMs()),
         options.signal,
       );
     }
@@ -99,7 +99,7 @@ function openOnce(
   const { endpoints, tokens, tracer } = caller.ports;
   const token = tokens.current;
   const { span, headers } = startCall(tracer, request.path);
-  noteEndpoint(span, connection.endpoint, attempt);
+  setEndpointAttributes(span, connection.endpoint, attempt);
   span.setAttribute("client.attempt.reason", reason);
   let monitor: { cancel(): void } | undefined;
   let abandoned: CallFailure | undefined;
@@ -107,7 +107,7 @@ function openOnce(
   let stream: ReadStream | undefined;
   const queue = new AsyncQueue<Uint8Array>({
     onRead() {
-      if (!isPaused || queue.length > keptMessagesMax / 2) return;
+      if (!isPaused || queue.length > bufferedMessagesMax / 2) return;
       isPaused = false;
       stream?.resume();
     },
@@ -117,18 +117,18 @@ function openOnce(
     onMessage(message: Uint8Array) {
       monitor?.cancel();
       queue.push(message);
-      if (isPaused || queue.length < keptMessagesMax) return;
+      if (isPaused || queue.length < bufferedMessagesMax) return;
       isPaused = true;
       stream?.pause();
     },
     onEnd(failure: CallFailure | undefined) {
       monitor?.cancel();
-      const place = { method: request.path, endpoint: connection.endpoint.url };
-      const error = streamError(caller, abandoned ?? failure, { signal: options.signal, deadlineMs }, place);
+      const callTarget = { method: request.path, endpoint: connection.endpoint.url };
+      const error = streamError(caller, abandoned ?? failure, { signal: options.signal, deadlineMs }, callTarget);
       if (error === undefined) endpoints.succeeded(connection);
       else endpoints.failed(connection, error);
-      if (error !== undefined && isTokenRefusal(error)) tokens.refused(token);
-      endCall(span, queue.isOver ? undefined : error);
+      if (error !== undefined && isTokenRejection(error)) tokens.refused(token);
+      endCall(span, queue.isEnded ? undefined : error);
       queue.finish(error);
     },
   };
@@ -138,9 +138,9 @@ function openOnce(
     signal: options.signal,
   };
   if (options.endpoint === undefined) {
-    monitor = endpoints.policy.monitor(connection, "call", (fault, isDown) => {
+    monitor = endpoints.policy.monitor(connection, "call", (endpointFailure, isDown) => {
       if (!isDown) return;
-      abandoned = { status: StatusCode.Unavailable, message: fault.reason, wasSent: true };
+      abandoned = { status: StatusCode.Unavailable, message: endpointFailure.reason, wasSent: true };
       stream?.cancel();
     });
   }
@@ -159,11 +159,11 @@ function streamError(
   caller: Caller,
   failure: CallFailure | undefined,
   options: Readonly<{ signal: AbortSignal | undefined; deadlineMs: number }>,
-  place: { method: string; endpoint: string },
+  callTarget: { method: string; endpoint: string },
 ): ClientError | undefined {
   if (failure === undefined) return undefined;
   if (caller.isClosed) return closedError();
-  if (options.signal?.aborted === true) return abortedError(options.signal, place, false);
-  const leftMs = options.deadlineMs - caller.ports.clock.nowMs();
-  return attributeTimeout(errorOfFailure(failure, place), leftMs, failure.wasSent);
+  if (options.signal?.aborted === true) return abortedError(options.signal, callTarget, false);
+  const remainingMs = options.deadlineMs - caller.ports.clock.nowMs();
+  return attributeTimeout(errorOfFailure(failure, callTarget), remainingMs, failure.wasSent);
 }

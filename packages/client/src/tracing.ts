@@ -38,7 +38,7 @@ export async function traced<T>(tracer: Tracer, name: OperationName, work: (span
   try {
     return await context.with(trace.setSpan(context.active(), span), work, undefined, span);
   } catch (error) {
-    noteFailure(span, error);
+    recordFailure(span, error);
     throw error;
   } finally {
     span.end();
@@ -50,12 +50,12 @@ export function traceWatch<Watch extends { ready: Promise<unknown> }>(tracer: Tr
   const watch = create();
   if (linkToCaller() === undefined) return watch;
   const span = tracer.startSpan("client.watch");
-  void watch.ready.catch((error) => noteFailure(span, error)).then(() => span.end());
+  void watch.ready.catch((error) => recordFailure(span, error)).then(() => span.end());
   return watch;
 }
 
 /** The message is left out, because it can contain a key. */
-function noteFailure(span: Span, error: unknown): void {
+function recordFailure(span: Span, error: unknown): void {
   span.setAttribute("error.type", error instanceof ClientError ? error.code : "_OTHER");
   span.setStatus({ code: SpanStatusCode.ERROR });
 }
@@ -103,7 +103,7 @@ function headersOf(active: Context): ReadonlyMap<string, string> {
 }
 
 /** Sets the span's endpoint attributes. A later attempt overwrites them. */
-export function noteEndpoint(span: Span, endpoint: Endpoint, attempt: number): void {
+export function setEndpointAttributes(span: Span, endpoint: Endpoint, attempt: number): void {
   span.setAttribute("server.address", endpoint.host);
   if (endpoint.port !== undefined) span.setAttribute("server.port", endpoint.port);
   if (attempt > 1) span.setAttribute("client.attempts", attempt);
@@ -113,7 +113,7 @@ export function noteEndpoint(span: Span, endpoint: Endpoint, attempt: number): v
 export function startAttempt(tracer: Tracer, call: Span, endpoint: Endpoint, reason: string): TracedCall | undefined {
   if (!call.isRecording()) return undefined;
   const span = tracer.startSpan("client.attempt", {}, trace.setSpan(ROOT_CONTEXT, call));
-  noteEndpoint(span, endpoint, 1);
+  setEndpointAttributes(span, endpoint, 1);
   span.setAttribute("client.attempt.reason", reason);
   return { span, headers: headersOf(trace.setSpan(context.active(), span)) };
 }

@@ -2,21 +2,21 @@ import { describe, expect, it } from "vitest";
 import { ClientError } from "../src/index.js";
 import { buildClient, errorOf, until } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
-import { FakeStore, Refusal } from "./fake/fake-store.js";
+import { FakeStore, Rejection } from "./fake/fake-store.js";
 import { FaultyProxy } from "./fake/proxy.js";
 
 const rangePath = "/etcdserverpb.KV/Range";
 const putPath = "/etcdserverpb.KV/Put";
 const unavailable = () => {
-  throw new Refusal(14, "etcdserver: request timed out");
+  throw new Rejection(14, "etcdserver: request timed out");
 };
 
 /** Refuses so many calls, then answers as usual. */
-function refuseFirst(member: FakeMember, path: string, times: number, refusal: Refusal): void {
+function refuseFirst(member: FakeMember, path: string, times: number, rejection: Rejection): void {
   let left = times;
   member.handlers.set(path, () => {
     if (--left === 0) member.handlers.delete(path);
-    throw refusal;
+    throw rejection;
   });
 }
 
@@ -24,7 +24,7 @@ describe("a read", () => {
   it("is repeated while members are unavailable", async () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member);
-    refuseFirst(member, rangePath, 3, new Refusal(14, "etcdserver: leader changed"));
+    refuseFirst(member, rangePath, 3, new Rejection(14, "etcdserver: leader changed"));
     expect(await client.text.get("a")).toBeUndefined();
     expect(member.count(rangePath)).toBe(4);
   });
@@ -61,7 +61,7 @@ describe("a call", () => {
     await using voter = await FakeMember.start({ store });
     for (const path of [rangePath, putPath]) {
       learner.handlers.set(path, () => {
-        throw new Refusal(9, "etcdserver: rpc not supported for learner");
+        throw new Rejection(9, "etcdserver: rpc not supported for learner");
       });
     }
     await using client = buildClient([learner, voter]);
@@ -76,7 +76,7 @@ describe("a call", () => {
   it("is repeated when a member has too much to do", async () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member);
-    refuseFirst(member, putPath, 3, new Refusal(2, "etcdserver: too many requests"));
+    refuseFirst(member, putPath, 3, new Rejection(2, "etcdserver: too many requests"));
     await client.text.put("a", "1");
     expect([member.count(putPath), member.store.revision]).toEqual([4, 2n]);
   });
@@ -86,7 +86,7 @@ describe("a write", () => {
   it("tells at once that the cluster cannot bear it", async () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member);
-    refuseFirst(member, putPath, 1, new Refusal(14, "etcdserver: unhealthy cluster"));
+    refuseFirst(member, putPath, 1, new Rejection(14, "etcdserver: unhealthy cluster"));
     expect(await errorOf(client.text.put("a", "1"))).toMatchObject({
       code: "etcd/unhealthy-cluster",
       mayHaveRun: false,
@@ -105,7 +105,7 @@ describe("a write", () => {
   it("is repeated then only when the caller says so", async () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member);
-    refuseFirst(member, putPath, 2, new Refusal(14, "etcdserver: request timed out"));
+    refuseFirst(member, putPath, 2, new Rejection(14, "etcdserver: request timed out"));
     await client.text.put("a", "1", { retryWrites: "always" });
     expect(member.count(putPath)).toBe(3);
   });
@@ -113,7 +113,7 @@ describe("a write", () => {
   it("is repeated when a member refused it before it did anything", async () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member);
-    refuseFirst(member, putPath, 2, new Refusal(14, "etcdserver: no leader"));
+    refuseFirst(member, putPath, 2, new Rejection(14, "etcdserver: no leader"));
     await client.text.put("a", "1");
     expect(member.count(putPath)).toBe(3);
     expect(member.store.revision).toBe(2n);
@@ -122,7 +122,7 @@ describe("a write", () => {
   it("is not repeated at all when the caller says so", async () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member, { retryWrites: "never" });
-    refuseFirst(member, putPath, 1, new Refusal(14, "etcdserver: no leader"));
+    refuseFirst(member, putPath, 1, new Rejection(14, "etcdserver: no leader"));
     expect(await errorOf(client.text.put("a", "1"))).toMatchObject({ code: "etcd/no-leader", mayHaveRun: false });
   });
 
@@ -160,7 +160,7 @@ describe("a write", () => {
   it("beyond the quota may have been carried out", async () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member);
-    refuseFirst(member, putPath, 1, new Refusal(8, "etcdserver: mvcc: database space exceeded"));
+    refuseFirst(member, putPath, 1, new Rejection(8, "etcdserver: mvcc: database space exceeded"));
     expect(await errorOf(client.text.put("a", "1"))).toMatchObject({ code: "etcd/no-space", mayHaveRun: true });
   });
 });

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { createClient } from "../src/index.js";
 import { buildClient, errorOf } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
-import { Refusal } from "./fake/fake-store.js";
+import { Rejection } from "./fake/fake-store.js";
 
 const authenticatePath = "/etcdserverpb.Auth/Authenticate";
 const path = (name: string) => fileURLToPath(new URL(`fixtures/${name}`, import.meta.url));
@@ -31,7 +31,7 @@ describe("user and password", () => {
     for (const message of ["etcdserver: invalid auth token", "etcdserver: revision of auth store is old"]) {
       member.handlers.set("/etcdserverpb.KV/Put", () => {
         member.handlers.clear();
-        throw new Refusal(message.includes("token") ? 16 : 3, message);
+        throw new Rejection(message.includes("token") ? 16 : 3, message);
       });
       await client.text.put("a", "2");
     }
@@ -44,7 +44,7 @@ describe("user and password", () => {
     member.password = "secret";
     await using client = buildClient(member, { credentials: { user: "ann", password: "secret" } });
     member.handlers.set("/etcdserverpb.KV/Put", () => {
-      throw new Refusal(16, "etcdserver: invalid auth token");
+      throw new Rejection(16, "etcdserver: invalid auth token");
     });
     expect(await errorOf(client.text.put("a", "1"))).toMatchObject({ code: "etcd/invalid-token", mayHaveRun: false });
     expect(member.count(authenticatePath)).toBe(3);

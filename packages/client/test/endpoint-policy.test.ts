@@ -81,7 +81,7 @@ describe.each(["vanishes", "is slow", "is cut off"] as const)("when a member %s"
     const stream = client.keepStream("/etcdserverpb.Watch/Watch", {}, hooks);
     stream.start();
     await wait(100);
-    stream.proved();
+    stream.markHealthy();
     strikes[fault](a);
     await wait(20_000);
     const urls = () => [...simulation.calls].filter(({ method }) => method === "Watch").map(({ url }) => url);

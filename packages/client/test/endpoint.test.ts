@@ -3,7 +3,7 @@ import { ClientError, createClient } from "../src/index.js";
 import { parseEndpoint, splitEndpoints } from "../src/endpoint.js";
 import { buildClient, errorOf } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
-import { FakeStore, Refusal } from "./fake/fake-store.js";
+import { FakeStore, Rejection } from "./fake/fake-store.js";
 
 describe("parseEndpoint", () => {
   for (const [url, isTls, target] of [
@@ -96,7 +96,7 @@ describe("endpoints", () => {
   it("that do not know a method are left for those that do", async () => {
     await using peerPort = await FakeMember.start();
     await using member = await FakeMember.start();
-    const unknown = new Refusal(12, "unknown service");
+    const unknown = new Rejection(12, "unknown service");
     for (const path of ["KV/Put", "Maintenance/Snapshot", "Watch/Watch"]) {
       peerPort.handlers.set(`/etcdserverpb.${path}`, () => {
         throw unknown;

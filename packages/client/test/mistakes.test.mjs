@@ -4,10 +4,10 @@ import { createClient, json, prefix, text } from "../src/index.js";
 import { buildClient, until } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
 
-async function expectRefusals(code, calls) {
+async function expectRejections(code, calls) {
   for (const [message, call] of Object.entries(calls)) {
-    const refusal = { name: "ClientError", code, mayHaveRun: false, message: expect.stringContaining(message) };
-    await expect(async () => call(), message).rejects.toMatchObject(refusal);
+    const rejection = { name: "ClientError", code, mayHaveRun: false, message: expect.stringContaining(message) };
+    await expect(async () => call(), message).rejects.toMatchObject(rejection);
   }
 }
 
@@ -15,7 +15,7 @@ it("refuses wrong arguments before it sends anything", async () => {
   await using member = await FakeMember.start();
   await using client = buildClient(member);
   const { op, compare } = client.text;
-  await expectRefusals("client/bad-value", {
+  await expectRejections("client/bad-value", {
     "must be a string, but is an object": () => client.text.put("a", { b: 1 }),
     "must be a string, but is undefined": () => client.text.delete(prefix(undefined)),
     "lone surrogate": () => client.text.put("a", "\ud800"),
@@ -23,7 +23,7 @@ it("refuses wrong arguments before it sends anything", async () => {
     "must be JSON data": () => client.keyspace({ key: text, value: json() }).put("a", undefined),
   });
   const endpoints = member.url;
-  await expectRefusals("client/bad-option", {
+  await expectRejections("client/bad-option", {
     "the id of a lease": () => client.text.put("a", "1", { lease: { id: 1n } }),
     "revision must be a bigint": () => client.text.get("a", { revision: 2 }),
     "sort.order must be one of": () => client.text.read("a", { sort: { by: "key", order: "asc" } }),
@@ -45,7 +45,7 @@ it("refuses wrong arguments before it sends anything", async () => {
   });
   expect(member.calls).toEqual([]);
   client.close();
-  await expectRefusals("client/closed", { closed: () => client.text.get("a") });
+  await expectRejections("client/closed", { closed: () => client.text.get("a") });
 });
 
 it("refuses a wrong signal, null as options and a transaction that is no function", async () => {
@@ -76,16 +76,16 @@ it("refuses a wrong signal, null as options and a transaction that is no functio
   ];
   const wrong = { signal: new AbortController() };
   for (const call of calls) {
-    await expectRefusals("client/bad-option", {
+    await expectRejections("client/bad-option", {
       "signal must be an AbortSignal": () => call(wrong),
       "options must be an object": () => call(null),
     });
   }
-  await expectRefusals("client/bad-option", {
+  await expectRejections("client/bad-option", {
     "transact must be a function": () => client.transact(5),
     "signal must be an AbortSignal": () => lease.release(wrong),
   });
-  expect([member.store.revision, member.store.leases.size, lease.quietSignal.aborted]).toEqual([1n, 1, false]);
+  expect([member.store.revision, member.store.leases.size, lease.endedSignal.aborted]).toEqual([1n, 1, false]);
 });
 
 it("takes null and a polyfill as a signal", async () => {

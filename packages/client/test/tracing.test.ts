@@ -5,7 +5,7 @@ import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { buildClient, errorOf, until } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
-import { Refusal } from "./fake/fake-store.js";
+import { Rejection } from "./fake/fake-store.js";
 
 const exporter = new InMemorySpanExporter();
 const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
@@ -78,7 +78,7 @@ describe("a call's span", () => {
     exporter.reset();
     await errorOf(client.text.get("a", { revision: 9n }));
     member.handlers.set("/etcdserverpb.KV/Put", () => {
-      throw new Refusal(14, "etcdserver: request timed out");
+      throw new Rejection(14, "etcdserver: request timed out");
     });
     await errorOf(client.text.put("a", "1"));
     const [, refused, , lost] = exporter.getFinishedSpans();
@@ -94,7 +94,7 @@ describe("a call's span", () => {
     exporter.reset();
     member.handlers.set("/etcdserverpb.KV/Range", () => {
       member.handlers.clear();
-      throw new Refusal(14, "etcdserver: leader changed");
+      throw new Rejection(14, "etcdserver: leader changed");
     });
     await client.text.get("a");
     const [first, second, call] = exporter.getFinishedSpans();

@@ -1,5 +1,5 @@
 import { ClientError } from "@quorate/client";
-import { parseEndpoint, withoutLogin } from "@quorate/client/internal";
+import { parseEndpoint, redactUserinfo } from "@quorate/client/internal";
 import { messageOf } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
@@ -21,7 +21,7 @@ export async function findEndpoints(globals: GlobalValues, world: World): Promis
   if (urls.length === 0) throw new CommandFailure(ExitCode.BadConnection, "etcdclient: no available endpoints");
   const good = urls.filter((url) => isUsable(url, world));
   if (good.length === 0) throw new CommandFailure(ExitCode.Error, deadlineText);
-  return good.map(withoutLogin);
+  return good.map(redactUserinfo);
 }
 
 function isUsable(url: string, world: World): boolean {

@@ -3,7 +3,7 @@ import {
   type DuplexStream,
   type Endpoint,
   parseEndpoint,
-  placeOf,
+  socketAddressOf,
   type ReadStream,
   StatusCode,
   type StreamHandlers,
@@ -99,7 +99,7 @@ function openChannel({ url }: Endpoint, options: TransportOptions, onRead: (byte
   return createCallChannel(
     {
       scheme: isTls ? "https" : "http",
-      authority: authorityOf(placeOf(endpoint)),
+      authority: authorityOf(socketAddressOf(endpoint)),
       userAgent: `quoratectl/${productVersion}`,
       connect: async (signal) => {
         how = { isTls, tls: options.currentTls?.() ?? options.tls };

@@ -1,5 +1,5 @@
 import process from "node:process";
-import { type Endpoint, placeOf } from "@quorate/client/internal";
+import { type Endpoint, socketAddressOf } from "@quorate/client/internal";
 import { clientContext, proxyFor } from "@quorate/common";
 import { serverNameOf } from "@quorate/common/internal";
 import type { ClientTls, DialTarget } from "@quorate/transport/internal";
@@ -8,7 +8,7 @@ import { tlsOptions } from "./trust.js";
 
 /** How an endpoint is reached: its address, its TLS, and the proxy that `HTTPS_PROXY` names for it. */
 export function memberTarget(endpoint: Endpoint, settings: TlsSettings | undefined): DialTarget {
-  const place = placeOf(endpoint);
+  const place = socketAddressOf(endpoint);
   const tls = endpoint.isTls ? clientTls(serverNameOf(place), settings) : undefined;
   return { socketAddress: place, tls, route: { proxy: proxyFor(place, "https", process.env) } };
 }

@@ -1,4 +1,4 @@
-import { withoutLogin } from "@quorate/client/internal";
+import { redactUserinfo } from "@quorate/client/internal";
 import { formatGoDuration } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
@@ -71,6 +71,6 @@ export function debugLines(table: FlagTable, values: ReadonlyMap<string, FlagVal
 }
 
 function debugValue(table: FlagTable, name: string, value: FlagValue | undefined): string {
-  if (Array.isArray(value)) return `[${value.map(withoutLogin).join(",")}]`;
+  if (Array.isArray(value)) return `[${value.map(redactUserinfo).join(",")}]`;
   return table[name]?.kind === "duration" ? formatGoDuration(Number(value)) : String(value);
 }

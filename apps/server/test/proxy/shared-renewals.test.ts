@@ -29,7 +29,7 @@ class Member {
     this.asked.push(LeaseKeepAliveRequest.decode(message).ID);
   }
 
-  proved(): void {}
+  markHealthy(): void {}
 
   restart(why: ClientError): void {
     this.restarts += 1;

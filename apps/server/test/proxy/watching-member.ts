@@ -82,7 +82,7 @@ export class MemberStream implements KeptStream {
     this.start();
   }
 
-  proved(): void {}
+  markHealthy(): void {}
 
   get mayMove(): boolean {
     return this.#hooks.mayMove?.() ?? true;

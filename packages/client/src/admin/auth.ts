@@ -40,8 +40,8 @@ export class Auth {
 
   /** @throws ClientError */
   async status(options: CallOptions = {}): Promise<{ readonly isEnabled: boolean; readonly revision: bigint }> {
-    const answer = await this.#caller.call(rpcs.authStatus, {}, options);
-    return { isEnabled: answer.enabled, revision: answer.authRevision };
+    const response = await this.#caller.call(rpcs.authStatus, {}, options);
+    return { isEnabled: response.enabled, revision: response.authRevision };
   }
 
   /**
@@ -92,8 +92,8 @@ export class Auth {
 
   /** @throws ClientError "etcd/role-not-found" */
   async role(name: string, options: CallOptions = {}): Promise<RolePermission[]> {
-    const answer = await this.#caller.call(rpcs.roleGet, { role: name }, options);
-    return answer.perm.map(({ permType, key, rangeEnd }) => ({
+    const response = await this.#caller.call(rpcs.roleGet, { role: name }, options);
+    return response.perm.map(({ permType, key, rangeEnd }) => ({
       access: accessNames[permType] ?? "read",
       key: new Uint8Array(key),
       rangeEnd: new Uint8Array(rangeEnd),

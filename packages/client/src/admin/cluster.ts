@@ -41,8 +41,8 @@ export class Cluster {
   ): Promise<Membership & { readonly member: ClusterMember }> {
     checkCallOptions(options);
     const request = { peerURLs: [...peerUrls], isLearner: options.isLearner ?? false };
-    const answer = await this.#caller.call(rpcs.memberAdd, request, options);
-    return { ...membershipOf(answer), member: memberOf(answer.member ?? emptyMember) };
+    const response = await this.#caller.call(rpcs.memberAdd, request, options);
+    return { ...membershipOf(response), member: memberOf(response.member ?? emptyMember) };
   }
 
   /** @throws ClientError "etcd/member-not-found" */
@@ -63,8 +63,8 @@ export class Cluster {
 
 const emptyMember: Member = { ID: 0n, name: "", peerURLs: [], clientURLs: [], isLearner: false };
 
-function membershipOf(answer: { header: Parameters<typeof headerOf>[0]["header"]; members: Member[] }): Membership {
-  return { header: headerOf(answer), members: answer.members.map(memberOf) };
+function membershipOf(response: { header: Parameters<typeof headerOf>[0]["header"]; members: Member[] }): Membership {
+  return { header: headerOf(response), members: response.members.map(memberOf) };
 }
 
 function memberOf(member: Member): ClusterMember {

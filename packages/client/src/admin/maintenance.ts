@@ -62,7 +62,7 @@ const alarmNames = new Map<number, AlarmKind>([
 const alarmNumbers = { "no-space": AlarmType.NOSPACE, corrupt: AlarmType.CORRUPT } as const;
 
 /** Work whose length depends on the amount of data: no deadline unless one is given. */
-const patient = { timeoutMs: Number.POSITIVE_INFINITY } as const;
+const noDeadline = { timeoutMs: Number.POSITIVE_INFINITY } as const;
 
 /** etcd's Maintenance service. Most calls concern one member, which the option `endpoint` selects. */
 export class Maintenance {
@@ -74,23 +74,23 @@ export class Maintenance {
 
   /** @throws ClientError */
   async status(options: CallOptions = {}): Promise<MemberStatus> {
-    const answer = await this.#caller.call(rpcs.status, {}, options);
+    const response = await this.#caller.call(rpcs.status, {}, options);
     return {
-      header: headerOf(answer),
-      version: answer.version,
-      storageVersion: answer.storageVersion,
-      dbSizeBytes: answer.dbSize,
-      dbSizeInUseBytes: answer.dbSizeInUse,
-      dbSizeQuotaBytes: answer.dbSizeQuota,
-      leader: answer.leader,
-      raftIndex: answer.raftIndex,
-      raftTerm: answer.raftTerm,
-      raftAppliedIndex: answer.raftAppliedIndex,
-      errors: answer.errors,
-      isLearner: answer.isLearner,
+      header: headerOf(response),
+      version: response.version,
+      storageVersion: response.storageVersion,
+      dbSizeBytes: response.dbSize,
+      dbSizeInUseBytes: response.dbSizeInUse,
+      dbSizeQuotaBytes: response.dbSizeQuota,
+      leader: response.leader,
+      raftIndex: response.raftIndex,
+      raftTerm: response.raftTerm,
+      raftAppliedIndex: response.raftAppliedIndex,
+      errors: response.errors,
+      isLearner: response.isLearner,
       downgrade: {
-        isEnabled: answer.downgradeInfo?.enabled ?? false,
-        targetVersion: answer.downgradeInfo?.targetVersion ?? "",
+        isEnabled: response.downgradeInfo?.enabled ?? false,
+        targetVersion: response.downgradeInfo?.targetVersion ?? "",
       },
     };
   }
@@ -118,22 +118,22 @@ export class Maintenance {
 
   /** Whether the member is ready, by gRPC's health service. etcd says so as long as it runs. @throws ClientError */
   async isServing(options: CallOptions = {}): Promise<boolean> {
-    const answer = await this.#caller
+    const response = await this.#caller
       .call(rpcs.healthCheck, { service: "readiness" }, options)
       .catch((error: unknown) => {
         if (!(error instanceof ClientError) || error.status !== StatusCode.NotFound) throw error;
         // etcd knows only the empty name.
         return this.#caller.call(rpcs.healthCheck, {}, options);
       });
-    return answer.status === HealthCheckResponse_ServingStatus.SERVING;
+    return response.status === HealthCheckResponse_ServingStatus.SERVING;
   }
 
   /** Forgets history below `revision`. @param options `isPhysical`: waits until the space is free. @throws ClientError */
   async compact(revision: bigint, options: CallOptions & { readonly isPhysical?: boolean } = {}): Promise<Header> {
     checkCallOptions(options);
     const physical = options.isPhysical ?? false;
-    const whole = physical ? { ...patient, ...options } : options;
-    return headerOf(await this.#caller.call(rpcs.compact, { revision, physical }, whole));
+    const callOptions = physical ? { ...noDeadline, ...options } : options;
+    return headerOf(await this.#caller.call(rpcs.compact, { revision, physical }, callOptions));
   }
 
   /** @throws ClientError */
@@ -157,20 +157,20 @@ export class Maintenance {
 
   /** Gives unused space back to the file system. @throws ClientError */
   async defragment(options: CallOptions = {}): Promise<void> {
-    await this.#caller.call(rpcs.defragment, {}, { ...patient, ...options });
+    await this.#caller.call(rpcs.defragment, {}, { ...noDeadline, ...options });
   }
 
   /** A digest of the member's whole file, for tests. @throws ClientError */
   async hash(options: CallOptions = {}): Promise<{ readonly header: Header; readonly hash: number }> {
-    const answer = await this.#caller.call(rpcs.hash, {}, { ...patient, ...options });
-    return { header: headerOf(answer), hash: answer.hash };
+    const response = await this.#caller.call(rpcs.hash, {}, { ...noDeadline, ...options });
+    return { header: headerOf(response), hash: response.hash };
   }
 
   /** @param revision 0n: the latest. @throws ClientError */
   async hashKv(revision = 0n, options: CallOptions = {}): Promise<KeysHash> {
-    const answer = await this.#caller.call(rpcs.hashKv, { revision }, { ...patient, ...options });
-    const { hash, compactRevision, hashRevision } = answer;
-    return { header: headerOf(answer), hash, compactRevision, hashRevision };
+    const response = await this.#caller.call(rpcs.hashKv, { revision }, { ...noDeadline, ...options });
+    const { hash, compactRevision, hashRevision } = response;
+    return { header: headerOf(response), hash, compactRevision, hashRevision };
   }
 
   /**
@@ -198,11 +198,11 @@ export class Maintenance {
       enable: DowngradeRequest_DowngradeAction.ENABLE,
       cancel: DowngradeRequest_DowngradeAction.CANCEL,
     }[action];
-    const answer = await this.#caller.call(rpcs.downgrade, { action: number, version }, options);
-    return { header: headerOf(answer), version: answer.version };
+    const response = await this.#caller.call(rpcs.downgrade, { action: number, version }, options);
+    return { header: headerOf(response), version: response.version };
   }
 }
 
-function alarmsOf(answer: { alarms: { memberID: bigint; alarm: number }[] }): Alarm[] {
-  return answer.alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm: alarmNames.get(alarm) ?? alarm }));
+function alarmsOf(response: { alarms: { memberID: bigint; alarm: number }[] }): Alarm[] {
+  return response.alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm: alarmNames.get(alarm) ?? alarm }));
 }

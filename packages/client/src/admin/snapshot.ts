@@ -30,28 +30,29 @@ export async function* readSnapshot(
 ): AsyncGenerator<SnapshotChunk, void, undefined> {
   const message = SnapshotRequest.encode({});
   const hash = createHash("sha256");
-  let isWhole = false;
+  let isDataComplete = false;
   // The digest is the message after the one that reports no remaining bytes.
   for await (const bytes of readStream(caller, { path: streamPaths.snapshot, message, kind: "server" }, options)) {
     const { blob, remainingBytes, version } = SnapshotResponse.decode(bytes);
-    if (isWhole) {
+    if (isDataComplete) {
       checkDigest(hash.digest(), blob);
       yield { bytes: blob, remainingBytes, version, isDigest: true };
       return;
     }
     hash.update(blob);
-    isWhole = remainingBytes === 0n;
+    isDataComplete = remainingBytes === 0n;
     yield { bytes: blob, remainingBytes, version, isDigest: false };
   }
-  throw damaged(isWhole ? "the digest is missing" : "the stream ended before all bytes had come");
+  throw corruptSnapshotError(isDataComplete ? "the digest is missing" : "the stream ended before all bytes had come");
 }
 
 function checkDigest(found: Uint8Array, expected: Uint8Array): void {
-  if (expected.length !== digestBytes) throw damaged(`the digest has ${expected.length} bytes`);
-  if (!found.every((byte, index) => byte === expected[index])) throw damaged("its SHA-256 digest does not match");
+  if (expected.length !== digestBytes) throw corruptSnapshotError(`the digest has ${expected.length} bytes`);
+  if (!found.every((byte, index) => byte === expected[index]))
+    throw corruptSnapshotError("its SHA-256 digest does not match");
 }
 
-function damaged(why: string): ClientError {
+function corruptSnapshotError(why: string): ClientError {
   return new ClientError({
     code: "client/snapshot-damaged",
     message: `the snapshot cannot be used: ${why}`,

@@ -2,12 +2,12 @@ import { abortedError, ClientError } from "../client-error.js";
 import { checkedMs } from "../clock.js";
 import { follow } from "../interrupt.js";
 import type { HeldLease } from "../lease/held-lease.js";
-import { Claim } from "./claim.js";
-import type { LinePorts, Place, WaitingLine } from "./queue.js";
-import { Tenure } from "./tenure.js";
+import { Acquisition } from "./acquisition.js";
+import type { WaitQueuePorts, QueueKey, WaitQueue } from "./wait-queue.js";
+import { Ownership } from "./ownership.js";
 
-type Request = Readonly<{
-  line: WaitingLine;
+type AcquireRequest = Readonly<{
+  waitQueue: WaitQueue;
   /** The caller's lease, or the TTL in seconds of one that is granted for this call alone. */
   lease: HeldLease | { readonly ownTtlSeconds: number };
   signal: AbortSignal | undefined;
@@ -15,20 +15,20 @@ type Request = Readonly<{
   timeoutMessage: string;
   /** Called when another call is ahead. It can throw to give up. */
   beforeWaiting?: (() => void) | undefined;
-  enter(claim: Claim, signal: AbortSignal): Promise<Place>;
+  enter(acquisition: Acquisition, signal: AbortSignal): Promise<QueueKey>;
 }>;
 
-type Acquired = Readonly<{ place: Place; tenure: Tenure; release(): Promise<void> }>;
+type Acquired = Readonly<{ queueKey: QueueKey; ownership: Ownership; release(): Promise<void> }>;
 
 /** Waits to be first in the queue of a lock or an election. A failure releases whatever the call has created. */
-export async function acquire({ caller, leases }: LinePorts, request: Request): Promise<Acquired> {
-  const { line, signal, timeoutMs } = request;
-  const late = new AbortController();
+export async function acquire({ caller, leases }: WaitQueuePorts, request: AcquireRequest): Promise<Acquired> {
+  const { waitQueue, signal, timeoutMs } = request;
+  const timeoutAbort = new AbortController();
   const timer =
     timeoutMs === undefined
       ? undefined
-      : caller.ports.clock.after(checkedMs("timeoutMs", timeoutMs), () => late.abort());
-  const given = follow(signal);
+      : caller.ports.clock.after(checkedMs("timeoutMs", timeoutMs), () => timeoutAbort.abort());
+  const callerSignal = follow(signal);
   try {
     // Once the lock is held, `Tenure` reports a loss of the call's own lease. Before that, the loss fails the wait.
     const lease =
@@ -36,28 +36,30 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
         ? await leases.hold({ ttlSeconds: request.lease.ownTtlSeconds, signal, timeoutMs, onLost: () => {} })
         : request.lease;
     const belongsTo = lease === request.lease ? "caller" : "own";
-    const claim = new Claim(caller, line, lease);
+    const acquisition = new Acquisition(caller, waitQueue, lease);
     // No other call shares this lease, and revoking it deletes the key and fails delayed requests, so no cleanup is
     // needed.
-    if (belongsTo === "own") claim.forget();
-    const leave = () => (belongsTo === "own" ? lease.release() : claim.leave());
+    if (belongsTo === "own") acquisition.detach();
+    const leave = () => (belongsTo === "own" ? lease.release() : acquisition.leave());
     try {
-      const any = AbortSignal.any([lease.quietSignal, late.signal, given.signal]);
-      caller.checkActive(any);
-      if (claim.hasRival) request.beforeWaiting?.();
-      const place = await request.enter(claim, any);
-      const since = await line.waitForTurn(place, any, request.beforeWaiting);
-      caller.checkActive(any);
-      const tenure = new Tenure(line, { ...place, since }, { lease, belongsTo }, () => claim.lost());
+      const anySignal = AbortSignal.any([lease.endedSignal, timeoutAbort.signal, callerSignal.signal]);
+      caller.checkActive(anySignal);
+      if (acquisition.hasOtherAcquisition) request.beforeWaiting?.();
+      const queueKey = await request.enter(acquisition, anySignal);
+      const acquiredRevision = await waitQueue.waitUntilFirst(queueKey, anySignal, request.beforeWaiting);
+      caller.checkActive(anySignal);
+      const ownership = new Ownership(waitQueue, { ...queueKey, acquiredRevision }, { lease, belongsTo }, () =>
+        acquisition.onLost(),
+      );
       const release = () => {
-        tenure.end();
+        ownership.end();
         return leave();
       };
-      return { place, tenure, release };
+      return { queueKey, ownership, release };
     } catch (error) {
       let failure = error;
-      if (lease.quietSignal.aborted) failure = lease.quietSignal.reason;
-      else if (late.signal.aborted)
+      if (lease.endedSignal.aborted) failure = lease.endedSignal.reason;
+      else if (timeoutAbort.signal.aborted)
         failure = new ClientError({ code: "client/deadline", message: request.timeoutMessage });
       else if (signal?.aborted === true) failure = abortedError(signal, {}, false);
       else if (timeoutMs !== undefined) failure = withoutDeadline(error);
@@ -66,7 +68,7 @@ export async function acquire({ caller, leases }: LinePorts, request: Request): 
     }
   } finally {
     timer?.cancel();
-    given.stop();
+    callerSignal.stop();
   }
 }
 

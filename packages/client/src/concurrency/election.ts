@@ -9,7 +9,7 @@ import { checkHeld, type HeldLease } from "../lease/held-lease.js";
 import { prefix } from "../span.js";
 import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
-import { type LinePorts, type Place, WaitingLine } from "./queue.js";
+import { type WaitQueuePorts, type QueueKey, WaitQueue } from "./wait-queue.js";
 
 /** The leadership of an election. Disposing of it resigns. */
 export type Leadership = AsyncDisposable & {
@@ -28,12 +28,12 @@ export type Leadership = AsyncDisposable & {
 
 /** An election by name: of all who campaign, one leads at a time. */
 export class Election {
-  readonly #ports: LinePorts;
-  readonly #line: WaitingLine;
+  readonly #ports: WaitQueuePorts;
+  readonly #waitQueue: WaitQueue;
 
-  constructor(ports: LinePorts, name: Bytes) {
+  constructor(ports: WaitQueuePorts, name: Bytes) {
     this.#ports = ports;
-    this.#line = new WaitingLine(ports, name);
+    this.#waitQueue = new WaitQueue(ports, name);
   }
 
   /**
@@ -51,15 +51,15 @@ export class Election {
     checkHeld(lease);
     const proposal = new Uint8Array(toBytes(value));
     const { tracer } = this.#ports.caller.ports;
-    const { place, tenure, release } = await traced(tracer, "client.campaign", () =>
+    const { queueKey, ownership, release } = await traced(tracer, "client.campaign", () =>
       acquire(this.#ports, {
-        line: this.#line,
+        waitQueue: this.#waitQueue,
         lease,
         signal: options.signal,
         timeoutMs: options.timeoutMs,
         timeoutMessage: "the election was not won in time",
-        enter: async (claim, signal) => {
-          const entered = await claim.enter(proposal, signal);
+        enter: async (acquisition, signal) => {
+          const entered = await acquisition.enter(proposal, signal);
           if (!isEqual(entered.value, proposal)) await this.#proclaim(entered, lease, proposal, { signal });
           return entered;
         },
@@ -68,10 +68,10 @@ export class Election {
     const resign = () => traced(tracer, "client.resign", release);
     return {
       get signal() {
-        return tenure.signal;
+        return ownership.signal;
       },
-      revision: place.createRevision,
-      proclaim: (next, call) => traced(tracer, "client.proclaim", () => this.#proclaim(place, lease, next, call)),
+      revision: queueKey.createRevision,
+      proclaim: (next, call) => traced(tracer, "client.proclaim", () => this.#proclaim(queueKey, lease, next, call)),
       resign,
       [Symbol.asyncDispose]: resign,
     };
@@ -80,7 +80,7 @@ export class Election {
   /** The leader's key and value, or undefined if there is no leader. @throws ClientError */
   async leader(options: CallOptions = {}): Promise<Entry<string, Uint8Array> | undefined> {
     const sort = { by: "create", order: "ascend" } as const;
-    return (await this.#line.space.read(prefix(""), { ...options, sort, limit: 1 })).entries[0];
+    return (await this.#waitQueue.keyspace.read(prefix(""), { ...options, sort, limit: 1 })).entries[0];
   }
 
   /** Yields the leader, and again whenever the leader or its value changes. A slow consumer may miss changes. */
@@ -99,14 +99,14 @@ export class Election {
     const options = { ...given, signal, hasLeader: given.hasLeader ?? true };
     const sort = { by: "create", order: "ascend" } as const;
     try {
-      for (let shown = 0n; ; ) {
-        const now = await this.#line.space.read(prefix(""), { ...options, sort, limit: 1 });
+      for (let lastModRevision = 0n; ; ) {
+        const now = await this.#waitQueue.keyspace.read(prefix(""), { ...options, sort, limit: 1 });
         const [leader] = now.entries;
-        if (leader !== undefined && leader.modRevision !== shown) {
-          shown = leader.modRevision;
+        if (leader !== undefined && leader.modRevision !== lastModRevision) {
+          lastModRevision = leader.modRevision;
           yield leader;
         }
-        await this.#line.waitForEvent(prefix(""), {
+        await this.#waitQueue.waitForEvent(prefix(""), {
           ...options,
           timeoutMs: undefined,
           startRevision: now.header.revision + 1n,
@@ -119,17 +119,17 @@ export class Election {
     }
   }
 
-  async #proclaim(place: Place, lease: HeldLease, value: Bytes, options: CallOptions = {}): Promise<void> {
-    const { op, compare } = this.#line.space;
-    const answer = await commitTxn(
+  async #proclaim(queueKey: QueueKey, lease: HeldLease, value: Bytes, options: CallOptions = {}): Promise<void> {
+    const { op, compare } = this.#waitQueue.keyspace;
+    const response = await commitTxn(
       this.#ports.caller,
       {
-        if: [compare.createRevision(place.key, "=", place.createRevision)],
-        success: [op.put(place.key, toBytes(value), { lease: lease.id })],
+        if: [compare.createRevision(queueKey.key, "=", queueKey.createRevision)],
+        success: [op.put(queueKey.key, toBytes(value), { lease: lease.id })],
       },
       options,
     );
-    if (answer.succeeded) return;
+    if (response.succeeded) return;
     throw new ClientError({
       code: "client/not-leader",
       message: "this lease is no longer a candidate in the election",

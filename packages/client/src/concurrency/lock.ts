@@ -6,8 +6,8 @@ import type { Bytes } from "../codec.js";
 import { checkHeld, type HeldLease } from "../lease/held-lease.js";
 import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
-import { type LinePorts, WaitingLine } from "./queue.js";
-import type { Tenure } from "./tenure.js";
+import { type WaitQueuePorts, WaitQueue } from "./wait-queue.js";
+import type { Ownership } from "./ownership.js";
 
 /** The options of a lock. */
 export type LockOptions = Pick<CallOptions, "signal"> & {
@@ -33,13 +33,13 @@ export class Lock implements AsyncDisposable {
    */
   readonly revision: bigint;
   readonly #release: () => Promise<void>;
-  readonly #tenure: Tenure;
+  readonly #ownership: Ownership;
 
   /** @internal */
-  constructor(place: { key: Uint8Array; revision: bigint }, tenure: Tenure, release: () => Promise<void>) {
-    this.key = place.key;
-    this.revision = place.revision;
-    this.#tenure = tenure;
+  constructor(queueKey: { key: Uint8Array; revision: bigint }, ownership: Ownership, release: () => Promise<void>) {
+    this.key = queueKey.key;
+    this.revision = queueKey.revision;
+    this.#ownership = ownership;
     this.#release = release;
   }
 
@@ -48,7 +48,7 @@ export class Lock implements AsyncDisposable {
    * the `signal` and `onLost` of the given lease, and is otherwise an unhandled rejection.
    */
   get signal(): AbortSignal {
-    return this.#tenure.signal;
+    return this.#ownership.signal;
   }
 
   /** Safe to repeat. @throws ClientError */
@@ -68,7 +68,7 @@ export class Lock implements AsyncDisposable {
  * and with "client/unreachable" if no member responds within the client's timeout.
  */
 export async function acquireLock(
-  ports: LinePorts,
+  ports: WaitQueuePorts,
   name: Bytes,
   options: LockOptions,
   beforeWaiting?: () => void,
@@ -76,33 +76,37 @@ export async function acquireLock(
   checkCallOptions(options);
   if (options.lease !== undefined) checkHeld(options.lease);
   const { signal, timeoutMs, ttlSeconds = 15 } = options;
-  const line = new WaitingLine(ports, name);
-  const shown = typeof name === "string" ? name : new TextDecoder().decode(name);
-  const { place, tenure, release } = await acquire(ports, {
-    line,
+  const waitQueue = new WaitQueue(ports, name);
+  const displayName = typeof name === "string" ? name : new TextDecoder().decode(name);
+  const { queueKey, ownership, release } = await acquire(ports, {
+    waitQueue,
     lease: options.lease ?? { ownTtlSeconds: ttlSeconds },
     signal,
     timeoutMs,
     beforeWaiting,
-    timeoutMessage: `the lock "${shown}" was not free in time`,
-    enter: (claim, ended) => claim.enter(new Uint8Array(0), ended),
+    timeoutMessage: `the lock "${displayName}" was not free in time`,
+    enter: (acquisition, ended) => acquisition.enter(new Uint8Array(0), ended),
   });
   const unlock = () => traced(ports.caller.ports.tracer, "client.unlock", release);
-  return new Lock({ key: line.space.keyBytes(place.key), revision: place.createRevision }, tenure, unlock);
+  return new Lock(
+    { key: waitQueue.keyspace.keyBytes(queueKey.key), revision: queueKey.createRevision },
+    ownership,
+    unlock,
+  );
 }
 
 /** @returns undefined where `acquireLock` would wait for another call. */
 export async function tryLock(
-  ports: LinePorts,
+  ports: WaitQueuePorts,
   name: Bytes,
   options: LockOptions,
   span: Span,
 ): Promise<Lock | undefined> {
   const taken = new ClientError({ code: "client/conflict", message: "the lock is taken" });
-  const giveUp = () => {
+  const throwIfTaken = () => {
     throw taken;
   };
-  const lock = await acquireLock(ports, name, options, giveUp).catch((error) =>
+  const lock = await acquireLock(ports, name, options, throwIfTaken).catch((error) =>
     error === taken ? undefined : Promise.reject(error),
   );
   span.setAttribute("client.acquired", lock !== undefined);

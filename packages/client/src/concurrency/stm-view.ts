@@ -16,9 +16,9 @@ import { rpcs } from "../rpc.js";
  */
 export interface StmView {
   /** Sees what this run has written. Each call returns its own copy. @throws ClientError */
-  get<K, V>(space: Keyspace<K, V>, key: K): Promise<V | undefined>;
-  put<K, V>(space: Keyspace<K, V>, key: K, value: V, options?: { readonly lease?: bigint }): void;
-  delete<K, V>(space: Keyspace<K, V>, key: K): void;
+  get<K, V>(keyspace: Keyspace<K, V>, key: K): Promise<V | undefined>;
+  put<K, V>(keyspace: Keyspace<K, V>, key: K, value: V, options?: { readonly lease?: bigint }): void;
+  delete<K, V>(keyspace: Keyspace<K, V>, key: K): void;
 }
 
 const compare = new Comparisons({ key: bytes, value: bytes });
@@ -31,7 +31,7 @@ export class View implements StmView {
   readonly #caller: Caller;
   readonly #options: () => CallOptions;
   /** The first read, which determines the revision. Reads that start meanwhile wait for it. Never rejects. */
-  #first: Promise<unknown> | undefined;
+  #firstRead: Promise<unknown> | undefined;
   #revision: bigint | undefined;
   #pendingReads = 0;
   #isFinished = false;
@@ -41,11 +41,11 @@ export class View implements StmView {
     this.#options = options;
   }
 
-  async get<K, V>(space: Keyspace<K, V>, key: K): Promise<V | undefined> {
-    const encoded = this.#keyOf(space, key);
-    const written = this.#writes.get(nameOf(encoded))?.request.request;
+  async get<K, V>(keyspace: Keyspace<K, V>, key: K): Promise<V | undefined> {
+    const encoded = this.#keyOf(keyspace, key);
+    const written = this.#writes.get(mapKeyOf(encoded))?.request.request;
     // A codec may return a view of its input, which the caller may then change.
-    const decode = (value: Uint8Array) => decodeValue({ key: encoded, value: new Uint8Array(value) }, space.codecs);
+    const decode = (value: Uint8Array) => decodeValue({ key: encoded, value: new Uint8Array(value) }, keyspace.codecs);
     if (written !== undefined) return written.kind === "requestPut" ? decode(written.value.value) : undefined;
     this.#pendingReads += 1;
     try {
@@ -56,12 +56,12 @@ export class View implements StmView {
     }
   }
 
-  put<K, V>(space: Keyspace<K, V>, key: K, value: V, options: { readonly lease?: bigint } = {}): void {
-    this.#writes.set(nameOf(this.#keyOf(space, key)), space.op.put(key, value, options));
+  put<K, V>(keyspace: Keyspace<K, V>, key: K, value: V, options: { readonly lease?: bigint } = {}): void {
+    this.#writes.set(mapKeyOf(this.#keyOf(keyspace, key)), keyspace.op.put(key, value, options));
   }
 
-  delete<K, V>(space: Keyspace<K, V>, key: K): void {
-    this.#writes.set(nameOf(this.#keyOf(space, key)), space.op.delete(key));
+  delete<K, V>(keyspace: Keyspace<K, V>, key: K): void {
+    this.#writes.set(mapKeyOf(this.#keyOf(keyspace, key)), keyspace.op.delete(key));
   }
 
   /**
@@ -78,29 +78,29 @@ export class View implements StmView {
     return { conditions, operations: [...this.#writes.values()] };
   }
 
-  #keyOf<K, V>(space: Keyspace<K, V>, key: K): Uint8Array {
+  #keyOf<K, V>(keyspace: Keyspace<K, V>, key: K): Uint8Array {
     if (this.#isFinished)
       throw notAwaited("this call is not part of the transaction: its function has already returned");
-    return space.keyBytes(key);
+    return keyspace.keyBytes(key);
   }
 
   async #read(key: Uint8Array): Promise<KeyValue> {
-    while (this.#first !== undefined) await this.#first;
-    const known = this.#reads.get(nameOf(key));
+    while (this.#firstRead !== undefined) await this.#firstRead;
+    const known = this.#reads.get(mapKeyOf(key));
     if (known !== undefined) return known;
     const reading = this.#caller.call(rpcs.range, { key, revision: this.#revision ?? 0n }, this.#options());
     if (this.#revision === undefined) {
-      const fix = (revision?: bigint) => {
+      const setRevision = (revision?: bigint) => {
         this.#revision = revision;
-        this.#first = undefined;
+        this.#firstRead = undefined;
       };
-      this.#first = reading.then(
-        (response) => fix(headerOf(response).revision),
-        () => fix(),
+      this.#firstRead = reading.then(
+        (response) => setRevision(headerOf(response).revision),
+        () => setRevision(),
       );
     }
     const record = (await reading).kvs[0] ?? KeyValue.create({ key });
-    this.#reads.set(nameOf(key), record);
+    this.#reads.set(mapKeyOf(key), record);
     return record;
   }
 }
@@ -110,6 +110,6 @@ function notAwaited(problem: string): ClientError {
   return new ClientError({ code: "client/not-awaited", message });
 }
 
-function nameOf(key: Uint8Array): string {
+function mapKeyOf(key: Uint8Array): string {
   return Buffer.from(key).toString("latin1");
 }

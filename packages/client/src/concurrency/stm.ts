@@ -44,7 +44,7 @@ export async function runStm<T>(
   const { clock, random } = caller.ports;
   const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
   /** The options of the next request. @throws ClientError if the transaction must end instead. */
-  const remaining = (): CallOptions => {
+  const nextCallOptions = (): CallOptions => {
     caller.checkActive(options.signal);
     if (options.timeoutMs === undefined) return options;
     const timeoutMs = deadlineMs - clock.nowMs();
@@ -60,7 +60,7 @@ export async function runStm<T>(
     for (;;) {
       await caller.pause(deadlineMs - clock.nowMs(), options.signal, settled.signal);
       if (settled.signal.aborted) return running;
-      remaining(); // Throws, unless the timer fired early.
+      nextCallOptions(); // Throws, unless the timer fired early.
     }
   };
   let startMs = clock.nowMs();
@@ -73,7 +73,7 @@ export async function runStm<T>(
     }
     caller.checkActive(options.signal);
     span.setAttribute("client.runs", run);
-    const view = new View(caller, remaining);
+    const view = new View(caller, nextCallOptions);
     let result: T;
     try {
       result = await runBlock(view);
@@ -87,18 +87,18 @@ export async function runStm<T>(
     const { conditions, operations } = view.finish();
     if (operations.length === 0) return result; // reads of one revision are consistent by themselves
     const { lock } = options;
-    const held = lock === undefined ? [] : [keys.compare.createRevision(lock.key, "=", lock.revision)];
-    const look = lock === undefined ? [] : [keys.op.get(lock.key, { keysOnly: true })];
-    const txn = { if: [...held, ...conditions], success: operations, failure: look };
+    const lockConditions = lock === undefined ? [] : [keys.compare.createRevision(lock.key, "=", lock.revision)];
+    const readLockKey = lock === undefined ? [] : [keys.op.get(lock.key, { keysOnly: true })];
+    const txn = { if: [...lockConditions, ...conditions], success: operations, failure: readLockKey };
     let uncertain = 0;
-    const answer = await commitTxn(caller, txn, { ...remaining(), onUncertain: () => uncertain++ });
-    if (answer.succeeded) return result;
+    const response = await commitTxn(caller, txn, { ...nextCallOptions(), onUncertain: () => uncertain++ });
+    if (response.succeeded) return result;
     if (uncertain > 0) {
       // With `retryWrites: "always"`, another run could apply the transaction twice.
       const message = "the commit was retried and conflicted, possibly with its own first attempt";
       throw new ClientError({ code: "client/conflict", message, mayHaveRun: true });
     }
-    if (lock !== undefined && answer.results[0]?.createRevision !== lock.revision) throw lockLost(lock.key);
+    if (lock !== undefined && response.results[0]?.createRevision !== lock.revision) throw lockLost(lock.key);
   }
   const message = `the transaction conflicted with concurrent writes ${runsMax} times in a row`;
   throw new ClientError({ code: "client/conflict", message });

@@ -9,7 +9,7 @@ import {
   systemCaCertificates,
 } from "@quorate/common/internal";
 import { ClientError } from "../client-error.js";
-import { type Endpoint, placeOf } from "../endpoint.js";
+import { type Endpoint, socketAddressOf } from "../endpoint.js";
 
 /** Certificates in PEM form: the text itself, its bytes, or a file to read it from. */
 export type Pem = string | Uint8Array | { readonly file: string };
@@ -62,7 +62,7 @@ export function channelTls(endpoint: Endpoint, tls: TlsOptions | undefined): Cha
     return {
       ...clientContext({ ...material, ...(ca === undefined ? {} : { ca }) }),
       verifiesServer: isVerified,
-      serverName: tls?.serverName ?? serverNameOf(placeOf(endpoint)),
+      serverName: tls?.serverName ?? serverNameOf(socketAddressOf(endpoint)),
       cert: material.cert,
     };
   } catch (error) {
@@ -101,7 +101,7 @@ export function channelOptions(
     "grpc.max_reconnect_backoff_ms": 2_000,
     // Proxies are chosen by Go's rules, not by those of grpc-js.
     "grpc.enable_http_proxy": 0,
-    "grpc.default_authority": (endpoint.isTls ? tls?.serverName : undefined) ?? authorityOf(placeOf(endpoint)),
+    "grpc.default_authority": (endpoint.isTls ? tls?.serverName : undefined) ?? authorityOf(socketAddressOf(endpoint)),
     ...(pings === undefined
       ? {}
       : {

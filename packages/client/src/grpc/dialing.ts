@@ -15,29 +15,29 @@ import type { SocketSignals } from "./socket-signals.js";
 // proxies, IPv6 zones, abstract sockets and Go's verification of certificates. It uses grpc-js's experimental interfaces, so the dependency's version is exact.
 
 /** A proxy that has not opened a tunnel in this time is asked again; gRPC's usual limit for a connection. */
-const tunnelMs = 20_000;
+const tunnelTimeoutMs = 20_000;
 const closableScheme = "quorate";
 /** The channel option with the channel's `SocketSignals`. */
-export const closedOption = "quorate.closed";
+export const socketSignalsOption = "quorate.closed";
 
 /** The grpc-js target for an address. */
-export function dialTarget(place: SocketPlace): string {
-  experimental.registerResolver(closableScheme, ClosableAddresses);
-  return `${closableScheme}:${innerTarget(place)}`;
+export function dialTarget(socketAddress: SocketPlace): string {
+  experimental.registerResolver(closableScheme, AbortableResolver);
+  return `${closableScheme}:${innerTarget(socketAddress)}`;
 }
 
-function innerTarget(place: SocketPlace): string {
-  if ("path" in place) return `unix:${place.path.replace(/^@/, "\0")}`;
-  return `dns:${joinHostPort(place.host, place.port)}`;
+function innerTarget(socketAddress: SocketPlace): string {
+  if ("path" in socketAddress) return `unix:${socketAddress.path.replace(/^@/, "\0")}`;
+  return `dns:${joinHostPort(socketAddress.host, socketAddress.port)}`;
 }
 
 /** Credentials that prepare each socket, open a tunnel on it where it leads to a proxy, and make the TLS handshake. */
 export class DialingCredentials extends ChannelCredentials {
-  readonly #secure: { place: SocketPlace; tls: () => ClientTls } | undefined;
+  readonly #secure: { socketAddress: SocketPlace; tls: () => ClientTls } | undefined;
   readonly #tunnel: { proxy: HttpProxy; server: HostPort } | undefined;
 
   constructor(
-    secure: { place: SocketPlace; tls: () => ClientTls } | undefined,
+    secure: { socketAddress: SocketPlace; tls: () => ClientTls } | undefined,
     tunnel: { proxy: HttpProxy; server: HostPort } | undefined,
   ) {
     super();
@@ -64,8 +64,8 @@ export class DialingCredentials extends ChannelCredentials {
       connect: async (socket) => {
         const plain = await this.#prepare(socket, closed.signal);
         if (this.#secure === undefined) return inner.connect(plain);
-        const { place, tls } = this.#secure;
-        return { socket: await connectTls(plain, { place, tls: tls() }, closed.signal), secure: true };
+        const { socketAddress, tls } = this.#secure;
+        return { socket: await connectTls(plain, { place: socketAddress, tls: tls() }, closed.signal), secure: true };
       },
       // A subchannel that was destroyed during its backoff still makes its next attempt.
       waitForReady: async () => closed.signal.throwIfAborted(),
@@ -82,10 +82,10 @@ export class DialingCredentials extends ChannelCredentials {
     socket.on("error", () => {});
     socket.setKeepAlive(true, tcpKeepAliveMs);
     if (this.#tunnel === undefined) return socket;
-    const late = new AbortController();
-    const timer = setTimeout(() => late.abort(), tunnelMs);
+    const timeoutAbort = new AbortController();
+    const timer = setTimeout(() => timeoutAbort.abort(), tunnelTimeoutMs);
     try {
-      return await openTunnel(socket, this.#tunnel, AbortSignal.any([closed, late.signal]));
+      return await openTunnel(socket, this.#tunnel, AbortSignal.any([closed, timeoutAbort.signal]));
     } finally {
       clearTimeout(timer);
     }
@@ -96,11 +96,11 @@ export class DialingCredentials extends ChannelCredentials {
  * Adds a signal to each resolved address, which grpc-js passes to `net.connect`. Closing
  * a channel would otherwise leave the sockets that are still connecting, or whose server is silent.
  */
-class ClosableAddresses implements experimental.Resolver {
+class AbortableResolver implements experimental.Resolver {
   readonly #inner: experimental.Resolver;
 
   constructor(target: experimental.GrpcUri, listener: experimental.ResolverListener, options: ChannelOptions) {
-    const sockets: SocketSignals = options[closedOption];
+    const sockets: SocketSignals = options[socketSignalsOption];
     const withSignal = ({ addresses }: experimental.Endpoint) => ({
       addresses: addresses.map((one) => ({
         ...one,

@@ -11,7 +11,7 @@ import {
 import { proxyFor } from "@quorate/common";
 import { reloading, whyClientCertificateFails } from "@quorate/common/internal";
 import { systemClock } from "../clock.js";
-import { type Endpoint, placeOf } from "../endpoint.js";
+import { type Endpoint, socketAddressOf } from "../endpoint.js";
 import type {
   CallFailure,
   CallSettings,
@@ -28,7 +28,7 @@ import {
   type KeepAlivePings,
   type TlsOptions,
 } from "./channel-options.js";
-import { closedOption, DialingCredentials, dialTarget } from "./dialing.js";
+import { socketSignalsOption, DialingCredentials, dialTarget } from "./dialing.js";
 import { SocketSignals } from "./socket-signals.js";
 
 const toBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -37,7 +37,7 @@ const closedFailure: CallFailure = {
   message: "the connection was closed by this client",
   wasSent: false,
 };
-const asIs = (bytes: Buffer): Uint8Array => bytes;
+const identity = (bytes: Buffer): Uint8Array => bytes;
 
 /** The transport of Node: gRPC over HTTP/2 by `@grpc/grpc-js`, one connection to one endpoint, opened by the first call. */
 export function createGrpcTransport(
@@ -51,9 +51,9 @@ export function createGrpcTransport(
     readonly connectTimeoutMs: number;
   },
 ): Transport {
-  const place = placeOf(endpoint);
-  const proxy = proxyFor(place, "https", process.env);
-  const tunnel = proxy === undefined || "path" in place ? undefined : { proxy, server: place };
+  const socketAddress = socketAddressOf(endpoint);
+  const proxy = proxyFor(socketAddress, "https", process.env);
+  const tunnel = proxy === undefined || "path" in socketAddress ? undefined : { proxy, server: socketAddress };
   const tls = reloading(() => channelTls(endpoint, options.currentTls?.() ?? options.tls), systemClock.nowMs);
   let certificate = tls()?.cert;
   const forHandshake = (): ChannelTls => {
@@ -61,11 +61,11 @@ export function createGrpcTransport(
     certificate = current.cert;
     return current;
   };
-  const secure = endpoint.isTls ? { place, tls: forHandshake } : undefined;
+  const secure = endpoint.isTls ? { socketAddress, tls: forHandshake } : undefined;
   const sockets = new SocketSignals();
-  const client = new Client(dialTarget(proxy ?? place), new DialingCredentials(secure, tunnel), {
+  const client = new Client(dialTarget(proxy ?? socketAddress), new DialingCredentials(secure, tunnel), {
     ...channelOptions(endpoint, options.tls, options.pings),
-    [closedOption]: sockets,
+    [socketSignalsOption]: sockets,
   });
   return new GrpcTransport(client, sockets, options.connectTimeoutMs, () => certificate);
 }
@@ -77,7 +77,7 @@ class GrpcTransport implements Transport {
   readonly #connectTimeoutMs: number;
   readonly #certificate: () => string | undefined;
   /** Open calls and streams: closing a channel leaves them running. */
-  readonly #open = new Set<{ cancel(): void }>();
+  readonly #openCalls = new Set<{ cancel(): void }>();
   #isClosed = false;
 
   constructor(client: Client, sockets: SocketSignals, connectTimeoutMs: number, certificate: () => string | undefined) {
@@ -96,8 +96,8 @@ class GrpcTransport implements Transport {
       if (failure !== undefined) return { kind: "failed", failure };
       if (this.#isClosed) return { kind: "failed", failure: closedFailure };
     }
-    const leftMs = settings.timeoutMs === undefined ? undefined : settings.timeoutMs - (Date.now() - startMs);
-    return this.#unary(path, message, { ...settings, timeoutMs: leftMs });
+    const remainingMs = settings.timeoutMs === undefined ? undefined : settings.timeoutMs - (Date.now() - startMs);
+    return this.#unary(path, message, { ...settings, timeoutMs: remainingMs });
   }
 
   serverStream(path: string, message: Uint8Array, settings: CallSettings, handlers: StreamHandlers): ReadStream {
@@ -105,7 +105,7 @@ class GrpcTransport implements Transport {
     const call = this.#client.makeServerStreamRequest(
       path,
       toBuffer,
-      asIs,
+      identity,
       message,
       toMetadata(settings),
       toDeadline(settings),
@@ -118,7 +118,7 @@ class GrpcTransport implements Transport {
     const call: ClientDuplexStream<Uint8Array, Uint8Array> = this.#client.makeBidiStreamRequest(
       path,
       toBuffer,
-      asIs,
+      identity,
       toMetadata(settings),
       toDeadline(settings),
     );
@@ -134,7 +134,7 @@ class GrpcTransport implements Transport {
 
   close(): void {
     this.#isClosed = true;
-    for (const call of this.#open) call.cancel();
+    for (const call of this.#openCalls) call.cancel();
     this.#client.close();
     this.#sockets.abort();
   }
@@ -146,18 +146,22 @@ class GrpcTransport implements Transport {
       const call = this.#client.makeUnaryRequest(
         path,
         toBuffer,
-        asIs,
+        identity,
         message,
         toMetadata(settings),
         toDeadline(settings),
-        (error, answer) => {
-          this.#open.delete(call);
+        (error, response) => {
+          this.#openCalls.delete(call);
           signal?.removeEventListener("abort", abort);
-          if (answer !== undefined && error === null) resolve({ kind: "answer", message: answer });
-          else resolve({ kind: "failed", failure: this.#explained(toFailure(error, call.getPeer(), this.#target)) });
+          if (response !== undefined && error === null) resolve({ kind: "answer", message: response });
+          else
+            resolve({
+              kind: "failed",
+              failure: this.#withCertificateHint(toFailure(error, call.getPeer(), this.#target)),
+            });
         },
       );
-      this.#open.add(call);
+      this.#openCalls.add(call);
       if (signal?.aborted === true) abort();
       else signal?.addEventListener("abort", abort);
     });
@@ -179,46 +183,48 @@ class GrpcTransport implements Transport {
         if (waitMs === timeoutMs) unsent(grpcStatus.DEADLINE_EXCEEDED, "no connection before the deadline");
         else unsent(grpcStatus.UNAVAILABLE, `no connection within ${waitMs} ms`);
       });
-      let isOver = false;
+      let isEnded = false;
       function finish(failure: CallFailure | undefined): void {
-        if (isOver) return;
-        isOver = true;
+        if (isEnded) return;
+        isEnded = true;
         timer.cancel();
         signal?.removeEventListener("abort", abort);
         resolve(failure);
       }
-      function look(): void {
-        if (isOver) return;
+      function checkState(): void {
+        if (isEnded) return;
         const state = channel.getConnectivityState(false);
         // Asking a closed channel to connect would revive it.
         if (state === connectivityState.IDLE) channel.getConnectivityState(true);
         if (state === connectivityState.IDLE || state === connectivityState.CONNECTING) {
-          channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, look);
+          channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, checkState);
         } else finish(undefined);
       }
       if (signal?.aborted === true) return abort();
       signal?.addEventListener("abort", abort, { once: true });
-      look();
+      checkState();
     });
   }
 
   #read(call: ClientReadableStream<Uint8Array>, settings: CallSettings, handlers: StreamHandlers): ReadStream {
     const { signal } = settings;
     const abort = () => call.cancel();
-    let isOver = false;
+    let isEnded = false;
     const end = (failure: CallFailure | undefined) => {
-      if (isOver) return;
-      isOver = true;
-      this.#open.delete(call);
+      if (isEnded) return;
+      isEnded = true;
+      this.#openCalls.delete(call);
       signal?.removeEventListener("abort", abort);
       handlers.onEnd(failure);
     };
-    this.#open.add(call);
+    this.#openCalls.add(call);
     call.on("data", (message: Uint8Array) => {
-      if (!isOver) handlers.onMessage(message);
+      if (!isEnded) handlers.onMessage(message);
     });
     // Messages that are still buffered when an error arrives are dropped, as if the stream had broken a moment earlier.
-    call.on("error", (error: ServiceError) => end(this.#explained(toFailure(error, call.getPeer(), this.#target))));
+    call.on("error", (error: ServiceError) =>
+      end(this.#withCertificateHint(toFailure(error, call.getPeer(), this.#target))),
+    );
     call.on("end", () => end(undefined));
     if (signal?.aborted === true) abort();
     else signal?.addEventListener("abort", abort, { once: true });
@@ -226,7 +232,7 @@ class GrpcTransport implements Transport {
   }
 
   /** A member that refuses the client's certificate may close the connection without a reason. */
-  #explained(failure: CallFailure): CallFailure {
+  #withCertificateHint(failure: CallFailure): CallFailure {
     const isUnconnected = failure.status === grpcStatus.UNAVAILABLE && !failure.wasSent;
     const certificate = this.#certificate();
     const problem = isUnconnected && certificate && whyClientCertificateFails(certificate, Date.now());
@@ -261,6 +267,6 @@ function toFailure(error: ServiceError | null, peer: string, target: string): Ca
 /** A stream that fails because the channel is closed. grpc-js would throw instead. */
 function closedStream(handlers: StreamHandlers): DuplexStream {
   queueMicrotask(() => handlers.onEnd(closedFailure));
-  const nothing = () => {};
-  return { pause: nothing, resume: nothing, cancel: nothing, send: nothing, endSending: nothing };
+  const noop = () => {};
+  return { pause: noop, resume: noop, cancel: noop, send: noop, endSending: noop };
 }

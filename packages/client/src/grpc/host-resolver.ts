@@ -13,7 +13,7 @@ export class HostResolver implements experimental.Resolver {
   readonly #port: number;
   readonly #listener: experimental.ResolverListener;
   /** Set during a lookup and the pause after it. It stays set for an IP address, which needs no further lookup. */
-  #round: { isRepeated: boolean; timer?: NodeJS.Timeout } | undefined;
+  #currentLookup: { needsRepeat: boolean; timer?: NodeJS.Timeout } | undefined;
 
   constructor({ path }: experimental.GrpcUri, listener: experimental.ResolverListener) {
     const { host = "", port } = splitHostPort(path) ?? {};
@@ -23,27 +23,27 @@ export class HostResolver implements experimental.Resolver {
   }
 
   updateResolution(): void {
-    if (this.#round === undefined) void this.#resolve();
-    else this.#round.isRepeated = true;
+    if (this.#currentLookup === undefined) void this.#resolve();
+    else this.#currentLookup.needsRepeat = true;
   }
 
   destroy(): void {
-    clearTimeout(this.#round?.timer);
-    this.#round = undefined;
+    clearTimeout(this.#currentLookup?.timer);
+    this.#currentLookup = undefined;
   }
 
   async #resolve(): Promise<void> {
-    this.#round = { isRepeated: false };
-    const round = this.#round;
+    this.#currentLookup = { needsRepeat: false };
+    const lookup = this.#currentLookup;
     const found = await this.#lookUp();
-    if (this.#round !== round) return;
+    if (this.#currentLookup !== lookup) return;
     if (canonicalAddress(this.#host) === undefined) {
-      round.timer = setTimeout(() => {
-        this.#round = undefined;
-        if (round.isRepeated) void this.#resolve();
+      lookup.timer = setTimeout(() => {
+        this.#currentLookup = undefined;
+        if (lookup.needsRepeat) void this.#resolve();
       }, lookupGapMs).unref();
     }
-    round.isRepeated = !found.ok;
+    lookup.needsRepeat = !found.ok;
     this.#listener(found, {}, null, "");
   }
 

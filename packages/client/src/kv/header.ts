@@ -10,8 +10,8 @@ export type Header = {
 };
 
 /** The header of a response. */
-export function headerOf(answer: { header: ResponseHeader | undefined }): Header {
-  const header = answer.header;
+export function headerOf(response: { header: ResponseHeader | undefined }): Header {
+  const header = response.header;
   if (header === undefined) return { clusterId: 0n, memberId: 0n, revision: 0n, raftTerm: 0n };
   const { clusterId, memberId, revision, raftTerm } = header;
   return { clusterId, memberId, revision, raftTerm };

@@ -154,19 +154,19 @@ export function deleteRequest<K, V>(
   return DeleteRangeRequest.create({ ...wireRange(target, codecs.key), prevKv: options.previous ?? false });
 }
 
-export function readResult<K, V>(answer: RangeResponse, codecs: Codecs<K, V>): ReadResult<K, V> {
-  const entries = answer.kvs.map((record) => entryOf(record, codecs));
-  return { header: headerOf(answer), entries, count: answer.count, more: answer.more };
+export function readResult<K, V>(response: RangeResponse, codecs: Codecs<K, V>): ReadResult<K, V> {
+  const entries = response.kvs.map((record) => entryOf(record, codecs));
+  return { header: headerOf(response), entries, count: response.count, more: response.more };
 }
 
-export function putResult<K, V>(answer: PutResponse, codecs: Codecs<K, V>): PutResult<K, V> {
-  const previous = afterWrite(() => answer.prevKv && entryOf(answer.prevKv, codecs));
-  return { header: headerOf(answer), previous };
+export function putResult<K, V>(response: PutResponse, codecs: Codecs<K, V>): PutResult<K, V> {
+  const previous = afterWrite(() => response.prevKv && entryOf(response.prevKv, codecs));
+  return { header: headerOf(response), previous };
 }
 
-export function deleteResult<K, V>(answer: DeleteRangeResponse, codecs: Codecs<K, V>): DeleteResult<K, V> {
-  const previous = afterWrite(() => answer.prevKvs.map((record) => entryOf(record, codecs)));
-  return { header: headerOf(answer), deleted: answer.deleted, previous };
+export function deleteResult<K, V>(response: DeleteRangeResponse, codecs: Codecs<K, V>): DeleteResult<K, V> {
+  const previous = afterWrite(() => response.prevKvs.map((record) => entryOf(record, codecs)));
+  return { header: headerOf(response), deleted: response.deleted, previous };
 }
 
 /** The steps that transactions are made of, for keys and values of one kind. */
@@ -190,7 +190,7 @@ export class Operations<K, V> {
       isRead: true,
       request: { request: { kind: "requestRange", value } },
       read: ({ response }) => {
-        if (response?.kind !== "responseRange") throw strangeResponse();
+        if (response?.kind !== "responseRange") throw mismatchedResponseError();
         return readResult(response.value, codecsFor(value, this.#codecs));
       },
     };
@@ -211,7 +211,7 @@ export class Operations<K, V> {
       isRead: false,
       request: { request: { kind: "requestDeleteRange", value } },
       read: ({ response }) => {
-        if (response?.kind !== "responseDeleteRange") throw strangeResponse();
+        if (response?.kind !== "responseDeleteRange") throw mismatchedResponseError();
         return deleteResult(response.value, this.#codecs);
       },
     };
@@ -222,7 +222,7 @@ export class Operations<K, V> {
       isRead: false,
       request: { request: { kind: "requestPut", value } },
       read: ({ response }) => {
-        if (response?.kind !== "responsePut") throw strangeResponse();
+        if (response?.kind !== "responsePut") throw mismatchedResponseError();
         return putResult(response.value, this.#codecs);
       },
     };
@@ -230,7 +230,7 @@ export class Operations<K, V> {
 }
 
 /** The error for a response that does not match its request, which may have been executed. */
-export function strangeResponse(): ClientError {
+export function mismatchedResponseError(): ClientError {
   return new ClientError({
     code: "client/bad-answer",
     message: "a result of the transaction does not fit its operation",

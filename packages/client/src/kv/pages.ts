@@ -43,13 +43,13 @@ export async function* readPages<K, V>(
   const request = rangeRequest(target, { ...options, limit: options.pageSize ?? 1_000 }, codecs);
   const decoders = codecsFor(request, codecs);
   for (;;) {
-    const answer = await caller.call(rpcs.range, request, options);
-    const header = headerOf(answer);
+    const response = await caller.call(rpcs.range, request, options);
+    const header = headerOf(response);
     if (request.revision <= 0n) request.revision = header.revision;
-    const entries = answer.kvs.map((record) => entryOf(record, decoders));
-    yield { header, revision: request.revision, entries, remaining: answer.count };
-    const last = answer.kvs.at(-1);
-    if (!answer.more || last === undefined) return;
+    const entries = response.kvs.map((record) => entryOf(record, decoders));
+    yield { header, revision: request.revision, entries, remaining: response.count };
+    const last = response.kvs.at(-1);
+    if (!response.more || last === undefined) return;
     request.key = keyAfter(last.key);
   }
 }

@@ -8,7 +8,7 @@ import { rpcs } from "../rpc.js";
 import type { Comparison } from "./comparison.js";
 import { afterWrite } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
-import { type Operation, strangeResponse } from "./operation.js";
+import { type Operation, mismatchedResponseError } from "./operation.js";
 
 /** The results of a list of operations, each in its place with its own type. */
 export type ResultsOf<Ops extends readonly Operation<unknown>[]> = {
@@ -37,8 +37,8 @@ export async function commitTxn<
 >(caller: Caller, txn: Txn<Success, Failure>, options: InternalCallOptions = {}): Promise<TxnResult<Success, Failure>> {
   const sent = checkedCopy(txn);
   const isRead = isReadOnly(txn);
-  const answer = await caller.call(isRead ? rpcs.readTxn : rpcs.txn, requestOf(txn), options);
-  return isRead ? resultOf(answer, sent) : afterWrite(() => resultOf(answer, sent));
+  const response = await caller.call(isRead ? rpcs.readTxn : rpcs.txn, requestOf(txn), options);
+  return isRead ? resultOf(response, sent) : afterWrite(() => resultOf(response, sent));
 }
 
 /** A transaction as a step of another. Its conditions are judged on the state before the outer one. */
@@ -51,7 +51,7 @@ export function nested<
     isRead: isReadOnly(txn),
     request: { request: { kind: "requestTxn", value: requestOf(txn) } },
     read: ({ response }) => {
-      if (response?.kind !== "responseTxn") throw strangeResponse();
+      if (response?.kind !== "responseTxn") throw mismatchedResponseError();
       return resultOf(response.value, sent);
     },
   };
@@ -101,11 +101,14 @@ function requestOf(txn: AnyTxn): TxnRequest {
 }
 
 function resultOf<Success extends readonly Operation<unknown>[], Failure extends readonly Operation<unknown>[]>(
-  answer: TxnResponse,
+  response: TxnResponse,
   txn: Txn<Success, Failure>,
 ): TxnResult<Success, Failure> {
-  const taken: readonly Operation<unknown>[] = (answer.succeeded ? txn.success : txn.failure) ?? [];
-  if (taken.length !== answer.responses.length) throw strangeResponse();
-  const results = taken.map((operation, index) => operation.read(answer.responses[index] as ResponseOp));
-  return { succeeded: answer.succeeded, header: headerOf(answer), results } as unknown as TxnResult<Success, Failure>;
+  const taken: readonly Operation<unknown>[] = (response.succeeded ? txn.success : txn.failure) ?? [];
+  if (taken.length !== response.responses.length) throw mismatchedResponseError();
+  const results = taken.map((operation, index) => operation.read(response.responses[index] as ResponseOp));
+  return { succeeded: response.succeeded, header: headerOf(response), results } as unknown as TxnResult<
+    Success,
+    Failure
+  >;
 }

@@ -6,10 +6,10 @@ import { ClientError } from "../client-error.js";
 /** The operations that a `HeldLease` delegates to its client. */
 export type HeldLeaseActions = {
   /** Ends the renewals. */
-  readonly forget: () => void;
+  readonly stopRenewing: () => void;
   readonly revoke: (options: CallOptions | undefined) => Promise<unknown>;
   /** Shared by all leases of a client, because several objects can stand for one lease. */
-  readonly claimedKeys?: Map<string, Set<unknown>>;
+  readonly ownerKeys?: Map<string, Set<unknown>>;
   readonly renewals?: () => AbortSignal | undefined;
 };
 
@@ -23,14 +23,14 @@ export class HeldLease implements AsyncDisposable {
   /** As it was granted. */
   readonly ttlSeconds: number;
   /** @internal The keys that calls of `lock` and `campaign` are using, each with its queue of calls. */
-  readonly claimedKeys: Map<string, Set<unknown>>;
+  readonly ownerKeys: Map<string, Set<unknown>>;
   readonly #ended = new AbortController();
   readonly #actions: HeldLeaseActions;
   readonly #onLost: ((error: ClientError) => void) | undefined;
   readonly #controller = new AbortController();
-  #isWatched = false;
+  #isSignalObserved = false;
   #isGivenUp = false;
-  #isOver = false;
+  #isEnded = false;
 
   constructor(
     lease: { readonly id: bigint; readonly ttlSeconds: number },
@@ -40,18 +40,18 @@ export class HeldLease implements AsyncDisposable {
     this.id = lease.id;
     this.ttlSeconds = lease.ttlSeconds;
     this.#actions = actions;
-    this.claimedKeys = actions.claimedKeys ?? new Map();
+    this.ownerKeys = actions.ownerKeys ?? new Map();
     this.#onLost = onLost;
   }
 
   /** Aborted when the lease is lost, with the error as its reason. Pass it to whatever must not outlive the lease. */
   get signal(): AbortSignal {
-    this.#isWatched = true;
+    this.#isSignalObserved = true;
     return this.#controller.signal;
   }
 
   /** @internal Aborted when the lease is lost or released. Using it does not count as handling a loss. */
-  get quietSignal(): AbortSignal {
+  get endedSignal(): AbortSignal {
     return this.#ended.signal;
   }
 
@@ -61,8 +61,8 @@ export class HeldLease implements AsyncDisposable {
   }
 
   /** @internal Whether the application will be notified of a loss, or has given the lease up. */
-  get isHeard(): boolean {
-    return this.#isWatched || this.#isGivenUp || this.#onLost !== undefined;
+  get isLossHandled(): boolean {
+    return this.#isSignalObserved || this.#isGivenUp || this.#onLost !== undefined;
   }
 
   /** @internal Whether it was released or abandoned. */
@@ -76,35 +76,35 @@ export class HeldLease implements AsyncDisposable {
 
   /** Revokes the lease and deletes its keys. Safe to repeat, also after a failure. @throws ClientError */
   async release(options?: CallOptions): Promise<void> {
-    if (this.#isOver) return;
+    if (this.#isEnded) return;
     checkCallOptions(options ?? {});
     this.#isGivenUp = true;
-    this.#actions.forget();
+    this.#actions.stopRenewing();
     // Holders of locks must stop before the revocation lets their successors in.
     const message = `lease ${this.id.toString(16)} was released`;
     this.#ended.abort(new ClientError({ code: "client/lock-lost", message }));
     await this.#actions.revoke(options);
-    this.#isOver = true;
+    this.#isEnded = true;
   }
 
   /** Ends the renewals only: the keys go when the lease expires. */
   abandon(): void {
     this.#isGivenUp = true;
-    this.#isOver = true;
-    this.#actions.forget();
+    this.#isEnded = true;
+    this.#actions.stopRenewing();
   }
 
   /** @internal `mayExist`: the server may still have the lease, so `release` still revokes it. */
   lose(error: ClientError, mayExist = false, errorForLocks = error): void {
-    if (this.#isOver) return;
-    this.#actions.forget();
+    if (this.#isEnded) return;
+    this.#actions.stopRenewing();
     if (mayExist) this.#isGivenUp = true;
-    else this.#isOver = true;
+    else this.#isEnded = true;
     this.#controller.abort(error);
     this.#ended.abort(errorForLocks);
     this.#onLost?.(error);
     // Closing the client is an intended loss.
-    const isExpected = error.code === "client/closed" || this.isHeard;
+    const isExpected = error.code === "client/closed" || this.isLossHandled;
     if (!isExpected) void Promise.reject(error);
   }
 
@@ -115,6 +115,6 @@ export class HeldLease implements AsyncDisposable {
 
 /** Locks and elections need a lease that is being renewed, not an ID or the result of `grant`. */
 export function checkHeld(lease: HeldLease): void {
-  if (lease?.quietSignal !== undefined) return;
+  if (lease?.endedSignal !== undefined) return;
   checked("client/bad-option", () => invalidArgument("lease", "the result of leases.hold", lease));
 }

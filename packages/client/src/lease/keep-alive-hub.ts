@@ -8,7 +8,7 @@ import { streamPaths } from "../rpc.js";
 import { StatusCode } from "../status-code.js";
 
 /** A lease that is kept alive. Times are the client's clock's. */
-type Kept = {
+type RenewedLease = {
   readonly id: bigint;
   ttlMs: number;
   /** The lease certainly exists until this time: one TTL after its last confirmed renewal was sent. */
@@ -33,7 +33,7 @@ export type LeaseListener = {
 /** Renewals per lifetime of a lease. */
 const renewalsPerTtl = 3;
 /** A stream gets at least this long to respond before it is replaced. */
-const silenceMinMs = 1_000;
+const responseTimeoutMsMin = 1_000;
 
 /**
  * Renews all leases of a client on one stream. A lease counts as lost when a TTL passes without a confirmed renewal.
@@ -41,19 +41,19 @@ const silenceMinMs = 1_000;
 export class KeepAliveHub {
   readonly #caller: Caller;
   readonly #stream: PersistentStream;
-  readonly #leases = new Map<bigint, Kept>();
+  readonly #leases = new Map<bigint, RenewedLease>();
   /**
    * For each lease, when the renewals without a response were sent, oldest first. Entries outlive
    * their lease, so that a late response does not confirm a renewal of its next holder.
    */
-  readonly #unanswered = new Map<bigint, number[]>();
+  readonly #pendingRenewals = new Map<bigint, number[]>();
 
   constructor(caller: Caller, options: StreamOptions) {
     this.#caller = caller;
     this.#stream = new PersistentStream(caller, streamPaths.leaseKeepAlive, options, {
       onOpen: () => this.#renewAll(),
       onMessage: (message) => this.#receive(message),
-      onBroken: (error, isFinal) => this.#broken(error, isFinal),
+      onBroken: (error, isFinal) => this.#onBroken(error, isFinal),
     });
   }
 
@@ -66,7 +66,7 @@ export class KeepAliveHub {
       known.aliveUntilMs = Math.max(known.aliveUntilMs, times.aliveUntilMs);
       return;
     }
-    const lease: Kept = {
+    const lease: RenewedLease = {
       id,
       ...times,
       timer: undefined,
@@ -93,7 +93,7 @@ export class KeepAliveHub {
     lease.ended.abort();
     if (this.#leases.size > 0) return;
     this.#stream.stop();
-    this.#unanswered.clear();
+    this.#pendingRenewals.clear();
   }
 
   /** Aborted when this client stops renewing the lease. Undefined if it has already. */
@@ -105,7 +105,7 @@ export class KeepAliveHub {
   revoking(id: bigint): readonly LeaseListener[] {
     const lease = this.#leases.get(id);
     const others = [...(lease?.listeners ?? [])];
-    if (lease !== undefined) this.#lose(lease, expired(lease), true);
+    if (lease !== undefined) this.#lose(lease, expiredError(lease), true);
     return others;
   }
 
@@ -117,27 +117,29 @@ export class KeepAliveHub {
     for (const lease of this.#leases.values()) this.#renew(lease);
   }
 
-  #renew(lease: Kept): void {
+  #renew(lease: RenewedLease): void {
     const { clock, endpoints } = this.#caller.ports;
-    this.#unanswered.set(lease.id, [...(this.#unanswered.get(lease.id) ?? []), clock.nowMs()]);
+    this.#pendingRenewals.set(lease.id, [...(this.#pendingRenewals.get(lease.id) ?? []), clock.nowMs()]);
     // Two thirds of the TTL are left. A quarter for each endpoint leaves time to try two others.
-    const silenceMs = Math.max(silenceMinMs, lease.ttlMs / (endpoints.size > 1 ? 4 : renewalsPerTtl));
-    lease.silence ??= clock.after(silenceMs, () => this.#stream.restart(silence()));
+    const responseTimeoutMs = Math.max(responseTimeoutMsMin, lease.ttlMs / (endpoints.size > 1 ? 4 : renewalsPerTtl));
+    lease.silence ??= clock.after(responseTimeoutMs, () => this.#stream.restart(silence()));
     this.#stream.send(LeaseKeepAliveRequest.encode({ ID: lease.id }));
     this.#schedule(lease);
   }
 
-  #schedule(lease: Kept): void {
+  #schedule(lease: RenewedLease): void {
     const { clock } = this.#caller.ports;
     lease.timer?.cancel();
-    const leftMs = lease.aliveUntilMs - clock.nowMs();
-    lease.timer = clock.after(Math.max(0, Math.min(leftMs, lease.ttlMs / renewalsPerTtl)), () => this.#tick(lease));
+    const remainingMs = lease.aliveUntilMs - clock.nowMs();
+    lease.timer = clock.after(Math.max(0, Math.min(remainingMs, lease.ttlMs / renewalsPerTtl)), () =>
+      this.#tick(lease),
+    );
   }
 
-  #tick(lease: Kept): void {
+  #tick(lease: RenewedLease): void {
     const nowMs = this.#caller.ports.clock.nowMs();
     if (nowMs >= lease.aliveUntilMs) {
-      this.#lose(lease, notRenewed(lease));
+      this.#lose(lease, notRenewedError(lease));
       return;
     }
     if (this.#stream.isOpen) this.#renew(lease);
@@ -145,41 +147,41 @@ export class KeepAliveHub {
   }
 
   #receive(message: Uint8Array): void {
-    let answer: LeaseKeepAliveResponse;
+    let response: LeaseKeepAliveResponse;
     try {
-      answer = LeaseKeepAliveResponse.decode(message);
+      response = LeaseKeepAliveResponse.decode(message);
     } catch (error) {
       if (!(error instanceof ProtoError)) throw error;
-      this.#stream.restart(badAnswer(error));
+      this.#stream.restart(badResponse(error));
       return;
     }
-    this.#stream.proved();
-    const lease = this.#leases.get(answer.ID);
-    const unanswered = this.#unanswered.get(answer.ID);
-    const sentMs = unanswered?.shift();
-    if (unanswered?.length === 0) this.#unanswered.delete(answer.ID);
+    this.#stream.markHealthy();
+    const lease = this.#leases.get(response.ID);
+    const pendingRenewals = this.#pendingRenewals.get(response.ID);
+    const sentMs = pendingRenewals?.shift();
+    if (pendingRenewals?.length === 0) this.#pendingRenewals.delete(response.ID);
     if (lease === undefined || sentMs === undefined) return;
-    if (answer.TTL <= 0n) {
-      this.#lose(lease, expired(lease));
+    if (response.TTL <= 0n) {
+      this.#lose(lease, expiredError(lease));
       return;
     }
-    lease.ttlMs = Number(answer.TTL) * 1_000;
+    lease.ttlMs = Number(response.TTL) * 1_000;
     lease.aliveUntilMs = Math.max(lease.aliveUntilMs, sentMs + lease.ttlMs);
     lease.silence?.cancel();
     lease.silence = undefined;
-    for (const listener of lease.listeners) notify(() => listener.renewed(headerOf(answer), Number(answer.TTL)));
+    for (const listener of lease.listeners) notify(() => listener.renewed(headerOf(response), Number(response.TTL)));
   }
 
-  #broken(error: ClientError, isFinal: boolean): void {
-    this.#unanswered.clear();
+  #onBroken(error: ClientError, isFinal: boolean): void {
+    this.#pendingRenewals.clear();
     for (const lease of [...this.#leases.values()]) {
       lease.silence?.cancel();
       lease.silence = undefined;
-      if (isFinal) this.#lose(lease, refused(lease, error));
+      if (isFinal) this.#lose(lease, rejectedError(lease, error));
     }
   }
 
-  #lose(lease: Kept, error: ClientError, isReleased = false): void {
+  #lose(lease: RenewedLease, error: ClientError, isReleased = false): void {
     for (const listener of lease.listeners) {
       this.remove(lease.id, listener);
       notify(() => listener.lost(error, isReleased));
@@ -196,7 +198,7 @@ function notify(callback: () => void): void {
   }
 }
 
-function lostError(lease: Kept, why: string, cause?: unknown): ClientError {
+function lostError(lease: RenewedLease, why: string, cause?: unknown): ClientError {
   return new ClientError({
     code: "client/lease-lost",
     message: `lease ${lease.id.toString(16)} is lost: ${why}`,
@@ -205,9 +207,10 @@ function lostError(lease: Kept, why: string, cause?: unknown): ClientError {
   });
 }
 
-const expired = (lease: Kept) => lostError(lease, "it has expired or was revoked");
-const notRenewed = (lease: Kept) => lostError(lease, "no member confirmed a renewal in time");
-const refused = (lease: Kept, error: ClientError) => lostError(lease, `renewals are refused: ${error.message}`, error);
+const expiredError = (lease: RenewedLease) => lostError(lease, "it has expired or was revoked");
+const notRenewedError = (lease: RenewedLease) => lostError(lease, "no member confirmed a renewal in time");
+const rejectedError = (lease: RenewedLease, error: ClientError) =>
+  lostError(lease, `renewals are refused: ${error.message}`, error);
 
 function silence(): ClientError {
   const message = "a renewal was not answered";
@@ -215,7 +218,7 @@ function silence(): ClientError {
   return new ClientError({ code: "etcd/unavailable", message, status: StatusCode.Unavailable, method });
 }
 
-function badAnswer(cause: unknown): ClientError {
+function badResponse(cause: unknown): ClientError {
   const message = "a response is not a LeaseKeepAliveResponse";
   return new ClientError({ code: "client/bad-answer", message, method: streamPaths.leaseKeepAlive, cause });
 }

@@ -64,7 +64,7 @@ function newLeaseId(): bigint {
   return (bits >> 2n) | (1n << 62n);
 }
 
-function tooSlow(id: bigint, cause?: unknown): ClientError {
+function tooSlowError(id: bigint, cause?: unknown): ClientError {
   const message = `lease ${id.toString(16)} is lost: the response took longer than its TTL`;
   return new ClientError({ code: "client/lease-lost", message, mayHaveRun: true, cause });
 }
@@ -73,7 +73,7 @@ function tooSlow(id: bigint, cause?: unknown): ClientError {
 export class Leases {
   readonly #caller: Caller;
   readonly #hub: KeepAliveHub;
-  readonly #claimedKeys = new Map<string, Set<unknown>>();
+  readonly #ownerKeys = new Map<string, Set<unknown>>();
 
   constructor(caller: Caller, options: StreamOptions = {}) {
     this.#caller = caller;
@@ -87,11 +87,11 @@ export class Leases {
     const request = { TTL: wholeSeconds(ttlSeconds), ID: options.id || newLeaseId() };
     const onUncertain = () => {
       if (request.ID === options.id) return;
-      void detached(() => this.#undoGrant(request.ID, options));
+      void detached(() => this.#revokeUncertainGrant(request.ID, options));
       request.ID = newLeaseId();
     };
-    const answer = await this.#caller.call(rpcs.leaseGrant, request, { ...options, onUncertain });
-    return { header: headerOf(answer), id: answer.ID, ttlSeconds: Number(answer.TTL) };
+    const response = await this.#caller.call(rpcs.leaseGrant, request, { ...options, onUncertain });
+    return { header: headerOf(response), id: response.ID, ttlSeconds: Number(response.TTL) };
   }
 
   /** A lease that is renewed until it is released. @throws ClientError */
@@ -100,11 +100,11 @@ export class Leases {
       const startMs = this.#caller.ports.clock.nowMs();
       const granted = await this.grant(options?.ttlSeconds, options);
       try {
-        return this.#keep(granted, await this.#refresh(granted, startMs, options), options);
+        return this.#startRenewing(granted, await this.#renewIfSlow(granted, startMs, options), options);
       } catch (error) {
-        if (granted.id !== options.id) void detached(() => this.#undoGrant(granted.id, options));
+        if (granted.id !== options.id) void detached(() => this.#revokeUncertainGrant(granted.id, options));
         if (!(error instanceof ClientError)) throw error;
-        if (error.code === "etcd/lease-not-found") throw tooSlow(granted.id, error);
+        if (error.code === "etcd/lease-not-found") throw tooSlowError(granted.id, error);
         throw new ClientError({ ...error, message: error.message, cause: error.cause, mayHaveRun: true });
       }
     });
@@ -117,7 +117,7 @@ export class Leases {
   ): Promise<HeldLease> {
     const startMs = this.#caller.ports.clock.nowMs();
     const lease = { id, ttlSeconds: await this.keepAliveOnce(id, options) };
-    return this.#keep(lease, await this.#refresh(lease, startMs, options), options);
+    return this.#startRenewing(lease, await this.#renewIfSlow(lease, startMs, options), options);
   }
 
   /** Renews a lease once. @returns its TTL in seconds. @throws ClientError "etcd/lease-not-found" */
@@ -127,8 +127,8 @@ export class Leases {
     const request = { path: streamPaths.leaseKeepAlive, message, kind: "once" } as const;
     const timeoutMs = options.timeoutMs ?? this.#caller.timeoutMs;
     for await (const bytes of readStream(this.#caller, request, { ...options, timeoutMs })) {
-      const answer = LeaseKeepAliveResponse.decode(bytes);
-      if (answer.TTL > 0n) return Number(answer.TTL);
+      const response = LeaseKeepAliveResponse.decode(bytes);
+      if (response.TTL > 0n) return Number(response.TTL);
       const text = "etcdserver: requested lease not found";
       throw new ClientError({ code: "etcd/lease-not-found", message: text, status: 5, method: request.path });
     }
@@ -143,20 +143,20 @@ export class Leases {
   /** The state of a lease. A missing lease is not an error. @throws ClientError */
   async state(id: bigint, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseState> {
     checkCallOptions(options);
-    const answer = await this.#caller.call(rpcs.leaseTimeToLive, { ID: id, keys: options.keys ?? false }, options);
+    const response = await this.#caller.call(rpcs.leaseTimeToLive, { ID: id, keys: options.keys ?? false }, options);
     return {
-      header: headerOf(answer),
-      id: answer.ID,
-      remainingSeconds: answer.TTL < 0n ? undefined : Number(answer.TTL),
-      grantedSeconds: Number(answer.grantedTTL),
-      keys: answer.keys.map((key) => new Uint8Array(key)),
+      header: headerOf(response),
+      id: response.ID,
+      remainingSeconds: response.TTL < 0n ? undefined : Number(response.TTL),
+      grantedSeconds: Number(response.grantedTTL),
+      keys: response.keys.map((key) => new Uint8Array(key)),
     };
   }
 
   /** Ids of all leases the asked member knows. @throws ClientError */
   async list(options: CallOptions = {}): Promise<bigint[]> {
-    const answer = await this.#caller.call(rpcs.leaseLeases, {}, options);
-    return answer.leases.map((lease) => lease.ID);
+    const response = await this.#caller.call(rpcs.leaseLeases, {}, options);
+    return response.leases.map((lease) => lease.ID);
   }
 
   /** @internal */
@@ -168,7 +168,11 @@ export class Leases {
    * A lease is known to live only for one TTL after its request was sent, so a slow request is followed by a renewal.
    * @returns when the last confirmed request was sent.
    */
-  async #refresh(lease: { id: bigint; ttlSeconds: number }, startMs: number, options: CallOptions): Promise<number> {
+  async #renewIfSlow(
+    lease: { id: bigint; ttlSeconds: number },
+    startMs: number,
+    options: CallOptions,
+  ): Promise<number> {
     const { clock } = this.#caller.ports;
     const ttlMs = lease.ttlSeconds * 1_000;
     const deadlineMs = startMs + (options.timeoutMs ?? this.#caller.timeoutMs);
@@ -177,11 +181,11 @@ export class Leases {
       sentMs = clock.nowMs();
       await this.keepAliveOnce(lease.id, { ...options, timeoutMs: deadlineMs - sentMs });
     }
-    if (clock.nowMs() - sentMs >= ttlMs) throw tooSlow(lease.id);
+    if (clock.nowMs() - sentMs >= ttlMs) throw tooSlowError(lease.id);
     return sentMs;
   }
 
-  #keep(
+  #startRenewing(
     lease: { id: bigint; ttlSeconds: number },
     sentMs: number,
     options: Pick<HoldOptions, "onLost" | "onRenewed">,
@@ -195,9 +199,9 @@ export class Leases {
     const held = new HeldLease(
       lease,
       {
-        forget: () => this.#hub.remove(lease.id, listener),
+        stopRenewing: () => this.#hub.remove(lease.id, listener),
         revoke: (call) => this.#revokeReleased(lease.id, call),
-        claimedKeys: this.#claimedKeys,
+        ownerKeys: this.#ownerKeys,
         renewals: () => this.#hub.renewals(lease.id),
       },
       options.onLost,
@@ -207,7 +211,7 @@ export class Leases {
     return held;
   }
 
-  async #undoGrant(id: bigint, { metadata }: CallOptions): Promise<void> {
+  async #revokeUncertainGrant(id: bigint, { metadata }: CallOptions): Promise<void> {
     for (const pauseMs of undoPausesMs) {
       await this.#caller.pause(pauseMs);
       try {

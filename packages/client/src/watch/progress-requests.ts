@@ -24,7 +24,7 @@ export class ProgressRequests {
   /** An upper bound: a member ignores a request while a watcher is behind. */
   #outstanding = 0;
   /** How many of the next responses may be for a request of the application. */
-  #wanted = 0;
+  #responsesForApplication = 0;
   #timer: { cancel(): void } | undefined;
 
   /** @param options name the endpoint of the stream. */
@@ -41,15 +41,15 @@ export class ProgressRequests {
 
   requestForApplication(): void {
     this.#request();
-    this.#wanted = this.#outstanding;
+    this.#responsesForApplication = this.#outstanding;
   }
 
   /** Counts a response. @returns whether the application is to see it. */
   received(): boolean {
     this.#schedule(intervalMs);
     this.#outstanding = Math.max(0, this.#outstanding - 1);
-    if (this.#wanted === 0) return false;
-    this.#wanted -= 1;
+    if (this.#responsesForApplication === 0) return false;
+    this.#responsesForApplication -= 1;
     return true;
   }
 

@@ -33,7 +33,7 @@ export class WatchHub {
     this.#stream = new PersistentStream(caller, streamPaths.watch, options, {
       onOpen: () => this.#createAll(),
       onMessage: (message) => this.#receive(message),
-      onBroken: (error, isFinal) => this.#broken(error, isFinal),
+      onBroken: (error, isFinal) => this.#onBroken(error, isFinal),
     });
   }
 
@@ -43,7 +43,7 @@ export class WatchHub {
   }
 
   add(watcher: Watcher): void {
-    watcher.silentSinceMs = this.#caller.ports.clock.nowMs();
+    watcher.disconnectedSinceMs = this.#caller.ports.clock.nowMs();
     this.#watchers.add(watcher);
     this.#stream.link(watcher);
     if (this.#stream.isOpen) this.#create(watcher);
@@ -112,7 +112,7 @@ export class WatchHub {
     if (id === undefined) {
       // The watch has no ID yet. A placeholder keeps its position in the queue, and is cancelled when the ID arrives.
       const at = this.#creating.indexOf(watcher);
-      if (at >= 0) this.#creating[at] = watcher.ghost();
+      if (at >= 0) this.#creating[at] = watcher.createPlaceholder();
       return;
     }
     watcher.id = undefined;
@@ -131,25 +131,25 @@ export class WatchHub {
       response = WatchResponse.decode(message);
     } catch (error) {
       if (!(error instanceof ProtoError)) throw error;
-      this.#stream.restart(this.#badAnswer("a response is not a WatchResponse", error));
+      this.#stream.restart(this.#badResponse("a response is not a WatchResponse", error));
       return;
     }
-    if (response.created) this.#created(response);
-    else if (response.watchId === -1n && !response.canceled) this.#progressOfAll(response);
+    if (response.created) this.#onCreated(response);
+    else if (response.watchId === -1n && !response.canceled) this.#onStreamProgress(response);
     else this.#deliver(response);
   }
 
-  #created(response: WatchResponse): void {
+  #onCreated(response: WatchResponse): void {
     const watcher = this.#creating.shift();
     if (watcher === undefined) {
-      this.#stream.restart(this.#badAnswer("the server created a watch that was not requested"));
+      this.#stream.restart(this.#badResponse("the server created a watch that was not requested"));
       return;
     }
     if (response.canceled) {
-      if (!watcher.isGhost) this.#refused(watcher, response);
+      if (!watcher.isPlaceholder) this.#onRejected(watcher, response);
       return;
     }
-    if (watcher.isGhost) {
+    if (watcher.isPlaceholder) {
       this.#sendCancel(response.watchId);
       return;
     }
@@ -158,13 +158,13 @@ export class WatchHub {
     watcher.clusterId ||= clusterId;
     if (clusterId !== watcher.clusterId) {
       this.#sendCancel(response.watchId);
-      this.#fail(watcher, otherCluster(watcher.clusterId, clusterId));
+      this.#fail(watcher, otherClusterError(watcher.clusterId, clusterId));
       return;
     }
-    this.#stream.proved();
+    this.#stream.markHealthy();
     watcher.id = response.watchId;
     this.#byId.set(response.watchId, watcher);
-    watcher.created(response.header?.revision ?? 0n);
+    watcher.onCreated(response.header?.revision ?? 0n);
     if (response.events.length > 0) this.#deliver(response);
   }
 
@@ -177,47 +177,47 @@ export class WatchHub {
       if (response.compactRevision > 0n) {
         // A member keeps a compacted watch, and sends no progress notifications, until the client cancels it.
         this.#sendCancel(response.watchId);
-        this.#fail(watcher, this.#compacted(watcher, response.compactRevision, headerOf(response)));
-      } else this.#refused(watcher, response);
+        this.#fail(watcher, this.#compactedError(watcher, response.compactRevision, headerOf(response)));
+      } else this.#onRejected(watcher, response);
       return;
     }
     const header = headerOf(response);
     if (response.events.length === 0 && !response.fragment) watcher.progress(header);
-    else watcher.receive(response.events as readonly Event[], { header, isPart: response.fragment });
+    else watcher.receive(response.events as readonly Event[], { header, isFragment: response.fragment });
     if (watcher.isFull && !watcher.isSuspended) this.suspend(watcher);
   }
 
-  #progressOfAll(response: WatchResponse): void {
+  #onStreamProgress(response: WatchResponse): void {
     const header = headerOf(response);
-    const isWanted = this.#progress?.received();
+    const isForApplication = this.#progress?.received();
     for (const watcher of this.#byId.values()) {
       if (watcher.mayAdvanceTo(header.revision) && this.#progress?.isReliable(header.memberId))
         watcher.advanceTo(header.revision);
-      if (isWanted) watcher.notifyProgress(header);
+      if (isForApplication) watcher.notifyProgress(header);
     }
   }
 
   /** Handles a watch that the member has rejected or cancelled for a reason other than compaction. */
-  #refused(watcher: Watcher, response: WatchResponse): void {
+  #onRejected(watcher: Watcher, response: WatchResponse): void {
     const { cancelReason: reason } = response;
     const header = headerOf(response);
-    const place = { method: streamPaths.watch, endpoint: this.#stream.endpoint, header };
-    const error = errorOfReason(reason === "" ? "etcdserver: watch canceled" : reason, place);
-    if (this.#caller.mayAuthenticateAgain(error, watcher.renewals, this.#options)) {
-      watcher.renewals += 1;
+    const callTarget = { method: streamPaths.watch, endpoint: this.#stream.endpoint, header };
+    const error = errorOfReason(reason === "" ? "etcdserver: watch canceled" : reason, callTarget);
+    if (this.#caller.mayAuthenticateAgain(error, watcher.tokenRenewals, this.#options)) {
+      watcher.tokenRenewals += 1;
       this.#stream.restart(error); // the token travels with the stream
       return;
     }
-    this.#fail(watcher, reason === compactedText ? this.#compacted(watcher, undefined, header) : error);
+    this.#fail(watcher, reason === compactedText ? this.#compactedError(watcher, undefined, header) : error);
   }
 
-  #broken(error: ClientError, isFinal: boolean): void {
+  #onBroken(error: ClientError, isFinal: boolean): void {
     this.#progress?.stop();
     this.#creating = [];
     this.#byId.clear();
     const nowMs = this.#caller.ports.clock.nowMs();
     for (const watcher of [...this.#watchers]) {
-      watcher.broken(nowMs);
+      watcher.onStreamBroken(nowMs);
       if (isFinal || watcher.hasWaitedTooLong(nowMs)) this.#fail(watcher, error);
     }
   }
@@ -229,7 +229,7 @@ export class WatchHub {
     watcher.fail(error);
   }
 
-  #compacted(watcher: Watcher, compactRevision: bigint | undefined, header: Header): ClientError {
+  #compactedError(watcher: Watcher, compactRevision: bigint | undefined, header: Header): ClientError {
     const at = compactRevision === undefined ? "" : `; the oldest left is ${compactRevision}`;
     return new ClientError({
       code: "etcd/compacted",
@@ -242,13 +242,13 @@ export class WatchHub {
     });
   }
 
-  #badAnswer(message: string, cause?: unknown): ClientError {
+  #badResponse(message: string, cause?: unknown): ClientError {
     const endpoint = this.#stream.endpoint;
     return new ClientError({ code: "client/bad-answer", message, method: streamPaths.watch, endpoint, cause });
   }
 }
 
-function otherCluster(before: bigint, now: bigint): ClientError {
+function otherClusterError(before: bigint, now: bigint): ClientError {
   return new ClientError({
     code: "client/other-cluster",
     message: `the watch began in cluster ${before.toString(16)} and would go on in ${now.toString(16)}: revisions do not match`,

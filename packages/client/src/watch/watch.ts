@@ -82,25 +82,25 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
   readonly #timer: { cancel(): void } | undefined;
   /** The first revision of each batch that the consumer has not finished, oldest first. */
   readonly #unfinished = new Set<bigint>();
-  #waiting = 0;
+  #bufferedEvents = 0;
 
   constructor(target: K | Span<K>, options: WatchOptions, codecs: Codecs<K, V>, ports: WatchPorts) {
     this.#codecs = codecs;
     this.#ports = ports;
     const startRevision = checkedBigInt(options.startRevision ?? 0n, "startRevision");
     this.#signal = options.signal;
-    const waitingMax = options.bufferedEventsMax ?? 10_000;
+    const bufferedMax = options.bufferedEventsMax ?? 10_000;
     this.ready = new Promise((resolve, reject) => Object.assign(this.#started, { resolve, reject }));
     this.ready.catch(() => {}); // The iterator throws the same error, so the application need not await `ready`.
     this.#queue = new AsyncQueue({
-      onRead: (batch) => this.#afterRead(batch, waitingMax),
+      onRead: (batch) => this.#afterRead(batch, bufferedMax),
       onReturn: () => this.cancel(),
     });
-    const isFull = () => this.#waiting > waitingMax;
+    const isFull = () => this.#bufferedEvents > bufferedMax;
     const sink: WatcherSink = {
       started: (revision) => this.#started.resolve(revision),
       batch: (events, header) => {
-        this.#waiting += events.length;
+        this.#bufferedEvents += events.length;
         if (events.length > 0) this.#unfinished.add(firstRevision(events));
         this.#queue.push({ events, header });
       },
@@ -113,8 +113,8 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
       },
     };
     this.#watcher = new Watcher(watcherRequest(target, options, codecs), startRevision, sink, {
-      toStartMs: Math.min(options.giveUpAfterMs ?? Number.POSITIVE_INFINITY, ports.timeoutMs),
-      toGoOnMs: options.giveUpAfterMs ?? Number.POSITIVE_INFINITY,
+      startTimeoutMs: Math.min(options.giveUpAfterMs ?? Number.POSITIVE_INFINITY, ports.timeoutMs),
+      resumeTimeoutMs: options.giveUpAfterMs ?? Number.POSITIVE_INFINITY,
     });
     this.#abort = () => this.#stop(abortedError(options.signal as AbortSignal, { method: streamPaths.watch }, false));
     const { timeoutMs } = options;
@@ -176,9 +176,9 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
     for await (const batch of this.batches()) for (const event of batch.events) yield event;
   }
 
-  #afterRead(batch: RawBatch, waitingMax: number): void {
-    this.#waiting -= batch.events.length;
-    if (this.#watcher.isSuspended && this.#waiting <= waitingMax / 2) this.#ports.hub.resume(this.#watcher);
+  #afterRead(batch: RawBatch, bufferedMax: number): void {
+    this.#bufferedEvents -= batch.events.length;
+    if (this.#watcher.isSuspended && this.#bufferedEvents <= bufferedMax / 2) this.#ports.hub.resume(this.#watcher);
   }
 
   #stop(error: ClientError): void {

@@ -22,7 +22,7 @@ export interface WatcherSink {
 }
 
 /** How long a watcher waits for a member. */
-export type Patience = { readonly toStartMs: number; readonly toGoOnMs: number };
+export type WatchTimeouts = { readonly startTimeoutMs: number; readonly resumeTimeoutMs: number };
 
 /** The state of one watch, which outlives the streams that it runs on. */
 export class Watcher {
@@ -33,68 +33,74 @@ export class Watcher {
   /** Whether a progress request was outstanding when its creation was requested. */
   followsProgressRequest = false;
   isSuspended = false;
-  renewals = 0;
-  silentSinceMs = 0;
+  tokenRenewals = 0;
+  disconnectedSinceMs = 0;
   /** This only stands in for a cancelled watcher whose create request still awaits its response. */
-  readonly isGhost: boolean;
+  readonly isPlaceholder: boolean;
   readonly #request: WatcherRequest;
   readonly #sink: WatcherSink;
-  readonly #patience: Patience;
-  #next: bigint;
+  readonly #timeouts: WatchTimeouts;
+  #nextRevision: bigint;
   #createdRevision = 0n;
   #isStarted = false;
   #isConnected = false;
   #fragments: Event[] = [];
 
   /** @param start the first revision that is wanted; 0n: what comes after the watch was created. */
-  constructor(request: WatcherRequest, start: bigint, sink: WatcherSink, patience: Patience, isGhost = false) {
+  constructor(
+    request: WatcherRequest,
+    start: bigint,
+    sink: WatcherSink,
+    timeouts: WatchTimeouts,
+    isPlaceholder = false,
+  ) {
     this.#request = request;
     this.#sink = sink;
-    this.#patience = patience;
-    this.#next = start;
-    this.isGhost = isGhost;
+    this.#timeouts = timeouts;
+    this.#nextRevision = start;
+    this.isPlaceholder = isPlaceholder;
   }
 
   /** The first revision that has not been delivered; 0n while that is not known. */
   get nextRevision(): bigint {
-    return this.#next;
+    return this.#nextRevision;
   }
 
   get isFull(): boolean {
     return this.#sink.isFull;
   }
 
-  ghost(): Watcher {
-    return new Watcher(this.#request, this.#next, this.#sink, this.#patience, true);
+  createPlaceholder(): Watcher {
+    return new Watcher(this.#request, this.#nextRevision, this.#sink, this.#timeouts, true);
   }
 
   createRequest(): WatchCreateRequest {
     // Periodic notifications advance the resume revision, also if the application does not want to see them.
-    return createRequestCodec.create({ ...this.#request, progressNotify: true, startRevision: this.#next });
+    return createRequestCodec.create({ ...this.#request, progressNotify: true, startRevision: this.#nextRevision });
   }
 
-  created(revision: bigint): void {
+  onCreated(revision: bigint): void {
     // Fixes the start revision, so that events before the first delivery are not lost if the stream breaks.
-    if (this.#next === 0n) this.#next = revision + 1n;
+    if (this.#nextRevision === 0n) this.#nextRevision = revision + 1n;
     this.#createdRevision = revision;
     this.#isConnected = true;
-    this.renewals = 0;
+    this.tokenRenewals = 0;
     if (this.#isStarted) return;
     this.#isStarted = true;
     this.#sink.started(revision);
   }
 
   /** Buffers the fragments of a response, and delivers the events when the last one has arrived. */
-  receive(events: readonly Event[], part: { readonly header: Header; readonly isPart: boolean }): void {
+  receive(events: readonly Event[], part: { readonly header: Header; readonly isFragment: boolean }): void {
     for (const event of events) {
-      if ((event.kv?.modRevision ?? 0n) >= this.#next) this.#fragments.push(event);
+      if ((event.kv?.modRevision ?? 0n) >= this.#nextRevision) this.#fragments.push(event);
     }
-    if (part.isPart || this.#fragments.length === 0) return;
-    const whole = this.#fragments;
+    if (part.isFragment || this.#fragments.length === 0) return;
+    const completeEvents = this.#fragments;
     this.#fragments = [];
     // A response holds all events of its revisions, so the watch can resume at the next revision.
-    this.#next = (whole[whole.length - 1]?.kv?.modRevision ?? 0n) + 1n;
-    this.#sink.batch(whole, part.header);
+    this.#nextRevision = (completeEvents[completeEvents.length - 1]?.kv?.modRevision ?? 0n) + 1n;
+    this.#sink.batch(completeEvents, part.header);
   }
 
   /** The member says that this watcher has everything up to the header's revision. */
@@ -108,22 +114,22 @@ export class Watcher {
    * response to an earlier progress request can arrive after the creation, ahead of the watcher's history.
    */
   mayAdvanceTo(revision: bigint): boolean {
-    if (revision < this.#next || this.#fragments.length > 0) return false;
+    if (revision < this.#nextRevision || this.#fragments.length > 0) return false;
     return !this.followsProgressRequest || revision > this.#createdRevision;
   }
 
   advanceTo(revision: bigint): void {
-    if (revision >= this.#next) this.#next = revision + 1n;
+    if (revision >= this.#nextRevision) this.#nextRevision = revision + 1n;
   }
 
   notifyProgress(header: Header): void {
     if (this.#request.progressNotify) this.#sink.batch([], header);
   }
 
-  broken(nowMs: number): void {
+  onStreamBroken(nowMs: number): void {
     this.id = undefined;
     this.forgetFragments();
-    if (this.#isConnected) this.silentSinceMs = nowMs;
+    if (this.#isConnected) this.disconnectedSinceMs = nowMs;
     this.#isConnected = false;
   }
 
@@ -133,8 +139,8 @@ export class Watcher {
   }
 
   hasWaitedTooLong(nowMs: number): boolean {
-    const patienceMs = this.#isStarted ? this.#patience.toGoOnMs : this.#patience.toStartMs;
-    return nowMs - this.silentSinceMs >= patienceMs;
+    const timeoutMs = this.#isStarted ? this.#timeouts.resumeTimeoutMs : this.#timeouts.startTimeoutMs;
+    return nowMs - this.disconnectedSinceMs >= timeoutMs;
   }
 
   fail(error: ClientError): void {

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { prefix } from "../../src/index.js";
 import { buildClient, errorOf } from "../build.js";
 import { FakeMember } from "../fake/fake-member.js";
-import { Refusal } from "../fake/fake-store.js";
+import { Rejection } from "../fake/fake-store.js";
 import { AlarmRequest, AuthRoleGrantPermissionRequest, MemberAddRequest, MemberListRequest } from "@quorate/proto";
 
 const snapshotPath = "/etcdserverpb.Maintenance/Snapshot";
@@ -11,7 +11,7 @@ const snapshotPath = "/etcdserverpb.Maintenance/Snapshot";
 /** What a member streams: data in pieces, then its digest. */
 function* snapshotOf(data: Buffer, options: { digest?: Buffer; cutAfter?: number } = {}) {
   for (let at = 0; at < data.length; at += 32_768) {
-    if (options.cutAfter !== undefined && at >= options.cutAfter) throw new Refusal(14, "etcdserver: server stopped");
+    if (options.cutAfter !== undefined && at >= options.cutAfter) throw new Rejection(14, "etcdserver: server stopped");
     const blob = data.subarray(at, at + 32_768);
     yield { blob, remainingBytes: BigInt(data.length - at - blob.length), version: "3.7.0" };
   }
@@ -25,13 +25,13 @@ describe("snapshot", () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member);
     member.streams.set(snapshotPath, () => snapshotOf(data));
-    const pieces: Uint8Array[] = [];
+    const chunks: Uint8Array[] = [];
     const digests: boolean[] = [];
     for await (const { bytes, isDigest } of client.maintenance.snapshot()) {
-      pieces.push(bytes);
+      chunks.push(bytes);
       digests.push(isDigest);
     }
-    const whole = Buffer.concat(pieces);
+    const whole = Buffer.concat(chunks);
     expect(whole.subarray(0, -32).equals(data)).toBe(true);
     expect(whole.length % 512).toBe((data.length + 32) % 512);
     expect(digests).toEqual([false, false, false, false, true]);
@@ -41,7 +41,7 @@ describe("snapshot", () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member);
     const read = async () => {
-      for await (const _piece of client.maintenance.snapshot());
+      for await (const _chunk of client.maintenance.snapshot());
     };
     member.streams.set(snapshotPath, () => snapshotOf(data, { digest: Buffer.alloc(32) }));
     expect(await errorOf(read())).toMatchObject({ code: "client/snapshot-damaged" });
@@ -169,7 +169,7 @@ describe("Auth", () => {
     await using member = await FakeMember.start();
     await using client = buildClient(member);
     member.handlers.set("/etcdserverpb.Auth/UserAdd", () => {
-      throw new Refusal(9, "etcdserver: user name already exists");
+      throw new Rejection(9, "etcdserver: user name already exists");
     });
     expect(await errorOf(client.auth.addUser("ann", "x"))).toMatchObject({ code: "etcd/user-exists", status: 9 });
     for (const password of ["", "half a pair \ud83d"]) {

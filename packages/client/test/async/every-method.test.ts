@@ -42,7 +42,7 @@ async function expectNothingLeft({ simulation, client, lease, transfers }: Share
   expect(count).toBeLessThanOrEqual(transfers.certain + transfers.possible);
   await simulation.run(lease.release());
   await simulation.run(simulation.sleep(10)); // One round trip, for a probe in flight.
-  expect([simulation.calls.size, simulation.timers.size, lease.claimedKeys.size]).toEqual([0, 0, 0]);
+  expect([simulation.calls.size, simulation.timers.size, lease.ownerKeys.size]).toEqual([0, 0, 0]);
 }
 
 /** Calls `body` for point 0, 1, 2 and so on, until a run ends before its point. `isDue` counts the points. */

@@ -21,10 +21,10 @@ const header = { clusterId: 1n, memberId: 1n, revision: 9n, raftTerm: 1n };
 
 function scripted({ version = "3.7.1", isProxy = false } = {}) {
   const [transport, clock] = [new ScriptedTransport(), new ManualClock()];
-  const answer = (method: string, message: Uint8Array) =>
+  const result = (method: string, message: Uint8Array) =>
     transport.answers.set(`/etcdserverpb.${method}`, () => ({ kind: "answer", message }));
-  answer("Maintenance/Status", StatusResponse.encode({ header, version }));
-  answer("Cluster/MemberList", MemberListResponse.encode(isProxy ? {} : { header }));
+  result("Maintenance/Status", StatusResponse.encode({ header, version }));
+  result("Cluster/MemberList", MemberListResponse.encode(isProxy ? {} : { header }));
   const client = createClient({ endpoints: "http://a:1" }, { clock, transport: () => transport });
   onTestFinished(() => client.close());
   const respond = (response: Partial<WatchResponse>) =>
@@ -148,7 +148,7 @@ describe("a lock that timed out", () => {
       await lock.release();
       await client.text.put(Buffer.from(lock.key).toString(), "", { lease: lease.id });
       await simulation.sleep(1_000);
-      expect([simulation.keys("a/"), lease.claimedKeys.size]).toEqual([[], 0]);
+      expect([simulation.keys("a/"), lease.ownerKeys.size]).toEqual([[], 0]);
     }));
 
   it("rejects without waiting for an unreachable cluster, and is freed when that returns", () =>
@@ -172,7 +172,7 @@ describe("a lock that timed out", () => {
       await simulation.sleep(590_000);
       expect(simulation.watchStreams.size).toBe(1);
       await simulation.sleep(20_000);
-      expect([simulation.watchStreams.size, lease.claimedKeys.size]).toEqual([0, 0]);
+      expect([simulation.watchStreams.size, lease.ownerKeys.size]).toEqual([0, 0]);
     }));
 });
 

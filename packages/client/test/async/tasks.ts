@@ -149,7 +149,7 @@ export const tasks = {
       {},
       {
         onOpen: () => stream.send(LeaseKeepAliveRequest.encode({ ID: lease.id })),
-        onMessage: () => stream.proved(),
+        onMessage: () => stream.markHealthy(),
         onBroken() {},
       },
     );

@@ -15,7 +15,7 @@ import {
   AuthenticateRequest,
   codecOf,
 } from "@quorate/proto";
-import { FakeStore, Refusal } from "./fake-store.js";
+import { FakeStore, Rejection } from "./fake-store.js";
 import { FakeWatchStream } from "./fake-watch.js";
 
 /** Answers one call: with a message or bytes that should be one, a refusal (thrown), or not at all ("silent"). */
@@ -116,11 +116,11 @@ export class FakeMember implements AsyncDisposable {
     this.calls.push({ path, metadata: call.metadata });
     try {
       const handler = this.handlers.get(path) ?? this.#handlerOf(path);
-      const answer = handler(call.request, call.metadata);
-      if (answer instanceof Uint8Array) reply(null, Buffer.from(answer));
-      else if (answer !== "silent") reply(null, Buffer.from(codecOf(response).encode(answer)));
+      const result = handler(call.request, call.metadata);
+      if (result instanceof Uint8Array) reply(null, Buffer.from(result));
+      else if (result !== "silent") reply(null, Buffer.from(codecOf(response).encode(result)));
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof Rejection)) throw error;
       reply({ code: error.status, details: error.message, metadata: new Metadata() });
     }
   }
@@ -168,33 +168,33 @@ export class FakeMember implements AsyncDisposable {
         return (message) => this.#authenticate(AuthenticateRequest.decode(message));
       default:
         return () => {
-          throw new Refusal(12, `unknown method ${path}`);
+          throw new Rejection(12, `unknown method ${path}`);
         };
     }
   }
 
   #authenticate({ password }: AuthenticateRequest): object {
-    if (this.password === undefined) throw new Refusal(9, "etcdserver: authentication is not enabled");
+    if (this.password === undefined) throw new Rejection(9, "etcdserver: authentication is not enabled");
     if (password === this.password) return { header: this.store.header, token: this.validToken };
-    throw new Refusal(3, "etcdserver: authentication failed, invalid user ID or password");
+    throw new Rejection(3, "etcdserver: authentication failed, invalid user ID or password");
   }
 
   #checkToken(metadata: Metadata): void {
     if (this.password === undefined) return;
     const [token] = metadata.get("token");
-    if (token === undefined) throw new Refusal(3, "etcdserver: user name is empty");
-    if (token !== this.validToken) throw new Refusal(16, "etcdserver: invalid auth token");
+    if (token === undefined) throw new Rejection(3, "etcdserver: user name is empty");
+    if (token !== this.validToken) throw new Rejection(16, "etcdserver: invalid auth token");
   }
 
   #stream(path: string, response: string, call: Writable): void {
     this.calls.push({ path, metadata: call.metadata });
     const make = this.streams.get(path);
     try {
-      if (make === undefined) throw new Refusal(12, `unknown method ${path}`);
+      if (make === undefined) throw new Rejection(12, `unknown method ${path}`);
       for (const message of make(call.request)) call.write(Buffer.from(codecOf(response).encode(message)));
       call.end();
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof Rejection)) throw error;
       call.emit("error", { code: error.status, details: error.message });
     }
   }

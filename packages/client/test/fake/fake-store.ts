@@ -21,7 +21,7 @@ import {
 } from "@quorate/proto";
 
 /** What a member answers instead of doing what it was asked. */
-export class Refusal extends Error {
+export class Rejection extends Error {
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -30,7 +30,7 @@ export class Refusal extends Error {
   }
 }
 
-const compacted = () => new Refusal(11, "etcdserver: mvcc: required revision has been compacted");
+const compacted = () => new Rejection(11, "etcdserver: mvcc: required revision has been compacted");
 
 const name = (key: Uint8Array) => Buffer.from(key).toString("latin1");
 
@@ -60,9 +60,9 @@ export class FakeStore {
   }
 
   range(request: RangeRequest): RangeResponse {
-    if (request.key.length === 0) throw new Refusal(3, "etcdserver: key is not provided");
+    if (request.key.length === 0) throw new Rejection(3, "etcdserver: key is not provided");
     if (request.revision > this.revision) {
-      throw new Refusal(11, "etcdserver: mvcc: required revision is a future revision");
+      throw new Rejection(11, "etcdserver: mvcc: required revision is a future revision");
     }
     if (request.revision > 0n && request.revision < this.compactRevision) throw compacted();
     const all = [...this.#at(request.revision).values()].filter((record) => isIn(record.key, request));
@@ -102,14 +102,14 @@ export class FakeStore {
 
   grant(ttlSeconds: bigint, id: bigint): bigint {
     const chosen = id === 0n ? this.#nextLease++ : id;
-    if (this.leases.has(chosen)) throw new Refusal(9, "etcdserver: lease already exists");
+    if (this.leases.has(chosen)) throw new Rejection(9, "etcdserver: lease already exists");
     this.leases.set(chosen, { ttlSeconds, keys: new Set() });
     return chosen;
   }
 
   revoke(id: bigint): void {
     const lease = this.leases.get(id);
-    if (lease === undefined) throw new Refusal(5, "etcdserver: requested lease not found");
+    if (lease === undefined) throw new Rejection(5, "etcdserver: requested lease not found");
     this.leases.delete(id);
     this.#write((events) => {
       for (const key of [...lease.keys].sort()) {
@@ -130,7 +130,7 @@ export class FakeStore {
       case "requestTxn":
         return { response: { kind: "responseTxn", value: this.txn(request.value) } };
       default:
-        throw new Refusal(3, "etcdserver: key not found");
+        throw new Rejection(3, "etcdserver: key not found");
     }
   }
 
@@ -148,9 +148,9 @@ export class FakeStore {
   #put(request: PutRequest, events: Event[]): PutResponse {
     const before = this.#keys.get(name(request.key));
     if (request.lease !== 0n && !this.leases.has(request.lease)) {
-      throw new Refusal(5, "etcdserver: requested lease not found");
+      throw new Rejection(5, "etcdserver: requested lease not found");
     }
-    if (request.ignoreValue && before === undefined) throw new Refusal(3, "etcdserver: key not found");
+    if (request.ignoreValue && before === undefined) throw new Rejection(3, "etcdserver: key not found");
     const revision = this.revision + 1n;
     const kv: KeyValue = {
       key: new Uint8Array(request.key),

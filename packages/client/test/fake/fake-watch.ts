@@ -1,5 +1,5 @@
 import { Event_EventType, type Event, type WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
-import { type FakeStore, isIn, Refusal } from "./fake-store.js";
+import { type FakeStore, isIn, Rejection } from "./fake-store.js";
 
 /** The member's side of one Watch stream. */
 export class FakeWatchStream {
@@ -28,15 +28,15 @@ export class FakeWatchStream {
     const union = WatchRequest.decode(bytes).requestUnion;
     if (union?.kind === "createRequest") this.#create(union.value, checkToken);
     if (union?.kind === "cancelRequest" && this.#watchers.delete(union.value.watchId)) {
-      this.#answer({ watchId: union.value.watchId, canceled: true });
+      this.#respond({ watchId: union.value.watchId, canceled: true });
     }
-    if (union?.kind === "progressRequest" && this.#watchers.size > 0) this.#answer({ watchId: -1n });
+    if (union?.kind === "progressRequest" && this.#watchers.size > 0) this.#respond({ watchId: -1n });
   }
 
   /** A periodic notice that everything has been delivered. */
   progress(): void {
     for (const [id, { request }] of this.#watchers) {
-      if (request.progressNotify) this.#answer({ watchId: id });
+      if (request.progressNotify) this.#respond({ watchId: id });
     }
   }
 
@@ -49,19 +49,19 @@ export class FakeWatchStream {
     try {
       checkToken();
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof Rejection)) throw error;
       const cancelReason = `rpc error: code = Unauthenticated desc = ${error.message}`;
-      this.#answer({ watchId: -1n, created: true, canceled: true, cancelReason });
+      this.#respond({ watchId: -1n, created: true, canceled: true, cancelReason });
       return;
     }
     const isOpenEnd = request.rangeEnd.length === 1 && request.rangeEnd[0] === 0;
     if (request.rangeEnd.length > 0 && !isOpenEnd && Buffer.compare(request.key, request.rangeEnd) >= 0) {
       const cancelReason = "mvcc: watcher range is empty";
-      this.#answer({ watchId: -1n, created: true, canceled: true, cancelReason });
+      this.#respond({ watchId: -1n, created: true, canceled: true, cancelReason });
       return;
     }
     const id = this.#nextId++;
-    this.#answer({ watchId: id, created: true });
+    this.#respond({ watchId: id, created: true });
     const next = request.startRevision === 0n ? this.#store.revision + 1n : request.startRevision;
     const { compactRevision } = this.#store;
     if (next < compactRevision) {
@@ -90,13 +90,13 @@ export class FakeWatchStream {
     if (last >= watcher.next) watcher.next = last + 1n;
     if (wanted.length === 0) return;
     const shown = wanted.map((event) => (request.prevKv ? event : { ...event, prevKv: undefined }));
-    if (!this.#splits || !request.fragment) return this.#answer({ watchId: id, events: shown });
+    if (!this.#splits || !request.fragment) return this.#respond({ watchId: id, events: shown });
     for (const [index, event] of shown.entries()) {
-      this.#answer({ watchId: id, events: [event], fragment: index + 1 < shown.length });
+      this.#respond({ watchId: id, events: [event], fragment: index + 1 < shown.length });
     }
   }
 
-  #answer(response: Partial<WatchResponse>): void {
+  #respond(response: Partial<WatchResponse>): void {
     this.#send(WatchResponse.encode({ header: this.#store.header, ...response }));
   }
 }

@@ -4,7 +4,7 @@ import * as proto from "@quorate/proto";
 import { type Client, type ClientOptions, createClient } from "../../src/index.js";
 import type { CallFailure, CallSettings, DuplexStream, StreamHandlers, Transport } from "../../src/transport.js";
 import { ManualClock } from "../manual-clock.js";
-import { FakeStore, Refusal } from "./fake-store.js";
+import { FakeStore, Rejection } from "./fake-store.js";
 import { FakeWatchStream } from "./fake-watch.js";
 
 /** What happens to a message. "late" fails its call, but a request is still executed afterwards. */
@@ -168,7 +168,7 @@ export class Simulation {
         for (const response of this.#execute(method, request)) respond(response);
         if (method === "RangeStream") toClient(end);
       } catch (error) {
-        if (!(error instanceof Refusal)) throw error;
+        if (!(error instanceof Rejection)) throw error;
         toClient(() => end(failure(error.status, error.message)));
       }
     };

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { everything, json, nested, prefix, prefixed, streamRpcs, text } from "../../src/index.js";
 import { buildClient, errorOf } from "../build.js";
 import { FakeMember } from "../fake/fake-member.js";
-import { Refusal } from "../fake/fake-store.js";
+import { Rejection } from "../fake/fake-store.js";
 
 type User = { name: string; age: number };
 
@@ -101,7 +101,7 @@ describe("txn", () => {
     const failOnce = () =>
       member.handlers.set(path, () => {
         member.handlers.delete(path);
-        throw new Refusal(14, "etcdserver: request timed out");
+        throw new Rejection(14, "etcdserver: request timed out");
       });
     failOnce();
     expect(await client.txn({ success: [client.text.op.get("a")] })).toMatchObject({ succeeded: true });
@@ -163,7 +163,7 @@ describe("stream", () => {
     await using client = buildClient(member);
     member.streams.set(path, function* () {
       yield { rangeResponse: { kvs: [entry("a")], count: 2n, more: true } };
-      throw new Refusal(12, "no such order");
+      throw new Rejection(12, "no such order");
     });
     const counts: unknown[] = [];
     const read = async () => {
@@ -190,7 +190,7 @@ describe("stream", () => {
     await using client = buildClient(member);
     member.streams.set(path, function* () {
       yield { rangeResponse: { kvs: [entry("a")] } };
-      throw new Refusal(11, "etcdserver: mvcc: required revision has been compacted");
+      throw new Rejection(11, "etcdserver: mvcc: required revision has been compacted");
     });
     const keys: string[] = [];
     const read = async () => {

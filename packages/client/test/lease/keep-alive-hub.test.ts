@@ -16,22 +16,22 @@ function buildStage() {
   });
   const ports = { clock, transport: () => transport, random: () => 0 };
   const client = createClient({ endpoints: "http://nowhere:1", retryBackoff: { firstMs: 100, maxMs: 100 } }, ports);
-  const answer = (stream: ScriptedStream | undefined, ID: bigint, TTL: bigint) =>
+  const respond = (stream: ScriptedStream | undefined, ID: bigint, TTL: bigint) =>
     stream?.handlers.onMessage(LeaseKeepAliveResponse.encode({ ID, TTL }));
   const asked = (stream: ScriptedStream | undefined) => stream?.sent.map((one) => LeaseKeepAliveRequest.decode(one).ID);
-  return { transport, clock, client, answer, asked };
+  return { transport, clock, client, answer: respond, asked };
 }
 
 describe("KeepAliveHub", () => {
   it("counts a lease's life from when its confirmed renewal was sent, not from when that was answered", async () => {
-    const { transport, clock, client, answer, asked } = buildStage();
+    const { transport, clock, client, answer: response, asked } = buildStage();
     const lease = await client.leases.hold({ ttlSeconds: 9, id: 5n, onLost: () => {} });
     const [stream] = transport.streams;
-    answer(stream, 5n, 9n); // sent at 0
+    response(stream, 5n, 9n); // sent at 0
     clock.advance(3_000);
     expect(asked(stream)).toEqual([5n, 5n]);
     clock.advance(2_000);
-    answer(stream, 5n, 9n); // sent at 3,000, answered at 5,000
+    response(stream, 5n, 9n); // sent at 3,000, answered at 5,000
     clock.advance(6_999);
     expect([clock.nowMs(), lease.isLost]).toEqual([11_999, false]);
     clock.advance(1);
@@ -40,12 +40,12 @@ describe("KeepAliveHub", () => {
   });
 
   it("takes no answer of a new stream for that of an old one", async () => {
-    const { transport, clock, client, answer } = buildStage();
+    const { transport, clock, client, answer: response } = buildStage();
     const lease = await client.leases.hold({ ttlSeconds: 9, id: 5n, onLost: () => {} });
     clock.advance(500);
     transport.streams[0]?.handlers.onEnd(lost); // the renewal of 0 is not answered
     clock.advance(100);
-    answer(transport.streams[1], 5n, 9n); // sent at 600
+    response(transport.streams[1], 5n, 9n); // sent at 600
     clock.advance(8_999);
     expect([clock.nowMs(), lease.isLost]).toEqual([9_599, false]);
     clock.advance(1);
@@ -54,14 +54,14 @@ describe("KeepAliveHub", () => {
   });
 
   it("takes over a new TTL, and renews as often as that asks for", async () => {
-    const { transport, clock, client, answer, asked } = buildStage();
+    const { transport, clock, client, answer: response, asked } = buildStage();
     const ttls: number[] = [];
     const onRenewed = ({ ttlSeconds }: { ttlSeconds: number }) => ttls.push(ttlSeconds);
     await client.leases.hold({ ttlSeconds: 9, id: 5n, onLost: () => {}, onRenewed });
     const [stream] = transport.streams;
-    answer(stream, 5n, 60n);
+    response(stream, 5n, 60n);
     clock.advance(3_000); // as it was planned before
-    answer(stream, 5n, 60n);
+    response(stream, 5n, 60n);
     clock.advance(19_999);
     expect(asked(stream)?.length).toBe(2);
     clock.advance(1);

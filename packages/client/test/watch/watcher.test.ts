@@ -19,20 +19,20 @@ function buildWatcher(options: { start?: bigint; progressNotify?: boolean } = {}
     isFull: false,
   };
   const { start = 0n, progressNotify = false } = options;
-  const watcher = new Watcher({ ...request, progressNotify }, start, sink, { toStartMs: 10, toGoOnMs: 20 });
+  const watcher = new Watcher({ ...request, progressNotify }, start, sink, { startTimeoutMs: 10, resumeTimeoutMs: 20 });
   return { watcher, batches };
 }
 
 const headerAt = (revision: bigint) => ({ clusterId: 1n, memberId: 2n, revision, raftTerm: 3n });
-const whole = { header: headerAt(9n), isPart: false };
-const part = { header: headerAt(9n), isPart: true };
+const whole = { header: headerAt(9n), isFragment: false };
+const part = { header: headerAt(9n), isFragment: true };
 
 describe("Watcher", () => {
   it("forgets part of an answer when the stream breaks, and gives it once when it comes again", () => {
     const { watcher, batches } = buildWatcher({ start: 2n });
-    watcher.created(1n);
+    watcher.onCreated(1n);
     watcher.receive(eventsAt(2, 2), part);
-    watcher.broken(0);
+    watcher.onStreamBroken(0);
     expect([batches, watcher.nextRevision]).toEqual([[], 2n]);
     watcher.receive(eventsAt(2, 2), part);
     watcher.receive(eventsAt(2, 3), whole);
@@ -50,10 +50,10 @@ describe("Watcher", () => {
   it("fixes its beginning when it is created, and keeps it when it is created again later", () => {
     const { watcher } = buildWatcher();
     expect(watcher.createRequest().startRevision).toBe(0n);
-    watcher.created(5n);
-    watcher.broken(0);
+    watcher.onCreated(5n);
+    watcher.onStreamBroken(0);
     expect(watcher.createRequest().startRevision).toBe(6n);
-    watcher.created(50n);
+    watcher.onCreated(50n);
     expect(watcher.nextRevision).toBe(6n);
   });
 
@@ -67,11 +67,11 @@ describe("Watcher", () => {
 
   it("waits for members as long as it was told, counted from when they were lost", () => {
     const { watcher } = buildWatcher();
-    watcher.broken(9);
+    watcher.onStreamBroken(9);
     expect([watcher.hasWaitedTooLong(9), watcher.hasWaitedTooLong(10)]).toEqual([false, true]);
-    watcher.created(1n);
-    watcher.broken(100);
-    watcher.broken(110);
+    watcher.onCreated(1n);
+    watcher.onStreamBroken(100);
+    watcher.onStreamBroken(110);
     expect([watcher.hasWaitedTooLong(119), watcher.hasWaitedTooLong(120)]).toEqual([false, true]);
   });
 });

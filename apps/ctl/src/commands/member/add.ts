@@ -1,5 +1,5 @@
 import { rpcs } from "@quorate/client";
-import { withoutLogin } from "@quorate/client/internal";
+import { redactUserinfo } from "@quorate/client/internal";
 import { MemberAddResponse } from "@quorate/proto";
 import { defineCommand } from "../../frame/command.js";
 import { quoteText } from "../../frame/go-values.js";
@@ -47,6 +47,6 @@ function readName(args: readonly string[]): string {
   const [name] = args;
   if (name === undefined) throw badArguments("member name not provided");
   if (args.length === 1) return name;
-  const urls = args.filter((one) => one.toLowerCase().startsWith("http")).map(withoutLogin);
+  const urls = args.filter((one) => one.toLowerCase().startsWith("http")).map(redactUserinfo);
   throw badArguments(`too many arguments${urls.map((url) => `, did you mean --peer-urls=${url}`).join("")}`);
 }

@@ -1,4 +1,4 @@
-import { splitEndpoints, withoutLogin } from "@quorate/client/internal";
+import { splitEndpoints, redactUserinfo } from "@quorate/client/internal";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
 
@@ -12,7 +12,7 @@ export function checkPeerUrls(list: string): string[] {
   const urls = splitEndpoints(list);
   for (const url of urls.length === 0 ? [list] : urls) {
     const problem = problemOf(url);
-    if (problem !== undefined) throw new CommandFailure(ExitCode.Error, `${problem}: ${withoutLogin(url)}`);
+    if (problem !== undefined) throw new CommandFailure(ExitCode.Error, `${problem}: ${redactUserinfo(url)}`);
   }
   return urls;
 }

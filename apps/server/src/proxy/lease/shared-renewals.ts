@@ -22,7 +22,7 @@ export interface RenewingClient {
 /** The clients that wait for the renewal in flight, and those whose requests arrived after it was sent. */
 type Lease = { asked: readonly RenewingClient[]; later: RenewingClient[] };
 
-type Stream = Pick<PersistentStream, "isOpen" | "start" | "send" | "stop" | "proved" | "restart">;
+type Stream = Pick<PersistentStream, "isOpen" | "start" | "send" | "stop" | "markHealthy" | "restart">;
 
 /**
  * Renews the leases of all clients with the same credentials, on one stream to a member. Each lease has one renewal in
@@ -75,7 +75,7 @@ export class SharedRenewals {
     const id = decodeIfSound(LeaseKeepAliveResponse, message)?.ID;
     const lease = id === undefined ? undefined : this.#leases.get(id);
     if (id === undefined || lease === undefined) return;
-    this.#stream.proved();
+    this.#stream.markHealthy();
     this.#brokenSinceMs = undefined;
     this.#timer?.cancel();
     this.#timer = undefined;

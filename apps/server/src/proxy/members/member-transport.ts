@@ -5,7 +5,7 @@ import {
   createGrpcTransport,
   type DuplexStream,
   type Endpoint,
-  placeOf,
+  socketAddressOf,
   type ReadStream,
   type StreamHandlers,
   type Transport,
@@ -53,7 +53,7 @@ export class MemberTransport implements Transport {
     const { pings, connectTimeoutMs, receiveBytesMax: answerBytesMax } = options;
     this.#streams = createGrpcTransport(endpoint, { ...options, currentTls: () => currentTls(options.tls) });
     const { isTls } = endpoint;
-    const place = placeOf(endpoint);
+    const place = socketAddressOf(endpoint);
     const authority = authorityOf(place);
     const tls = reloading(
       () => (isTls ? secure(serverNameOf(place), currentTls(options.tls)) : undefined),

@@ -96,7 +96,7 @@ export class History {
   }
 
   #receive(message: Uint8Array): void {
-    this.#stream.proved();
+    this.#stream.markHealthy();
     const answer = readAnswer(this.#ports.decode, message);
     if (answer === undefined || this.#isOver) return;
     if (answer.canceled) return this.#lost(answer);

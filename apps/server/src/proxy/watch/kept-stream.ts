@@ -3,7 +3,10 @@ import { WatchRequest, type WatchResponse } from "@quorate/proto";
 import { decodeIfSound } from "../members/malformed.js";
 
 /** A stream to any member, which reconnects when it breaks. */
-export type KeptStream = Pick<PersistentStream, "isOpen" | "start" | "send" | "stop" | "proved" | "pause" | "resume">;
+export type KeptStream = Pick<
+  PersistentStream,
+  "isOpen" | "start" | "send" | "stop" | "markHealthy" | "pause" | "resume"
+>;
 
 /** Creates a watch stream with one caller identity. It is opened by `start`. */
 export type OpenWatchStream = (hooks: PersistentStreamHooks) => KeptStream;

@@ -168,13 +168,13 @@ export class SharedWatches {
     const known = [...this.#sources].map(([id, source]) => ({ source, id, reader: undefined }));
     this.#creations = [...known, ...waiting];
     for (const creation of this.#creations) this.#request(creation);
-    if (this.#isIdle) this.#stream.proved(); // No response will come to show that the stream works.
+    if (this.#isIdle) this.#stream.markHealthy(); // No response will come to show that the stream works.
     if (this.#isAsked) this.#sendProgress();
     this.#positionTimer ??= this.#ports.clock.after(this.#positionMs, () => this.#updatePositions());
   }
 
   #receive(message: Uint8Array): void {
-    this.#stream.proved();
+    this.#stream.markHealthy();
     this.#brokenSinceMs = undefined;
     const answer = readAnswer(this.#ports.decode, message);
     if (answer === undefined) return;

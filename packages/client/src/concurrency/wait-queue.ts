@@ -6,31 +6,31 @@ import { prefix, type Span } from "../span.js";
 import { detached } from "../tracing.js";
 import type { WatchOptions } from "../watch/watch.js";
 
-const guardAgainMs = 1_000;
-const endsGuard: ReadonlySet<ErrorCode> = new Set(["client/closed", "etcd/permission-denied"]);
+const watchRetryMs = 1_000;
+const finalErrorCodes: ReadonlySet<ErrorCode> = new Set(["client/closed", "etcd/permission-denied"]);
 
 /** The dependencies of a `WaitingLine`. */
-export type LinePorts = KeyspacePorts & { readonly leases: Leases };
+export type WaitQueuePorts = KeyspacePorts & { readonly leases: Leases };
 
 /** A waiter's key, relative to the queue's prefix, and its create revision, which is its position. */
-export type Place = { readonly key: string; readonly createRevision: bigint };
+export type QueueKey = { readonly key: string; readonly createRevision: bigint };
 
 /**
  * The queue of a lock or an election: one key under `<name>/` for each waiter, ordered by create revision. The owner of
  * the oldest key holds the lock. etcd's lock and election services use the same keys, so their clients can share a
  * queue.
  */
-export class WaitingLine {
-  readonly space: Keyspace<string, Uint8Array>;
-  readonly #ports: LinePorts;
+export class WaitQueue {
+  readonly keyspace: Keyspace<string, Uint8Array>;
+  readonly #ports: WaitQueuePorts;
 
-  constructor(ports: LinePorts, name: Bytes) {
+  constructor(ports: WaitQueuePorts, name: Bytes) {
     this.#ports = ports;
     const start = toBytes(name);
-    const slash = new Uint8Array(start.length + 1);
-    slash.set(start);
-    slash[start.length] = 0x2f;
-    this.space = new Keyspace({ key: prefixed(slash, text), value: bytes }, ports);
+    const keyPrefix = new Uint8Array(start.length + 1);
+    keyPrefix.set(start);
+    keyPrefix[start.length] = 0x2f;
+    this.keyspace = new Keyspace({ key: prefixed(keyPrefix, text), value: bytes }, ports);
   }
 
   /**
@@ -38,22 +38,22 @@ export class WaitingLine {
    * @returns a revision at which the key existed and was the first.
    * @throws ClientError "client/lock-lost" if the key itself is deleted first.
    */
-  async waitForTurn(place: Place, signal: AbortSignal, beforeWaiting?: () => void): Promise<bigint> {
+  async waitUntilFirst(queueKey: QueueKey, signal: AbortSignal, beforeWaiting?: () => void): Promise<bigint> {
     for (;;) {
-      const before = await this.space.read(prefix(""), {
-        maxCreateRevision: place.createRevision - 1n,
+      const before = await this.keyspace.read(prefix(""), {
+        maxCreateRevision: queueKey.createRevision - 1n,
         sort: { by: "create", order: "descend" },
         limit: 1,
         keysOnly: true,
         signal,
       });
-      const [rival] = before.entries;
-      if (rival === undefined) break;
+      const [predecessor] = before.entries;
+      if (predecessor === undefined) break;
       beforeWaiting?.();
-      await this.waitForEvent(rival.key, { startRevision: before.header.revision + 1n, only: "delete", signal });
+      await this.waitForEvent(predecessor.key, { startRevision: before.header.revision + 1n, only: "delete", signal });
     }
-    const { entries, header } = await this.space.read(place.key, { signal, keysOnly: true });
-    if (entries[0]?.createRevision !== place.createRevision) throw sessionOver(place.key);
+    const { entries, header } = await this.keyspace.read(queueKey.key, { signal, keysOnly: true });
+    if (entries[0]?.createRevision !== queueKey.createRevision) throw lockLostError(queueKey.key);
     return header.revision;
   }
 
@@ -63,10 +63,10 @@ export class WaitingLine {
    * @param since a revision at which the key existed.
    * @returns a function that ends the watch.
    */
-  guard(place: Place, since: bigint, onGone: (error: ClientError) => void): () => void {
+  watchForLoss(queueKey: QueueKey, since: bigint, onGone: (error: ClientError) => void): () => void {
     const ended = new AbortController();
-    detached(() => this.#waitUntilGone(place, since, ended.signal)).then(
-      () => onGone(sessionOver(place.key)),
+    detached(() => this.#waitUntilGone(queueKey, since, ended.signal)).then(
+      () => onGone(lockLostError(queueKey.key)),
       (error: unknown) => {
         // The watch was ended or is not permitted. A loss of the lease is still reported by the lease.
         if (!(error instanceof ClientError)) throw error;
@@ -75,21 +75,21 @@ export class WaitingLine {
     return () => ended.abort();
   }
 
-  async #waitUntilGone(place: Place, since: bigint, signal: AbortSignal): Promise<void> {
+  async #waitUntilGone(queueKey: QueueKey, since: bigint, signal: AbortSignal): Promise<void> {
     for (let revision: bigint | undefined = since; ; ) {
       try {
         if (
           revision !== undefined &&
-          (await this.waitForEvent(place.key, { startRevision: revision + 1n, only: "delete", signal }))
+          (await this.waitForEvent(queueKey.key, { startRevision: revision + 1n, only: "delete", signal }))
         )
           return;
-        const { entries, header } = await this.space.read(place.key, { signal, keysOnly: true });
-        if (entries[0]?.createRevision !== place.createRevision) return;
+        const { entries, header } = await this.keyspace.read(queueKey.key, { signal, keysOnly: true });
+        if (entries[0]?.createRevision !== queueKey.createRevision) return;
         revision = header.revision;
       } catch (error) {
-        if (!(error instanceof ClientError) || signal.aborted || endsGuard.has(error.code)) throw error;
+        if (!(error instanceof ClientError) || signal.aborted || finalErrorCodes.has(error.code)) throw error;
         // The lease may outlive this failure, and the key must be watched for as long.
-        await this.#ports.caller.pause(guardAgainMs, signal);
+        await this.#ports.caller.pause(watchRetryMs, signal);
         // A restored cluster has other revisions, so the key is read again first.
         revision = undefined;
       }
@@ -99,7 +99,7 @@ export class WaitingLine {
   /** Waits for the first event. @returns false if the start revision has been compacted. */
   async waitForEvent(target: string | Span<string>, options: WatchOptions): Promise<boolean> {
     // A member that is cut off from the leader would stay silent about the event.
-    const watch = this.space.watch(target, { ...options, hasLeader: options.hasLeader ?? true });
+    const watch = this.keyspace.watch(target, { ...options, hasLeader: options.hasLeader ?? true });
     try {
       for await (const _event of watch) return true;
     } catch (error) {
@@ -112,7 +112,7 @@ export class WaitingLine {
   }
 }
 
-export function sessionOver(key: string): ClientError {
+export function lockLostError(key: string): ClientError {
   return new ClientError({
     code: "client/lock-lost",
     message: `the key "${key}" is gone: it was deleted, or its lease has ended`,

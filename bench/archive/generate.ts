@@ -125,6 +125,6 @@ async function write(
   const mark = { index: at.index as LogIndex, term, confState };
   const entries = await appendSegment(1);
   const hardState = { term, vote: undefined, commit: at.index as LogIndex };
-  await writeLog(log, { ...identity, mark, entries, hardState }, { clock, logger: silentLogger });
+  await writeLog(log, { ...identity, snapshotRecord: mark, entries, hardState }, { clock, logger: silentLogger });
   return totals;
 }

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { randomBytes, randomInt } from "node:crypto";
 import { type BucketEntry, buildOwnDatabase, type EtcdDatabase } from "@quorate/datadir";
-import { memberPaths, OwnDatabase } from "@quorate/datadir/internal";
+import { memberPaths, QuorateDatabase } from "@quorate/datadir/internal";
 import { inspectDatabase, replaceDatabase } from "@quorate/mvcc";
 import { KeyValue } from "@quorate/proto";
 
@@ -13,7 +13,7 @@ export function loadOffline(dataDirectory: string, data: Data): string {
   const path = memberPaths(dataDirectory).database;
   const loaded = `${dataDirectory}/loaded`;
   const { applied } = inspectDatabase(path);
-  const empty = new OwnDatabase(path);
+  const empty = new QuorateDatabase(path);
   const source: EtcdDatabase = {
     names: empty.names,
     entries: (bucket) => (bucket === "key" ? changesOf(data) : empty.entries(bucket)),

@@ -34,7 +34,7 @@ export class BoltFileDatabase implements EtcdDatabase {
   }
 
   /** The fraction of the file that the last call of `entries` has read. Free pages keep it below 1. */
-  get shareRead(): number {
+  get fractionRead(): number {
     return Math.min(1, this.#walkedBytes / this.dataBytes);
   }
 

@@ -11,14 +11,14 @@ export function confStateToJson(confState: ConfState): string {
 
 /** Reads what `confStateToJson` wrote. */
 export function confStateFromJson(json: string): ConfState {
-  const read = parseJsonText(json) as Record<keyof ConfState, readonly string[] & boolean>;
+  const parsed = parseJsonText(json) as Record<keyof ConfState, readonly string[] & boolean>;
   const ids = (list: readonly string[]): MemberId[] => list.map((id) => BigInt(`0x${id}`) as MemberId);
   return {
-    voters: ids(read.voters),
-    votersOutgoing: ids(read.votersOutgoing),
-    learners: ids(read.learners),
-    learnersNext: ids(read.learnersNext),
-    autoLeave: read.autoLeave,
+    voters: ids(parsed.voters),
+    votersOutgoing: ids(parsed.votersOutgoing),
+    learners: ids(parsed.learners),
+    learnersNext: ids(parsed.learnersNext),
+    autoLeave: parsed.autoLeave,
   };
 }
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { MemberId } from "@quorate/common";
 import { compactionOf, type EtcdDatabase, parseRecordKey, readMeta, uint64Bytes } from "./etcd-database.js";
-import { filesBeside } from "./member-files/member-files.js";
+import { memberFilesOf } from "./member-files/member-files.js";
 import { sideTablesWhere } from "./side-tables.js";
 
 /** Identifies the content of a restored database, whichever tool and file format it came from. */
@@ -64,11 +64,11 @@ export function encodeOrigin(origin: DataOrigin | undefined): string | undefined
 
 /** @returns undefined when the database has no record. @throws the system's error. */
 export function readOrigin(databasePath: string): DataOrigin | undefined {
-  return decodeOrigin(filesBeside(databasePath).read("origin"));
+  return decodeOrigin(memberFilesOf(databasePath).read("origin"));
 }
 
 /** Replaces the record atomically and durably; undefined removes it. @throws the system's error. */
 export function writeOrigin(databasePath: string, origin: DataOrigin | undefined): void {
-  const files = filesBeside(databasePath);
+  const files = memberFilesOf(databasePath);
   if (origin !== undefined || files.has("origin")) files.writeNow("origin", encodeOrigin(origin));
 }

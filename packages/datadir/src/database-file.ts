@@ -4,7 +4,7 @@ import { checkPath } from "@quorate/common/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import type { EtcdDatabase } from "./etcd-database.js";
-import { OwnDatabase } from "./own-database.js";
+import { QuorateDatabase } from "./quorate-database.js";
 
 /** An open database file in etcd's or Quorate's format. */
 export type DatabaseFile = EtcdDatabase & Readonly<{ kind: "etcd" | "quorate"; dataBytes: number; close(): void }>;
@@ -12,9 +12,9 @@ export type DatabaseFile = EtcdDatabase & Readonly<{ kind: "etcd" | "quorate"; d
 /** The size of the SHA-256 digest that is appended to a snapshot. */
 const digestBytes = 32;
 /** The data of both formats is a multiple of this size, so the file size reveals an appended digest. */
-const unitBytes = 512;
-const pieceBytes = 1024 * 1024;
-const sqliteMark = "SQLite format 3\0";
+const alignmentBytes = 512;
+const chunkBytes = 1024 * 1024;
+const sqliteMagic = "SQLite format 3\0";
 
 /**
  * Opens a database or a snapshot in whichever form it is.
@@ -22,8 +22,8 @@ const sqliteMark = "SQLite format 3\0";
  */
 export function openDatabaseFile(path: string): DatabaseFile {
   checkPath(path, "path");
-  const { begin, sizeBytes } = lookInto(path);
-  if (begin !== sqliteMark) {
+  const { magic, sizeBytes } = readFileHeader(path);
+  if (magic !== sqliteMagic) {
     const bolt = new BoltFileDatabase(path);
     return {
       kind: "etcd",
@@ -33,36 +33,36 @@ export function openDatabaseFile(path: string): DatabaseFile {
       close: () => bolt.close(),
     };
   }
-  const own = new OwnDatabase(path);
+  const quorate = new QuorateDatabase(path);
   return {
     kind: "quorate",
-    names: own.names,
+    names: quorate.names,
     dataBytes: sizeBytes - (hasDigest(sizeBytes) ? digestBytes : 0),
-    entries: (bucket) => own.entries(bucket),
-    close: () => own.close(),
+    entries: (bucket) => quorate.entries(bucket),
+    close: () => quorate.close(),
   };
 }
 
 /** Whether a file is in Quorate's SQLite format. @throws DatadirError. */
-export function isOwnDatabase(path: string): boolean {
-  return lookInto(path).begin === sqliteMark;
+export function isQuorateDatabase(path: string): boolean {
+  return readFileHeader(path).magic === sqliteMagic;
 }
 
 /** True when the size of a file says that a digest follows its data. @throws DatadirError. */
 export function endsWithDigest(path: string): boolean {
-  return hasDigest(lookInto(path).sizeBytes);
+  return hasDigest(readFileHeader(path).sizeBytes);
 }
 
-function lookInto(path: string): { begin: string; sizeBytes: number } {
-  return reading(path, (file) => {
-    const bytes = Buffer.alloc(sqliteMark.length);
+function readFileHeader(path: string): { magic: string; sizeBytes: number } {
+  return withOpenFile(path, (file) => {
+    const bytes = Buffer.alloc(sqliteMagic.length);
     readSync(file, bytes, 0, bytes.length, 0);
-    return { begin: bytes.toString("latin1"), sizeBytes: statSync(path).size };
+    return { magic: bytes.toString("latin1"), sizeBytes: statSync(path).size };
   });
 }
 
 function hasDigest(sizeBytes: number): boolean {
-  return sizeBytes % unitBytes === digestBytes;
+  return sizeBytes % alignmentBytes === digestBytes;
 }
 
 /**
@@ -71,15 +71,15 @@ function hasDigest(sizeBytes: number): boolean {
  * "datadir/io".
  */
 export function checkDigest(path: string): void {
-  reading(path, (file) => {
+  withOpenFile(path, (file) => {
     const sizeBytes = statSync(path).size;
     if (!hasDigest(sizeBytes)) throw new DatadirError({ code: "datadir/digest-missing", path });
     const hash = createHash("sha256");
-    const piece = Buffer.allocUnsafe(pieceBytes);
+    const chunk = Buffer.allocUnsafe(chunkBytes);
     for (let at = 0; at < sizeBytes - digestBytes; ) {
-      const read = readSync(file, piece, 0, Math.min(pieceBytes, sizeBytes - digestBytes - at), at);
+      const read = readSync(file, chunk, 0, Math.min(chunkBytes, sizeBytes - digestBytes - at), at);
       if (read === 0) break;
-      hash.update(piece.subarray(0, read));
+      hash.update(chunk.subarray(0, read));
       at += read;
     }
     const expected = Buffer.alloc(digestBytes);
@@ -89,7 +89,7 @@ export function checkDigest(path: string): void {
   });
 }
 
-function reading<T>(path: string, read: (file: number) => T): T {
+function withOpenFile<T>(path: string, read: (file: number) => T): T {
   let file: number | undefined;
   try {
     file = openSync(path, "r");

@@ -23,10 +23,10 @@ export function statusOf(database: EtcdDatabase): DatabaseStatus {
     for (const [key, value] of database.entries(name)) {
       hash = crc32c(value, crc32c(key, hash));
       if (name !== "key") continue;
-      const place = parseRecordKey(key);
-      if (place === undefined) continue;
-      revision = place.main;
-      if (place.isDeletion) keys.delete(keyTextOf(value));
+      const recordId = parseRecordKey(key);
+      if (recordId === undefined) continue;
+      revision = recordId.main;
+      if (recordId.isDeletion) keys.delete(keyTextOf(value));
       else keys.add(keyTextOf(value));
     }
   }

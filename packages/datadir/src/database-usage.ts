@@ -2,7 +2,7 @@ import { DatabaseReader, type UsageQuery, type UsageReport } from "@quorate/mvcc
 import { UsageTally } from "@quorate/mvcc/internal";
 import { type DiskUsageReport, KeyValue, type PrefixUsage } from "@quorate/proto";
 import { BoltFileDatabase } from "./bolt-file-database.js";
-import { isOwnDatabase } from "./database-file.js";
+import { isQuorateDatabase } from "./database-file.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import { compactionOf, parseRecordKey, readMeta } from "./etcd-database.js";
 import { keyTextOf } from "./record-key.js";
@@ -21,7 +21,7 @@ type OnProgress = (fraction: number) => void;
 export function usageOf(path: string, query: UsageQuery, onProgress: OnProgress = () => {}): UsageReport {
   let file: DatabaseReader | BoltFileDatabase | undefined;
   try {
-    file = isOwnDatabase(path) ? DatabaseReader.open(path) : new BoltFileDatabase(path);
+    file = isQuorateDatabase(path) ? DatabaseReader.open(path) : new BoltFileDatabase(path);
     return file instanceof DatabaseReader ? file.usage(query, onProgress) : etcdUsage(file, path, query, onProgress);
   } catch (error) {
     throw asDatadirError(error, path);
@@ -37,7 +37,7 @@ function etcdUsage(file: BoltFileDatabase, path: string, query: UsageQuery, onPr
   const live = new Map<string, number>();
   let position = 0;
   for (const [id, record] of file.entries("key")) {
-    if (++position % progressEveryRecords === 0) onProgress(file.shareRead / 2);
+    if (++position % progressEveryRecords === 0) onProgress(file.fractionRead / 2);
     const change = parseRecordKey(id);
     if (change === undefined) throw new DatadirError({ code: "datadir/corrupt", path, reason: "a malformed revision" });
     revision = Math.max(revision, change.main);
@@ -47,7 +47,7 @@ function etcdUsage(file: BoltFileDatabase, path: string, query: UsageQuery, onPr
   for (;;) {
     position = 0;
     for (const [id, record] of file.entries("key")) {
-      if (++position % progressEveryRecords === 0) onProgress((1 + tally.progress(file.shareRead)) / 2);
+      if (++position % progressEveryRecords === 0) onProgress((1 + tally.progress(file.fractionRead)) / 2);
       const { key, value } = KeyValue.decode(record);
       if (!tally.covers(key)) continue;
       const storedBytes = entryOverheadBytes + id.length + record.length;

@@ -37,18 +37,21 @@ export type DatadirFault =
 export class DatadirError extends CodedError<DatadirFault> {}
 
 /** The detail of a file error from another package. */
-type FileFault = Readonly<{ code: string; reason?: string }> & Readonly<Record<string, unknown>>;
+type ForeignErrorDetail = Readonly<{ code: string; reason?: string }> & Readonly<Record<string, unknown>>;
 
 /** Converts an error of the system, bbolt, the store or the WAL to a `DatadirError` that names the path. */
 export function asDatadirError(error: unknown, path: string): Error {
   if (!(error instanceof Error) || error instanceof DatadirError) return error as Error;
-  const fault = "fault" in error ? faultOf(error.fault as FileFault, error.message, path) : systemFault(error, path);
+  const fault =
+    "fault" in error
+      ? translateErrorDetail(error.fault as ForeignErrorDetail, error.message, path)
+      : systemErrorDetail(error, path);
   return fault === undefined ? error : new DatadirError(fault, { cause: error });
 }
 
-function faultOf(fault: FileFault, message: string, path: string): DatadirFault | undefined {
+function translateErrorDetail(fault: ForeignErrorDetail, message: string, path: string): DatadirFault | undefined {
   const reason = fault.reason ?? message;
-  const damage = (what: string): DatadirFault => ({ code: "datadir/corrupt", path, reason: what });
+  const corruption = (what: string): DatadirFault => ({ code: "datadir/corrupt", path, reason: what });
   switch (fault.code) {
     case "bolt/not-a-database":
     case "mvcc/foreign-file":
@@ -57,14 +60,14 @@ function faultOf(fault: FileFault, message: string, path: string): DatadirFault 
     case "mvcc/newer-format":
       return { code: "datadir/newer", path, version: `format ${fault.version ?? fault.format}` };
     case "bolt/truncated":
-      return damage(`it is cut short: ${fault.foundBytes} of ${fault.expectedBytes} bytes are there`);
+      return corruption(`it is cut short: ${fault.foundBytes} of ${fault.expectedBytes} bytes are there`);
     case "bolt/corrupt":
-      return damage(`page ${fault.page}: ${reason}`);
+      return corruption(`page ${fault.page}: ${reason}`);
     case "mvcc/bad-record":
-      return damage(`change ${fault.change} of revision ${fault.revision}: ${reason}`);
+      return corruption(`change ${fault.change} of revision ${fault.revision}: ${reason}`);
     case "bolt/bad-entry":
     case "mvcc/corrupt":
-      return damage(reason);
+      return corruption(reason);
     case "mvcc/cannot-open":
     case "mvcc/io":
     case "mvcc/locked":
@@ -78,7 +81,7 @@ function faultOf(fault: FileFault, message: string, path: string): DatadirFault 
   }
 }
 
-function systemFault(error: Error, path: string): DatadirFault | undefined {
+function systemErrorDetail(error: Error, path: string): DatadirFault | undefined {
   const code = systemCodeOf(error);
   if (code === undefined) return undefined;
   return code === "ENOENT" ? { code: "datadir/missing", path } : { code: "datadir/io", path, reason: error.message };

@@ -2,7 +2,7 @@ import { BoltWriter } from "@quorate/bbolt";
 import type { CopyProgram } from "@quorate/mvcc";
 import { CopyOutput, type CopyRequest, isCorruptionError } from "@quorate/mvcc/internal";
 import { viewForEtcd } from "./etcd-view.js";
-import { OwnDatabase } from "./own-database.js";
+import { QuorateDatabase } from "./quorate-database.js";
 import { writeBuckets, writeEtcdFile } from "./write-etcd-file.js";
 
 /** Copies a store into a file that etcd's own tools read. */
@@ -25,27 +25,27 @@ export function copyAsEtcd(request: CopyRequest): void {
 }
 
 /** Rethrows corruption as the original `MvccError`, which is the only form that the store recognizes. */
-function openSource({ from, ring }: CopyRequest): OwnDatabase {
+function openSource({ from, ring }: CopyRequest): QuorateDatabase {
   try {
-    return new OwnDatabase(from, { isFrozen: ring !== undefined });
+    return new QuorateDatabase(from, { isFrozen: ring !== undefined });
   } catch (error) {
     throw isCorruptionError((error as Error).cause) ? (error as Error).cause : error;
   }
 }
 
 /** The first pages of the file say where it ends, so its layout is computed from the lengths of the records first. */
-function streamEtcdFile(database: OwnDatabase, request: CopyRequest): void {
-  let front: readonly Uint8Array[] = [];
-  const keepFront = (_: number, chunks: readonly Uint8Array[]): void => {
-    front = chunks;
+function streamEtcdFile(database: QuorateDatabase, request: CopyRequest): void {
+  let metaPages: readonly Uint8Array[] = [];
+  const keepMetaPages = (_: number, chunks: readonly Uint8Array[]): void => {
+    metaPages = chunks;
   };
   const { bytes } = writeBuckets(
-    viewForEtcd(database.outline()),
-    new BoltWriter({ write: keepFront }, { isLayoutOnly: true }),
+    viewForEtcd(database.withZeroedRecords()),
+    new BoltWriter({ write: keepMetaPages }, { isLayoutOnly: true }),
   );
   const output = new CopyOutput(request, bytes);
   try {
-    for (const chunk of front) output.write(chunk);
+    for (const chunk of metaPages) output.write(chunk);
     const write = (position: number, chunks: readonly Uint8Array[]): void => {
       if (position > 0) for (const chunk of chunks) output.write(chunk);
     };

@@ -78,7 +78,7 @@ function readUint64(bytes: Buffer, at: number): number {
 }
 
 /** The parsed content of the bucket `meta`. */
-export type MetaFacts = Readonly<{
+export type EtcdMeta = Readonly<{
   appliedIndex: number | undefined;
   appliedTerm: number | undefined;
   scheduledCompaction: number | undefined;
@@ -86,7 +86,7 @@ export type MetaFacts = Readonly<{
   storageVersion: string | undefined;
 }>;
 
-export function readMeta(database: EtcdDatabase): MetaFacts {
+export function readMeta(database: EtcdDatabase): EtcdMeta {
   const found = new Map([...database.entries("meta")].map(([key, value]) => [Buffer.from(key).toString(), value]));
   const revision = (name: string): number | undefined => {
     const value = found.get(name);
@@ -103,7 +103,7 @@ export function readMeta(database: EtcdDatabase): MetaFacts {
 }
 
 /** The compacted revision, below which reads are rejected. Undefined if there was no compaction. */
-export function compactionOf(meta: MetaFacts): number | undefined {
+export function compactionOf(meta: EtcdMeta): number | undefined {
   const last = Math.max(meta.scheduledCompaction ?? 0, meta.finishedCompaction ?? 0);
   return last === 0 ? undefined : last;
 }
@@ -112,7 +112,7 @@ export function compactionOf(meta: MetaFacts): number | undefined {
 const newestStorage = [3, 7] as const;
 
 /** Rejects the storage version of an etcd that is newer than those known. @throws DatadirError "datadir/newer". */
-export function checkStorageVersion({ storageVersion }: MetaFacts, path: string): void {
+export function checkStorageVersion({ storageVersion }: EtcdMeta, path: string): void {
   if (storageVersion === undefined) return;
   const [major = 0, minor = 0] = storageVersion.split(".").map(Number);
   if (major > newestStorage[0] || (major === newestStorage[0] && minor > newestStorage[1])) {

@@ -22,17 +22,17 @@ export function hashKvOf(database: EtcdDatabase, revision: number | undefined): 
   const compactRevision = compacted ?? -1;
   if (revision !== undefined && revision < compactRevision) return { refusal: "compacted" };
   const upTo = revision ?? Number.POSITIVE_INFINITY;
-  const kept = compacted === undefined ? new Set<string>() : liveRecords(database, upTo);
+  const liveRecordIds = compacted === undefined ? new Set<string>() : liveRecords(database, upTo);
   let hash = crc32c(keyBucket);
   let last = Math.max(1, compactRevision);
   for (const [key, value] of database.entries("key")) {
-    const place = parseRecordKey(key);
-    if (place === undefined) continue;
-    last = Math.max(last, place.main);
-    if (place.main > upTo) break;
-    if (place.main <= compactRevision) {
-      if (kept.size > 0 && !kept.has(`${place.main}/${place.sub}`)) continue;
-      if (place.main === compactRevision && place.isDeletion) continue;
+    const recordId = parseRecordKey(key);
+    if (recordId === undefined) continue;
+    last = Math.max(last, recordId.main);
+    if (recordId.main > upTo) break;
+    if (recordId.main <= compactRevision) {
+      if (liveRecordIds.size > 0 && !liveRecordIds.has(`${recordId.main}/${recordId.sub}`)) continue;
+      if (recordId.main === compactRevision && recordId.isDeletion) continue;
     }
     hash = crc32c(value, crc32c(key, hash));
   }
@@ -44,11 +44,11 @@ export function hashKvOf(database: EtcdDatabase, revision: number | undefined): 
 function liveRecords(database: EtcdDatabase, upTo: number): Set<string> {
   const newest = new Map<string, string>();
   for (const [key, value] of database.entries("key")) {
-    const place = parseRecordKey(key);
-    if (place === undefined) continue;
-    if (place.main > upTo) break;
-    if (place.isDeletion) newest.delete(keyTextOf(value));
-    else newest.set(keyTextOf(value), `${place.main}/${place.sub}`);
+    const recordId = parseRecordKey(key);
+    if (recordId === undefined) continue;
+    if (recordId.main > upTo) break;
+    if (recordId.isDeletion) newest.delete(keyTextOf(value));
+    else newest.set(keyTextOf(value), `${recordId.main}/${recordId.sub}`);
   }
   return new Set(newest.values());
 }

@@ -1,6 +1,6 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { BoltFileDatabase } from "./bolt-file-database.js";
-export { membershipOf } from "./build-own-database.js";
+export { membershipOf } from "./build-database.js";
 export { confStateFromJson, confStateOf, confStateToJson } from "./conf-state-json.js";
 export { checkFreeSpaceAsync } from "./conversion/free-space.js";
 export { decodeOrigin, encodeOrigin, writeOrigin } from "./data-origin.js";
@@ -8,31 +8,31 @@ export { checkDigest } from "./database-file.js";
 export { usageMessageOf } from "./database-usage.js";
 export { readMeta } from "./etcd-database.js";
 export { whyUnsafeProposal } from "./etcd-log/fatal-entry.js";
-export { readFormerRequest, readV2Request } from "./etcd-log/former-request.js";
+export { translateV2Request, readV2Request } from "./etcd-log/v2-request.js";
 export { readEtcdLog } from "./etcd-log/read-etcd-log.js";
 export { V2Keyspace } from "./etcd-log/v2-keyspace.js";
 export { writeEtcdLog } from "./etcd-log/write-etcd-log.js";
 export { viewForEtcd } from "./etcd-view.js";
-export { type Resolve, whyDifferent } from "./founding/compare-urls.js";
+export { type Resolve, describeUrlDifference } from "./bootstrap/compare-urls.js";
 export {
-  clusterOfOne,
+  singleMemberCluster,
   describeCluster,
   describeMismatch,
-  missingLocal,
+  findMissingLocalError,
   parseInitialCluster,
-  sharedUrl,
-} from "./founding/initial-cluster.js";
-export { isBindable, isSecure, joinUrls, type MemberUrl, parseUrls, socketPath } from "./founding/member-url.js";
-export { decodeMark } from "./log-mark.js";
+  findDuplicateUrlError,
+} from "./bootstrap/initial-cluster.js";
+export { isBindable, isSecure, joinUrls, type MemberUrl, parseUrls, socketPath } from "./bootstrap/member-url.js";
+export { decodeSnapshotRecord } from "./snapshot-record.js";
 export { memberPaths, writeLog } from "./member-directory.js";
-export { databaseFilesOf, directoriesOf, latestDamagedPath } from "./member-files/layout.js";
-export { filesBeside } from "./member-files/member-files.js";
+export { databaseFilesOf, directoriesOf, latestCorruptPath } from "./member-files/layout.js";
+export { memberFilesOf } from "./member-files/member-files.js";
 export { memberFromJson } from "./member-json.js";
 export { lockFile, tryLockDatabase } from "./member-locks.js";
 export { type MemberLog, readMemberLog } from "./member-log.js";
 export { checkTarget, unfinishedRestoreIn } from "./member-target.js";
 export { encodeMigration, migrationOf } from "./migration-record.js";
-export { OwnDatabase } from "./own-database.js";
+export { QuorateDatabase } from "./quorate-database.js";
 export { restoreBuiltDatabase } from "./restore-snapshot.js";
 export { type ComparedPart, type SideTable, sideTablesWhere } from "./side-tables.js";
 export { checkIntegrity, readablePath } from "./snapshot-source.js";

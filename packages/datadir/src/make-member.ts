@@ -7,12 +7,12 @@ import { asDatadirError, DatadirError } from "./datadir-error.js";
 import { lockFile } from "./member-locks.js";
 import type { MemberPaths } from "./member-directory.js";
 import {
-  checkVacant,
+  checkEmptyTarget,
   isWithin,
   journalName,
   type MemberTarget,
   nearestExisting,
-  stageName,
+  restoreStagingName,
   targetPaths,
 } from "./member-target.js";
 
@@ -20,7 +20,7 @@ type Ports = Readonly<{ clock: Clock; logger: Logger }>;
 
 const privateMode = 0o700;
 /** The subdirectory of a staging directory whose content is moved into place. */
-const filesName = "files";
+const stagedFilesName = "files";
 
 /**
  * Makes a member in directories that are empty or do not exist.
@@ -37,23 +37,27 @@ export async function makeMember<T>(
   ports: Ports,
   build: (paths: MemberPaths & Readonly<{ scratch: string }>) => Promise<T>,
 ): Promise<T> {
-  const stages = new Stages(ports);
+  const staging = new StagingDirectories(ports);
   let createdLog: string | undefined;
   try {
-    checkVacant(target);
+    checkEmptyTarget(target);
     const { data, snap, log } = targetPaths(target);
     createDirectory(data);
-    await stages.open(data);
+    await staging.open(data);
     // Checked again under the lock: another attempt may have finished meanwhile.
-    for (const path of checkVacant(target)) rmSync(path, { recursive: true, force: true });
+    for (const path of checkEmptyTarget(target)) rmSync(path, { recursive: true, force: true });
     if (!isWithin(log, data) && createDirectory(log)) createdLog = log;
-    const staged = { snap: await stages.placeFor(snap), log: await stages.placeFor(log) };
-    const made = await build({ database: join(staged.snap, "db"), log: staged.log, scratch: join(data, stageName) });
-    stages.moveIntoPlace(data);
-    stages.remove();
-    return made;
+    const staged = { snap: await staging.createStagedPath(snap), log: await staging.createStagedPath(log) };
+    const result = await build({
+      database: join(staged.snap, "db"),
+      log: staged.log,
+      scratch: join(data, restoreStagingName),
+    });
+    staging.moveIntoPlace(data);
+    staging.remove();
+    return result;
   } catch (error) {
-    stages.abandon();
+    staging.rollBack();
     if (createdLog !== undefined && readdirSync(createdLog).length === 0) rmdirSync(createdLog);
     throw asDatadirError(error, (error instanceof WalError ? target.walDir : undefined) ?? target.dataDir);
   }
@@ -82,7 +86,7 @@ function createDirectory(path: string): boolean {
 }
 
 /** The staging directories of one attempt, each locked against other attempts. */
-class Stages {
+class StagingDirectories {
   readonly #ports: Ports;
   readonly #disk = new RealDisk();
   /** Keyed by the parent of the staging directory. The data directory comes first. */
@@ -94,52 +98,52 @@ class Stages {
   }
 
   /** @throws DatadirError "datadir/busy". */
-  async open(home: string): Promise<void> {
-    if (this.#locks.has(home)) return;
-    const stage = join(home, stageName);
+  async open(parentDirectory: string): Promise<void> {
+    if (this.#locks.has(parentDirectory)) return;
+    const stage = join(parentDirectory, restoreStagingName);
     mkdirSync(stage, { recursive: true, mode: privateMode });
     // The first attempt to lock is made before the call returns, so this never waits.
-    const giveUp = new AbortController();
-    const locking = lockDirectory(stage, { ...this.#ports, lockFile }, { signal: giveUp.signal });
-    giveUp.abort();
+    const lockAbort = new AbortController();
+    const locking = lockDirectory(stage, { ...this.#ports, lockFile }, { signal: lockAbort.signal });
+    lockAbort.abort();
     try {
-      this.#locks.set(home, await locking);
+      this.#locks.set(parentDirectory, await locking);
     } catch (error) {
       if (error instanceof WalError && error.fault.code === "wal/lock-aborted") {
-        throw new DatadirError({ code: "datadir/busy", path: home });
+        throw new DatadirError({ code: "datadir/busy", path: parentDirectory });
       }
       rmSync(join(stage, "lock"), { force: true });
       if (readdirSync(stage).length === 0) rmdirSync(stage);
       const reason = `files cannot be created and locked there (${((error as Error).cause as Error | undefined)?.message})`;
-      throw new DatadirError({ code: "datadir/io", path: home, reason }, { cause: error });
+      throw new DatadirError({ code: "datadir/io", path: parentDirectory, reason }, { cause: error });
     }
     for (const name of readdirSync(stage)) {
       if (name !== "lock" && name !== journalName) rmSync(join(stage, name), { recursive: true, force: true });
     }
-    mkdirSync(join(stage, filesName), { mode: privateMode });
-    this.#disk.syncDirectory(home);
+    mkdirSync(join(stage, stagedFilesName), { mode: privateMode });
+    this.#disk.syncDirectory(parentDirectory);
   }
 
   /** Creates the staged counterpart of a directory, on the file system where that will be. */
-  async placeFor(directory: string): Promise<string> {
-    const home = nearestExisting(directory);
-    await this.open(home);
-    const files = join(home, stageName, filesName);
-    const staged = join(files, relative(home, directory));
+  async createStagedPath(directory: string): Promise<string> {
+    const parentDirectory = nearestExisting(directory);
+    await this.open(parentDirectory);
+    const files = join(parentDirectory, restoreStagingName, stagedFilesName);
+    const staged = join(files, relative(parentDirectory, directory));
     createDirectory(staged);
     return staged;
   }
 
   moveIntoPlace(data: string): void {
-    const moves = [...this.#locks.keys()].reverse().flatMap((home) => {
-      const files = join(home, stageName, filesName);
-      return readdirSync(files).map((name) => ({ from: join(files, name), to: join(home, name) }));
+    const moves = [...this.#locks.keys()].reverse().flatMap((parentDirectory) => {
+      const files = join(parentDirectory, restoreStagingName, stagedFilesName);
+      return readdirSync(files).map((name) => ({ from: join(files, name), to: join(parentDirectory, name) }));
     });
     const taken = moves.find(({ to }) => existsSync(to));
     if (taken !== undefined) throw new DatadirError({ code: "datadir/not-empty", path: dirname(taken.to) });
     const journal = moves.map(({ to }) => `${to}\0`).join("");
-    writeFileSync(join(data, stageName, journalName), journal, { mode: 0o600, flush: true });
-    this.#disk.syncDirectory(join(data, stageName));
+    writeFileSync(join(data, restoreStagingName, journalName), journal, { mode: 0o600, flush: true });
+    this.#disk.syncDirectory(join(data, restoreStagingName));
     for (const { from, to } of moves) {
       renameSync(from, to);
       this.#moved.push(to);
@@ -149,15 +153,15 @@ class Stages {
 
   /** Removes the staging directories durably, the one in the data directory last. */
   remove(): void {
-    for (const [home, lock] of [...this.#locks].reverse()) {
+    for (const [parentDirectory, lock] of [...this.#locks].reverse()) {
       lock.release(); // first, since NFS cannot remove a directory with an open file
-      this.#locks.delete(home);
-      rmSync(join(home, stageName), { recursive: true, force: true });
-      this.#disk.syncDirectory(home);
+      this.#locks.delete(parentDirectory);
+      rmSync(join(parentDirectory, restoreStagingName), { recursive: true, force: true });
+      this.#disk.syncDirectory(parentDirectory);
     }
   }
 
-  abandon(): void {
+  rollBack(): void {
     try {
       for (const path of this.#moved) rmSync(path, { recursive: true, force: true });
       this.remove();

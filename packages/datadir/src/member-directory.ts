@@ -3,7 +3,7 @@ import { Metadata } from "@quorate/proto";
 import { encodeEntry, encodeHardState, type Entry, type HardState } from "@quorate/raft";
 import { openWal } from "@quorate/wal";
 import { RealDisk } from "@quorate/wal/internal";
-import { encodeMark, type LogMark } from "./log-mark.js";
+import { encodeMark, type LogMark } from "./snapshot-record.js";
 import { directoriesOf } from "./member-files/layout.js";
 
 /** The paths of a member's database file and WAL directory. */
@@ -26,7 +26,7 @@ export type NewLog = Readonly<{
   member: MemberId;
   cluster: ClusterId;
   /** The last entry that the database contains. Undefined if it contains none. */
-  mark: LogMark | undefined;
+  snapshotRecord: LogMark | undefined;
   /** The entries after that one. */
   entries: readonly Entry[];
   hardState: HardState | undefined;
@@ -38,18 +38,18 @@ export async function writeLog(directory: string, log: NewLog, ports: { clock: C
   let failure: Error | undefined;
   const fatal = (error: Error): void => {
     failure ??= error;
-    failed?.(error);
+    rejectAppend?.(error);
   };
-  let failed: ((error: Error) => void) | undefined;
+  let rejectAppend: ((error: Error) => void) | undefined;
   const { wal } = await openWal(
     { directory, metadata, lock: false },
     { ...ports, disk: new RealDisk(), meter: silentMeter, fatal },
   );
   const state = log.hardState && encodeHardState(log.hardState);
-  let reset = log.mark && encodeMark(log.mark);
+  let reset = log.snapshotRecord && encodeMark(log.snapshotRecord);
   for (const entries of batchesOf(log.entries)) {
     await new Promise<void>((resolve, reject) => {
-      failed = reject;
+      rejectAppend = reject;
       const encoded = entries.map((entry) => ({ index: entry.index, data: encodeEntry(entry) }));
       wal.append({ reset, entries: encoded, state, mustSync: true }, resolve);
     });

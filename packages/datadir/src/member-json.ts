@@ -23,13 +23,13 @@ export function memberToJson(member: MemberRecord): string {
 
 /** Reads what `memberToJson` wrote. */
 export function memberFromJson(json: string): MemberRecord {
-  const read = parseJsonText(json) as Omit<MemberRecord, "id"> & { id: string };
+  const parsed = parseJsonText(json) as Omit<MemberRecord, "id"> & { id: string };
   return {
-    id: BigInt(`0x${read.id}`) as MemberId,
-    name: read.name,
-    peerURLs: read.peerURLs,
-    clientURLs: read.clientURLs,
-    isLearner: read.isLearner,
+    id: BigInt(`0x${parsed.id}`) as MemberId,
+    name: parsed.name,
+    peerURLs: parsed.peerURLs,
+    clientURLs: parsed.clientURLs,
+    isLearner: parsed.isLearner,
   };
 }
 
@@ -49,15 +49,15 @@ export function memberToEtcdJson({ id, name, peerURLs, clientURLs, isLearner }: 
  * inexactly.
  */
 export function memberFromEtcdJson(id: MemberId, json: string): MemberRecord {
-  const read = parseJsonText(json) as Partial<Omit<MemberRecord, "id">> & {
+  const parsed = parseJsonText(json) as Partial<Omit<MemberRecord, "id">> & {
     peerURLs?: readonly string[] | null;
     clientURLs?: readonly string[] | null;
   };
   return {
     id,
-    name: read.name ?? "",
-    peerURLs: read.peerURLs ?? [],
-    clientURLs: read.clientURLs ?? [],
-    isLearner: read.isLearner ?? false,
+    name: parsed.name ?? "",
+    peerURLs: parsed.peerURLs ?? [],
+    clientURLs: parsed.clientURLs ?? [],
+    isLearner: parsed.isLearner ?? false,
   };
 }

@@ -5,7 +5,7 @@ import { ifAvailable, type Unlock } from "@quorate/common/internal";
 import { lockFileWithSqlite } from "@quorate/mvcc/internal";
 import type { LockFile } from "@quorate/wal";
 import { fileLocks } from "@quorate/wal/internal";
-import { endsWithDigest, isOwnDatabase } from "./database-file.js";
+import { endsWithDigest, isQuorateDatabase } from "./database-file.js";
 import { DatadirError } from "./datadir-error.js";
 import { processUsing } from "./process-using.js";
 
@@ -28,7 +28,7 @@ export function tryLockDatabase(files: Files): Unlock | undefined {
   const { database } = files;
   // No member runs on a snapshot file. A missing file is reported by whatever opens it.
   if (!existsSync(database) || endsWithDigest(database)) return () => {};
-  if (isOwnDatabase(database)) return isOpenInSqlite(database) ? undefined : () => {};
+  if (isQuorateDatabase(database)) return isOpenInSqlite(database) ? undefined : () => {};
   return tryLockEtcd(files);
 }
 
@@ -40,7 +40,7 @@ export function lockEtcd(files: Files): Unlock {
   throw new DatadirError({ code: "datadir/in-use", path, process: processUsing([path]) ?? 0 });
 }
 
-function tryLockEtcd({ database, log = usualLog(database), isExclusive }: Files): Unlock | undefined {
+function tryLockEtcd({ database, log = defaultWalDirectory(database), isExclusive }: Files): Unlock | undefined {
   const held: (Unlock | undefined)[] = [];
   const unlock = (): void => {
     for (const release of held) release?.();
@@ -60,7 +60,7 @@ function tryLockEtcd({ database, log = usualLog(database), isExclusive }: Files)
   return undefined;
 }
 
-function usualLog(database: string): string | undefined {
+function defaultWalDirectory(database: string): string | undefined {
   return resolve(database).endsWith("/snap/db") ? resolve(database, "../../wal") : undefined;
 }
 

@@ -16,7 +16,7 @@ import { type LogReadResult, readLog, RealDisk } from "@quorate/wal/internal";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import { readEtcdLog } from "./etcd-log/read-etcd-log.js";
 import { splitContext } from "./etcd-log/translate-entry.js";
-import { decodeMark } from "./log-mark.js";
+import { decodeSnapshotRecord } from "./snapshot-record.js";
 import { memberFromJson, memberToEtcdJson } from "./member-json.js";
 
 /** The log of a stopped Quorate or etcd member, with its entries in etcd's format. */
@@ -34,11 +34,11 @@ export type MemberLog = Readonly<{
   tornBytes: number;
 }>;
 
-const ownMark = "QUOR-WAL";
+const quorateWalMagic = "QUOR-WAL";
 
 /** Reads a log without changing it. @throws DatadirError, WalError, each with the path. */
 export function readMemberLog(directory: string, logger: Logger = silentLogger): MemberLog {
-  if (!isOwnLog(directory)) {
+  if (!isQuorateLog(directory)) {
     const log = readEtcdLog(directory, 0);
     const snapshot = log.snapshots.findLast(({ index }) => index > 0);
     return { ...log, kind: "etcd", snapshot, tornBytes: 0 };
@@ -51,33 +51,33 @@ export function readMemberLog(directory: string, logger: Logger = silentLogger):
     member: (NodeID ?? 0n) as MemberId,
     cluster: (ClusterID ?? 0n) as ClusterId,
     hardState: tail.state && decodeHardState(tail.state),
-    snapshot: tail.snapshot && decodeMark(tail.snapshot),
-    entries: entries.map(({ data }) => etcdEntry(decodeEntry(data))),
+    snapshot: tail.snapshot && decodeSnapshotRecord(tail.snapshot),
+    entries: entries.map(({ data }) => toEtcdEntry(decodeEntry(data))),
     tornBytes: torn?.bytes ?? 0,
   };
 }
 
-function isOwnLog(directory: string): boolean {
+function isQuorateLog(directory: string): boolean {
   try {
     const name = readdirSync(directory).find((one) => one.endsWith(".wal"));
     if (name === undefined) throw new DatadirError({ code: "datadir/missing", path: `${directory}/*.wal` });
     const file = openSync(`${directory}/${name}`, "r");
-    const begin = Buffer.alloc(ownMark.length);
-    readSync(file, begin, 0, begin.length, 0);
+    const magic = Buffer.alloc(quorateWalMagic.length);
+    readSync(file, magic, 0, magic.length, 0);
     closeSync(file);
-    return begin.toString("latin1") === ownMark;
+    return magic.toString("latin1") === quorateWalMagic;
   } catch (error) {
     throw asDatadirError(error, directory);
   }
 }
 
 /** Converts a Quorate entry to etcd's format. Requests keep their bytes. */
-function etcdEntry({ index, term, kind, data }: Entry): RaftpbEntry {
-  const place = { Index: BigInt(index), Term: BigInt(term) };
-  if (kind === "normal") return { ...place, Type: RaftpbEntryType.EntryNormal, Data: data };
+function toEtcdEntry({ index, term, kind, data }: Entry): RaftpbEntry {
+  const entryId = { Index: BigInt(index), Term: BigInt(term) };
+  if (kind === "normal") return { ...entryId, Type: RaftpbEntryType.EntryNormal, Data: data };
   const change = decodeConfChange(kind, data);
   const Data = RaftpbConfChange.encode(etcdConfChange(change));
-  return { ...place, Type: RaftpbEntryType.EntryConfChange, Data };
+  return { ...entryId, Type: RaftpbEntryType.EntryConfChange, Data };
 }
 
 const changeTypes = {

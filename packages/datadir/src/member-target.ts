@@ -10,12 +10,12 @@ export type MemberTarget = Readonly<{ dataDir: string; walDir: string | undefine
 export type TargetPaths = Readonly<{ data: string; snap: string; log: string }>;
 
 /** The directory in which a restore or an import builds its files. */
-export const stageName = "restore.part";
+export const restoreStagingName = "restore.part";
 /** A file in the data directory's staging directory, which lists the paths that are about to be moved into place. */
 export const journalName = "moving";
 /** The staging directory of earlier releases, which has the process ID in its name. */
-const formerStageName = /^member\.\d+\.part$/;
-const volumeName = "lost+found";
+const legacyStagingName = /^member\.\d+\.part$/;
+const lostAndFoundName = "lost+found";
 
 export function targetPaths({ dataDir, walDir }: MemberTarget): TargetPaths {
   const data = realPath(dataDir);
@@ -41,7 +41,9 @@ export const isWithin = (path: string, directory: string): boolean =>
 /** What an unfinished restore or import has left in a data directory, given the names in it. */
 export function unfinishedRestoreIn(names: readonly string[]): string | undefined {
   // An earlier release could be started despite its staging directory. Such a member is valid.
-  return names.find((name) => name === stageName || (formerStageName.test(name) && !names.includes("member")));
+  return names.find(
+    (name) => name === restoreStagingName || (legacyStagingName.test(name) && !names.includes("member")),
+  );
 }
 
 /**
@@ -51,24 +53,24 @@ export function unfinishedRestoreIn(names: readonly string[]): string | undefine
  * @returns what interrupted attempts have left, apart from their stages.
  * @throws DatadirError "datadir/not-empty", "datadir/exists".
  */
-export function checkVacant(target: MemberTarget): readonly string[] {
+export function checkEmptyTarget(target: MemberTarget): readonly string[] {
   const paths = targetPaths(target);
-  const moved = movedByInterrupted(paths);
+  const moved = pathsMovedByInterruptedRestore(paths);
   const leftovers = [...moved];
-  const isVacant = (directory: string): boolean =>
+  const isEmpty = (directory: string): boolean =>
     !existsSync(directory) ||
     readdirSync(directory).every((name) => {
       const path = join(directory, name);
-      if (name === volumeName || name === stageName || moved.includes(path)) return true;
-      if (directory === paths.data && formerStageName.test(name)) return leftovers.push(path) > 0;
+      if (name === lostAndFoundName || name === restoreStagingName || moved.includes(path)) return true;
+      if (directory === paths.data && legacyStagingName.test(name)) return leftovers.push(path) > 0;
       const real = existsSync(path) ? realpathSync(path) : undefined;
-      const isOnTheWay = real !== undefined && (isWithin(paths.snap, real) || isWithin(paths.log, real));
-      return isOnTheWay && !isWithin(directory, real) && isVacant(real);
+      const leadsToMemberDirectory = real !== undefined && (isWithin(paths.snap, real) || isWithin(paths.log, real));
+      return leadsToMemberDirectory && !isWithin(directory, real) && isEmpty(real);
     });
-  if (!isKnownToBe(() => isVacant(paths.data))) {
+  if (!falseOnError(() => isEmpty(paths.data))) {
     throw new DatadirError({ code: "datadir/not-empty", path: target.dataDir });
   }
-  if (!isKnownToBe(() => isVacant(paths.log))) {
+  if (!falseOnError(() => isEmpty(paths.log))) {
     throw new DatadirError({ code: "datadir/exists", path: target.walDir ?? paths.log });
   }
   return [...new Set(leftovers)];
@@ -80,40 +82,40 @@ export function checkVacant(target: MemberTarget): readonly string[] {
  * @throws DatadirError "datadir/not-empty", "datadir/exists".
  */
 export function checkTarget(target: MemberTarget): void {
-  checkVacant(target);
+  checkEmptyTarget(target);
   const { walDir } = target;
   const { data, log } = targetPaths(target);
   if (walDir === undefined || !existsSync(log) || isWithin(log, data) || readdirSync(log).length > 0) return;
-  const [own, parent] = [statSync(log), statSync(dirname(log))];
-  const isProvided = own.uid !== parent.uid || own.dev !== parent.dev || isMountPoint(log);
-  if (isProvided || lstatSync(resolve(walDir)).isSymbolicLink()) return;
+  const [logStats, parent] = [statSync(log), statSync(dirname(log))];
+  const isVolume = logStats.uid !== parent.uid || logStats.dev !== parent.dev || isMountPoint(log);
+  if (isVolume || lstatSync(resolve(walDir)).isSymbolicLink()) return;
   throw new DatadirError({ code: "datadir/exists", path: walDir });
 }
 
 /** Reads Linux's mount table, because a bind mount has the same device as its parent. */
 function isMountPoint(path: string): boolean {
   const escaped = path.replaceAll(/[ \t\n\\]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, "0")}`);
-  return isKnownToBe(() =>
+  return falseOnError(() =>
     readFileSync("/proc/self/mountinfo", "utf8")
       .split("\n")
       .some((line) => line.split(" ")[4] === escaped),
   );
 }
 
-function movedByInterrupted({ data, snap, log }: TargetPaths): readonly string[] {
-  const journal = join(data, stageName, journalName);
+function pathsMovedByInterruptedRestore({ data, snap, log }: TargetPaths): readonly string[] {
+  const journal = join(data, restoreStagingName, journalName);
   // Every start creates the lock file. If it exists, the files belong to a member and are not leftovers.
   if (!existsSync(journal) || existsSync(join(data, "member/lock"))) return [];
   const listed = readFileSync(journal, "utf8").split("\0").slice(0, -1);
-  const isOurs = (path: string): boolean => [data, snap, log].some((place) => isWithin(path, place));
+  const isOurs = (path: string): boolean => [data, snap, log].some((root) => isWithin(path, root));
   return listed.filter(
-    (path) => path === resolve(path) && path !== data && basename(path) !== volumeName && isOurs(path),
+    (path) => path === resolve(path) && path !== data && basename(path) !== lostAndFoundName && isOurs(path),
   );
 }
 
-function isKnownToBe(look: () => boolean): boolean {
+function falseOnError(check: () => boolean): boolean {
   try {
-    return look();
+    return check();
   } catch {
     return false;
   }

@@ -1,5 +1,5 @@
 import { DatadirError } from "./datadir-error.js";
-import { filesBeside, type MemberFiles } from "./member-files/member-files.js";
+import { memberFilesOf, type MemberFiles } from "./member-files/member-files.js";
 
 /**
  * Kept by a member that joined an etcd cluster or converted etcd's directory. It is a file beside
@@ -29,7 +29,7 @@ export type MigrationRecord = Readonly<{
  * @throws DatadirError "datadir/corrupt"; the system's error.
  */
 export function readMigration(databasePath: string): MigrationRecord | undefined {
-  return migrationOf(filesBeside(databasePath));
+  return migrationOf(memberFilesOf(databasePath));
 }
 
 /** As `readMigration`. */
@@ -51,5 +51,5 @@ export function encodeMigration(record: MigrationRecord | undefined): string | u
 
 /** Replaces the record atomically and durably. @throws the system's error. */
 export function writeMigration(databasePath: string, record: MigrationRecord): void {
-  filesBeside(databasePath).writeNow("migration", encodeMigration(record));
+  memberFilesOf(databasePath).writeNow("migration", encodeMigration(record));
 }

@@ -1,13 +1,13 @@
 import type { Clock, ClusterId, Logger, LogIndex, MemberId, Revision, Term } from "@quorate/common";
 import { hasForeignLog } from "@quorate/mvcc/internal";
-import { buildOwnDatabase } from "./build-own-database.js";
+import { buildOwnDatabase } from "./build-database.js";
 import { confStateOf } from "./conf-state-json.js";
 import { checkDigest, openDatabaseFile } from "./database-file.js";
 import { checkStorageVersion, type EtcdDatabase, readMeta } from "./etcd-database.js";
 import { makeMember } from "./make-member.js";
 import { type MemberPaths, writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
-import { checkStructure, foreignLogAdvice, lacksCompanion, lockSource, readablePath } from "./snapshot-source.js";
+import { checkStructure, mismatchedWalAdvice, lacksSqliteWal, lockSource, readablePath } from "./snapshot-source.js";
 
 /** How a snapshot becomes a member. */
 export type RestoreOptions = Readonly<{
@@ -44,27 +44,27 @@ export async function restoreSnapshot(options: RestoreOptions, ports: Ports): Pr
   return makeMember(options, ports, async (paths) => {
     if (!options.skipsDigest) checkDigest(snapshot);
     unlock = lockSource(snapshot);
-    const mayBeStale = lacksCompanion(snapshot);
+    const mayBeStale = lacksSqliteWal(snapshot);
     if (hasForeignLog(snapshot)) {
-      const fields = { path: `${snapshot}-wal`, advice: foreignLogAdvice };
+      const fields = { path: `${snapshot}-wal`, advice: mismatchedWalAdvice };
       ports.logger.warn("ignored a SQLite log that belongs to another state of the database", fields);
     }
-    const at = readablePath(snapshot, () => paths.scratch);
-    if (options.skipsDigest) checkStructure(snapshot, at);
-    const source = openDatabaseFile(at);
+    const readable = readablePath(snapshot, () => paths.scratch);
+    if (options.skipsDigest) checkStructure(snapshot, readable);
+    const source = openDatabaseFile(readable);
     try {
-      const made = await writeMember(source, paths, options, ports);
+      const restored = await writeMember(source, paths, options, ports);
       if (mayBeStale) {
         ports.logger.warn(
           "restored a database without its -wal file; it may lack the last writes of a member that did not stop cleanly",
           {
             path: snapshot,
-            revision: made.revision - (options.bumpRevision ?? 0),
+            revision: restored.revision - (options.bumpRevision ?? 0),
             advice: `if member/snap/db-wal still exists, copy it to ${snapshot}-wal and restore again`,
           },
         );
       }
-      return made;
+      return restored;
     } finally {
       source.close();
     }
@@ -89,9 +89,11 @@ export function restoreBuiltDatabase(
   return makeMember(options, ports, async (paths) => {
     const source = openDatabaseFile(await work.build(paths.scratch));
     const bumpRevision = work.bumpRevision?.() ?? options.bumpRevision;
-    const made = await writeMember(source, paths, { ...options, bumpRevision }, ports).finally(() => source.close());
+    const restored = await writeMember(source, paths, { ...options, bumpRevision }, ports).finally(() =>
+      source.close(),
+    );
     await work.confirm();
-    return made;
+    return restored;
   });
 }
 
@@ -106,13 +108,13 @@ async function writeMember(
   // A bootstrap writes one log entry for each initial member. They count as applied here, so that all members of the
   // new cluster start from the same index.
   const applied = { index: members.length as LogIndex, term: firstTerm };
-  const made = buildOwnDatabase(
+  const restored = buildOwnDatabase(
     source,
     { from: snapshot, to: database },
     { applied, membership: { members, removed: [] }, bumpRevision, onProgress },
   );
-  const mark = { ...applied, confState: confStateOf(members) };
+  const snapshotRecord = { ...applied, confState: confStateOf(members) };
   const hardState = { term: firstTerm, vote: undefined, commit: applied.index };
-  await writeLog(log, { member, cluster, mark, entries: [], hardState }, ports);
-  return { revision: made.revision, compactedRevision: made.compactedRevision };
+  await writeLog(log, { member, cluster, snapshotRecord, entries: [], hardState }, ports);
+  return { revision: restored.revision, compactedRevision: restored.compactedRevision };
 }

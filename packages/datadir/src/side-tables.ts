@@ -1,7 +1,7 @@
 // Side tables hold the replicated state other than keys, like etcd's buckets. A copy of the database file contains them
 // all. This file defines how conversions, digests and scrubs treat each one.
 
-type Treatment = Readonly<{
+type SideTablePolicy = Readonly<{
   /**
    * What happens in a conversion through etcd's format, which client snapshots, restores, imports and migrations use.
    * "copied": kept row by row. "rebuilt": exported, but regenerated from the membership on import. "omitted": lost.
@@ -29,12 +29,12 @@ const sideTables = {
   meta: { conversion: "rebuilt", digest: "none", comparedAs: [] },
   migration: { conversion: "omitted", digest: "none", comparedAs: [] },
   witness: { conversion: "omitted", digest: "none", comparedAs: [] },
-} as const satisfies Record<string, Treatment>;
+} as const satisfies Record<string, SideTablePolicy>;
 
 export type SideTable = keyof typeof sideTables;
 export type ComparedPart = (typeof sideTables)[SideTable]["comparedAs"][number];
 
 /** @returns their names in byte order. */
-export function sideTablesWhere(matches: (treatment: Treatment) => boolean): SideTable[] {
+export function sideTablesWhere(matches: (policy: SideTablePolicy) => boolean): SideTable[] {
   return (Object.keys(sideTables) as SideTable[]).filter((name) => matches(sideTables[name])).sort();
 }

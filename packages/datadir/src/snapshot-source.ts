@@ -2,11 +2,11 @@ import { accessSync, constants, copyFileSync, existsSync, statSync } from "node:
 import { dirname, join } from "node:path";
 import { findCorruption, hasForeignLog } from "@quorate/mvcc/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
-import { checkDigest, endsWithDigest, isOwnDatabase } from "./database-file.js";
+import { checkDigest, endsWithDigest, isQuorateDatabase } from "./database-file.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import { isOpenInSqlite, lockEtcd } from "./member-locks.js";
 
-export const foreignLogAdvice =
+export const mismatchedWalAdvice =
   "the database and its -wal file were copied at different times; if the member still exists, stop it and copy both again";
 
 /**
@@ -17,7 +17,7 @@ export const foreignLogAdvice =
  * @throws DatadirError.
  */
 export function readablePath(path: string, scratch: () => string): string {
-  if (!isOwnDatabase(path)) return path;
+  if (!isQuorateDatabase(path)) return path;
   const isForeign = hasForeignLog(path);
   if ((!isForeign && isWritable(dirname(path))) || isOpenInSqlite(path)) return path;
   const copy = join(scratch(), "source.db");
@@ -45,19 +45,20 @@ function isWritable(directory: string): boolean {
  * @param at where it is opened, see `readablePath`.
  * @throws DatadirError "datadir/corrupt", "datadir/in-use", and what opening it throws.
  */
-export function checkStructure(path: string, at: string): void {
-  if (isOwnDatabase(at)) {
+export function checkStructure(path: string, readable: string): void {
+  if (isQuorateDatabase(readable)) {
     const advice = hasForeignLog(path)
-      ? `; ${foreignLogAdvice}`
-      : lacksCompanion(path)
+      ? `; ${mismatchedWalAdvice}`
+      : lacksSqliteWal(path)
         ? `; if it is a copy of member/snap/db, copy db-wal to ${path}-wal as well`
         : "";
-    const [damage] = damageOf(path, at);
-    if (damage !== undefined) throw new DatadirError({ code: "datadir/corrupt", path, reason: damage + advice });
+    const [corruption] = corruptionOf(path, readable);
+    if (corruption !== undefined)
+      throw new DatadirError({ code: "datadir/corrupt", path, reason: corruption + advice });
     return;
   }
   lockSource(path)();
-  const database = new BoltFileDatabase(at);
+  const database = new BoltFileDatabase(readable);
   try {
     database.check();
   } finally {
@@ -67,12 +68,12 @@ export function checkStructure(path: string, at: string): void {
 
 /** Keeps etcd away from a database that is read as a snapshot. @returns what releases it. @throws DatadirError. */
 export function lockSource(path: string): () => void {
-  return isOwnDatabase(path) || endsWithDigest(path) ? () => {} : lockEtcd({ database: path });
+  return isQuorateDatabase(path) || endsWithDigest(path) ? () => {} : lockEtcd({ database: path });
 }
 
-function damageOf(path: string, at: string): readonly string[] {
+function corruptionOf(path: string, readable: string): readonly string[] {
   try {
-    return findCorruption(at);
+    return findCorruption(readable);
   } catch (error) {
     const { fault } = asDatadirError(error, path) as Partial<DatadirError>;
     if (fault?.code === "datadir/corrupt" || fault?.code === "datadir/not-a-database") return [fault.reason];
@@ -81,18 +82,18 @@ function damageOf(path: string, at: string): readonly string[] {
 }
 
 /** Checks a file against its digest, or its structure if it has none. @throws DatadirError. */
-export function checkIntegrity(path: string, at: string): void {
+export function checkIntegrity(path: string, readable: string): void {
   if (endsWithDigest(path)) checkDigest(path);
-  else checkStructure(path, at);
+  else checkStructure(path, readable);
 }
 
 /**
  * True for a member's own database that was copied without the file that holds its latest changes.
  * An empty one proves nothing: reading the database creates it.
  */
-export function lacksCompanion(path: string): boolean {
+export function lacksSqliteWal(path: string): boolean {
   return (
-    isOwnDatabase(path) &&
+    isQuorateDatabase(path) &&
     !endsWithDigest(path) &&
     (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) === 0
   );

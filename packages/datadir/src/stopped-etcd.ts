@@ -5,13 +5,13 @@ import type { EntryId } from "@quorate/mvcc";
 import { RaftpbConfChange, RaftpbConfChangeType, type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import { BoltFileDatabase } from "./bolt-file-database.js";
-import { buildOwnDatabase, membershipOf } from "./build-own-database.js";
+import { buildOwnDatabase, membershipOf } from "./build-database.js";
 import { confStateOf } from "./conf-state-json.js";
 import { DatadirError } from "./datadir-error.js";
-import { checkStorageVersion, type EtcdDatabase, type MetaFacts, readMeta } from "./etcd-database.js";
-import { formerLearnersMax, formerMembers } from "./etcd-log/former-members.js";
-import { type EtcdMembers, storedRoles, withLearners } from "./etcd-log/mislisted-learners.js";
-import { ownEntry } from "./etcd-log/own-entry.js";
+import { checkStorageVersion, type EtcdDatabase, type EtcdMeta, readMeta } from "./etcd-database.js";
+import { legacyLearnersMax, readLegacyMembers } from "./etcd-log/legacy-members.js";
+import { type EtcdMembers, readVotersAndLearners, withLearners } from "./etcd-log/mislisted-learners.js";
+import { importEntry } from "./etcd-log/import-entry.js";
 import { type EtcdLog, readEtcdLog, segmentNames } from "./etcd-log/read-etcd-log.js";
 import { entryFromEtcd } from "./etcd-log/translate-entry.js";
 import { v2Keys } from "./etcd-log/v2-keys.js";
@@ -37,7 +37,7 @@ export class StoppedEtcd {
   readonly #ports: Ports;
   readonly #unlock: () => void;
   readonly #files: readonly string[];
-  readonly #modifications: string;
+  readonly #modificationTimes: string;
   readonly #log: EtcdLog;
   readonly #applied: EntryId;
   readonly #entries: readonly Entry[];
@@ -60,24 +60,24 @@ export class StoppedEtcd {
     }
     try {
       this.#files = [paths.database, ...segmentNames(paths.log).map((name) => join(paths.log, name))];
-      this.#modifications = modificationsOf(this.#files);
+      this.#modificationTimes = modificationTimesOf(this.#files);
       const meta = readMeta(this.database);
       checkStorageVersion(meta, paths.database);
       const index = (meta.appliedIndex ?? 0) as LogIndex;
       this.#log = readEtcdLog(paths.log, index);
       this.#applied = { index, term: termAt(index, this.#log, meta, paths) };
-      const isFormer = isOfFormerVersion(this.database, meta, this.#applied.term);
+      const isEtcd34 = isWrittenByEtcd34(this.database, meta, this.#applied.term);
       // etcd writes a storage version from 3.6 on, where the limit is a setting.
-      const isBefore36 = meta.storageVersion === undefined || isFormer;
+      const isBefore36 = meta.storageVersion === undefined || isEtcd34;
       this.#isLearnerLimitUnknown = !isBefore36 && !options.isMigration;
       const translate = options.isMigration
         ? entryFromEtcd
-        : (entry: RaftpbEntry) => ownEntry(entry, isBefore36 ? formerLearnersMax : undefined);
+        : (entry: RaftpbEntry) => importEntry(entry, isBefore36 ? legacyLearnersMax : undefined);
       this.#entries = entriesAfter(this.#applied, this.#log, { path: paths.log, translate });
       checkV2Keys(v2Keys(snapshots, this.#log), { path: from.dataDir, skipsV2Keys: options.skipsV2Keys }, ports);
-      const roles = isFormer ? undefined : storedRoles(this.database);
+      const roles = isEtcd34 ? undefined : readVotersAndLearners(this.database);
       this.#members = isBefore36
-        ? formerMembers(snapshots, this.#log, index, roles)
+        ? readLegacyMembers(snapshots, this.#log, index, roles)
         : withLearners(membershipOf(this.database, paths.database), roles?.learners ?? []);
       if (options.isMigration) checkMigratable(this.database);
     } catch (error) {
@@ -105,7 +105,7 @@ export class StoppedEtcd {
    */
   async writeTo(
     target: MemberPaths,
-    onProgress: (changes: number, share: number) => void,
+    onProgress: (changes: number, fraction: number) => void,
     cacheBytes?: number,
   ): Promise<Readonly<{ member: MemberId; cluster: ClusterId; revision: Revision; entriesInLog: number }>> {
     const [applied, entries] = [this.#applied, this.#entries];
@@ -117,7 +117,7 @@ export class StoppedEtcd {
         applied,
         membership: this.#members.membership,
         cacheBytes,
-        onProgress: (changes) => onProgress(changes, this.database.shareRead),
+        onProgress: (changes) => onProgress(changes, this.database.fractionRead),
       },
     );
     if (this.#isLearnerLimitUnknown) {
@@ -127,15 +127,15 @@ export class StoppedEtcd {
     this.checkUntouched();
     const { member, cluster, hardState } = this.#log;
     const commit = Math.max(hardState?.commit ?? 0, applied.index) as LogIndex;
-    const mark = applied.index === 0 ? undefined : { ...applied, confState: confStateOf(members) };
-    const log = { member, cluster, mark, entries, hardState: hardState && { ...hardState, commit } };
+    const snapshotRecord = applied.index === 0 ? undefined : { ...applied, confState: confStateOf(members) };
+    const log = { member, cluster, snapshotRecord, entries, hardState: hardState && { ...hardState, commit } };
     await writeLog(target.log, log, this.#ports);
     return { member, cluster, revision, entriesInLog: entries.length };
   }
 
   /** @throws DatadirError when a file has changed since the directory was opened. */
   checkUntouched(): void {
-    if (modificationsOf(this.#files) !== this.#modifications) {
+    if (modificationTimesOf(this.#files) !== this.#modificationTimes) {
       throw new DatadirError({ code: "datadir/changed", path: this.#dataDir });
     }
   }
@@ -160,7 +160,7 @@ function checkMigratable(database: EtcdDatabase): void {
 }
 
 /** Detects writes that the locks did not prevent, since a network file system may enforce them on one host only. */
-function modificationsOf(files: readonly string[]): string {
+function modificationTimesOf(files: readonly string[]): string {
   return files.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs).join();
 }
 
@@ -185,17 +185,17 @@ function checkLearners(members: readonly MemberRecord[], later: readonly RaftpbE
       RaftpbConfChange.decode(Data).type === RaftpbConfChangeType.ConfChangeAddLearnerNode,
   );
   if (added.length === 0 || added.length + members.filter(({ isLearner }) => isLearner).length <= 1) return;
-  const reason = `entry ${added.at(-1)?.Index} adds a further learner, which etcd may have refused; ${settleAdvice}`;
+  const reason = `entry ${added.at(-1)?.Index} adds a further learner, which etcd may have refused; ${catchUpAdvice}`;
   throw new DatadirError({ code: "datadir/log-mismatch", path, reason });
 }
 
-const settleAdvice = "start this etcd member, let it catch up, stop it cleanly and import again";
+const catchUpAdvice = "start this etcd member, let it catch up, stop it cleanly and import again";
 
 /**
  * The term of the last applied entry. etcd 3.4 does not store it in the database, but its log has the entry or a
  * snapshot record for it.
  */
-function termAt(index: number, log: EtcdLog, meta: MetaFacts, paths: MemberPaths): Term {
+function termAt(index: number, log: EtcdLog, meta: EtcdMeta, paths: MemberPaths): Term {
   if (index === 0) return 0 as Term;
   const entry = log.entries.find(({ Index }) => Number(Index) === index);
   const snapshot = log.snapshots.findLast((one) => one.index === index);
@@ -209,7 +209,7 @@ function termAt(index: number, log: EtcdLog, meta: MetaFacts, paths: MemberPaths
  * Whether etcd 3.4 last used this directory. Only later versions store the applied term, but 3.4 keeps one that came
  * with a later version's snapshot. In that case the term is outdated, or the cluster version is 3.4.
  */
-function isOfFormerVersion(source: EtcdDatabase, { appliedTerm }: MetaFacts, termInLog: Term): boolean {
+function isWrittenByEtcd34(source: EtcdDatabase, { appliedTerm }: EtcdMeta, termInLog: Term): boolean {
   if (appliedTerm !== termInLog) return true;
   return (minorOf(clusterVersionOf(source)) ?? 5) < 5;
 }
@@ -228,12 +228,12 @@ function entriesAfter(
   const commit = log.hardState?.commit ?? 0;
   if (commit > applied.index + later.length) {
     // It was stopped while it installed a snapshot from its leader.
-    const reason = `entry ${commit} is committed, but neither has it; ${settleAdvice}`;
+    const reason = `entry ${commit} is committed, but neither has it; ${catchUpAdvice}`;
     throw new DatadirError({ code: "datadir/log-mismatch", path, reason });
   }
   return later.map((entry) => {
-    const own = translate(entry);
-    if (typeof own === "string") throw new DatadirError({ code: "datadir/corrupt", path, reason: own });
-    return own;
+    const translated = translate(entry);
+    if (typeof translated === "string") throw new DatadirError({ code: "datadir/corrupt", path, reason: translated });
+    return translated;
   });
 }

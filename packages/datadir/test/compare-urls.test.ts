@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { whyDifferent } from "../src/founding/compare-urls.js";
+import { describeUrlDifference } from "../src/bootstrap/compare-urls.js";
 
 const hosts: Readonly<Record<string, readonly string[]>> = { both: ["::1", "127.0.0.1"], other: ["10.0.0.1"] };
 
@@ -18,6 +18,6 @@ describe("whyDifferent", () => {
     [["http://other:1"], ["https://other:1"], 'resolved urls: "http://10.0.0.1:1" != "https://10.0.0.1:1"'],
     [["http://down:1"], ["http://other:1"], "failed to resolve host: no such host"],
   ])("compares %j with %j", async (ours, theirs, difference) => {
-    expect(await whyDifferent(ours, theirs, resolve)).toBe(difference);
+    expect(await describeUrlDifference(ours, theirs, resolve)).toBe(difference);
   });
 });

@@ -4,7 +4,7 @@ import { type RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import { afterEach, describe, expect, it } from "vitest";
 import { type MemberLog, readMemberLog } from "../src/member-log.js";
 import { readEtcdLog } from "../src/etcd-log/read-etcd-log.js";
-import { readFormerRequest } from "../src/etcd-log/former-request.js";
+import { translateV2Request } from "../src/etcd-log/v2-request.js";
 import { writeEtcdLog } from "../src/etcd-log/write-etcd-log.js";
 import { removeScratch, scratchDirectory } from "./scratch.js";
 
@@ -84,9 +84,9 @@ describe("readEtcdLog", () => {
       /^datadir\/corrupt/,
       (path) => writeFileSync(path, "a text that is no log at all".repeat(99)),
     ],
-  ])("refuses %s", (_, wanted, damage) => {
+  ])("refuses %s", (_, wanted, corruption) => {
     const { directory, last } = written(log);
-    damage(last);
+    corruption(last);
     expect(() => readEtcdLog(directory, 0)).toThrow(wanted);
   });
 
@@ -104,16 +104,16 @@ describe("readFormerRequest", () => {
     "0884aaefdae7d0e8935112035055541a0a2f302f76657273696f6e2205332e342e302800320038004800500058006000680070007800800100";
 
   it("finds a member's name and the cluster's version", () => {
-    expect(readFormerRequest(Buffer.from(attributes, "hex"))).toEqual({
+    expect(translateV2Request(Buffer.from(attributes, "hex"))).toEqual({
       clusterMemberAttrSet: {
         memberID: 0x5a56bc32532d5127n,
         memberAttributes: { name: "m1", clientUrls: ["http://127.0.0.1:33400"] },
       },
     });
-    expect(readFormerRequest(Buffer.from(version, "hex"))).toEqual({ clusterVersionSet: { ver: "3.4.0" } });
+    expect(translateV2Request(Buffer.from(version, "hex"))).toEqual({ clusterVersionSet: { ver: "3.4.0" } });
   });
 
   it("leaves other requests alone", () => {
-    expect(readFormerRequest(Buffer.from("22080a026b3112027631a2060a0885aaefdae7d0e89351", "hex"))).toBeUndefined();
+    expect(translateV2Request(Buffer.from("22080a026b3112027631a2060a0885aaefdae7d0e89351", "hex"))).toBeUndefined();
   });
 });

@@ -10,7 +10,7 @@ import { v2StoreJson } from "../src/conversion/v2-store-json.js";
 import { copyAsEtcd } from "../src/etcd-copy.js";
 import { bucketNames, readMeta, recordKey } from "../src/etcd-database.js";
 import { clusterVersionOf } from "../src/etcd-version.js";
-import { membersOfV2Tree } from "../src/etcd-log/former-members.js";
+import { membersOfV2Tree } from "../src/etcd-log/legacy-members.js";
 import { parseV2Tree } from "../src/etcd-log/v2-store.js";
 import { type BucketEntry, buildOwnDatabase, DatadirError, hashKvOf, openDatabaseFile } from "../src/index.js";
 import { golden, goldenPath } from "./golden.js";

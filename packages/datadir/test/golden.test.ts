@@ -195,10 +195,10 @@ describe("restoreSnapshot", () => {
     ["cut short", "datadir/digest-missing", (path) => truncateSync(path, 5000)],
     ["with a changed byte", "datadir/digest-mismatch", (path) => writeFileSync(path, changed(readFileSync(path)))],
     ["that is not there", "datadir/missing", () => {}],
-  ])("leaves nothing behind of a snapshot %s", async (_, code, damage) => {
+  ])("leaves nothing behind of a snapshot %s", async (_, code, corruption) => {
     const path = `${scratchDirectory()}/damaged`;
     if (code !== "datadir/missing") copyFileSync(goldenPath, path);
-    damage(path);
+    corruption(path);
     const options = optionsFor(path);
     await expect(restoreSnapshot(options, ports)).rejects.toThrow(code);
     expect(existsSync(`${options.dataDir}/member`)).toBe(false);

@@ -213,9 +213,9 @@ describe("importEtcd", () => {
       ({ to }) => void mkdirSync(`${to.dataDir}/mine`, { recursive: true }),
       {},
     ],
-  ])("makes nothing of %s", async (_, wanted, damage, changes) => {
+  ])("makes nothing of %s", async (_, wanted, corruption, changes) => {
     const options = buildEtcd(changes);
-    damage(options);
+    corruption(options);
     await expect(importEtcd(options, ports)).rejects.toThrow(wanted);
     expect(existsSync(`${options.to.dataDir}/member`)).toBe(false);
   });

@@ -2,13 +2,13 @@ import type { MemberId } from "@quorate/common";
 import { identityOf, type InitialCluster, memberIdOf } from "../src/index.js";
 import {
   clusterIdOf,
-  clusterOfOne,
+  singleMemberCluster,
   describeMismatch,
-  missingLocal,
+  findMissingLocalError,
   parseInitialCluster,
-  sharedUrl,
-} from "../src/founding/initial-cluster.js";
-import { type MemberUrl, parseUrls } from "../src/founding/member-url.js";
+  findDuplicateUrlError,
+} from "../src/bootstrap/initial-cluster.js";
+import { type MemberUrl, parseUrls } from "../src/bootstrap/member-url.js";
 import { describe, expect, it } from "vitest";
 
 function mustParse(text: string): InitialCluster {
@@ -80,17 +80,19 @@ describe("parseInitialCluster", () => {
 
 describe("clusterOfOne", () => {
   it("repeats the name for each URL", () => {
-    expect(clusterOfOne("n", urls("http://h:1", "http://h:2"))).toBe("n=http://h:1,n=http://h:2");
+    expect(singleMemberCluster("n", urls("http://h:1", "http://h:2"))).toBe("n=http://h:1,n=http://h:2");
   });
 });
 
 describe("missingLocal, sharedUrl, describeMismatch", () => {
   it("name what does not fit, as etcd does", () => {
     const cluster = mustParse("a=http://h:1,b=http://h:1");
-    expect(missingLocal(cluster, "d")).toBe(`couldn't find local name "d" in the initial cluster configuration`);
-    expect(missingLocal(cluster, "a")).toBeUndefined();
-    expect(sharedUrl(cluster)).toBe("initial cluster a=http://h:1,b=http://h:1 has duplicate url");
-    expect(sharedUrl(mustParse("a=http://h:1,b=http://h:2"))).toBeUndefined();
+    expect(findMissingLocalError(cluster, "d")).toBe(
+      `couldn't find local name "d" in the initial cluster configuration`,
+    );
+    expect(findMissingLocalError(cluster, "a")).toBeUndefined();
+    expect(findDuplicateUrlError(cluster)).toBe("initial cluster a=http://h:1,b=http://h:1 has duplicate url");
+    expect(findDuplicateUrlError(mustParse("a=http://h:1,b=http://h:2"))).toBeUndefined();
   });
 
   it("says on which side a URL is missing", () => {

@@ -61,9 +61,9 @@ describe("makeMember", () => {
     ["a member", "d/member/snap/db", /^datadir\/not-empty/],
     ["a file that is named like a leftover", "d/backup.99999999.part", /^datadir\/not-empty/],
     ["a log", "w/0.wal", /^datadir\/exists/],
-  ])("leaves %s alone", async (_, file, refusal) => {
+  ])("leaves %s alone", async (_, file, rejection) => {
     const root = buildTree(file);
-    await expect(makeMember(targetIn(root, "w"), ports, write)).rejects.toThrow(refusal);
+    await expect(makeMember(targetIn(root, "w"), ports, write)).rejects.toThrow(rejection);
     expect(filesIn(root)).toEqual([file]);
   });
 

@@ -20,7 +20,7 @@ it("reads membership changes whatever bytes their request IDs have", async () =>
     return { index: (at + 1) as LogIndex, term: 2 as Term, kind: "conf-change", data };
   });
   const directory = `${scratchDirectory()}/wal`;
-  const log = { member, cluster: 5n as ClusterId, hardState: undefined, mark: undefined, entries };
+  const log = { member, cluster: 5n as ClusterId, hardState: undefined, snapshotRecord: undefined, entries };
   await writeLog(directory, log, { clock: new RealClock(), logger: silentLogger });
 
   const texts = readMemberLog(directory).entries.map(({ Data }) =>

@@ -1,5 +1,11 @@
 import { randomBytes } from "node:crypto";
-import { type MemberLog, memberPaths, readFormerRequest, readMemberLog, writeEtcdLog } from "@quorate/datadir/internal";
+import {
+  type MemberLog,
+  memberPaths,
+  translateV2Request,
+  readMemberLog,
+  writeEtcdLog,
+} from "@quorate/datadir/internal";
 import { InternalRaftRequest, RaftpbConfChange, RaftpbEntryType } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
@@ -76,7 +82,7 @@ function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: Ent
   }
   // A leader's first entry is empty.
   if (Data.length === 0) return { ...place, kind: "empty", content: undefined };
-  const former = readFormerRequest(Data);
+  const former = translateV2Request(Data);
   if (former === "nothing") return { ...place, kind: "former-api", content: undefined };
   const shown = replaceCredentials(former ?? decodeRequest(Data, decode), { secret: () => "***", hash: () => "***" });
   const request = messageJson("etcdserverpb.InternalRaftRequest", shown);
@@ -90,7 +96,8 @@ function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: Ent
  */
 function withRandomSecrets(entry: Entry, decode: Decode): Entry {
   const { Type = RaftpbEntryType.EntryNormal, Data } = entry;
-  if (Type !== RaftpbEntryType.EntryNormal || Data === undefined || readFormerRequest(Data) !== undefined) return entry;
+  if (Type !== RaftpbEntryType.EntryNormal || Data === undefined || translateV2Request(Data) !== undefined)
+    return entry;
   let request: InternalRaftRequest;
   try {
     request = decodeRequest(Data, decode);

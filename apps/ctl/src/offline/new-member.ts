@@ -4,11 +4,11 @@ import { lookUpAddresses } from "@quorate/common/internal";
 import { type Identity, identityOf, type MemberRecord } from "@quorate/datadir";
 import {
   describeMismatch,
-  missingLocal,
+  findMissingLocalError,
   parseInitialCluster,
   parseUrls,
-  sharedUrl,
-  whyDifferent,
+  findDuplicateUrlError,
+  describeUrlDifference,
 } from "@quorate/datadir/internal";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
@@ -54,18 +54,19 @@ export async function identify(
   const advertised = parseUrls(flags["initial-advertise-peer-urls"].split(","));
   if (advertised.kind === "invalid") throw new CommandFailure(ExitCode.Error, advertised.reason);
   const { name } = flags;
-  const missing = missingLocal(cluster, name);
+  const missing = findMissingLocalError(cluster, name);
   if (missing !== undefined) throw new CommandFailure(ExitCode.Error, missing);
   const listed = cluster.get(name) ?? [];
   const texts = (urls: typeof listed): string[] => urls.map(({ text }) => text);
-  const difference = await whyDifferent(texts(advertised.urls), texts(listed), async (host) => {
+  const difference = await describeUrlDifference(texts(advertised.urls), texts(listed), async (host) => {
     if (host === "localhost") return host; // left as it is, as etcd does
     const addresses = await lookUpAddresses(host);
     const url = [...advertised.urls, ...listed].find((one) => one.host === host)?.text;
     log.info("resolved URL Host", { url, host, "resolved-addr": addresses[0] });
     return addresses;
   });
-  const wrong = describeMismatch({ name, listed, advertised: advertised.urls }, difference) ?? sharedUrl(cluster);
+  const wrong =
+    describeMismatch({ name, listed, advertised: advertised.urls }, difference) ?? findDuplicateUrlError(cluster);
   if (wrong !== undefined) throw new CommandFailure(ExitCode.Error, wrong);
   return identityOf(cluster, flags["initial-cluster-token"], name) as Identity;
 }

@@ -28,9 +28,9 @@ The exit code is 1 when something is wrong.`,
       simple: (page) => {
         for (const { text } of findings) page.line(text);
       },
-      json: () => ({ findings: findings.map(({ isSound, text }) => ({ sound: isSound, text })) }),
+      json: () => ({ findings: findings.map(({ isOk: isSound, text }) => ({ sound: isSound, text })) }),
     });
-    const wrong = findings.filter(({ isSound }) => !isSound).length;
+    const wrong = findings.filter(({ isOk: isSound }) => !isSound).length;
     if (wrong > 0) throw new CommandFailure(ExitCode.Error, `${flags["data-dir"] || "this directory"} is not sound`);
     return undefined;
   },

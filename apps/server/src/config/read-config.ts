@@ -2,7 +2,7 @@
 // It neither logs nor exits, but returns the lines to log, because the logger depends on the result.
 import { findPathFlagProblem } from "@quorate/common/internal";
 import { hideUrlPasswords } from "@quorate/telemetry/internal";
-import { clusterOfOne, type MemberUrl, parseUrls } from "@quorate/datadir/internal";
+import { singleMemberCluster, type MemberUrl, parseUrls } from "@quorate/datadir/internal";
 import { buildConfig } from "./build-config.js";
 import type { Config } from "./config.js";
 import { parseConfigFile, type ReadFile } from "./config-file.js";
@@ -247,7 +247,7 @@ function complete(
       ...settings,
       "initial-advertise-peer-urls": peers,
       "advertise-client-urls": clients,
-      "initial-cluster": isUnnamed ? settings["initial-cluster"] : clusterOfOne(settings.name, peers),
+      "initial-cluster": isUnnamed ? settings["initial-cluster"] : singleMemberCluster(settings.name, peers),
       "data-dir": dataDir,
     },
     lines,

@@ -1,5 +1,5 @@
 import { AssertionError, type MemberId } from "@quorate/common";
-import { readFormerRequest, whyUnsafeProposal } from "@quorate/datadir/internal";
+import { translateV2Request, whyUnsafeProposal } from "@quorate/datadir/internal";
 import { DeleteRangeRequest, InternalRaftRequest, PutRequest, TxnRequest } from "@quorate/proto";
 import { decodeConfChange, type ProposedEntry } from "@quorate/raft";
 import {
@@ -39,7 +39,7 @@ export function whyRefused({ kind, data }: ProposedEntry, cluster?: ClusterFacts
   const view = viewOf(data);
   if (view === undefined || !etcdFields.has(view.field)) return "its request is not one of etcd's";
   if (view.field === EntryField.v2) {
-    const request = readFormerRequest(data);
+    const request = translateV2Request(data);
     if (request === undefined) return "its v2 request is malformed";
     return request === "nothing" ? undefined : whyClusterRequestRefused(request, cluster);
   }

@@ -4,13 +4,13 @@ import { withCode } from "@quorate/common/internal";
 import { DatadirError, type DatadirFault } from "../datadir-error.js";
 import type { ConversionProgress, InPlaceTarget } from "./convert-in-place.js";
 import type { EtcdSnapshot } from "./snapshot-from-etcd.js";
-import type { OwnSnapshot } from "./snapshot-to-etcd.js";
+import type { QuorateSnapshot } from "./snapshot-to-etcd.js";
 
 /** What a thread converts. */
 export type Conversion =
   | (Readonly<{ kind: "directory" }> & InPlaceTarget)
   | (Readonly<{ kind: "from-etcd" }> & EtcdSnapshot)
-  | (Readonly<{ kind: "to-etcd" }> & OwnSnapshot);
+  | (Readonly<{ kind: "to-etcd" }> & QuorateSnapshot);
 
 /** The result of each kind of conversion. */
 export type ConversionResults = Readonly<{

@@ -12,7 +12,7 @@ import type { MemberTarget } from "../member-target.js";
 import { writeMigration } from "../migration-record.js";
 import { findEtcdFiles, guardName } from "./etcd-files.js";
 import { checkFreeSpace } from "./free-space.js";
-import { checkSpaceForOwn } from "./own-size.js";
+import { checkSpaceForConversion } from "./converted-size.js";
 
 /** How far a conversion is. `bytes` is the size of etcd's database, 0 while that is not known. */
 export type ConversionProgress = Readonly<{ step: string; percent: number; bytes: number }>;
@@ -45,16 +45,16 @@ const etcdSnapFile = /^(?:db|db\.tmp.*|tmp\d+|[\da-f]{16}(?:-[\da-f]{16})?\.snap
  * @throws DatadirError.
  */
 export async function convertInPlace(target: InPlaceTarget, ports: Ports): Promise<readonly string[]> {
-  const swap = new Swap(target, ports);
+  const conversion = new InPlaceConversion(target, ports);
   const unlockEtcd = lockEtcd(memberPaths(target.dataDir, target.walDir));
   try {
-    const lock = await lockAtOnce(join(target.dataDir, "member"), ports);
+    const lock = await lockWithoutWaiting(join(target.dataDir, "member"), ports);
     try {
-      await swap.run();
+      await conversion.run();
     } finally {
       lock.release();
     }
-    return swap.backups;
+    return conversion.backups;
   } catch (error) {
     throw asDatadirError(error, target.dataDir);
   } finally {
@@ -62,19 +62,19 @@ export async function convertInPlace(target: InPlaceTarget, ports: Ports): Promi
   }
 }
 
-async function lockAtOnce(directory: string, ports: Ports): Promise<DirectoryLock> {
+async function lockWithoutWaiting(directory: string, ports: Ports): Promise<DirectoryLock> {
   if (!existsSync(directory)) throw new DatadirError({ code: "datadir/missing", path: directory });
   // The first attempt to lock is made before the call returns.
-  const giveUp = new AbortController();
-  const locking = lockDirectory(directory, { ...ports, lockFile }, { signal: giveUp.signal });
-  giveUp.abort();
+  const lockAbort = new AbortController();
+  const locking = lockDirectory(directory, { ...ports, lockFile }, { signal: lockAbort.signal });
+  lockAbort.abort();
   return locking.catch((error: unknown) => {
     const isBusy = error instanceof WalError && error.fault.code === "wal/lock-aborted";
     throw isBusy ? new DatadirError({ code: "datadir/busy", path: directory }) : error;
   });
 }
 
-class Swap {
+class InPlaceConversion {
   readonly backups: readonly string[];
   readonly #target: InPlaceTarget;
   readonly #ports: Ports;
@@ -100,16 +100,16 @@ class Swap {
     // Until the first file has moved, etcd may have run just before the guard appeared, so the files are built again.
     const hasMoved = [backupName, `${backupName}.part`].some((name) => existsSync(join(this.#log, name)));
     if (found === "member" || !hasMoved) await this.#build();
-    this.#setAside(this.#log, etcdLogFile);
-    this.#setAside(this.#snap, etcdSnapFile);
-    this.#moveUp(join(this.#snap, stageName));
-    this.#moveUp(this.#guard);
+    this.#moveToBackup(this.#log, etcdLogFile);
+    this.#moveToBackup(this.#snap, etcdSnapFile);
+    this.#installStaged(join(this.#snap, stageName));
+    this.#installStaged(this.#guard);
   }
 
   async #build(): Promise<void> {
     const taken = this.backups.flatMap((path) => [path, `${path}.part`]).find((path) => existsSync(path));
     if (taken !== undefined) throw new DatadirError({ code: "datadir/exists", path: taken });
-    this.#discard();
+    this.#discardStaged();
     this.#ports.onProgress?.({ step: "reading the log", percent: 0, bytes: 0 });
     const etcd = new StoppedEtcd(this.#target, { isMigration: true }, this.#ports);
     try {
@@ -117,7 +117,7 @@ class Swap {
       this.#rename(join(this.#log, stageName), this.#guard);
       etcd.checkUntouched();
     } catch (error) {
-      this.#discard();
+      this.#discardStaged();
       throw error;
     } finally {
       etcd.close();
@@ -130,14 +130,14 @@ class Swap {
     const bytes = source.dataBytes;
     onProgress?.({ step: "checking free space", percent: 0, bytes });
     const isOneDisk = statSync(this.#snap).dev === statSync(this.#log).dev;
-    checkSpaceForOwn(source, this.#snap, isOneDisk ? logBytes : 0);
+    checkSpaceForConversion(source, this.#snap, isOneDisk ? logBytes : 0);
     checkFreeSpace(this.#log, logBytes);
     const staged = { database: join(this.#snap, stageName, "db"), log: join(this.#log, stageName) };
     this.#create(dirname(staged.database));
     this.#create(staged.log);
     await etcd.writeTo(
       staged,
-      (_, share) => onProgress?.({ step: "copying the database", percent: Math.floor(share * 100), bytes }),
+      (_, fraction) => onProgress?.({ step: "copying the database", percent: Math.floor(fraction * 100), bytes }),
       this.#target.cacheBytes,
     );
     this.#checkQuota(statSync(staged.database).size, bytes);
@@ -154,7 +154,7 @@ class Swap {
   }
 
   /** Removes what was built, the guard first and in one step. */
-  #discard(): void {
+  #discardStaged(): void {
     const stagedLog = join(this.#log, stageName);
     if (existsSync(this.#guard)) this.#rename(this.#guard, stagedLog);
     for (const path of [stagedLog, join(this.#snap, stageName)]) {
@@ -164,7 +164,7 @@ class Swap {
   }
 
   /** The backup gets its name when it is complete. From then on, files with these names are Quorate's. */
-  #setAside(directory: string, names: RegExp): void {
+  #moveToBackup(directory: string, names: RegExp): void {
     const backup = join(directory, backupName);
     if (existsSync(backup)) return;
     const part = `${backup}.part`;
@@ -178,7 +178,7 @@ class Swap {
     this.#rename(part, backup);
   }
 
-  #moveUp(stage: string): void {
+  #installStaged(stage: string): void {
     if (!existsSync(stage)) return;
     for (const name of readdirSync(stage)) this.#rename(join(stage, name), join(dirname(stage), name));
     this.#ports.beforeChange?.();

@@ -23,16 +23,16 @@ export function findEtcdFiles({
   walDir,
 }: MemberTarget): "member" | "converting" | "database" | "other-log" | "none" {
   const { database, log } = memberPaths(dataDir, walDir);
-  const names = orElse(() => readdirSync(log), []).filter((name) => name.endsWith(".wal"));
+  const names = tryOr(() => readdirSync(log), []).filter((name) => name.endsWith(".wal"));
   if (names.includes(guardName)) return "converting";
   const [first] = names.sort();
-  if (first === undefined) return boltStart.test(startOf(database)) ? "database" : "none";
-  return etcdLogStart.test(startOf(join(log, first))) ? "member" : "other-log";
+  if (first === undefined) return boltStart.test(fileHeaderHex(database)) ? "database" : "none";
+  return etcdLogStart.test(fileHeaderHex(join(log, first))) ? "member" : "other-log";
 }
 
 /** The first bytes of a file, in hexadecimal. */
-function startOf(path: string): string {
-  return orElse(() => {
+function fileHeaderHex(path: string): string {
+  return tryOr(() => {
     const file = openSync(path, "r");
     try {
       const bytes = Buffer.alloc(20);
@@ -43,7 +43,7 @@ function startOf(path: string): string {
   }, "");
 }
 
-function orElse<T>(read: () => T, fallback: T): T {
+function tryOr<T>(read: () => T, fallback: T): T {
   try {
     return read();
   } catch {

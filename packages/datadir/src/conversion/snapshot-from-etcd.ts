@@ -2,16 +2,16 @@ import { dirname } from "node:path";
 import type { MemberId } from "@quorate/common";
 import type { EntryId } from "@quorate/mvcc";
 import { BoltFileDatabase } from "../bolt-file-database.js";
-import { buildOwnDatabase, membershipOf } from "../build-own-database.js";
+import { buildOwnDatabase, membershipOf } from "../build-database.js";
 import { DatadirError } from "../datadir-error.js";
 import { checkStorageVersion, readMeta } from "../etcd-database.js";
-import { membersOfV2Tree } from "../etcd-log/former-members.js";
+import { membersOfV2Tree } from "../etcd-log/legacy-members.js";
 import type { Membership } from "../etcd-log/membership.js";
 import { type EtcdMembers, withLearners } from "../etcd-log/mislisted-learners.js";
 import { minorOf } from "../etcd-version.js";
 import { V2Keyspace } from "../etcd-log/v2-keyspace.js";
 import { parseV2Tree } from "../etcd-log/v2-store.js";
-import { checkSpaceForOwn } from "./own-size.js";
+import { checkSpaceForConversion } from "./converted-size.js";
 
 /** A snapshot from an etcd leader: its file, and the metadata from its Raft message. */
 export type EtcdSnapshot = Readonly<{
@@ -48,7 +48,7 @@ export function snapshotFromEtcd(snapshot: EtcdSnapshot): readonly MemberId[] {
       throw corrupt(from, `it is not a database as of entry ${applied.index}`);
     }
     const { membership, mislisted } = membershipIn(snapshot, membershipOf(source, from));
-    checkSpaceForOwn(source, dirname(to));
+    checkSpaceForConversion(source, dirname(to));
     buildOwnDatabase(source, { from, to }, { applied, membership, cacheBytes, format: 1 });
     return mislisted;
   } finally {

@@ -2,18 +2,18 @@ import { statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { MemberId } from "@quorate/common";
 import { inheritOwner } from "@quorate/common/internal";
-import { membershipOf } from "../build-own-database.js";
+import { membershipOf } from "../build-database.js";
 import { type BucketEntry, type EtcdDatabase, parseRecordKey, readMeta } from "../etcd-database.js";
 import { v2StoreJson } from "./v2-store-json.js";
 import { clusterVersionOf, minorOf } from "../etcd-version.js";
 import { viewForEtcd } from "../etcd-view.js";
 import { memberFromEtcdJson, memberToEtcdJson } from "../member-json.js";
-import { OwnDatabase } from "../own-database.js";
+import { QuorateDatabase } from "../quorate-database.js";
 import { writeEtcdFile } from "../write-etcd-file.js";
 import { checkFreeSpace } from "./free-space.js";
 
 /** A copy of Quorate's database that is to go to an etcd member. */
-export type OwnSnapshot = Readonly<{
+export type QuorateSnapshot = Readonly<{
   from: string;
   /** Must not exist. */
   to: string;
@@ -35,25 +35,25 @@ const keepsLastDeletionFrom: Readonly<Record<number, number>> = { 4: 34, 5: 16 }
  * @returns the JSON of the v2 store, which goes into the snapshot's message.
  * @throws DatadirError, MvccError, the system's error. The caller removes the file.
  */
-export function snapshotToEtcd({ from, to, release, mislistedLearners = [] }: OwnSnapshot): Uint8Array {
+export function snapshotToEtcd({ from, to, release, mislistedLearners = [] }: QuorateSnapshot): Uint8Array {
   const { size } = statSync(from);
   checkFreeSpace(dirname(to), size * growthMax, () => size * usualGrowth);
-  const own = new OwnDatabase(from);
+  const database = new QuorateDatabase(from);
   try {
-    const clusterVersion = clusterVersionOf(own);
+    const clusterVersion = clusterVersionOf(database);
     const clusterMinor = minorOf(clusterVersion) ?? minorOf(release) ?? 4;
     const minor = Math.min(clusterMinor, minorOf(release) ?? clusterMinor);
     writeFileSync(to, "", { flag: "wx", mode: 0o600 });
     inheritOwner(to);
-    const listed = listingAsVoters(own, mislistedLearners);
+    const listed = listingAsVoters(database, mislistedLearners);
     writeEtcdFile(viewFor(listed, minor, keepsLastDeletion(release ?? `3.${minor}.0`)), to);
     return v2StoreJson({ ...membershipOf(listed, from), clusterVersion });
   } finally {
-    own.close();
+    database.close();
   }
 }
 
-function listingAsVoters(own: EtcdDatabase, ids: readonly MemberId[]): EtcdDatabase {
+function listingAsVoters(database: EtcdDatabase, ids: readonly MemberId[]): EtcdDatabase {
   const asListed = ([key, value]: BucketEntry): BucketEntry => {
     const id = ids.find((one) => one.toString(16) === Buffer.from(key).toString());
     if (id === undefined) return [key, value];
@@ -61,8 +61,9 @@ function listingAsVoters(own: EtcdDatabase, ids: readonly MemberId[]): EtcdDatab
     return [key, Buffer.from(memberToEtcdJson({ ...member, isLearner: false }))];
   };
   return {
-    names: own.names,
-    entries: (bucket) => (bucket === "members" ? [...own.entries(bucket)].map(asListed) : own.entries(bucket)),
+    names: database.names,
+    entries: (bucket) =>
+      bucket === "members" ? [...database.entries(bucket)].map(asListed) : database.entries(bucket),
   };
 }
 
@@ -70,13 +71,13 @@ function keepsLastDeletion(release: string): boolean {
   return Number.parseInt(release.split(".")[2] ?? "0", 10) >= (keepsLastDeletionFrom[minorOf(release) ?? 4] ?? 0);
 }
 
-function viewFor(own: EtcdDatabase, minor: number, keepsDeletion: boolean): EtcdDatabase {
-  const { scheduledCompaction, finishedCompaction } = readMeta(own);
+function viewFor(database: EtcdDatabase, minor: number, keepsDeletion: boolean): EtcdDatabase {
+  const { scheduledCompaction, finishedCompaction } = readMeta(database);
   // An unfinished compaction may have left records that the deletion hides. etcd completes it itself.
   const dropped = !keepsDeletion && scheduledCompaction === finishedCompaction ? finishedCompaction : undefined;
-  const view = viewForEtcd(own, minor);
+  const view = viewForEtcd(database, minor);
   return {
-    names: own.names,
+    names: database.names,
     *entries(bucket) {
       for (const entry of view.entries(bucket)) {
         if (bucket !== "key" || !isDeletionAt(entry[0], dropped)) yield entry;
@@ -87,6 +88,6 @@ function viewFor(own: EtcdDatabase, minor: number, keepsDeletion: boolean): Etcd
 
 function isDeletionAt(key: Uint8Array, revision: number | undefined): boolean {
   if (revision === undefined) return false;
-  const place = parseRecordKey(key);
-  return place?.isDeletion === true && place.main === revision;
+  const recordId = parseRecordKey(key);
+  return recordId?.isDeletion === true && recordId.main === revision;
 }

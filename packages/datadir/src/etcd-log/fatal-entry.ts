@@ -1,13 +1,16 @@
 import { varintLength } from "@quorate/common/internal";
 import { InternalRaftRequest, MembershippbAttributes, RequestHeader } from "@quorate/proto";
-import { readFields, readFormerRequest, readV2Request } from "./former-request.js";
+import { readFields, translateV2Request, readV2Request } from "./v2-request.js";
 
 const headerField = 100;
-const span = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at);
+const integerRange = (from: number, to: number): number[] =>
+  Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
 /** The requests of an InternalRaftRequest, with the first minor version whose releases all know each. */
 const knownSince = new Map<number, number>([
-  ...[...span(3, 11), 1000, 1011, 1012, ...span(1100, 1107), ...span(1200, 1204)].map((field) => [field, 4] as const),
+  ...[...integerRange(3, 11), 1000, 1011, 1012, ...integerRange(1100, 1107), ...integerRange(1200, 1204)].map(
+    (field) => [field, 4] as const,
+  ),
   ...[1013, 1300, 1301, 1302].map((field) => [field, 5] as const),
   [9900, 6],
 ]);
@@ -47,9 +50,9 @@ export function whyUnsafeProposal(data: Uint8Array, minor?: number): string | un
   const fatal = whyFatalToEtcd(data, minor);
   if (fatal !== undefined || data.length === 0) return fatal;
   try {
-    const former = readFormerRequest(data);
-    if (former === "nothing") return undefined;
-    const request = former ?? InternalRaftRequest.decode(data);
+    const v2Request = translateV2Request(data);
+    if (v2Request === "nothing") return undefined;
+    const request = v2Request ?? InternalRaftRequest.decode(data);
     const version = request.clusterVersionSet?.ver;
     if (version !== undefined && !/^\d+\.\d+\.\d+$/.test(version)) return "its cluster version is malformed";
     if (request.leaseGrant?.ID === 0n) return "it grants the lease 0";
@@ -57,19 +60,19 @@ export function whyUnsafeProposal(data: Uint8Array, minor?: number): string | un
     if ((request.alarm?.action ?? 0) >>> 0 > 2) return "its alarm action is unknown";
     const attributes = request.clusterMemberAttrSet?.memberAttributes;
     if (attributes !== undefined) MembershippbAttributes.encode(attributes);
-    return former === undefined ? whyIrregular(data) : undefined;
+    return v2Request === undefined ? whyNonCanonical(data) : undefined;
   } catch (error) {
     return `its request is malformed: ${(error as Error).message}`;
   }
 }
 
-function whyIrregular(data: Uint8Array): string | undefined {
+function whyNonCanonical(data: Uint8Array): string | undefined {
   const fields = readFields(data) ?? [];
   const header = fields.find(({ field }) => field === headerField)?.bytes;
   if (header === undefined || fields.length !== 2) return "it does not hold exactly one request";
   const size = fields.reduce((sum, { field, value }) => sum + varintLength(field * 8) + varintLength(value) + value, 0);
   const decoded = RequestHeader.decode(header);
-  const isRegular =
+  const isCanonical =
     size === data.length && decoded.ID !== 0n && Buffer.compare(RequestHeader.encode(decoded), header) === 0;
-  return isRegular ? undefined : "its encoding is not etcd's";
+  return isCanonical ? undefined : "its encoding is not etcd's";
 }

@@ -13,10 +13,10 @@ export type EtcdMembers = Readonly<{
 }>;
 
 /** Raft's configuration. */
-export type Roles = Readonly<{ voters: readonly MemberId[]; learners: readonly MemberId[] }>;
+export type VotersAndLearners = Readonly<{ voters: readonly MemberId[]; learners: readonly MemberId[] }>;
 
 /** The configuration that etcd keeps in its database from 3.5 on. */
-export function storedRoles(database: EtcdDatabase): Roles | undefined {
+export function readVotersAndLearners(database: EtcdDatabase): VotersAndLearners | undefined {
   const entry = [...database.entries("meta")].find(([key]) => Buffer.from(key).toString() === metaNames.confState);
   if (entry === undefined) return undefined;
   const json = Buffer.from(entry[1]).toString();
@@ -27,7 +27,7 @@ export function storedRoles(database: EtcdDatabase): Roles | undefined {
 }
 
 /** Whether exactly these members have these roles. */
-export function hasRoles({ members }: Membership, { voters, learners }: Roles): boolean {
+export function hasRoles({ members }: Membership, { voters, learners }: VotersAndLearners): boolean {
   const isAsGiven = members.every(({ id, isLearner }) => (isLearner ? learners : voters).includes(id));
   return isAsGiven && members.length === voters.length + learners.length;
 }

@@ -29,11 +29,11 @@ export type EtcdLog = Readonly<{
    * All entries, whatever their index, that change the members, their names or the cluster version, and all v2
    * requests.
    */
-  aboutMembers: readonly RaftpbEntry[];
+  membershipAndV2Entries: readonly RaftpbEntry[];
 }>;
 
 /** The first byte of a v2 request, which begins with its ID. All other requests begin with a message field. */
-const formerRequestTag = 0x08;
+const v2RequestTag = 0x08;
 /** The first byte of the tags of the header and of cluster requests. Writes of keys begin with other bytes. */
 const clusterRequestTags = [0xa2, 0xaa];
 /** A sector is written whole or not at all. */
@@ -47,20 +47,20 @@ const sectorBytes = 512;
  */
 export function readEtcdLog(directory: string, from: number): EtcdLog {
   const names = segmentNames(directory);
-  const reading = new LogReading(directory, from);
-  for (const [place, name] of names.entries()) {
+  const reader = new EtcdLogReader(directory, from);
+  for (const [segmentIndex, name] of names.entries()) {
     const path = `${directory}/${name}`;
     let file: FileWindow | undefined;
     try {
       file = new FileWindow(path);
-      reading.addFile(path, file, place === names.length - 1);
+      reader.addFile(path, file, segmentIndex === names.length - 1);
     } catch (error) {
       throw asDatadirError(error, path);
     } finally {
       file?.close();
     }
   }
-  return reading.finish();
+  return reader.finish();
 }
 
 /** The files of a log in their order. @throws DatadirError "datadir/missing", "datadir/corrupt". */
@@ -82,7 +82,7 @@ export function segmentNames(directory: string): readonly string[] {
   return names;
 }
 
-class LogReading {
+class EtcdLogReader {
   readonly #directory: string;
   readonly #from: number;
   #checksum: number | undefined;
@@ -99,9 +99,9 @@ class LogReading {
 
   addFile(path: string, file: FileWindow, isLast: boolean): void {
     for (let at = 0; at + lengthBytes <= file.size; ) {
-      const head = file.read(at, at + lengthBytes);
-      const length = head.readUIntLE(0, 6) + (head[6] as number) * 2 ** 48;
-      if (length === 0 && head[7] === 0) return;
+      const lengthField = file.read(at, at + lengthBytes);
+      const length = lengthField.readUIntLE(0, 6) + (lengthField[6] as number) * 2 ** 48;
+      if (length === 0 && lengthField[7] === 0) return;
       const start = at + lengthBytes;
       const end = start + length;
       const isCutShort = end > file.size;
@@ -122,13 +122,13 @@ class LogReading {
       hardState: this.#hardState,
       snapshots: this.#snapshots,
       entries: this.#entries,
-      aboutMembers: this.#aboutMembers,
+      membershipAndV2Entries: this.#aboutMembers,
     };
   }
 
   /** @returns false if the record cannot be decoded or fails its checksum. */
   #addRecord(path: string, bytes: Buffer, at: number): boolean {
-    const record = decoded(() => WalpbRecord.decode(bytes));
+    const record = tryDecode(() => WalpbRecord.decode(bytes));
     if (record === undefined) return false;
     const { type, crc, data = new Uint8Array(0) } = record;
     if (Number(type) === RecordKind.checksum) {
@@ -142,17 +142,17 @@ class LogReading {
     const checksum = crc32c(data, this.#checksum ?? 0);
     if (checksum !== Number(crc ?? 0) >>> 0) return false;
     this.#checksum = checksum;
-    this.#take(path, at, Number(type), data);
+    this.#handleRecord(path, at, Number(type), data);
     return true;
   }
 
-  #take(path: string, at: number, type: number, data: Uint8Array): void {
+  #handleRecord(path: string, at: number, type: number, data: Uint8Array): void {
     switch (type) {
       case RecordKind.metadata:
         this.#metadata = Metadata.decode(data);
         return;
       case RecordKind.entry:
-        return this.#takeEntry(path, at, RaftpbEntry.decode(data));
+        return this.#handleEntry(path, at, RaftpbEntry.decode(data));
       case RecordKind.state: {
         const { term = 0n, vote = 0n, commit = 0n } = RaftpbHardState.decode(data);
         const voted = vote === 0n ? undefined : (vote as MemberId);
@@ -170,17 +170,17 @@ class LogReading {
   }
 
   /** As in Raft, an entry replaces an earlier one with the same index, and all that followed that one. */
-  #takeEntry(path: string, at: number, entry: RaftpbEntry): void {
+  #handleEntry(path: string, at: number, entry: RaftpbEntry): void {
     const index = Number(entry.Index ?? 0n);
     while (Number(this.#aboutMembers.at(-1)?.Index ?? 0n) >= index) this.#aboutMembers.pop();
-    if (isAboutMembers(entry)) this.#aboutMembers.push(ownCopy(entry));
+    if (isMembershipOrV2Entry(entry)) this.#aboutMembers.push(copyEntry(entry));
     if (index < this.#from) return;
     const first = Number(this.#entries[0]?.Index ?? index);
     if (index < first) this.#entries = [];
     else if (index - first > this.#entries.length)
       throw this.#corrupt(path, at, `entry ${index} does not follow the last one`);
     else this.#entries.length = index - first;
-    this.#entries.push(ownCopy(entry));
+    this.#entries.push(copyEntry(entry));
   }
 
   #corrupt(path: string, at: number, reason: string): DatadirError {
@@ -188,19 +188,19 @@ class LogReading {
   }
 }
 
-function isAboutMembers({ Type, Data = new Uint8Array(0) }: RaftpbEntry): boolean {
-  if (Type !== RaftpbEntryType.EntryNormal || Data[0] === formerRequestTag) return true;
+function isMembershipOrV2Entry({ Type, Data = new Uint8Array(0) }: RaftpbEntry): boolean {
+  if (Type !== RaftpbEntryType.EntryNormal || Data[0] === v2RequestTag) return true;
   if (!clusterRequestTags.includes(Data[0] ?? 0)) return false;
-  const request = decoded(() => InternalRaftRequest.decode(Data));
+  const request = tryDecode(() => InternalRaftRequest.decode(Data));
   return (request?.clusterMemberAttrSet ?? request?.clusterVersionSet) !== undefined;
 }
 
 /** An entry that does not hold on to the memory of its file. */
-function ownCopy(entry: RaftpbEntry): RaftpbEntry {
+function copyEntry(entry: RaftpbEntry): RaftpbEntry {
   return { ...entry, Data: new Uint8Array(entry.Data ?? []) };
 }
 
-function decoded<T>(run: () => T): T | undefined {
+function tryDecode<T>(run: () => T): T | undefined {
   try {
     return run();
   } catch {

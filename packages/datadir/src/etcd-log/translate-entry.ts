@@ -7,7 +7,7 @@ import { DatadirError } from "../datadir-error.js";
 import { memberFromEtcdJson, memberFromJson, memberToEtcdJson, memberToJson } from "../member-json.js";
 import { whyFatalToEtcd } from "./fatal-entry.js";
 
-const nothing = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 
 const changeTypes = {
   "add-voter": RaftpbConfChangeType.ConfChangeAddNode,
@@ -18,8 +18,8 @@ const changeTypes = {
 const changeKinds = Object.keys(changeTypes) as MemberChange["kind"][];
 
 /** A member's context is JSON. That of a requested change has this byte and the request id in front. */
-const idMark = 1;
-const stampBytes = 9;
+const requestIdMarker = 1;
+const requestIdPrefixBytes = 9;
 
 /** Keys of a context besides those of the member. `etcd` is etcd's whole ConfChange, in base64. */
 type ContextKeys = Readonly<{ isPromote?: unknown; learnersMax?: unknown; etcd?: string }>;
@@ -30,12 +30,12 @@ type ContextKeys = Readonly<{ isPromote?: unknown; learnersMax?: unknown; etcd?:
  * @throws DatadirError "datadir/untranslatable".
  */
 export function entryFromEtcd(entry: RaftpbEntry): Entry {
-  const { Type = RaftpbEntryType.EntryNormal, Data = nothing } = entry;
+  const { Type = RaftpbEntryType.EntryNormal, Data = emptyBytes } = entry;
   const index = Number(entry.Index ?? 0n) as LogIndex;
   const term = Number(entry.Term ?? 0n) as Term;
   if (Type === RaftpbEntryType.EntryNormal) return { index, term, kind: "normal", data: Data };
   if (Type !== RaftpbEntryType.EntryConfChange) throw untranslatable(index, `its type is ${Type}`);
-  return { index, term, kind: "conf-change", data: translating(index, () => changeFromEtcd(Data)) };
+  return { index, term, kind: "conf-change", data: wrapTranslationErrors(index, () => changeFromEtcd(Data)) };
 }
 
 /**
@@ -43,18 +43,18 @@ export function entryFromEtcd(entry: RaftpbEntry): Entry {
  * @throws DatadirError "datadir/untranslatable".
  */
 export function entryToEtcd({ index, term, kind, data }: Entry): RaftpbEntry {
-  const place = { Index: BigInt(index), Term: BigInt(term) };
+  const entryId = { Index: BigInt(index), Term: BigInt(term) };
   if (kind !== "normal") {
-    const Data = translating(index, () => changeToEtcd(kind, data));
-    return { ...place, Type: RaftpbEntryType.EntryConfChange, Data };
+    const Data = wrapTranslationErrors(index, () => changeToEtcd(kind, data));
+    return { ...entryId, Type: RaftpbEntryType.EntryConfChange, Data };
   }
   const reason = whyFatalToEtcd(data);
   if (reason !== undefined) throw untranslatable(index, reason);
-  return { ...place, Type: RaftpbEntryType.EntryNormal, Data: data.length === 0 ? undefined : data };
+  return { ...entryId, Type: RaftpbEntryType.EntryNormal, Data: data.length === 0 ? undefined : data };
 }
 
 function changeFromEtcd(data: Uint8Array): Uint8Array {
-  const { id = 0n, type = 0, nodeId = 0n, context = nothing } = RaftpbConfChange.decode(data);
+  const { id = 0n, type = 0, nodeId = 0n, context = emptyBytes } = RaftpbConfChange.decode(data);
   const kind = changeKinds.find((one) => changeTypes[one] === type);
   if (kind === undefined)
     throw withCode("datadir/bad-entry", new Error(`the type of its configuration change is ${type}`));
@@ -62,10 +62,10 @@ function changeFromEtcd(data: Uint8Array): Uint8Array {
   const member = nodeId as MemberId;
   const keys = kind === "remove" ? {} : keysFromEtcd(member, Buffer.from(context).toString());
   const json = Buffer.from(JSON.stringify({ ...keys, etcd: Buffer.from(data).toString("base64") }));
-  const stamp = Buffer.alloc(stampBytes, idMark);
-  stamp.writeBigUInt64BE(id, 1);
-  const stamped = id === 0n ? json : Buffer.concat([stamp, json]);
-  return encodeConfChange({ version: 1, change: { kind, member }, context: stamped });
+  const idPrefix = Buffer.alloc(requestIdPrefixBytes, requestIdMarker);
+  idPrefix.writeBigUInt64BE(id, 1);
+  const prefixedContext = id === 0n ? json : Buffer.concat([idPrefix, json]);
+  return encodeConfChange({ version: 1, change: { kind, member }, context: prefixedContext });
 }
 
 function keysFromEtcd(member: MemberId, json: string): object {
@@ -89,10 +89,10 @@ function keysFromEtcd(member: MemberId, json: string): object {
 /** The request ID of a configuration change, or 0 if it has none, and its JSON text. */
 export function splitContext(bytes: Uint8Array): { id: bigint; json: string } {
   const context = Buffer.from(bytes);
-  const isStamped = context.length >= stampBytes && context[0] === idMark;
+  const hasRequestId = context.length >= requestIdPrefixBytes && context[0] === requestIdMarker;
   return {
-    id: isStamped ? context.readBigUInt64BE(1) : 0n,
-    json: context.toString("utf8", isStamped ? stampBytes : 0),
+    id: hasRequestId ? context.readBigUInt64BE(1) : 0n,
+    json: context.toString("utf8", hasRequestId ? requestIdPrefixBytes : 0),
   };
 }
 
@@ -120,7 +120,7 @@ function contextToEtcd({ kind, member }: MemberChange, json: string, keys: Conte
   return typeof keys.learnersMax === "number" ? `${text.slice(0, -1)},"learnersMax":${keys.learnersMax}}` : text;
 }
 
-function translating(index: LogIndex, translate: () => Uint8Array): Uint8Array {
+function wrapTranslationErrors(index: LogIndex, translate: () => Uint8Array): Uint8Array {
   try {
     return translate();
   } catch (error) {

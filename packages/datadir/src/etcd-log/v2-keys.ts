@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { RaftpbEntryType } from "@quorate/proto";
-import { MemberTable } from "./former-members.js";
+import { V2MemberTable } from "./legacy-members.js";
 import type { EtcdLog } from "./read-etcd-log.js";
 import { V2Keyspace } from "./v2-keyspace.js";
 import { readV2Snapshot, snapshotPath } from "./v2-store.js";
@@ -15,10 +15,10 @@ export function v2Keys(directory: string, log: EtcdLog): readonly string[] {
   const base = log.snapshots.findLast((one) => one.index > 0 && existsSync(snapshotPath(directory, one)));
   const { tree = {}, index = 0, learners = [] } = base === undefined ? {} : readV2Snapshot(directory, base);
   const keyspace = new V2Keyspace(tree, index);
-  const members = new MemberTable(tree, learners);
-  for (const entry of log.aboutMembers) {
+  const members = new V2MemberTable(tree, learners);
+  for (const entry of log.membershipAndV2Entries) {
     if (Number(entry.Index) <= (base?.index ?? 0)) continue;
-    keyspace.skip(members.apply(entry));
+    keyspace.advanceIndex(members.apply(entry));
     if (entry.Type !== RaftpbEntryType.EntryConfChange) keyspace.apply(entry.Data ?? new Uint8Array(0));
   }
   return keyspace.keys;

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { readV2Operation, type V2Operation } from "./former-request.js";
+import { readV2Operation, type V2Operation } from "./v2-request.js";
 
 /** A node of the tree in which etcd's v2 API keeps its values. A key has no children. */
 export type V2Node = Readonly<{
@@ -21,7 +21,7 @@ type Node = {
 /** Below `/0` etcd keeps its members, below `/1` the keys of clients, below `/2` v2 users and roles. */
 const clientPath = /^\/[12]\//;
 /** It stays after v2 authentication is disabled, and no request deletes it. */
-const authSwitch = "/2/enabled";
+const authEnabledPath = "/2/enabled";
 /** etcd treats an earlier expiry time as no expiry. */
 const firstExpiryMs = Date.UTC(2000, 0);
 /** Begins the name of an appended key while the store's index is unknown. */
@@ -52,13 +52,13 @@ export class V2Keyspace {
   /** The keys, users and roles of clients, sorted. */
   get keys(): readonly string[] {
     return [...leaves(this.#root, "")]
-      .filter((path) => clientPath.test(path) && path !== authSwitch)
+      .filter((path) => clientPath.test(path) && path !== authEnabledPath)
       .sort()
       .map((path) => (path.startsWith("/1/") ? path.slice(2) : `(authentication)${path.slice(2)}`));
   }
 
   /** Counts writes to etcd's own part of the store, which share the index. */
-  skip(writes: number): void {
+  advanceIndex(writes: number): void {
     this.#index += writes;
   }
 
@@ -80,7 +80,7 @@ export class V2Keyspace {
     if (request.prevExist === false) {
       if (node === undefined) this.#create(names, request);
     } else if (hasCondition(request)) {
-      if (isKey && this.#holds(node, request)) this.#update(node, request);
+      if (isKey && this.#matchesCondition(node, request)) this.#update(node, request);
     } else if (isKey && (request.prevExist || !request.isDirectory)) {
       this.#update(node, request);
     } else if (request.prevExist) {
@@ -96,7 +96,7 @@ export class V2Keyspace {
     if (node === undefined) return;
     const { children } = node;
     const isAllowed = hasCondition(request)
-      ? children === undefined && this.#holds(node, request)
+      ? children === undefined && this.#matchesCondition(node, request)
       : children === undefined || request.isRecursive || (request.isDirectory && children.size === 0);
     if (!isAllowed) return;
     this.#remove(node);
@@ -130,7 +130,7 @@ export class V2Keyspace {
     this.#firstExpiryMs = byTime.find(([, expiresMs]) => expiresMs > timeMs)?.[1] ?? Number.POSITIVE_INFINITY;
   }
 
-  #holds(node: Node, { prevValue, prevIndex }: V2Operation): boolean {
+  #matchesCondition(node: Node, { prevValue, prevIndex }: V2Operation): boolean {
     const isIndexEqual = prevIndex === 0 || !this.#isIndexKnown || prevIndex === node.modifiedIndex;
     return isIndexEqual && (prevValue === "" || digestOf(prevValue) === node.digest);
   }

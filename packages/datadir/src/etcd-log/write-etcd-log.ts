@@ -15,15 +15,15 @@ const segmentBytesMax = 64_000_000;
 export function writeEtcdLog(directory: string, log: MemberLog): number {
   try {
     mkdirSync(directory, { mode: 0o700 });
-    const writing = new LogWriting(directory, log);
-    for (const entry of log.entries) writing.addEntry(entry);
-    return writing.finish();
+    const writer = new EtcdLogWriter(directory, log);
+    for (const entry of log.entries) writer.addEntry(entry);
+    return writer.finish();
   } catch (error) {
     throw asDatadirError(error, directory);
   }
 }
 
-class LogWriting {
+class EtcdLogWriter {
   readonly #directory: string;
   readonly #metadata: Uint8Array;
   readonly #state: Uint8Array;
@@ -38,30 +38,30 @@ class LogWriting {
     this.#metadata = Metadata.encode({ NodeID: log.member, ClusterID: log.cluster });
     const { term = 0, vote = 0n, commit = 0 } = log.hardState ?? {};
     this.#state = RaftpbHardState.encode({ term: BigInt(term), vote: vote ?? 0n, commit: BigInt(commit) });
-    this.#begin(0);
+    this.#beginSegment(0);
     // Readers start from a snapshot record. Every etcd log has one at index 0.
     this.#add(RecordKind.snapshot, WalpbSnapshot.encode({ index: 0n, term: 0n }));
     const { snapshot } = log;
     if (snapshot === undefined) return;
-    const place = { index: BigInt(snapshot.index), term: BigInt(snapshot.term) };
-    this.#add(RecordKind.snapshot, WalpbSnapshot.encode(place));
+    const entryId = { index: BigInt(snapshot.index), term: BigInt(snapshot.term) };
+    this.#add(RecordKind.snapshot, WalpbSnapshot.encode(entryId));
   }
 
   addEntry(entry: RaftpbEntry): void {
     if (this.#bytes >= segmentBytesMax) {
-      this.#end();
-      this.#begin(this.#lastIndex + 1);
+      this.#endSegment();
+      this.#beginSegment(this.#lastIndex + 1);
     }
     this.#add(RecordKind.entry, RaftpbEntry.encode(entry));
     this.#lastIndex = Number(entry.Index ?? 0n);
   }
 
   finish(): number {
-    this.#end();
+    this.#endSegment();
     return this.#sequence;
   }
 
-  #begin(firstIndex: number): void {
+  #beginSegment(firstIndex: number): void {
     const path = `${this.#directory}/${segmentFileName(this.#sequence, firstIndex)}`;
     this.#file = openSync(path, "wx", 0o600);
     this.#sequence++;
@@ -70,7 +70,7 @@ class LogWriting {
     this.#add(RecordKind.metadata, this.#metadata);
   }
 
-  #end(): void {
+  #endSegment(): void {
     const file = this.#file as number;
     this.#add(RecordKind.state, this.#state);
     fsyncSync(file);

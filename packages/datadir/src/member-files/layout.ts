@@ -10,9 +10,9 @@ export function directoriesOf(dataDir: string, walDir?: string): Directories {
   return { data: dataDir, member, snapshots, log: walDir ?? join(member, "wal"), database: join(snapshots, "db") };
 }
 
-type StateFileRow = Readonly<{
+type StateFileSpec = Readonly<{
   /** The directory of the file. For "database", `name` is instead a suffix of the database's path. */
-  place: "member" | "snapshots" | "database" | "log";
+  base: "member" | "snapshots" | "database" | "log";
   name: string;
   /** A "member" file is moved aside when the member's data is replaced. A "disk" file stays. */
   describes: "member" | "disk";
@@ -24,40 +24,40 @@ type StateFileRow = Readonly<{
  */
 export const stateFiles = {
   /** Exists from before a joining member has a log until it votes. */
-  joining: { place: "member", name: "joining", describes: "disk" },
+  joining: { base: "member", name: "joining", describes: "disk" },
   /** Exists while the last start was one with --force-new-cluster. */
-  forced: { place: "member", name: "forced", describes: "disk" },
+  forced: { base: "member", name: "forced", describes: "disk" },
   /** Reserves space for a start on a full disk. */
-  spare: { place: "member", name: "spare-room", describes: "disk" },
+  spare: { base: "member", name: "spare-room", describes: "disk" },
   /** The log must not be used again, for a reason that a start cannot see. */
-  logOutdated: { place: "snapshots", name: "log-outdated", describes: "member" },
+  logOutdated: { base: "snapshots", name: "log-outdated", describes: "member" },
   /** The restore or import that the data comes from. */
-  origin: { place: "database", name: ".origin", describes: "member" },
-  migration: { place: "database", name: ".migration", describes: "member" },
+  origin: { base: "database", name: ".origin", describes: "member" },
+  migration: { base: "database", name: ".migration", describes: "member" },
   /** Tells the next start that the database cannot be trusted. */
-  suspect: { place: "database", name: ".suspect", describes: "member" },
+  suspect: { base: "database", name: ".suspect", describes: "member" },
   /** Lets the continuous backup notice a copied directory. */
-  location: { place: "database", name: ".location", describes: "member" },
+  location: { base: "database", name: ".location", describes: "member" },
   /** The last segment of the continuous backup whose entries the member is known to have applied. */
-  archived: { place: "database", name: ".archived", describes: "member" },
+  archived: { base: "database", name: ".archived", describes: "member" },
   /** The store of the witness that the member has verified with its peer. */
-  witness: { place: "database", name: ".witness", describes: "member" },
+  witness: { base: "database", name: ".witness", describes: "member" },
   /** The scrub schedule and the repair history. */
-  integrity: { place: "database", name: ".integrity", describes: "disk" },
+  integrity: { base: "database", name: ".integrity", describes: "disk" },
   /** The log may outlive the database's volume, so it has a copy of `origin`. */
-  logOrigin: { place: "log", name: "owner.origin", describes: "member" },
+  logOrigin: { base: "log", name: "owner.origin", describes: "member" },
   /** Tells apart clusters that were bootstrapped with the same settings. */
-  generation: { place: "log", name: "owner.generation", describes: "member" },
+  generation: { base: "log", name: "owner.generation", describes: "member" },
   /** The cluster was forced from this member, or restored from an empty snapshot, so old members may still call. */
-  recovered: { place: "log", name: "owner.recovered", describes: "member" },
+  recovered: { base: "log", name: "owner.recovered", describes: "member" },
   /** The data format in which the log rebuilds the database. */
-  format: { place: "log", name: "owner.format", describes: "member" },
-} as const satisfies Record<string, StateFileRow>;
+  format: { base: "log", name: "owner.format", describes: "member" },
+} as const satisfies Record<string, StateFileSpec>;
 
 export type StateFile = keyof typeof stateFiles;
 
 /** Receives the files of a replaced member, and is renamed when it has them all. */
-export const stageName = "lost.part";
+export const setAsideStagingName = "lost.part";
 
 /** A database and the files that SQLite keeps beside it. */
 export function databaseFilesOf(path: string): readonly string[] {
@@ -65,7 +65,7 @@ export function databaseFilesOf(path: string): readonly string[] {
 }
 
 /** Where a corrupt database stays when another takes its place. */
-export const damagedPath = (databasePath: string): string => `${databasePath}.damaged`;
+export const corruptPath = (databasePath: string): string => `${databasePath}.damaged`;
 
 /** Where it stays if that name is taken. The next repair replaces this file. */
-export const latestDamagedPath = (databasePath: string): string => `${damagedPath(databasePath)}.latest`;
+export const latestCorruptPath = (databasePath: string): string => `${corruptPath(databasePath)}.latest`;

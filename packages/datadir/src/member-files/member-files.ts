@@ -4,65 +4,65 @@ import { inheritOwner } from "@quorate/common/internal";
 import { RealDisk } from "@quorate/wal/internal";
 import { readText, runInBackground, runNow, runOnDisk, stepsToWrite } from "./durable-write.js";
 import {
-  damagedPath,
+  corruptPath,
   databaseFilesOf,
   type Directories,
-  latestDamagedPath,
+  latestCorruptPath,
   type StateFile,
-  stageName,
+  setAsideStagingName,
   stateFiles,
 } from "./layout.js";
 
 /** Without `log`, the log is on another disk, and no files are kept beside it. */
-type Places = Pick<Directories, "member" | "snapshots" | "database"> & Readonly<{ log?: string | undefined }>;
+type MemberFilePaths = Pick<Directories, "member" | "snapshots" | "database"> & Readonly<{ log?: string | undefined }>;
 
 /**
  * Performs all changes to a member's state files, and all moves of its log and database. Each change is atomic and
  * durable. Only the process that has locked the directory may make changes.
  */
 export class MemberFiles {
-  readonly places: Places;
+  readonly places: MemberFilePaths;
   readonly #disk: Disk;
   readonly #isBackground: boolean;
   /** How often `writeNow` has written each file. A queued `write` is cancelled when this count changes. */
-  readonly #overtakings = new Map<StateFile, number>();
+  readonly #syncWriteCounts = new Map<StateFile, number>();
   #queue: Promise<void> = Promise.resolve();
 
   /** @param disk absent: the machine's disk, which `write` then uses from Node's thread pool. */
-  constructor(places: Places, disk?: Disk) {
-    this.places = places;
+  constructor(paths: MemberFilePaths, disk?: Disk) {
+    this.places = paths;
     this.#disk = disk ?? new RealDisk();
     this.#isBackground = disk === undefined;
   }
 
   path(file: StateFile): string {
-    const { place, name } = stateFiles[file];
-    const home = this.places[place];
-    assert(home !== undefined, "the log is on this disk");
-    return place === "database" ? home + name : join(home, name);
+    const { base, name } = stateFiles[file];
+    const basePath = this.places[base];
+    assert(basePath !== undefined, "the log is on this disk");
+    return base === "database" ? basePath + name : join(basePath, name);
   }
 
   has(file: StateFile): boolean {
-    return this.#isKept(file) && this.#disk.exists(this.path(file));
+    return this.#hasDirectoryFor(file) && this.#disk.exists(this.path(file));
   }
 
   /** @returns undefined when there is no such file. @throws the system's error. */
   read(file: StateFile): string | undefined {
-    return this.#isKept(file) ? readText(this.#disk, this.path(file)) : undefined;
+    return this.#hasDirectoryFor(file) ? readText(this.#disk, this.path(file)) : undefined;
   }
 
   /** Replaces a file, or removes it if `text` is undefined. Writes take effect in order. Rejects with the system's error. */
   write(file: StateFile, text: string | undefined): Promise<void> {
-    if (!this.#isKept(file)) return Promise.resolve();
-    const overtakings = this.#overtakings.get(file);
-    const isOvertaken = (): boolean => this.#overtakings.get(file) !== overtakings;
+    if (!this.#hasDirectoryFor(file)) return Promise.resolve();
+    const syncWriteCount = this.#syncWriteCounts.get(file);
+    const isSuperseded = (): boolean => this.#syncWriteCounts.get(file) !== syncWriteCount;
     const run = async (): Promise<void> => {
       try {
         for (const step of stepsToWrite(this.path(file), text)) {
-          if (!isOvertaken()) await (this.#isBackground ? runInBackground(step) : runOnDisk(this.#disk, step));
+          if (!isSuperseded()) await (this.#isBackground ? runInBackground(step) : runOnDisk(this.#disk, step));
         }
       } catch (error) {
-        if (!isOvertaken()) throw error;
+        if (!isSuperseded()) throw error;
       }
     };
     const written = this.#queue.then(run);
@@ -83,9 +83,9 @@ export class MemberFiles {
    * has data.
    */
   writeNow(file: StateFile, text: string | undefined): void {
-    if (!this.#isKept(file)) return;
+    if (!this.#hasDirectoryFor(file)) return;
     const path = this.path(file);
-    this.#overtakings.set(file, (this.#overtakings.get(file) ?? 0) + 1);
+    this.#syncWriteCounts.set(file, (this.#syncWriteCounts.get(file) ?? 0) + 1);
     // Without its temporary file, a rename that is already in the thread pool fails.
     runNow(this.#disk, [{ kind: "remove", path: `${path}.tmp` }, ...stepsToWrite(path, text, `${path}.now.tmp`)]);
   }
@@ -103,7 +103,7 @@ export class MemberFiles {
     const { database, snapshots } = this.places;
     const disk = this.#disk;
     if (!disk.exists(database)) return undefined;
-    const target = disk.exists(damagedPath(database)) ? latestDamagedPath(database) : damagedPath(database);
+    const target = disk.exists(corruptPath(database)) ? latestCorruptPath(database) : corruptPath(database);
     this.removeDatabase(target);
     const targets = databaseFilesOf(target);
     for (const [at, path] of databaseFilesOf(database).entries()) {
@@ -124,7 +124,7 @@ export class MemberFiles {
 
   /** `setMemberAside` was interrupted. What it has not moved yet may look like a valid log, and must not be opened. */
   get isHalfMoved(): boolean {
-    return this.#disk.exists(join(this.places.snapshots, stageName));
+    return this.#disk.exists(join(this.places.snapshots, setAsideStagingName));
   }
 
   /**
@@ -138,22 +138,24 @@ export class MemberFiles {
     const segments = (disk.exists(log) ? disk.list(log) : []).filter((name) => name.endsWith(".wal"));
     if (segments.length === 0 && !disk.exists(database) && !this.has("logOutdated") && !this.isHalfMoved) return [];
     const states = (Object.keys(stateFiles) as StateFile[]).filter((file) => stateFiles[file].describes === "member");
-    const own = [...databaseFilesOf(database), ...states.map((file) => this.path(file))].map((path) => basename(path));
+    const memberFileNames = [...databaseFilesOf(database), ...states.map((file) => this.path(file))].map((path) =>
+      basename(path),
+    );
     // Operators are advised to delete the subdirectory, so their own files must not end up in it.
-    const files = disk.list(snapshots).filter((name) => own.includes(name));
+    const files = disk.list(snapshots).filter((name) => memberFileNames.includes(name));
     const name = `lost-${new Date(wallMs).toISOString().replaceAll(/[-:]/g, "")}`;
     // The database's staging directory is created first and renamed last, so its presence marks an unfinished move.
-    this.#makeStage(snapshots);
-    const hasLog = segments.length > 0 || disk.exists(join(log, stageName));
+    this.#makeStagingDirectory(snapshots);
+    const hasLog = segments.length > 0 || disk.exists(join(log, setAsideStagingName));
     return [...(hasLog ? [this.#move(log, segments, name)] : []), this.#move(snapshots, files, name)];
   }
 
-  #isKept(file: StateFile): boolean {
-    return this.places[stateFiles[file].place] !== undefined;
+  #hasDirectoryFor(file: StateFile): boolean {
+    return this.places[stateFiles[file].base] !== undefined;
   }
 
-  #makeStage(directory: string): string {
-    const stage = join(directory, stageName);
+  #makeStagingDirectory(directory: string): string {
+    const stage = join(directory, setAsideStagingName);
     this.#disk.makeDirectory(stage);
     if (this.#disk instanceof RealDisk) inheritOwner(stage);
     this.#disk.syncDirectory(directory);
@@ -161,7 +163,7 @@ export class MemberFiles {
   }
 
   #move(directory: string, files: readonly string[], name: string): string {
-    const stage = this.#makeStage(directory);
+    const stage = this.#makeStagingDirectory(directory);
     for (const file of files) this.#disk.rename(join(directory, file), join(stage, file));
     this.#disk.syncDirectory(stage);
     this.#disk.syncDirectory(directory);
@@ -172,7 +174,7 @@ export class MemberFiles {
 }
 
 /** The files of a member that is known only by the path of its database. */
-export function filesBeside(database: string, log?: string): MemberFiles {
-  const home = dirname(database);
-  return new MemberFiles({ member: home, snapshots: home, database, log }, new RealDisk());
+export function memberFilesOf(database: string, log?: string): MemberFiles {
+  const basePath = dirname(database);
+  return new MemberFiles({ member: basePath, snapshots: basePath, database, log }, new RealDisk());
 }

@@ -1,5 +1,5 @@
 import type { LeaseId } from "@quorate/common";
-import { readFormerRequest } from "@quorate/datadir/internal";
+import { translateV2Request } from "@quorate/datadir/internal";
 import {
   type LeaseCheckpointRequest,
   MembershippbClusterMemberAttrSetRequest as ClusterMemberAttrSetRequest,
@@ -16,7 +16,7 @@ const nothing = new Uint8Array(0);
 
 /** Applies a request of etcd's v2 API. Only member attributes and the cluster version have an effect. */
 export function applyV2Request(state: MemberState, data: Uint8Array, context: ApplyContext): Outcome {
-  const request = readFormerRequest(data);
+  const request = translateV2Request(data);
   const { clusterVersionSet, clusterMemberAttrSet } = typeof request === "object" ? request : {};
   if (clusterVersionSet !== undefined) return applyClusterVersion(state, clusterVersionSet, context);
   if (clusterMemberAttrSet === undefined) return applyNothing(state, context);

@@ -1,6 +1,6 @@
 import type { Logger } from "@quorate/common";
 import { type EtcdDifference, etcdDifference } from "@quorate/common/internal";
-import { readFormerRequest, V2Keyspace } from "@quorate/datadir/internal";
+import { translateV2Request, V2Keyspace } from "@quorate/datadir/internal";
 import type { InternalRaftRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry } from "@quorate/raft";
 import {
@@ -126,7 +126,7 @@ export class EntryWatch {
 
   #followV2({ data, index }: Entry): undefined {
     if (this.#v2KeyCount < v2KeysMax) this.#v2.apply(data);
-    const request = readFormerRequest(data);
+    const request = translateV2Request(data);
     if (typeof request === "object") this.#notePublished(request, index);
   }
 

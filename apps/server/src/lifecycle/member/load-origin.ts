@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import type { Logger } from "@quorate/common";
 import { DatadirError, type Fingerprint, fingerprintOf, type LogMark, type MemberFiles } from "@quorate/datadir";
-import { OwnDatabase, readMeta } from "@quorate/datadir/internal";
+import { QuorateDatabase, readMeta } from "@quorate/datadir/internal";
 import type { Recovered } from "@quorate/wal";
 import type { OriginRecord } from "../../origin/driver/origin-check.js";
 import { type Directory, openDirectory, staleMarkers, type Write } from "../../origin/machine.js";
@@ -45,9 +45,9 @@ export async function writeMarkers(writes: readonly Write[], { files, logger }: 
 }
 
 function fingerprintAt(path: string, mark: LogMark): Fingerprint | undefined {
-  let database: OwnDatabase | undefined;
+  let database: QuorateDatabase | undefined;
   try {
-    database = new OwnDatabase(path);
+    database = new QuorateDatabase(path);
     return readMeta(database).appliedIndex === mark.index ? fingerprintOf(database) : undefined;
   } catch (error) {
     // Prefer the store's own error, whose advice fits: a file that cannot be opened is not corrupt.

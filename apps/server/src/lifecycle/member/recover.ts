@@ -3,7 +3,7 @@
 // then delivers the committed entries after that index again, and they are applied as usual.
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
 import { type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";
-import { decodeMark, migrationOf } from "@quorate/datadir/internal";
+import { decodeSnapshotRecord, migrationOf } from "@quorate/datadir/internal";
 import type { Mvcc, MvccPorts } from "@quorate/mvcc";
 import { type MemberStore, openMemberStore } from "@quorate/mvcc/internal";
 import { Metadata } from "@quorate/proto";
@@ -63,7 +63,7 @@ export async function recoverMember(
 ): Promise<RecoveredMember> {
   const { wal, recovered } = await openLog(settings, ports, { isWhole: readsWholeLog });
   try {
-    const mark = recovered.snapshot === undefined ? undefined : decodeMark(recovered.snapshot);
+    const mark = recovered.snapshot === undefined ? undefined : decodeSnapshotRecord(recovered.snapshot);
     purgeReceived(settings.databasePath, ports.logger);
     const origin = await loadOrigin({ log: recovered, mark }, ports);
     const headBytesMax = settings.store.headBytesMax ?? settings.memory?.writeBufferBytes;

@@ -3,7 +3,7 @@
 // of its ID that its WAL lacks. "yes" means that it must not keep the ID.
 import type { MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
-import { decodeMark } from "@quorate/datadir/internal";
+import { decodeSnapshotRecord } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
 import { type LogReadResult, readLog } from "@quorate/wal/internal";
@@ -103,7 +103,7 @@ export function answerOf(peer: PeerHistory | undefined, question: Question, wall
 function readOwn({ walDirectory: directory }: MemberSettings, { files, logDisk, logger }: StartPorts) {
   const { tail, entries } = readLog({ directory }, { disk: logDisk, logger }) as LogReadResult;
   const { NodeID, ClusterID = 0n } = Metadata.decode(tail.metadata);
-  const [mark, newest] = [tail.snapshot && decodeMark(tail.snapshot), entries.at(-1)];
+  const [mark, newest] = [tail.snapshot && decodeSnapshotRecord(tail.snapshot), entries.at(-1)];
   const { index, term } = (newest && decodeEntry(newest.data)) ?? mark ?? { index: 0, term: 0 };
   let claim: OriginClaim | undefined;
   const origin = (): OriginClaim => {

@@ -2,7 +2,7 @@
 import { statSync } from "node:fs";
 import { CodedError } from "@quorate/common";
 import { productVersion } from "@quorate/common/internal";
-import { decodeMark } from "@quorate/datadir/internal";
+import { decodeSnapshotRecord } from "@quorate/datadir/internal";
 import { checkDatabase, isProbableBug } from "@quorate/mvcc";
 import { isCorruptionError, spaceForCopy } from "@quorate/mvcc/internal";
 import { readDamageNote } from "../../features/integrity/damage-note.js";
@@ -36,7 +36,7 @@ export function classify(error: unknown): Failure | undefined {
 export async function installReceived(settings: MemberSettings, ports: StartPorts): Promise<void> {
   const { wal, recovered } = await openLog(settings, ports, { isWhole: false });
   await wal.close();
-  await adoptReceived(recovered.snapshot && decodeMark(recovered.snapshot), ports);
+  await adoptReceived(recovered.snapshot && decodeSnapshotRecord(recovered.snapshot), ports);
 }
 
 /**

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Clock, ClusterId, Disk, Logger, MemberId } from "@quorate/common";
 import { productVersion, systemCodeOf } from "@quorate/common/internal";
 import type { LogMark, MemberFiles, MemberRecord } from "@quorate/datadir";
-import { decodeMark, memberFromJson, migrationOf } from "@quorate/datadir/internal";
+import { decodeSnapshotRecord, memberFromJson, migrationOf } from "@quorate/datadir/internal";
 import { inspectDatabase } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry, decodeHardState } from "@quorate/raft";
@@ -121,7 +121,7 @@ export type ReadLog = LogContents & RepairSources & Readonly<{ firstKept: number
 export function inspectLog({ walDirectory: directory }: Settings, ports: InspectPorts): ReadLog {
   const read = (isWhole: boolean) => readLog({ directory, isWhole }, { disk: ports.logDisk, logger: ports.logger });
   const { tail, entries } = read(false) as LogReadResult;
-  const mark = tail.snapshot && decodeMark(tail.snapshot);
+  const mark = tail.snapshot && decodeSnapshotRecord(tail.snapshot);
   const found = peersOf({ tail, entries }, mark, ports.files);
   if (mark === undefined) return { ...found, entries: entries.length === 0 ? "none" : "all", firstKept: 1 };
   let isWhole = false;

@@ -1,7 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { type MemberId, type PeerNetwork, type PeerReceiver, silentMeter } from "@quorate/common";
 import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
-import { databaseFilesOf, latestDamagedPath } from "@quorate/datadir/internal";
+import { databaseFilesOf, latestCorruptPath } from "@quorate/datadir/internal";
 import { isProbableBug, openMvcc } from "@quorate/mvcc";
 import { IntegrityCondition, MemberCondition } from "@quorate/proto";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
@@ -193,7 +193,7 @@ export class PeerRepair {
     let freeBytes = (await this.#ports.measureFreeBytes?.()) ?? Infinity;
     const bytesOf = (path: string): number =>
       databaseFilesOf(path).reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0);
-    const files = [latestDamagedPath(databasePath), databasePath]
+    const files = [latestCorruptPath(databasePath), databasePath]
       .filter((path) => existsSync(path))
       .map((path) => ({ path, bytes: bytesOf(path) }));
     const deletableBytes = files.reduce((sum, { bytes }) => sum + bytes, 0);

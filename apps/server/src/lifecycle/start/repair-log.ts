@@ -1,6 +1,6 @@
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
 import { encodeMark, type LogMark } from "@quorate/datadir";
-import { decodeMark } from "@quorate/datadir/internal";
+import { decodeSnapshotRecord } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry, decodeHardState, encodeHardState, type HardState } from "@quorate/raft";
 import { WalError } from "@quorate/wal";
@@ -32,7 +32,7 @@ export class RepairLog {
     assert(reading?.tail.state !== undefined, "a member that is repaired has taken part in a cluster");
     const { NodeID, ClusterID } = Metadata.decode(reading.tail.metadata);
     this.identity = { member: NodeID as MemberId, cluster: ClusterID as ClusterId };
-    this.mark = reading.tail.snapshot && decodeMark(reading.tail.snapshot);
+    this.mark = reading.tail.snapshot && decodeSnapshotRecord(reading.tail.snapshot);
     this.#settings = settings;
     this.#ports = ports;
     this.#state = decodeHardState(reading.tail.state);

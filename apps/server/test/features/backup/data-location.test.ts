@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { filesBeside } from "@quorate/datadir/internal";
+import { memberFilesOf } from "@quorate/datadir/internal";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { readDataLocation } from "../../../src/features/backup/data-location.js";
 
@@ -9,7 +9,7 @@ it("tells a copy or a clone of a data directory from the original, until it is c
   const root = mkdtempSync(join(tmpdir(), "quorate-location-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
-  const files = { original: filesBeside(join(root, "original/db")), copy: filesBeside(join(root, "copy/db")) };
+  const files = { original: memberFilesOf(join(root, "original/db")), copy: memberFilesOf(join(root, "copy/db")) };
   const at = (name: keyof typeof files, url = "http://a:2380") => readDataLocation(files[name], [url], logger as never);
   mkdirSync(join(root, "original"));
   expect(at("original")).toMatchObject({ hasChanged: false, isRecorded: false });

@@ -10,11 +10,11 @@ import {
 import {
   describeMismatch,
   type MemberUrl,
-  missingLocal,
+  findMissingLocalError,
   parseInitialCluster,
   type Resolve,
-  sharedUrl,
-  whyDifferent,
+  findDuplicateUrlError,
+  describeUrlDifference,
 } from "@quorate/datadir/internal";
 import type { Config } from "../../../config/config.js";
 import type { LogLine } from "../../../config/log-line.js";
@@ -61,7 +61,7 @@ export async function foundCluster(config: Config, ports: FoundPorts): Promise<F
   if (typeof cluster === "string") {
     return withAdvice(discoveryFailed(`error setting up initial cluster: ${cluster}`), listMembers(config));
   }
-  const missing = missingLocal(cluster, config.name);
+  const missing = findMissingLocalError(cluster, config.name);
   if (missing !== undefined) return refuse(missing, listMembers(config));
   return config.bootstrap.isNewCluster ? found(config, cluster, ports) : join(config, cluster, ports);
 }
@@ -69,11 +69,12 @@ export async function foundCluster(config: Config, ports: FoundPorts): Promise<F
 async function found(config: Config, cluster: InitialCluster, ports: FoundPorts): Promise<Founding | StartFailure> {
   const { token, advertisedPeerUrls: advertised } = config.bootstrap;
   const listed = cluster.get(config.name) ?? [];
-  const difference = await whyDifferent(advertised.map(textOf), listed.map(textOf), ports.resolve);
-  const wrong = describeMismatch({ name: config.name, listed, advertised }, difference) ?? sharedUrl(cluster);
+  const difference = await describeUrlDifference(advertised.map(textOf), listed.map(textOf), ports.resolve);
+  const wrong =
+    describeMismatch({ name: config.name, listed, advertised }, difference) ?? findDuplicateUrlError(cluster);
   if (wrong !== undefined) return refuse(wrong, listMembers(config));
   const identity = identityOf(cluster, token, config.name);
-  if (identity === undefined) return refuse(missingLocal(cluster, config.name) ?? "", listMembers(config));
+  if (identity === undefined) return refuse(findMissingLocalError(cluster, config.name) ?? "", listMembers(config));
   const remotes = await askOthers(cluster, config.name, ports.ask, []);
   const remote = remotes.find((one) => one !== undefined);
   const answering = remote === undefined ? [] : [{ id: identity.member, peerURLs: [remote.url] }];
@@ -96,7 +97,7 @@ async function found(config: Config, cluster: InitialCluster, ports: FoundPorts)
 }
 
 async function join(config: Config, cluster: InitialCluster, ports: FoundPorts): Promise<Founding | StartFailure> {
-  const shared = sharedUrl(cluster);
+  const shared = findDuplicateUrlError(cluster);
   if (shared !== undefined) return refuse(shared, listMembers(config));
   const lines: LogLine[] = [];
   const remotes = await retryTimeouts(
@@ -116,7 +117,8 @@ async function join(config: Config, cluster: InitialCluster, ports: FoundPorts):
     return refuse(`error validating peerURLs ${describeRemote(remote)}: ${assigned}`, advice, lines);
   }
   const member = assigned.get(config.name);
-  if (member === undefined) return refuse(missingLocal(cluster, config.name) ?? "", listMembers(config), lines);
+  if (member === undefined)
+    return refuse(findMissingLocalError(cluster, config.name) ?? "", listMembers(config), lines);
   const others = remote.members.filter(({ id }) => id !== member);
   const versions = await retryTimeouts(
     ports.ask,
@@ -170,7 +172,7 @@ async function assignIds(
     // An entry with the very same URLs needs no lookup, and the names of members that are down may not resolve.
     const same = locals.filter(({ urls }) => isSameList(urls, peerURLs));
     for (const { name, urls } of same.length > 0 ? same : locals) {
-      difference = await whyDifferent([...peerURLs].sort(), urls, resolve);
+      difference = await describeUrlDifference([...peerURLs].sort(), urls, resolve);
       isFound = difference === undefined;
       if (!isFound) continue;
       ids.set(name, id);
@@ -193,7 +195,8 @@ async function findInRunning(
   const same = remote.members.find(({ peerURLs }) => isSameList(peerURLs, urls.map(textOf)));
   if (same !== undefined) return same;
   for (const member of remote.members) {
-    if ((await whyDifferent(member.peerURLs.toSorted(), urls.map(textOf), resolve)) === undefined) return member;
+    if ((await describeUrlDifference(member.peerURLs.toSorted(), urls.map(textOf), resolve)) === undefined)
+      return member;
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import type { Clock, Logger, MemberId } from "@quorate/common";
 import { formatGoDuration, messageOf } from "@quorate/common/internal";
-import { clusterOfOne, type MemberUrl, parseInitialCluster } from "@quorate/datadir/internal";
+import { singleMemberCluster, type MemberUrl, parseInitialCluster } from "@quorate/datadir/internal";
 
 /** One key of a registry. */
 export type RegistryEntry = Readonly<{ key: string; value: string; createRevision: bigint }>;
@@ -48,7 +48,7 @@ export async function joinByRegistry(token: string, self: Founder, ports: Regist
   const root = posix.join("/_etcd/registry", token);
   const prefix = `${posix.join(root, "members")}/`;
   const ownKey = `${prefix}${self.id.toString(16)}`;
-  const ownValue = clusterOfOne(self.name, self.advertised);
+  const ownValue = singleMemberCluster(self.name, self.advertised);
   const look = async (): Promise<State> => {
     const text = await registry.read(posix.join(root, "_config/size"));
     const { entries, revision } = await registry.list(prefix);

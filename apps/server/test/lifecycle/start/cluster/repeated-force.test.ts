@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { type ClusterId, type MemberId, silentLogger } from "@quorate/common";
-import { filesBeside } from "@quorate/datadir/internal";
+import { memberFilesOf } from "@quorate/datadir/internal";
 import { describe, expect, it } from "vitest";
 import type { AskUrl } from "../../../../src/lifecycle/start/cluster/remote-cluster.js";
 import { guardRepeatedForce } from "../../../../src/lifecycle/start/cluster/repeated-force.js";
@@ -14,7 +14,7 @@ const runningIn =
 const down: AskUrl = () => Promise.reject(new Error("connection refused"));
 
 function build() {
-  const files = filesBeside(join(scratchDirectory(), "db"));
+  const files = memberFilesOf(join(scratchDirectory(), "db"));
   return {
     force: (ask: AskUrl) => guardRepeatedForce(files, { logger: silentLogger, ask })(found),
     startAsUsual: () => files.write("forced", undefined),

@@ -8,15 +8,15 @@ import {
   RaftpbEntryType,
 } from "@quorate/proto";
 import { memberFromEtcdJson, type MemberRecord } from "../member-json.js";
-import { readFormerRequest } from "./former-request.js";
+import { translateV2Request } from "./v2-request.js";
 import type { Membership } from "./membership.js";
-import { type EtcdMembers, hasRoles, type Roles } from "./mislisted-learners.js";
+import { type EtcdMembers, hasRoles, type VotersAndLearners } from "./mislisted-learners.js";
 import type { EtcdLog } from "./read-etcd-log.js";
 import type { V2Node } from "./v2-keyspace.js";
 import { readV2Snapshot } from "./v2-store.js";
 
 /** Up to 3.5 etcd admits one learner, and judges that when it applies the entry. */
-export const formerLearnersMax = 1;
+export const legacyLearnersMax = 1;
 
 /**
  * Reconstructs the members of an etcd 3.4 or 3.5 cluster as of an entry. Those releases write members to the database,
@@ -26,28 +26,33 @@ export const formerLearnersMax = 1;
  * @param roles from the database of etcd 3.5. They reveal how that release treats an updated learner.
  * @throws DatadirError "datadir/corrupt".
  */
-export function formerMembers(directory: string, log: EtcdLog, applied: number, roles: Roles | undefined): EtcdMembers {
+export function readLegacyMembers(
+  directory: string,
+  log: EtcdLog,
+  applied: number,
+  roles: VotersAndLearners | undefined,
+): EtcdMembers {
   const base = log.snapshots.findLast(({ index }) => index > 0 && index <= applied);
   const { tree = {}, learners = [] } = base === undefined ? {} : readV2Snapshot(directory, base);
-  const older = new MemberTable(tree, learners, { mislistsUpdated: true });
-  const newer = new MemberTable(tree, learners);
-  for (const entry of log.aboutMembers) {
+  const older = new V2MemberTable(tree, learners, { mislistsUpdated: true });
+  const newer = new V2MemberTable(tree, learners);
+  for (const entry of log.membershipAndV2Entries) {
     const index = Number(entry.Index ?? 0n);
     if (index <= (base?.index ?? 0) || index > applied) continue;
     older.apply(entry);
     newer.apply(entry);
   }
   const isOlder = roles === undefined || (hasRoles(older.membership, roles) && !hasRoles(newer.membership, roles));
-  return (isOlder ? older : newer).found;
+  return (isOlder ? older : newer).etcdMembers;
 }
 
 /** The members and the cluster version in a v2 store. @throws when a record is malformed. */
 export function membersOfV2Tree(tree: V2Node): Membership {
-  return new MemberTable(tree).membership;
+  return new V2MemberTable(tree).membership;
 }
 
 /** The membership that etcd keeps in its v2 store. Log entries are replayed on it as etcd would apply them. */
-export class MemberTable {
+export class V2MemberTable {
   #clusterVersion: string | undefined;
   #writes = 0;
   readonly #members = new Map<MemberId, MemberRecord>();
@@ -80,7 +85,7 @@ export class MemberTable {
     return { members: [...this.#members.values()], removed: [...this.#removed], clusterVersion: this.#clusterVersion };
   }
 
-  get found(): EtcdMembers {
+  get etcdMembers(): EtcdMembers {
     const learners = (ids: Set<MemberId>) => [...ids].filter((id) => this.#members.get(id)?.isLearner === true);
     return { membership: this.membership, mislisted: learners(this.#mislisted), updated: learners(this.#updated) };
   }
@@ -88,8 +93,8 @@ export class MemberTable {
   /** @returns how many writes to the v2 store etcd makes for the entry. */
   apply({ Type, Data = new Uint8Array(0) }: RaftpbEntry): number {
     this.#writes = 0;
-    if (Type === RaftpbEntryType.EntryConfChange) this.#change(RaftpbConfChange.decode(Data));
-    else this.#publish(Data);
+    if (Type === RaftpbEntryType.EntryConfChange) this.#applyConfChange(RaftpbConfChange.decode(Data));
+    else this.#applyRequest(Data);
     return this.#writes;
   }
 
@@ -106,7 +111,7 @@ export class MemberTable {
    * A change that etcd has refused is in its log like any other, and has no effect.
    * @see etcd 3.4, RaftCluster.ValidateConfigurationChange.
    */
-  #change({ type = 0, nodeId = 0n, context }: RaftpbConfChange): void {
+  #applyConfChange({ type = 0, nodeId = 0n, context }: RaftpbConfChange): void {
     const id = nodeId as MemberId;
     const known = this.#members.get(id);
     if (this.#removed.has(id)) return;
@@ -128,14 +133,14 @@ export class MemberTable {
       if (known !== undefined && this.#isListedAsLearner(known)) this.#set({ ...known, isLearner: false });
     } else {
       const learners = others.filter((other) => this.#isListedAsLearner(other)).length;
-      const isOneTooMany = record.isLearner && learners >= formerLearnersMax;
+      const isOneTooMany = record.isLearner && learners >= legacyLearnersMax;
       if (known === undefined && !isUrlTaken && !isOneTooMany) this.#set(record);
     }
   }
 
   /** Applies a member's name and client URLs, or the cluster version. */
-  #publish(data: Uint8Array): void {
-    const request = readFormerRequest(data) ?? InternalRaftRequest.decode(data);
+  #applyRequest(data: Uint8Array): void {
+    const request = translateV2Request(data) ?? InternalRaftRequest.decode(data);
     if (request === "nothing") return;
     if (request.clusterVersionSet !== undefined) this.#writes++;
     this.#clusterVersion = request.clusterVersionSet?.ver ?? this.#clusterVersion;

@@ -9,7 +9,7 @@ export type Resolve = (host: string) => Promise<string | readonly string[]>;
  * the resolver lists first. A URL that is in both lists is not resolved.
  * @returns undefined when they do.
  */
-export async function whyDifferent(
+export async function describeUrlDifference(
   ours: readonly string[],
   theirs: readonly string[],
   resolve: Resolve,

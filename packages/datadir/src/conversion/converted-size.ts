@@ -4,7 +4,7 @@ import type { BoltFileDatabase } from "../bolt-file-database.js";
 import { checkFreeSpace } from "./free-space.js";
 
 /** The size of partly filled pages, relative to their content. */
-const slack = 1.3;
+const pageOverheadFactor = 1.3;
 /** The size of a record's row and index entries, apart from the key and the value. */
 const recordOverheadBytes = 40;
 
@@ -14,7 +14,7 @@ const recordOverheadBytes = 40;
  * @param extraBytes additional space that is needed in the directory.
  * @throws DatadirError "datadir/no-space", "datadir/corrupt".
  */
-export function checkSpaceForOwn(source: BoltFileDatabase, directory: string, extraBytes = 0): void {
+export function checkSpaceForConversion(source: BoltFileDatabase, directory: string, extraBytes = 0): void {
   checkFreeSpace(directory, source.dataBytes * conversionGrowthMax + extraBytes, () => {
     let bytes = 0;
     for (const name of source.names) {
@@ -23,6 +23,6 @@ export function checkSpaceForOwn(source: BoltFileDatabase, directory: string, ex
         bytes += value.length + indexed.length + recordOverheadBytes;
       }
     }
-    return bytes * slack + extraBytes;
+    return bytes * pageOverheadFactor + extraBytes;
   });
 }

@@ -16,7 +16,11 @@ export function encodeMark({ index, term, confState }: LogMark): WalSnapshot {
 }
 
 /** Reads what `encodeMark` wrote. */
-export function decodeMark(snapshot: WalSnapshot): LogMark {
-  const read = parseJsonText(Buffer.from(snapshot.data).toString()) as { term: number; confState: string };
-  return { index: snapshot.index as LogIndex, term: read.term as Term, confState: confStateFromJson(read.confState) };
+export function decodeSnapshotRecord(snapshot: WalSnapshot): LogMark {
+  const parsed = parseJsonText(Buffer.from(snapshot.data).toString()) as { term: number; confState: string };
+  return {
+    index: snapshot.index as LogIndex,
+    term: parsed.term as Term,
+    confState: confStateFromJson(parsed.confState),
+  };
 }

@@ -19,7 +19,7 @@ export const storageVersion = "3.7.0";
 /**
  * Presents a Quorate database in etcd's layout. It reads one consistent state, so others may keep writing to the file.
  */
-export class OwnDatabase implements EtcdDatabase {
+export class QuorateDatabase implements EtcdDatabase {
   readonly names = bucketNames;
   readonly #reader: DatabaseReader;
 
@@ -39,12 +39,12 @@ export class OwnDatabase implements EtcdDatabase {
       yield* this.#meta();
     } else {
       const entries = [...this.#reader.facts.bucket(bucket)].sort(byKey);
-      for (const [key, value] of entries) yield [Buffer.from(key, "latin1"), translated(bucket, value)];
+      for (const [key, value] of entries) yield [Buffer.from(key, "latin1"), toEtcdValue(bucket, value)];
     }
   }
 
   /** A view in which each record is replaced by zeros of the same length, so that no record needs to be read. */
-  outline(): EtcdDatabase {
+  withZeroedRecords(): EtcdDatabase {
     return { names: this.names, entries: (bucket) => (bucket === "key" ? this.#blankRecords() : this.entries(bucket)) };
   }
 
@@ -87,7 +87,7 @@ function* compactions(facts: DatabaseFacts, finished: number | undefined): Gener
   if (finished !== undefined) yield [metaNames.finishedCompaction, finished];
 }
 
-function translated(bucket: string, value: Uint8Array): Uint8Array {
+function toEtcdValue(bucket: string, value: Uint8Array): Uint8Array {
   if (bucket === "members") return Buffer.from(memberToEtcdJson(memberFromJson(Buffer.from(value).toString())));
   // `grantedAt` is Quorate's extension, which etcd does not have.
   if (bucket === "lease") return StoredLease.encode({ ...StoredLease.decode(value), grantedAt: 0n });

@@ -7,10 +7,10 @@ import { memberIdOf } from "./member-id.js";
 export type InitialCluster = ReadonlyMap<string, readonly MemberUrl[]>;
 
 /** A member with which the cluster is bootstrapped. */
-export type FoundingMember = Readonly<{ id: MemberId; name: string; peerUrls: readonly string[] }>;
+export type InitialMember = Readonly<{ id: MemberId; name: string; peerUrls: readonly string[] }>;
 
 /** The IDs of a new member and its cluster, and all initial members, sorted by ID. */
-export type Identity = Readonly<{ member: MemberId; cluster: ClusterId; members: readonly FoundingMember[] }>;
+export type Identity = Readonly<{ member: MemberId; cluster: ClusterId; members: readonly InitialMember[] }>;
 
 /** Reads `name=url,name=url,...`, with spaces around each part; a name may come more than once. @returns the reason when it cannot be read. */
 export function parseInitialCluster(text: string): InitialCluster | string {
@@ -31,7 +31,7 @@ export function parseInitialCluster(text: string): InitialCluster | string {
 }
 
 /** The `--initial-cluster` value for a single member: `name=url` for each of its peer URLs. */
-export function clusterOfOne(name: string, urls: readonly MemberUrl[]): string {
+export function singleMemberCluster(name: string, urls: readonly MemberUrl[]): string {
   return urls.map((url) => `${name === "" ? "default" : name}=${url.text}`).join(",");
 }
 
@@ -70,13 +70,13 @@ function firstEightBytes(bytes: Uint8Array): bigint {
 }
 
 /** Returns etcd's error message if this member is not among the initial members. */
-export function missingLocal(cluster: InitialCluster, local: string): string | undefined {
+export function findMissingLocalError(cluster: InitialCluster, local: string): string | undefined {
   if (cluster.has(local)) return undefined;
   return `couldn't find local name ${JSON.stringify(local)} in the initial cluster configuration`;
 }
 
 /** Returns etcd's error message if a peer URL occurs twice. */
-export function sharedUrl(cluster: InitialCluster): string | undefined {
+export function findDuplicateUrlError(cluster: InitialCluster): string | undefined {
   const urls = [...cluster.values()].flat().map((url) => url.text);
   return new Set(urls).size < urls.length ? `initial cluster ${describeCluster(cluster)} has duplicate url` : undefined;
 }
@@ -87,20 +87,20 @@ export function sharedUrl(cluster: InitialCluster): string | undefined {
  */
 export function describeMismatch(
   ours: Readonly<{ name: string; listed: readonly MemberUrl[]; advertised: readonly MemberUrl[] }>,
-  resolved: string | undefined,
+  differenceReason: string | undefined,
 ): string | undefined {
-  if (resolved === undefined) return undefined;
+  if (differenceReason === undefined) return undefined;
   const { name, listed, advertised } = ours;
   const texts = (urls: readonly MemberUrl[]): readonly string[] => [...new Set(urls.map((url) => url.text))];
   const notAdvertised = texts(listed).filter((url) => !texts(advertised).includes(url));
   if (notAdvertised.length > 0) {
     const missing = notAdvertised.map((url) => `${name}=${url}`).join(",");
-    return `--initial-cluster has ${missing} but missing from --initial-advertise-peer-urls=${joinUrls(advertised)} (${resolved})`;
+    return `--initial-cluster has ${missing} but missing from --initial-advertise-peer-urls=${joinUrls(advertised)} (${differenceReason})`;
   }
   const notListed = texts(advertised).filter((url) => !texts(listed).includes(url));
   const cluster = describeCluster(new Map([[name, advertised]]));
   if (notListed.length > 0) {
     return `--initial-advertise-peer-urls has ${notListed.join(",")} but missing from --initial-cluster=${cluster}`;
   }
-  return `failed to resolve ${joinUrls(advertised)} to match --initial-cluster=${cluster} (${resolved})`;
+  return `failed to resolve ${joinUrls(advertised)} to match --initial-cluster=${cluster} (${differenceReason})`;
 }

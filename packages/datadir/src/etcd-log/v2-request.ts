@@ -2,7 +2,7 @@ import { parseJsonText, VarintReader } from "@quorate/common/internal";
 import type { InternalRaftRequest } from "@quorate/proto";
 
 /** The field numbers of a request of the v2 API, which etcd 3.5 and earlier also wrote to the log. */
-const FormerField = {
+const V2Field = {
   method: 2,
   path: 3,
   value: 4,
@@ -16,7 +16,7 @@ const FormerField = {
   refresh: 17,
 } as const;
 /** The field of an `InternalRaftRequest` that holds a v2 request. */
-const formerRequestField = 2;
+const v2RequestField = 2;
 /** The header that all other requests have. */
 const headerField = 100;
 
@@ -24,23 +24,23 @@ const attributesPath = /^\/0\/members\/([0-9a-f]+)\/attributes$/;
 const versionPath = "/0/version";
 
 /** The v3 request that has the same effect as a v2 request, or "nothing" if it has no effect. */
-type Meaning = Partial<InternalRaftRequest> | "nothing";
+type V3Equivalent = Partial<InternalRaftRequest> | "nothing";
 
 /**
  * Translates a v2 request to its v3 equivalent. Until 3.5, members published their names and the cluster version
  * through the v2 API. No other v2 request affects the v3 store.
  * @returns undefined if the entry is not a v2 request.
  */
-export function readFormerRequest(data: Uint8Array): Meaning | undefined {
+export function translateV2Request(data: Uint8Array): V3Equivalent | undefined {
   const fields = requestFields(data);
-  return fields && meaningOf(fields);
+  return fields && toV3Equivalent(fields);
 }
 
 /** The main parts of a v2 request; undefined for any other entry. */
 export function readV2Request(data: Uint8Array): Readonly<{ method: string; path: string }> | undefined {
   const fields = requestFields(data) ?? [];
-  const method = textOf(fields, FormerField.method);
-  return /^[A-Z]+$/.test(method) ? { method, path: textOf(fields, FormerField.path) } : undefined;
+  const method = textOf(fields, V2Field.method);
+  return /^[A-Z]+$/.test(method) ? { method, path: textOf(fields, V2Field.path) } : undefined;
 }
 
 /** A request of the v2 API. Absent numbers are 0, and times are in milliseconds. */
@@ -63,19 +63,19 @@ export type V2Operation = Readonly<{
 export function readV2Operation(data: Uint8Array): V2Operation {
   const fields = requestFields(data) ?? [];
   const numberAt = (wanted: number): number | undefined => fields.find(({ field }) => field === wanted)?.value;
-  const prevExist = numberAt(FormerField.prevExist);
+  const prevExist = numberAt(V2Field.prevExist);
   return {
-    method: textOf(fields, FormerField.method),
-    path: textOf(fields, FormerField.path),
-    value: textOf(fields, FormerField.value),
-    isDirectory: numberAt(FormerField.dir) === 1,
-    isRecursive: numberAt(FormerField.recursive) === 1,
-    isRefresh: numberAt(FormerField.refresh) === 1,
-    prevValue: textOf(fields, FormerField.prevValue),
-    prevIndex: numberAt(FormerField.prevIndex) ?? 0,
+    method: textOf(fields, V2Field.method),
+    path: textOf(fields, V2Field.path),
+    value: textOf(fields, V2Field.value),
+    isDirectory: numberAt(V2Field.dir) === 1,
+    isRecursive: numberAt(V2Field.recursive) === 1,
+    isRefresh: numberAt(V2Field.refresh) === 1,
+    prevValue: textOf(fields, V2Field.prevValue),
+    prevIndex: numberAt(V2Field.prevIndex) ?? 0,
     prevExist: prevExist === undefined ? undefined : prevExist === 1,
-    expiresMs: (numberAt(FormerField.expiration) ?? 0) / 1e6,
-    timeMs: (numberAt(FormerField.time) ?? 0) / 1e6,
+    expiresMs: (numberAt(V2Field.expiration) ?? 0) / 1e6,
+    timeMs: (numberAt(V2Field.time) ?? 0) / 1e6,
   };
 }
 
@@ -83,7 +83,7 @@ function requestFields(data: Uint8Array): readonly Field[] | undefined {
   const fields = readFields(data);
   if (fields === undefined || fields.length === 0 || fields.some(({ field }) => field === headerField))
     return undefined;
-  const inner = fields.find(({ field, bytes }) => field === formerRequestField && bytes !== undefined)?.bytes;
+  const inner = fields.find(({ field, bytes }) => field === v2RequestField && bytes !== undefined)?.bytes;
   const wrapped = inner === undefined ? undefined : readFields(inner);
   return isRequest(wrapped) ? wrapped : fields;
 }
@@ -96,18 +96,18 @@ function textOf(fields: readonly Field[], wanted: number): string {
 }
 
 function isRequest(fields: readonly Field[] | undefined): fields is readonly Field[] {
-  return fields?.some(({ field, bytes }) => field === FormerField.path && bytes?.[0] === 0x2f) ?? false;
+  return fields?.some(({ field, bytes }) => field === V2Field.path && bytes?.[0] === 0x2f) ?? false;
 }
 
-function meaningOf(fields: readonly Field[]): Meaning | undefined {
+function toV3Equivalent(fields: readonly Field[]): V3Equivalent | undefined {
   const text = (wanted: number): string => textOf(fields, wanted);
-  if (!/^[A-Z]+$/.test(text(FormerField.method))) return undefined;
-  const path = text(FormerField.path);
-  if (path === versionPath) return { clusterVersionSet: { ver: text(FormerField.value) } };
+  if (!/^[A-Z]+$/.test(text(V2Field.method))) return undefined;
+  const path = text(V2Field.path);
+  if (path === versionPath) return { clusterVersionSet: { ver: text(V2Field.value) } };
   const member = attributesPath.exec(path)?.[1];
   if (member === undefined) return "nothing";
-  const read = parseJsonText(text(FormerField.value)) as { name?: string; clientURLs?: string[] };
-  const memberAttributes = { name: read.name ?? "", clientUrls: read.clientURLs ?? [] };
+  const parsed = parseJsonText(text(V2Field.value)) as { name?: string; clientURLs?: string[] };
+  const memberAttributes = { name: parsed.name ?? "", clientUrls: parsed.clientURLs ?? [] };
   return { clusterMemberAttrSet: { memberID: BigInt(`0x${member}`), memberAttributes } };
 }
 

@@ -42,16 +42,19 @@ function parseUrl(text: string): MemberUrl | string {
   }
   const scheme = given?.toLowerCase() ?? "";
   if (!isScheme(scheme)) return `URL scheme must be http, https, unix, or unixs: ${text}`;
-  const [, authority = "", path = "", more = ""] = /^(?:\/\/([^/?#]*))?([^?#]*)([\s\S]*)$/.exec(rest) ?? [];
+  const [, authority = "", path = "", queryAndFragment = ""] = /^(?:\/\/([^/?#]*))?([^?#]*)([\s\S]*)$/.exec(rest) ?? [];
   const address = authority.slice(authority.lastIndexOf("@") + 1);
-  const wrong = wrongAddress(address) ?? wrongEscape(path, /^%[0-9a-f]{2}/i) ?? wrongEscape(more, /^%[0-9a-f]{2}/i);
-  if (wrong !== undefined) return unparsable(wrong);
+  const problem =
+    findAddressError(address) ??
+    findEscapeError(path, /^%[0-9a-f]{2}/i) ??
+    findEscapeError(queryAndFragment, /^%[0-9a-f]{2}/i);
+  if (problem !== undefined) return unparsable(problem);
   const { host, port } = splitHostPort(decodeEscapes(address));
   const url = {
     scheme,
     host,
     port: port ?? "",
-    path: `${decodeEscapes(path)}${more}`,
+    path: `${decodeEscapes(path)}${queryAndFragment}`,
     text: `${scheme}:${escapeRest(rest)}`,
   };
   if (scheme.startsWith("unix")) return url;
@@ -69,21 +72,21 @@ function hasControlCharacter(text: string): boolean {
 }
 
 /** What is wrong with the host and the port of an authority, in Go's words. */
-function wrongAddress(address: string): string | undefined {
+function findAddressError(address: string): string | undefined {
   const isBracketed = address.startsWith("[");
   if (isBracketed && !address.includes("]")) return "missing ']' in host";
   const [, host = "", port = ""] = (isBracketed ? /^(.*\])(.*)$/s : /^([^:]*)(.*)$/s).exec(address) ?? [];
   if (!/^(?::\d*)?$/.test(port)) return `invalid port ${quoteGoText(port)} after host`;
   // An escape in a host stands for a character that is not ASCII, or begins the zone of an address.
-  const wrong = wrongEscape(host, /^%(?:[89a-f][0-9a-f]|25)/i);
-  if (wrong !== undefined) return wrong;
+  const problem = findEscapeError(host, /^%(?:[89a-f][0-9a-f]|25)/i);
+  if (problem !== undefined) return problem;
   const character = /[^\w.~!$&'()*+,;=:[\]<>"%\u0080-\uffff-]/.exec(host)?.[0];
   if (character !== undefined) return `invalid character ${quoteGoText(character)} in host name`;
   if (!isBracketed || isIP(host.slice(1, -1).replace("%25", "%")) === 6) return undefined;
   return `invalid host: ParseAddr(${quoteGoText(host.slice(1, -1))}): unable to parse IP`;
 }
 
-function wrongEscape(text: string, allowed: RegExp): string | undefined {
+function findEscapeError(text: string, allowed: RegExp): string | undefined {
   for (let at = text.indexOf("%"); at >= 0; at = text.indexOf("%", at + 1)) {
     if (!allowed.test(text.slice(at))) return `invalid URL escape ${quoteGoText(text.slice(at, at + 3))}`;
   }

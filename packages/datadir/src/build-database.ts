@@ -33,7 +33,7 @@ const progressEvery = 1000;
 const bumpedRevisionMax = 2 ** 53 - 2 ** 48;
 
 /** Buckets whose rows are identical in etcd's and Quorate's formats. */
-const sameBuckets = sideTablesWhere(({ conversion }) => conversion === "copied");
+const copiedBuckets = sideTablesWhere(({ conversion }) => conversion === "copied");
 
 /**
  * Builds a Quorate database from one in etcd's layout, record by record, in bounded memory. Revisions, leases, users,
@@ -88,13 +88,13 @@ function copyRecords(
   let last = 1;
   let count = 0;
   for (const [key, record] of source.entries("key")) {
-    const place = parseRecordKey(key);
-    if (place === undefined) {
+    const recordId = parseRecordKey(key);
+    if (recordId === undefined) {
       const reason = `bucket key has an entry that is no record: ${Buffer.from(key).toString("hex").slice(0, 80)}`;
       throw new DatadirError({ code: "datadir/corrupt", path, reason });
     }
-    builder.add({ ...place, record });
-    last = place.main;
+    builder.add({ ...recordId, record });
+    last = recordId.main;
     if (++count % progressEvery === 0) onProgress?.(count);
   }
   return last;
@@ -105,7 +105,7 @@ function copyBuckets(
   builder: DatabaseBuilder,
   { members, removed, clusterVersion }: Membership,
 ): void {
-  for (const bucket of sameBuckets) {
+  for (const bucket of copiedBuckets) {
     for (const [key, value] of source.entries(bucket))
       builder.setBucket(bucket, Buffer.from(key).toString("latin1"), value);
   }

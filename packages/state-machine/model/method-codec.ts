@@ -2,7 +2,7 @@ import { codecOf, type MessageCodec, services } from "@quorate/proto";
 import { messageOf, type PlainMessage, plainOf } from "./plain.js";
 
 /** How a call ended: with its decoded answer, or with code and text. */
-export type Answer = Readonly<{ ok: PlainMessage } | { error: Readonly<{ code: number; message: string }> }>;
+export type MethodResponse = Readonly<{ ok: PlainMessage } | { error: Readonly<{ code: number; message: string }> }>;
 
 const codecs = new Map<string, { request: MessageCodec<unknown>; response: MessageCodec<unknown> }>();
 

@@ -1,4 +1,4 @@
-import type { Answer } from "./method-codec.js";
+import type { MethodResponse } from "./method-codec.js";
 import type { PlainMessage } from "./plain.js";
 import { maxTtlSeconds, ModelLeases } from "./model-leases.js";
 import { type DeleteRequest, ModelStore, type PutRequest, type RangeRequest } from "./model-store.js";
@@ -58,7 +58,7 @@ export class Model {
     this.leases.advance(nowMs, (id) => this.#endLease(id));
   }
 
-  range(request: RangeRequest): Answer {
+  range(request: RangeRequest): MethodResponse {
     return this.#guard(checkRange(request) ?? this.#checkReadable(request), () => this.#whole(request));
   }
 
@@ -81,14 +81,14 @@ export class Model {
     const chunks: PlainMessage[] = [];
     for (let from = 0, size = 10; ; from += size, size *= 2) {
       const isLast = from + size >= kvs.length;
-      const piece = kvs.slice(from, from + size);
+      const chunk = kvs.slice(from, from + size);
       const rest = isLast ? { header: this.header(), more, count } : { more: false, count: 0n };
-      chunks.push({ rangeResponse: { kvs: piece, ...rest } });
+      chunks.push({ rangeResponse: { kvs: chunk, ...rest } });
       if (isLast) return { chunks };
     }
   }
 
-  put(request: PutRequest): Answer {
+  put(request: PutRequest): MethodResponse {
     const fault = checkPut(request) ?? checkPutState(this.store, request, (id) => this.leases.has(id));
     return this.#guard(fault, () => {
       const previous = this.store.put(request);
@@ -97,7 +97,7 @@ export class Model {
     });
   }
 
-  deleteRange(request: DeleteRequest): Answer {
+  deleteRange(request: DeleteRequest): MethodResponse {
     return this.#guard(checkDelete(request), () => {
       const gone = this.store.delete(request.key ?? "", request.rangeEnd ?? "");
       this.#commit();
@@ -106,7 +106,7 @@ export class Model {
     });
   }
 
-  txn(request: TxnRequest): Answer {
+  txn(request: TxnRequest): MethodResponse {
     const fault = checkTxn(request, operationsMax);
     if (fault !== undefined) return { error: fault };
     const result = runTxn(this.store, request, (id) => this.leases.has(id));
@@ -115,7 +115,7 @@ export class Model {
     return { ok: { header: this.header(), ...result.body } };
   }
 
-  compact({ revision = 0n }: { revision?: bigint }): Answer {
+  compact({ revision = 0n }: { revision?: bigint }): MethodResponse {
     if (revision <= BigInt(this.store.compacted)) return { error: faults.compacted };
     if (revision > BigInt(this.store.revision)) return { error: faults.future };
     this.store.compact(Number(revision));
@@ -123,7 +123,7 @@ export class Model {
   }
 
   /** @param chosen the id the server has chosen, where it had the choice. */
-  leaseGrant({ ID = 0n, TTL = 0n }: { ID?: bigint; TTL?: bigint }, chosen: bigint): Answer {
+  leaseGrant({ ID = 0n, TTL = 0n }: { ID?: bigint; TTL?: bigint }, chosen: bigint): MethodResponse {
     const id = ID === 0n ? chosen : ID;
     const fault = TTL > maxTtlSeconds ? faults.ttlTooLarge : this.leases.has(id) ? faults.leaseExists : undefined;
     return this.#guard(fault, () => {
@@ -132,7 +132,7 @@ export class Model {
     });
   }
 
-  leaseRevoke({ ID = 0n }: { ID?: bigint }): Answer {
+  leaseRevoke({ ID = 0n }: { ID?: bigint }): MethodResponse {
     return this.#guard(this.leases.has(ID) ? undefined : faults.leaseNotFound, () => {
       this.leases.all.delete(ID);
       this.#endLease(ID);
@@ -140,20 +140,20 @@ export class Model {
     });
   }
 
-  leaseTimeToLive({ ID = 0n, keys = false }: { ID?: bigint; keys?: boolean }): Answer {
+  leaseTimeToLive({ ID = 0n, keys = false }: { ID?: bigint; keys?: boolean }): MethodResponse {
     const attached = keys ? this.#keysOf(ID) : [];
     return { ok: { header: this.header(), ID, ...this.leases.timeToLive(ID, this.nowMs), keys: attached } };
   }
 
-  leaseLeases(): Answer {
+  leaseLeases(): MethodResponse {
     return { ok: { header: this.header(), leases: this.leases.list().map((ID) => ({ ID })) } };
   }
 
   /** @returns the answer to a keep-alive; "pending" when it comes only after the lease has ended, with this header. */
-  leaseKeepAlive(ID: bigint): { answer: PlainMessage; isPending: boolean } {
+  leaseKeepAlive(ID: bigint): { response: PlainMessage; isPending: boolean } {
     const header = this.header();
     const ttl = this.leases.renew(ID, this.nowMs);
-    return { answer: { header, ID, TTL: ttl === "pending" ? 0n : BigInt(ttl) }, isPending: ttl === "pending" };
+    return { response: { header, ID, TTL: ttl === "pending" ? 0n : BigInt(ttl) }, isPending: ttl === "pending" };
   }
 
   #whole(request: RangeRequest): PlainMessage {
@@ -186,7 +186,7 @@ export class Model {
     if (changes.length > 0) this.watches.publish(changes);
   }
 
-  #guard(fault: ModelFault | undefined, run: () => PlainMessage): Answer {
+  #guard(fault: ModelFault | undefined, run: () => PlainMessage): MethodResponse {
     return fault === undefined ? { ok: run() } : { error: fault };
   }
 }

@@ -1,19 +1,19 @@
 export { isAuthField } from "./apply/apply-auth.js";
-export { applyConfChange, applyToTable } from "./apply/apply-conf-change.js";
+export { applyConfChange, applyToMembership } from "./apply/apply-conf-change.js";
 export { hasKeys } from "./apply/apply-lease.js";
 export { applyRequest } from "./apply/apply-request.js";
-export { HeldTxn } from "./apply/held-txn.js";
+export { RetainedTxn } from "./apply/retained-txn.js";
 export { countTxn } from "./apply/count-txn.js";
 export { openTxnSnapshot, planTxn, type TxnPlan } from "./apply/txn-plan.js";
 export { writeTxnResponse } from "./apply/txn-response.js";
-export { findPlanFault, findRevisionFault } from "./apply/txn-validate.js";
+export { findPlanError, findRevisionError } from "./apply/txn-validate.js";
 export {
-  faultOf,
-  findDeleteRefusal,
-  findKeysRefusal,
-  findLeaseKeysRefusal,
-  findLeaseRefusal,
-  findTxnRefusal,
+  rejectionOf,
+  checkDeletePermission,
+  checkKeysPermission,
+  checkLeaseKeysPermission,
+  checkLeasePermission,
+  checkTxnPermission,
 } from "./checks/key-access.js";
 export {
   checkDeleteRange,
@@ -27,53 +27,53 @@ export {
   txnMessagesMax,
 } from "./checks/kv-checks.js";
 export { checkPermission } from "./checks/traced-check.js";
-export { type Fault, publicError, publicErrors } from "./public-errors.js";
-export type { ServerFault } from "./server-fault.js";
+export { type ErrorDetail, publicError, publicErrors } from "./public-errors.js";
+export type { ServerErrorDetail } from "./server-error-detail.js";
 export { AlarmTable } from "./state/alarm-table.js";
-export { Compatibility, type EtcdFacts, type StoredMigration } from "./state/compatibility.js";
+export { EtcdCompatibility, type EtcdFacts, type StoredMigration } from "./state/etcd-compatibility.js";
 export { loadConfState } from "./state/conf-state-json.js";
-export { DepartureLog } from "./state/departure-log.js";
+export { EtcdDeviationLog } from "./state/etcd-deviation-log.js";
 export {
   decodeMemberChanges,
   encodeMemberChange,
-  findMemberFault,
+  findMemberChangeError,
   addsThirdVoter,
-  findWitnessFault,
+  findWitnessError,
   type MemberChange,
   type MemberRequest,
 } from "./state/member-change.js";
 export { Membership, memberToWire, type WitnessAddress } from "./state/membership.js";
 export { loadAuth } from "./state/stored-auth.js";
 export { loadLeases } from "./state/stored-leases.js";
-export { type MigrationFault, MigrationStop } from "./state/migration-stop.js";
+export { type MigrationErrorDetail, MigrationStop } from "./state/migration-stop.js";
 export { databaseBytesOf, leaseGrantCost, putCost, putOverheadBytes, txnCost } from "./state/quota.js";
 export {
   type ApplyContext,
-  type EtcdRuling,
+  type EtcdApplyOverrides,
   type KvOutcome,
   loadState,
   type MemberState,
   type Outcome,
-  refuse,
+  reject,
   reloadState,
   type WaivedChecks,
 } from "./state/replicated-state.js";
-export { encodeDowngradeAnswer } from "./wire/downgrade-answer.js";
+export { encodeDowngradeResponse } from "./wire/downgrade-response.js";
 export {
   encodeEntry,
   EntryField,
   type EntryView,
   fieldOf,
   type RequestId,
-  signEntry,
-  signerOf,
-  two32,
+  addIdentity,
+  identityOfEntry,
+  twoPow32,
   viewEntry,
 } from "./wire/entry-codec.js";
-export { encodeMigrationFinish, encodeV2Attributes, timelessRevision } from "./wire/etcd-entries.js";
+export { encodeMigrationFinish, encodeV2Attributes, neverOutdatedAuthRevision } from "./wire/etcd-entries.js";
 export { rangeQueryFromWire, requestedRevision } from "./wire/from-wire.js";
 export { MessageBuilder } from "./wire/message-builder.js";
 export { decodeLeniently, loggedDepthMax, normalizeMessage } from "./wire/normalize-message.js";
-export { encodeRangeReply, lengthOf, writeRange } from "./wire/range-reply.js";
-export { type ResponseBody, ResponseWriter } from "./wire/response-writer.js";
+export { encodeRangeResponse, lengthOf, writeRange } from "./wire/range-response.js";
+export { type DeferredResponse, ResponseWriter } from "./wire/response-writer.js";
 export { withoutCredentials } from "./apply/without-credentials.js";

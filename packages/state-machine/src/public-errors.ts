@@ -3,15 +3,15 @@ import { grpcCodes as Code } from "@quorate/common/internal";
 import type { LeaseFault } from "@quorate/lease";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
-import type { ServerFault } from "./server-fault.js";
+import type { ServerErrorDetail } from "./server-error-detail.js";
 
 /** Every error with which a request can be rejected. */
-export type Fault = MvccFault | LeaseFault | AuthFault | RaftFault | ServerFault;
+export type ErrorDetail = MvccFault | LeaseFault | AuthFault | RaftFault | ServerErrorDetail;
 
 type PublicError = Readonly<{ status: number; message: string }>;
 
 /** An error for which etcd has no public gRPC error. Clients get its internal message with the status Unknown. */
-const inner = (message: string): PublicError => ({ status: Code.Unknown, message });
+const internalError = (message: string): PublicError => ({ status: Code.Unknown, message });
 
 const userNameEmpty: PublicError = { status: Code.InvalidArgument, message: "etcdserver: user name is empty" };
 const loginFailed: PublicError = {
@@ -117,7 +117,7 @@ export const publicErrors = {
     status: Code.Unavailable,
     message: "etcdserver: request timed out, waiting for the applied index took too long",
   },
-  "server/timed-out-transfer": inner("etcdserver: request timed out, leader transfer took too long"),
+  "server/timed-out-transfer": internalError("etcdserver: request timed out, leader transfer took too long"),
   "server/deadline": { status: Code.DeadlineExceeded, message: "context deadline exceeded" },
   "server/unhealthy": { status: Code.Unavailable, message: "etcdserver: unhealthy cluster" },
   "server/stream-needs-login": {
@@ -175,7 +175,7 @@ export const publicErrors = {
     status: Code.FailedPrecondition,
     message: "etcdserver: can only promote a learner member which is in sync with leader",
   },
-  "server/not-enough-started": inner("etcdserver: re-configuration failed due to not enough started members"),
+  "server/not-enough-started": internalError("etcdserver: re-configuration failed due to not enough started members"),
   "server/permission-not-given": { status: Code.InvalidArgument, message: "etcdserver: permission not given" },
   "auth/no-credentials": userNameEmpty,
   "auth/user-name-empty": userNameEmpty,
@@ -185,14 +185,14 @@ export const publicErrors = {
   "auth/not-enabled": { status: Code.FailedPrecondition, message: "etcdserver: authentication is not enabled" },
   "auth/login-failed": loginFailed,
   "auth/no-tokens": loginFailed,
-  "auth/no-password-user": inner("auth: authentication failed, password was given for no password user"),
-  "auth/password-too-long": inner("bcrypt: password length exceeds 72 bytes"),
-  "auth/too-many-logins": inner("etcdserver: too many requests"),
-  "auth/bcrypt-failed": inner(
+  "auth/no-password-user": internalError("auth: authentication failed, password was given for no password user"),
+  "auth/password-too-long": internalError("bcrypt: password length exceeds 72 bytes"),
+  "auth/too-many-logins": internalError("etcdserver: too many requests"),
+  "auth/bcrypt-failed": internalError(
     "bcrypt: the library has failed; check that @node-rs/bcrypt is installed for the system of this member",
   ),
-  "auth/cannot-sign": inner("auth: token signing attempted with verify-only key"),
-  "auth/invalid-key": inner("auth: invalid auth options"),
+  "auth/cannot-sign": internalError("auth: token signing attempted with verify-only key"),
+  "auth/invalid-key": internalError("auth: invalid auth options"),
   "auth/user-exists": { status: Code.FailedPrecondition, message: "etcdserver: user name already exists" },
   "auth/user-not-found": { status: Code.FailedPrecondition, message: "etcdserver: user name not found" },
   "auth/role-name-empty": { status: Code.InvalidArgument, message: "etcdserver: role name is empty" },
@@ -218,10 +218,10 @@ export const publicErrors = {
     message: "quorate: not supported until the migration from etcd is finished",
   },
   "server/migration-not-ready": { status: Code.FailedPrecondition, message: "quorate: cannot finish the migration" },
-  "server/session-expired": inner("mutex: session is expired"),
-  "server/election-no-leader": inner("election: no leader"),
-  "server/election-not-leader": inner("election: not leader"),
-  "server/leader-key-missing": inner('"leader" field must be provided'),
+  "server/session-expired": internalError("mutex: session is expired"),
+  "server/election-no-leader": internalError("election: no leader"),
+  "server/election-not-leader": internalError("election: not leader"),
+  "server/leader-key-missing": internalError('"leader" field must be provided'),
   "lease/not-found": { status: Code.NotFound, message: "etcdserver: requested lease not found" },
   "lease/exists": { status: Code.FailedPrecondition, message: "etcdserver: lease already exists" },
   "lease/ttl-too-large": { status: Code.OutOfRange, message: "etcdserver: too large lease TTL" },
@@ -242,45 +242,45 @@ export const publicErrors = {
     status: Code.Unavailable,
     message: "etcdserver: the database was replaced by a snapshot from the leader",
   },
-  "mvcc/cannot-open": inner("mvcc: cannot open database"),
-  "mvcc/foreign-file": inner("mvcc: foreign file"),
-  "mvcc/newer-format": inner("mvcc: newer format"),
+  "mvcc/cannot-open": internalError("mvcc: cannot open database"),
+  "mvcc/foreign-file": internalError("mvcc: foreign file"),
+  "mvcc/newer-format": internalError("mvcc: newer format"),
   "mvcc/corrupt": {
     status: Code.Unavailable,
     message:
       'quorate: the database of this member is corrupt; try another member, or restore a backup with "quorateutl snapshot restore" if none is intact',
   },
-  "mvcc/bad-record": inner("mvcc: bad record"),
-  "mvcc/io": inner("mvcc: input/output error"),
-  "mvcc/no-space": inner("mvcc: no space left on device"),
-  "mvcc/too-much-pending": inner("mvcc: the write buffer is full"),
-  "mvcc/locked": inner("mvcc: database is locked by another program"),
-  "raft/proposal-dropped": inner("raft proposal dropped"),
-  "raft/conf-change-refused": inner("raft proposal dropped"),
+  "mvcc/bad-record": internalError("mvcc: bad record"),
+  "mvcc/io": internalError("mvcc: input/output error"),
+  "mvcc/no-space": internalError("mvcc: no space left on device"),
+  "mvcc/too-much-pending": internalError("mvcc: the write buffer is full"),
+  "mvcc/locked": internalError("mvcc: database is locked by another program"),
+  "raft/proposal-dropped": internalError("raft proposal dropped"),
+  "raft/conf-change-refused": internalError("raft proposal dropped"),
   "raft/read-dropped": { status: Code.Unavailable, message: "etcdserver: no leader" },
   "raft/not-leader": { status: Code.FailedPrecondition, message: "etcdserver: not leader" },
-  "raft/step-unknown-peer": inner("raft: cannot step as peer not found"),
-  "raft/step-local": inner("raft: cannot step raft local message"),
-  "raft/invalid-conf-change": inner("raft: invalid configuration change"),
-  "raft/invalid-options": inner("raft: invalid options"),
-  "raft/malformed": inner("raft: malformed data"),
-  "raft/log-lost": inner("raft: log is corrupted, truncated, or lost"),
-  "raft/compacted": inner("requested index is unavailable due to compaction"),
-  "raft/unavailable": inner("requested entry at index is unavailable"),
-  "raft/snapshot-out-of-date": inner("requested index is older than the existing snapshot"),
-} satisfies Record<Fault["code"], PublicError>;
+  "raft/step-unknown-peer": internalError("raft: cannot step as peer not found"),
+  "raft/step-local": internalError("raft: cannot step raft local message"),
+  "raft/invalid-conf-change": internalError("raft: invalid configuration change"),
+  "raft/invalid-options": internalError("raft: invalid options"),
+  "raft/malformed": internalError("raft: malformed data"),
+  "raft/log-lost": internalError("raft: log is corrupted, truncated, or lost"),
+  "raft/compacted": internalError("requested index is unavailable due to compaction"),
+  "raft/unavailable": internalError("requested entry at index is unavailable"),
+  "raft/snapshot-out-of-date": internalError("requested index is older than the existing snapshot"),
+} satisfies Record<ErrorDetail["code"], PublicError>;
 
 /** The gRPC status and message for an error. */
-export function publicError(fault: Fault): PublicError {
-  const error = publicErrors[fault.code];
+export function publicError(errorDetail: ErrorDetail): PublicError {
+  const error = publicErrors[errorDetail.code];
   const hasReason =
-    fault.code === "server/response-lost" ||
-    fault.code === "server/repair-refused" ||
-    fault.code === "server/witness-refused" ||
-    fault.code === "server/bad-usage-request" ||
-    fault.code === "mvcc/corrupt" ||
-    ((fault.code === "mvcc/no-space" || fault.code === "mvcc/io") && fault.isIncomplete === true) ||
-    fault.code === "server/migrating" ||
-    fault.code === "server/migration-not-ready";
-  return hasReason ? { ...error, message: `${error.message}: ${fault.reason}` } : error;
+    errorDetail.code === "server/response-lost" ||
+    errorDetail.code === "server/repair-refused" ||
+    errorDetail.code === "server/witness-refused" ||
+    errorDetail.code === "server/bad-usage-request" ||
+    errorDetail.code === "mvcc/corrupt" ||
+    ((errorDetail.code === "mvcc/no-space" || errorDetail.code === "mvcc/io") && errorDetail.isIncomplete === true) ||
+    errorDetail.code === "server/migrating" ||
+    errorDetail.code === "server/migration-not-ready";
+  return hasReason ? { ...error, message: `${error.message}: ${errorDetail.reason}` } : error;
 }

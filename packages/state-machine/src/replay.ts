@@ -9,7 +9,7 @@ import { openMemberStore } from "@quorate/mvcc/internal";
 import { InternalRaftRequest, ProtoError } from "@quorate/proto";
 import { applyRequest } from "./apply/apply-request.js";
 import { type KvOutcome, loadState } from "./state/replicated-state.js";
-import { signerOf, viewEntry } from "./wire/entry-codec.js";
+import { identityOfEntry, viewEntry } from "./wire/entry-codec.js";
 import { normalizeMessage } from "./wire/normalize-message.js";
 
 export { decodeLeniently } from "./wire/normalize-message.js";
@@ -84,7 +84,7 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes =
       };
       const start = (bytes: Uint8Array) => {
         const view = viewEntry(bytes);
-        const identity = view.authRevision === 0 ? undefined : signerOf(bytes, view);
+        const identity = view.authRevision === 0 ? undefined : identityOfEntry(bytes, view);
         const context = { index, term, nowMs: 0, isAwaited: false, identity, isReplay: true, revisionMax, waived };
         return applyRequest(state, bytes, view, context);
       };
@@ -102,11 +102,11 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes =
       // The store would wait for free space without end.
       let timer = clock.after(0, () => {});
       const diskFull = new Promise<never>((_, reject) => {
-        const look = (): void => {
+        const pollDiskFull = (): void => {
           if (mvcc.isDiskFull()) reject(new Error(`${path}: no space left on device`));
-          else timer = clock.after(200, look);
+          else timer = clock.after(200, pollDiskFull);
         };
-        look();
+        pollDiskFull();
       });
       const written = Promise.resolve(unfinished)
         .then(() => mvcc.flush())

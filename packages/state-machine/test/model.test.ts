@@ -21,17 +21,17 @@ import {
   checkTxn,
   EntryField,
   encodeEntry,
-  type Fault,
+  type ErrorDetail,
   loadState,
   type MemberState,
   publicError,
-  type ResponseBody,
+  type DeferredResponse,
   ResponseWriter,
   viewEntry,
 } from "../src/index.js";
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { type Answer, codecsOf, decodeResponse, encodeRequest } from "../model/method-codec.js";
+import { type MethodResponse, codecsOf, decodeResponse, encodeRequest } from "../model/method-codec.js";
 import type { PlainMessage } from "../model/plain.js";
 import { Model } from "../model/model.js";
 import { historiesWithBulk, type Operation, type RelativeRevision } from "../model/operations.js";
@@ -75,7 +75,7 @@ class Machine {
     this.state = this.#open();
   }
 
-  async apply(method: Method, request: PlainMessage, isAwaited: boolean): Promise<Answer | undefined> {
+  async apply(method: Method, request: PlainMessage, isAwaited: boolean): Promise<MethodResponse | undefined> {
     const { field, check } = methods[method];
     const body = encodeRequest(method, request);
     const invalid = check(codecsOf(method).request.decode(body));
@@ -88,11 +88,11 @@ class Machine {
     const outcome = "kind" in result ? result : await awaitSteps(result);
     if (outcome.kind === "refused") {
       mvcc.markApplied({ index, term });
-      return errorOf(outcome.fault);
+      return errorOf(outcome.errorDetail);
     }
-    const reply = outcome.reply instanceof Uint8Array ? outcome.reply : bytesOf(outcome.reply);
+    const response = outcome.response instanceof Uint8Array ? outcome.response : bytesOf(outcome.response);
     await mvcc.whenCompacted();
-    return isAwaited ? { ok: decodeResponse(method, reply) } : undefined;
+    return isAwaited ? { ok: decodeResponse(method, response) } : undefined;
   }
 
   #open(): MemberState {
@@ -102,12 +102,12 @@ class Machine {
   }
 }
 
-function errorOf(fault: Fault): Answer {
-  const { status, message } = publicError(fault);
+function errorOf(errorDetail: ErrorDetail): MethodResponse {
+  const { status, message } = publicError(errorDetail);
   return { error: { code: status, message } };
 }
 
-function bytesOf(body: ResponseBody): Uint8Array {
+function bytesOf(body: DeferredResponse): Uint8Array {
   const write = (): Buffer => {
     const out = new ResponseWriter();
     expect(runSteps(body.write(out))).toBeUndefined();
@@ -129,7 +129,7 @@ const readAll: Operation = {
 };
 
 /** Runs an operation on the model. Ranges become transactions; time, watches and crashes belong to a member. */
-function* requestsOf(model: Model, operation: Operation): Generator<[Method, PlainMessage, Answer]> {
+function* requestsOf(model: Model, operation: Operation): Generator<[Method, PlainMessage, MethodResponse]> {
   const revisionOf = ({ from, by }: RelativeRevision) =>
     BigInt({ now: model.store.revision, compacted: model.store.compacted, zero: 0 }[from]) + BigInt(by);
   switch (operation.kind) {

@@ -75,7 +75,7 @@ export class SimMember implements SimulatedProcess {
       truth.changed(id, committed, { atMs: nowMs(), isExpiry: field === EntryField.leaseWork });
     let hasWriteFailed = false;
     const calls = new Set<SimUnary | SimStream>();
-    const isRemoved = (other: MemberId): boolean => member?.state.membership.isGone(other) === true;
+    const isRemoved = (other: MemberId): boolean => member?.state.membership.shouldDisconnect(other) === true;
     if (!world.disk.exists("/wal")) world.disk.makeDirectory("/wal");
     member = await openMember(
       { ...memberDefaults, ...options, databasePath: join(directory, "db") },

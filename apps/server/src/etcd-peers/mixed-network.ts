@@ -114,7 +114,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
    */
   claimedVersion(): string {
     const { state, options } = this.#parts;
-    const own = state.compatibility.claimedVersion;
+    const own = state.compatibility.advertisedVersion;
     const told = this.#peers.map(({ member }) => this.#wire.programOf(member)?.clusterVersion ?? "");
     const minors = told.map(minorOf).filter((minor) => minor >= 4);
     if (own !== undefined && (this.#isReady || minors.length > 0)) minors.push(minorOf(own));
@@ -237,7 +237,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
       hasNativeLink: (member) => this.#own.status(member)?.isConnected === true,
       programFound: (member, program) => {
         this.#connectOwn();
-        state.compatibility.notePeer(
+        state.compatibility.recordPeer(
           member,
           program.kind === "etcd" ? { ...program, kind: "etcd" } : { kind: "quorate" },
         );

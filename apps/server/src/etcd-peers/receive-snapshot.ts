@@ -45,7 +45,7 @@ export async function receiveSnapshot(
       { kind: "from-etcd", ...snapshot, cacheBytes: config.memory.conversionCacheBytes },
       { signal },
     );
-    for (const id of mislistedLearners) member.state.compatibility.noteMislistedLearner(id, index);
+    for (const id of mislistedLearners) member.state.compatibility.recordMislistedLearner(id, index);
     await Promise.all([member.files.settled(), removeTemporary(upload)]);
     await handOver(peers, { from, header, path: converted });
     const took = formatGoDuration(ports.clock.monotonicMs() - startMs);

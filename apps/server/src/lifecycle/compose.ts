@@ -437,7 +437,7 @@ class ServingMember implements RunningMember {
         ...peerLimitsFor(config.limits.requestBytesMax).network,
         keepAliveTimeoutMs: config.raft.writeTimeoutMs,
       },
-      isRemoved: (member: MemberId) => this.#member?.state.membership.isGone(member) === true,
+      isRemoved: (member: MemberId) => this.#member?.state.membership.shouldDisconnect(member) === true,
       onRemoved: (by: MemberId) => {
         const core = this.#member?.core;
         if (core?.believesRemoval(by) === true) core.cluster.wasRemoved();

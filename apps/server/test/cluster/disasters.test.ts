@@ -83,7 +83,7 @@ describe("a forced new cluster", () => {
     await harness.cluster.finished(harness.cluster.stop(followers[0]));
     for (const key of ["b", "c", "d", "e", "f"]) await harness.must(leader, "KV/Put", { key });
     await force(followers[0]);
-    expect(harness.member(followers[0]).state.membership.isGone(leader)).toBe(true);
+    expect(harness.member(followers[0]).state.membership.shouldDisconnect(leader)).toBe(true);
     await harness.cluster.advance(3000);
     expect(await keysAt(harness, followers[0])).toEqual(["a"]);
   });
@@ -100,7 +100,7 @@ describe("a forced new cluster", () => {
 
     // The handshake asks this. The simulated network has none, so start/beginnings.test.ts has the old members call.
     const { membership } = harness.member(survivor).state;
-    expect([leader, other].map((id) => membership.isGone(id))).toEqual([true, true]);
+    expect([leader, other].map((id) => membership.shouldDisconnect(id))).toEqual([true, true]);
     expect(await keysAt(harness, survivor)).toEqual(["a", "forced"]);
   });
 

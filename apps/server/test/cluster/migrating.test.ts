@@ -249,7 +249,7 @@ describe("an entry proposed through etcd", () => {
   it("is applied as by 3.7.1 if the etcd members' releases disagree", async () => {
     const { harness, stopped, proposeAsEtcd, authRevision } = await guarded("3.5.27");
     const { compatibility } = harness.member(first).state;
-    compatibility.notePeer(second, { kind: "etcd", version: "3.5.28" });
+    compatibility.recordPeer(second, { kind: "etcd", version: "3.5.28" });
     await proposeAsEtcd(entryOf(sneak, { username: "ann", authRevision }));
     expect([revisionAt(harness, first), stopped.size]).toEqual([1, 0]);
   });
@@ -331,7 +331,7 @@ describe("an entry proposed through etcd", () => {
     await proposeAsEtcd(v2("PUT"));
     await harness.cluster.advance(2000);
     expect(stopped.size).toBe(0);
-    harness.member(first).state.compatibility.notePeer(second, { kind: "etcd", version: "3.4.23" });
+    harness.member(first).state.compatibility.recordPeer(second, { kind: "etcd", version: "3.4.23" });
     await harness.cluster.until(() => stopped.has(first));
     expect(stopped.get(first)).toContain("the key /a of etcd's v2 API");
   });
@@ -426,7 +426,7 @@ describe("finishing a migration", () => {
     await harness.cluster.finished(harness.cluster.stop(third));
     await harness.must(first, "KV/Put", { key: "k" });
     expect(await harness.ask(first, "Migration/Finish", {})).toMatchObject(failure("members do not respond: quorate3"));
-    harness.member(first).state.compatibility.notePeer(third, { kind: "etcd", version: "3.4.23" });
+    harness.member(first).state.compatibility.recordPeer(third, { kind: "etcd", version: "3.4.23" });
     expect(await harness.ask(first, "Migration/Finish", {})).toMatchObject(failure("etcd members remain: quorate3"));
     expect(await harness.must(first, "Migration/Status", { compareHashes: true })).toMatchObject({
       phase: Phase.MIGRATING,

@@ -195,7 +195,7 @@ describe("a full comparison", () => {
   /** The second and the third member are taken for etcd, and the second leads. Their scans end when the test says so. */
   async function slowEtcd() {
     const { harness } = await besideEtcd();
-    harness.member(first).state.compatibility.notePeer(second, { kind: "etcd", version: "3.5.33" });
+    harness.member(first).state.compatibility.recordPeer(second, { kind: "etcd", version: "3.5.33" });
     const leader = await harness.led();
     if (leader !== second) await harness.must(leader, "Maintenance/MoveLeader", { targetID: second });
     await harness.level();

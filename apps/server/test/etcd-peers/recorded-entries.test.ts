@@ -7,10 +7,10 @@ import { decodeConfChange, type Entry, MemoryLog, RaftNode } from "@quorate/raft
 import {
   applyConfChange,
   applyRequest,
-  Compatibility,
+  EtcdCompatibility,
   decodeMemberChanges,
   encodeV2Attributes,
-  signerOf,
+  identityOfEntry,
   viewEntry,
 } from "@quorate/state-machine";
 import { SimulatedRandom } from "@quorate/testkit";
@@ -60,7 +60,7 @@ async function joiner(release: string) {
   await harness.cluster.finished(harness.cluster.start(id));
   const found = harness.member(id).state;
   const stored = { record: { etcdReleases: [release] }, save: () => {} };
-  const state = { ...found, compatibility: new Compatibility(found.membership, found.mvcc, stored) };
+  const state = { ...found, compatibility: new EtcdCompatibility(found.membership, found.mvcc, stored) };
   const confState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const ports = { random: new SimulatedRandom(1), log: new MemoryLog({ entries: [] }) };
   const raft = new RaftNode({ id, start: { kind: "restart", hardState: undefined, confState } }, ports);
@@ -73,7 +73,7 @@ async function joiner(release: string) {
     if (kind !== "normal")
       return applyConfChange(state, raft, readConfChange(decodeConfChange(kind, data)).change, context).kind;
     const view = viewEntry(data);
-    const identity = view.authRevision === 0 ? undefined : signerOf(data, view);
+    const identity = view.authRevision === 0 ? undefined : identityOfEntry(data, view);
     const outcome = data.length === 0 ? undefined : applyAtOnce(state, data, view, { ...context, identity });
     if (outcome?.kind !== "done") state.mvcc.markApplied({ index, term });
     return outcome?.kind ?? "done";

@@ -66,7 +66,7 @@ async function runningMember({ log: shape, members, ...contents }: Case<typeof d
     list: () => list,
     known: () => list,
     get: (id: bigint) => list.find((member) => member.id === id),
-    isGone: (id: bigint) => members.removed.includes(id),
+    shouldDisconnect: (id: bigint) => members.removed.includes(id),
   };
   const applied = entries[shape.applied - 1] ?? { index: 0, term: 0 };
   const mvcc = {

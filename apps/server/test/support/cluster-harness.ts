@@ -19,7 +19,7 @@ import type { CreateBackup } from "../../src/features/backup/backup-port.js";
 import type { InitialMember } from "../../src/lifecycle/member/member-options.js";
 import { type CallOptions, FakeStream, FakeUnary, lend } from "./fake-call.js";
 import { clusterId, defaultOptions } from "./harness.js";
-import { type Answer, answerOf, encodeRequest, pathOf } from "./method-codec.js";
+import { type MethodResponse, answerOf, encodeRequest, pathOf } from "./method-codec.js";
 import type { PlainMessage } from "./plain.js";
 import { plainPasswords } from "./plain-passwords.js";
 
@@ -159,7 +159,7 @@ export class ClusterHarness {
   }
 
   /** Makes a unary call and waits for its end. */
-  async ask(at: MemberId, method: string, request: PlainMessage, options: CallOptions = {}): Promise<Answer> {
+  async ask(at: MemberId, method: string, request: PlainMessage, options: CallOptions = {}): Promise<MethodResponse> {
     const call = this.begin(at, method, request, options);
     await this.cluster.until(() => call.isOver);
     return answerOf(method, call);

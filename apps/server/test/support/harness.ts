@@ -33,7 +33,7 @@ import { registerInterceptors } from "../../src/api/grpc/interceptors.js";
 import type { Member } from "../../src/lifecycle/member/member.js";
 import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import { type CallOptions, FakeStream, FakeUnary, lend } from "./fake-call.js";
-import { type Answer, answerOf, encodeRequest, pathOf } from "./method-codec.js";
+import { type MethodResponse, answerOf, encodeRequest, pathOf } from "./method-codec.js";
 import type { PlainMessage } from "./plain.js";
 import { plainPasswords } from "./plain-passwords.js";
 
@@ -290,7 +290,7 @@ export class Harness {
   }
 
   /** Makes a unary call of a method like "KV/Put" and waits for its end. */
-  async ask(method: string, request: PlainMessage, options: CallOptions = {}): Promise<Answer> {
+  async ask(method: string, request: PlainMessage, options: CallOptions = {}): Promise<MethodResponse> {
     const call = this.begin(method, request, options);
     await this.settle();
     for (let ms = 0; !call.isOver && ms < 20_000; ms += 10) await this.advance(10);

@@ -1,10 +1,10 @@
-import { type Answer, decodeResponse } from "@quorate/state-machine/model/method-codec";
+import { type MethodResponse, decodeResponse } from "@quorate/state-machine/model/method-codec";
 import type { FakeUnary } from "./fake-call.js";
 
-export { type Answer, decodeResponse, encodeRequest, pathOf } from "@quorate/state-machine/model/method-codec";
+export { type MethodResponse, decodeResponse, encodeRequest, pathOf } from "@quorate/state-machine/model/method-codec";
 
 /** How a unary call ended. */
-export function answerOf(method: string, call: FakeUnary): Answer {
+export function answerOf(method: string, call: FakeUnary): MethodResponse {
   const { status } = call;
   if (status === undefined) throw new Error(`${method} was not answered`);
   if (call.ends !== 1) throw new Error(`${method} was ended ${call.ends} times`);

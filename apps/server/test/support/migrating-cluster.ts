@@ -53,7 +53,7 @@ export async function migratingCluster(
   await harness.start(...swapped);
   if (keepsEtcd) {
     for (const id of swapped)
-      harness.member(id).state.compatibility.notePeer(third, { kind: "etcd", version: release });
+      harness.member(id).state.compatibility.recordPeer(third, { kind: "etcd", version: release });
   }
   const proposeAsEtcd = async (entry: Uint8Array): Promise<void> => {
     cluster.enter(third, ({ member }) => {

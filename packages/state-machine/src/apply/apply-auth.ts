@@ -24,19 +24,19 @@ import {
   InternalAuthenticateRequest,
   Permission_Type,
 } from "@quorate/proto";
-import { type ApplyContext, headerAt, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
+import { type ApplyContext, headerAt, type MemberState, type Outcome, reject } from "../state/replicated-state.js";
 import { grantsToWire, saveAuth } from "../state/stored-auth.js";
 import { EntryField, type EntryView } from "../wire/entry-codec.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import { beginTransaction } from "./apply-kv.js";
 
 /** The result of an auth request: the records to persist, and the encoded response without its header. */
-type Given = Readonly<{ records?: readonly AuthRecord[]; body?: Uint8Array }>;
+type AuthResult = Readonly<{ records?: readonly AuthRecord[]; payload?: Uint8Array }>;
 
-const nothing = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 
 /** Auth requests that need no permission, or have their own check below. All others require the root role. */
-const open: ReadonlySet<number> = new Set([
+const nonAdminFields: ReadonlySet<number> = new Set([
   EntryField.authStatus,
   EntryField.authenticate,
   EntryField.userGet,
@@ -50,28 +50,33 @@ export function isAuthField(field: number): boolean {
 
 /** Applies a request that reads or changes users, roles and permissions, or a login. */
 export function applyAuth(state: MemberState, data: Uint8Array, view: EntryView, context: ApplyContext): Outcome {
-  if (!open.has(view.field) && context.waived?.permissions !== true) {
+  if (!nonAdminFields.has(view.field) && context.waived?.permissions !== true) {
     const authorize = () => state.auth.authorizeAdmin(context.identity);
     const trace = state.auth.isEnabled ? context.trace : undefined;
     const decision = (trace && state.authSpans?.permission(trace, authorize)) ?? authorize();
-    if (decision.kind === "refused") return refuse(decision.fault);
+    if (decision.kind === "refused") return reject(decision.fault);
   }
-  let given: Given | Outcome;
+  let result: AuthResult | Outcome;
   try {
-    given = carryOut(state, data, view, context);
+    result = executeAuthRequest(state, data, view, context);
   } catch (error) {
-    if (error instanceof AuthError) return refuse(error.fault);
+    if (error instanceof AuthError) return reject(error.fault);
     throw error;
   }
-  if ("kind" in given) return given;
+  if ("kind" in result) return result;
   const txn = beginTransaction(state, context);
-  saveAuth(state.mvcc, txn, given.records ?? []);
+  saveAuth(state.mvcc, txn, result.records ?? []);
   const committed = txn.commit();
   const message = new MessageBuilder().raw(headerAt(state, committed.revision, context.term));
-  return { kind: "done", reply: message.raw(given.body ?? nothing).take(), committed };
+  return { kind: "done", response: message.raw(result.payload ?? emptyBytes).take(), committed };
 }
 
-function carryOut(state: MemberState, data: Uint8Array, view: EntryView, context: ApplyContext): Given | Outcome {
+function executeAuthRequest(
+  state: MemberState,
+  data: Uint8Array,
+  view: EntryView,
+  context: ApplyContext,
+): AuthResult | Outcome {
   const { auth } = state;
   const { field, start, end } = view;
   switch (field) {
@@ -81,20 +86,22 @@ function carryOut(state: MemberState, data: Uint8Array, view: EntryView, context
       return { records: auth.disable() };
     case EntryField.authStatus:
       return {
-        body: AuthStatusResponse.encode({ enabled: auth.isEnabled, authRevision: BigInt(auth.revision) }),
+        payload: AuthStatusResponse.encode({ enabled: auth.isEnabled, authRevision: BigInt(auth.revision) }),
       };
     case EntryField.authenticate:
       return logIn(state, InternalAuthenticateRequest.decode(data, start, end), view, context);
     case EntryField.userAdd: {
       const request = AuthUserAddRequest.decode(data, start, end);
       const hasNoPassword = request.options?.noPassword === true;
-      return { records: auth.addUser(request.name, hasNoPassword ? undefined : hashOf(state, request, context)) };
+      return {
+        records: auth.addUser(request.name, hasNoPassword ? undefined : passwordHashOf(state, request, context)),
+      };
     }
     case EntryField.userDelete:
       return { records: auth.deleteUser(AuthUserDeleteRequest.decode(data, start, end).name) };
     case EntryField.userChangePassword: {
       const request = AuthUserChangePasswordRequest.decode(data, start, end);
-      return { records: auth.changePassword(request.name, hashOf(state, request, context)) };
+      return { records: auth.changePassword(request.name, passwordHashOf(state, request, context)) };
     }
     case EntryField.userGrantRole: {
       const { user, role } = AuthUserGrantRoleRequest.decode(data, start, end);
@@ -105,20 +112,20 @@ function carryOut(state: MemberState, data: Uint8Array, view: EntryView, context
       return { records: auth.revokeRole(name, role) };
     }
     case EntryField.userGet:
-      return tellUser(state, AuthUserGetRequest.decode(data, start, end).name, context);
+      return getUser(state, AuthUserGetRequest.decode(data, start, end).name, context);
     case EntryField.userList:
-      return { body: AuthUserListResponse.encode({ users: [...auth.userNames()] }) };
+      return { payload: AuthUserListResponse.encode({ users: [...auth.userNames()] }) };
     default:
-      return carryOutForRole(state, data, view, context);
+      return executeRoleRequest(state, data, view, context);
   }
 }
 
-function carryOutForRole(
+function executeRoleRequest(
   state: MemberState,
   data: Uint8Array,
   view: EntryView,
   context: ApplyContext,
-): Given | Outcome {
+): AuthResult | Outcome {
   const { auth } = state;
   const { field, start, end } = view;
   switch (field) {
@@ -127,12 +134,12 @@ function carryOutForRole(
     case EntryField.roleDelete:
       return { records: auth.deleteRole(AuthRoleDeleteRequest.decode(data, start, end).role) };
     case EntryField.roleGet:
-      return tellRole(state, AuthRoleGetRequest.decode(data, start, end).role, context);
+      return getRole(state, AuthRoleGetRequest.decode(data, start, end).role, context);
     case EntryField.roleList:
-      return { body: AuthRoleListResponse.encode({ roles: [...auth.roleNames()] }) };
+      return { payload: AuthRoleListResponse.encode({ roles: [...auth.roleNames()] }) };
     case EntryField.roleGrantPermission: {
       const { name, perm } = AuthRoleGrantPermissionRequest.decode(data, start, end);
-      if (perm === undefined) return refuse({ code: "server/permission-not-given" });
+      if (perm === undefined) return reject({ code: "server/permission-not-given" });
       // The keys are copied, because a view would keep the whole entry in memory for as long as the role exists.
       const range = keyRangeFromWire(perm.key.slice(), perm.rangeEnd.slice());
       const keepsInvalid = context.waived?.grantRange === true;
@@ -152,7 +159,7 @@ function logIn(
   request: InternalAuthenticateRequest,
   view: EntryView,
   context: ApplyContext,
-): Given {
+): AuthResult {
   const { auth, compatibility } = state;
   if (context.isReplay || !(context.isAwaited || auth.sharesTokens)) return {};
   const issue = (offset: number = compatibility.tokenIndexOffset) =>
@@ -166,32 +173,34 @@ function logIn(
   // etcd releases differ in the number that ends a simple token, so both are valid here.
   if (compatibility.isMigrating && auth.sharesTokens) issue(1 - compatibility.tokenIndexOffset);
   const token = (context.trace && state.authSpans?.issue(context.trace, () => issue())) ?? issue();
-  return { body: AuthenticateResponse.encode({ token }) };
+  return { payload: AuthenticateResponse.encode({ token }) };
 }
 
-function tellUser(state: MemberState, name: string, context: ApplyContext): Given | Outcome {
+function getUser(state: MemberState, name: string, context: ApplyContext): AuthResult | Outcome {
   const decision = state.auth.authorizeUserView(context.identity, name);
-  if (decision.kind === "refused") return refuse(decision.fault);
+  if (decision.kind === "refused") return reject(decision.fault);
   const user = state.auth.user(name);
-  if (user === undefined) return refuse({ code: "auth/user-not-found" });
-  return { body: AuthUserGetResponse.encode({ roles: [...user.roles] }) };
+  if (user === undefined) return reject({ code: "auth/user-not-found" });
+  return { payload: AuthUserGetResponse.encode({ roles: [...user.roles] }) };
 }
 
-function tellRole(state: MemberState, name: string, context: ApplyContext): Given | Outcome {
+function getRole(state: MemberState, name: string, context: ApplyContext): AuthResult | Outcome {
   const decision = state.auth.authorizeRoleView(context.identity, name);
-  if (decision.kind === "refused") return refuse(decision.fault);
+  if (decision.kind === "refused") return reject(decision.fault);
   const role = state.auth.role(name);
-  if (role === undefined) return refuse({ code: "auth/role-not-found" });
+  if (role === undefined) return reject({ code: "auth/role-not-found" });
   // The root role has all permissions, regardless of its grants.
-  const everything = { permType: Permission_Type.READWRITE, key: nothing, rangeEnd: new Uint8Array(1) };
-  return { body: AuthRoleGetResponse.encode({ perm: name === rootName ? [everything] : grantsToWire(role.grants) }) };
+  const everything = { permType: Permission_Type.READWRITE, key: emptyBytes, rangeEnd: new Uint8Array(1) };
+  return {
+    payload: AuthRoleGetResponse.encode({ perm: name === rootName ? [everything] : grantsToWire(role.grants) }),
+  };
 }
 
 /**
  * Returns the password hash of a request, which is base64-encoded in the log, as in etcd. Entries from etcd before 3.5
  * hold the plain password instead. That is hashed here, with a salt that is the same on every member.
  */
-function hashOf(
+function passwordHashOf(
   { membership }: MemberState,
   { name, password, hashedPassword }: { name: string; password: string; hashedPassword: string },
   context: ApplyContext,

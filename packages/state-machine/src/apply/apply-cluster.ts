@@ -8,34 +8,34 @@ import {
   type MembershippbClusterVersionSetRequest as ClusterVersionSetRequest,
   type MembershippbDowngradeInfoSetRequest as DowngradeInfoSetRequest,
 } from "@quorate/proto";
-import { type ApplyContext, headerAt, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
-import { encodeDowngradeAnswer } from "../wire/downgrade-answer.js";
+import { type ApplyContext, headerAt, type MemberState, type Outcome, reject } from "../state/replicated-state.js";
+import { encodeDowngradeResponse } from "../wire/downgrade-response.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import { beginTransaction } from "./apply-kv.js";
 
 /** Lists, activates or deactivates alarms. */
 export function applyAlarm(state: MemberState, request: AlarmRequest, context: ApplyContext): Outcome {
   const txn = beginTransaction(state, context);
-  const named = { memberID: request.memberID, alarm: request.alarm };
-  let told: readonly AlarmMember[];
+  const requestedAlarm = { memberID: request.memberID, alarm: request.alarm };
+  let responseAlarms: readonly AlarmMember[];
   switch (request.action) {
     case AlarmAction.GET:
-      told = state.alarms.list(request.alarm);
+      responseAlarms = state.alarms.list(request.alarm);
       break;
     case AlarmAction.ACTIVATE:
-      told = state.alarms.activate(txn, named);
+      responseAlarms = state.alarms.activate(txn, requestedAlarm);
       break;
     case AlarmAction.DEACTIVATE:
-      told = state.alarms.deactivate(txn, named);
+      responseAlarms = state.alarms.deactivate(txn, requestedAlarm);
       break;
     default: // etcd's members die of this one; the front refuses it, and so does every member
       txn.abort();
-      return refuse({ code: "server/unknown-alarm-action", action: request.action });
+      return reject({ code: "server/unknown-alarm-action", action: request.action });
   }
   const committed = txn.commit();
   const message = new MessageBuilder().raw(headerAt(state, committed.revision, context.term));
-  for (const alarm of told) message.bytes(2, AlarmMemberCodec.encode(alarm));
-  return { kind: "done", reply: message.take(), committed };
+  for (const alarm of responseAlarms) message.bytes(2, AlarmMemberCodec.encode(alarm));
+  return { kind: "done", response: message.take(), committed };
 }
 
 /** Publishes a member's name and client URLs. */
@@ -51,7 +51,7 @@ export function applyMemberAttributes(
     state.membership.publish(txn, request.memberID as MemberId, { name: attributes.name, clientURLs });
   }
   const committed = txn.commit();
-  return { kind: "done", reply: new Uint8Array(0), committed };
+  return { kind: "done", response: new Uint8Array(0), committed };
 }
 
 /** Sets the cluster version. */
@@ -63,7 +63,7 @@ export function applyClusterVersion(
   const txn = beginTransaction(state, context);
   state.membership.setClusterVersion(txn, request.ver);
   const committed = txn.commit();
-  return { kind: "done", reply: new Uint8Array(0), committed };
+  return { kind: "done", response: new Uint8Array(0), committed };
 }
 
 /** Starts or ends a downgrade. The response has the current cluster version. */
@@ -72,5 +72,5 @@ export function applyDowngrade(state: MemberState, request: DowngradeInfoSetRequ
   state.membership.setDowngrade(txn, request.enabled ? { target: request.ver } : undefined);
   const committed = txn.commit();
   const header = headerAt(state, committed.revision, context.term);
-  return { kind: "done", reply: encodeDowngradeAnswer(header, state.membership.clusterVersion), committed };
+  return { kind: "done", response: encodeDowngradeResponse(header, state.membership.clusterVersion), committed };
 }

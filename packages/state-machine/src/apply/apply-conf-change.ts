@@ -2,14 +2,19 @@ import { assert } from "@quorate/common";
 import { MemberAddResponse, MemberListResponse } from "@quorate/proto";
 import type { ConfChange, RaftNode } from "@quorate/raft";
 import { saveConfState } from "../state/conf-state-json.js";
-import { addsThirdVoter, decodeMemberChanges, findMemberFault, type MemberChange } from "../state/member-change.js";
+import {
+  addsThirdVoter,
+  decodeMemberChanges,
+  findMemberChangeError,
+  type MemberChange,
+} from "../state/member-change.js";
 import { type Membership, type MembershipWriter, memberToWire } from "../state/membership.js";
 import {
   type ApplyContext,
-  type EtcdRuling,
+  type EtcdApplyOverrides,
   type MemberState,
   type Outcome,
-  refuse,
+  reject,
 } from "../state/replicated-state.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 
@@ -24,27 +29,27 @@ export function applyConfChange(
   change: ConfChange,
   context: ApplyContext,
   learnersMax = 1,
-  { refusal, extraLearners = 0 }: EtcdRuling = {},
+  { rejection, extraLearners = 0 }: EtcdApplyOverrides = {},
 ): Outcome {
   const { membership, mvcc } = state;
   const changes = decodeMemberChanges(change, state.compatibility.etcdLearnersMax(learnersMax) + extraLearners);
   for (const one of changes) {
-    const fault = refusal ?? findMemberFault(membership, one);
-    if (fault === undefined) continue;
+    const errorDetail = rejection ?? findMemberChangeError(membership, one);
+    if (errorDetail === undefined) continue;
     mvcc.markApplied({ index: context.index, term: context.term });
-    return refuse(fault);
+    return reject(errorDetail);
   }
   raft.step({ kind: "conf-change-applied", change });
   const txn = mvcc.begin({ index: context.index, term: context.term });
-  for (const one of changes) applyToTable(membership, txn, one);
+  for (const one of changes) applyToMembership(membership, txn, one);
   saveConfState(txn, raft.status().confState);
   const committed = txn.commit();
   const header = state.headers.field(0, context.term);
-  return { kind: "done", reply: encodeMembersReply(header, membership, changes[0]), committed };
+  return { kind: "done", response: encodeMembersResponse(header, membership, changes[0]), committed };
 }
 
 /** Applies a change that `findMemberFault` has accepted. */
-export function applyToTable(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
+export function applyToMembership(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
   // Only a race or version 0.5.0 proposes a third voter beside a witness. That version applies it, so this one must too.
   if (membership.witness !== undefined && (addsThirdVoter(membership, change) || membership.voters().length > 2))
     membership.setWitness(writer, undefined);
@@ -58,7 +63,11 @@ export function applyToTable(membership: Membership, writer: MembershipWriter, c
 }
 
 /** Encodes the response to a change: the added member, if any, and all members after the change. */
-function encodeMembersReply(header: Uint8Array, membership: Membership, change: MemberChange | undefined): Uint8Array {
+function encodeMembersResponse(
+  header: Uint8Array,
+  membership: Membership,
+  change: MemberChange | undefined,
+): Uint8Array {
   const members = membership.list().map(memberToWire);
   const message = new MessageBuilder().raw(header);
   if (change?.kind !== "add") return message.raw(MemberListResponse.encode({ members })).take();

@@ -6,13 +6,13 @@ import {
   type MigrationFinish,
   MigrationFinishResponse,
 } from "@quorate/proto";
-import { type ApplyContext, headerAt, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
+import { type ApplyContext, headerAt, type MemberState, type Outcome, reject } from "../state/replicated-state.js";
 import { saveLease } from "../state/stored-leases.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import { applyClusterVersion, applyMemberAttributes } from "./apply-cluster.js";
 import { beginTransaction } from "./apply-kv.js";
 
-const nothing = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 
 /** Applies a request of etcd's v2 API. Only member attributes and the cluster version have an effect. */
 export function applyV2Request(state: MemberState, data: Uint8Array, context: ApplyContext): Outcome {
@@ -25,7 +25,7 @@ export function applyV2Request(state: MemberState, data: Uint8Array, context: Ap
 
 /** Applies an entry of etcd's that changes no state. */
 export function applyNothing(state: MemberState, context: ApplyContext): Outcome {
-  return { kind: "done", reply: nothing, committed: beginTransaction(state, context).commit() };
+  return { kind: "done", response: emptyBytes, committed: beginTransaction(state, context).commit() };
 }
 
 /** Stores the remaining TTLs of leases, as etcd writes them. Unknown leases are skipped, and 0 clears. */
@@ -39,7 +39,7 @@ export function applyLeaseCheckpoint(
     const record = state.lessor.checkpoint(ID as LeaseId, Number(remainingTTL));
     if (record !== undefined) saveLease(txn, record);
   }
-  return { kind: "done", reply: nothing, committed: txn.commit() };
+  return { kind: "done", response: emptyBytes, committed: txn.commit() };
 }
 
 /** Finishes the migration, unless a member was added after the proposer found all to be Quorate. */
@@ -48,11 +48,15 @@ export function applyMigrationFinish(state: MemberState, { members }: MigrationF
   const alreadyFinished = compatibility.isFinished;
   const added = membership.list().find(({ id }) => !members.includes(id));
   if (added !== undefined && !alreadyFinished) {
-    return refuse({ code: "server/migration-not-ready", reason: `member ${added.id.toString(16)} was just added` });
+    return reject({ code: "server/migration-not-ready", reason: `member ${added.id.toString(16)} was just added` });
   }
   const txn = beginTransaction(state, context);
   compatibility.finish(txn);
   const committed = txn.commit();
-  const reply = new MessageBuilder().raw(headerAt(state, committed.revision, context.term));
-  return { kind: "done", reply: reply.raw(MigrationFinishResponse.encode({ alreadyFinished })).take(), committed };
+  const response = new MessageBuilder().raw(headerAt(state, committed.revision, context.term));
+  return {
+    kind: "done",
+    response: response.raw(MigrationFinishResponse.encode({ alreadyFinished })).take(),
+    committed,
+  };
 }

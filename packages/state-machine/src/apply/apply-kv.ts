@@ -8,28 +8,28 @@ import {
   type KvOutcome,
   type MemberState,
   type Outcome,
-  refuse,
+  reject,
 } from "../state/replicated-state.js";
 import { clampedRevision, putFromWire } from "../wire/from-wire.js";
 import { MessageBuilder } from "../wire/message-builder.js";
-import type { ResponseBody } from "../wire/response-writer.js";
+import type { DeferredResponse } from "../wire/response-writer.js";
 import { countTxn, rangesOfPut } from "./count-txn.js";
 import { openTxnSnapshot, planTxn, writesOf } from "./txn-plan.js";
-import { AppliedTxnBody, writeDeleteResponse } from "./txn-response.js";
-import { findPlanFault, findPutFault } from "./txn-validate.js";
+import { AppliedTxnResponse, writeDeleteResponse } from "./txn-response.js";
+import { findPlanError, findPutError } from "./txn-validate.js";
 
 const builder = new MessageBuilder();
-const nothing = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 /** Apply puts a previous value of up to this size into the response itself. */
-const gatheredBytesMax = 16_384;
+const inlineValueBytesMax = 16_384;
 
 /** Puts one key. */
 export function applyPut(state: MemberState, request: PutRequest, context: ApplyContext): KvOutcome {
   const txn = beginTransaction(state, context);
-  const fault = findPutFault(state, txn, request);
-  if (fault !== undefined) {
+  const errorDetail = findPutError(state, txn, request);
+  if (errorDetail !== undefined) {
     txn.abort();
-    return refuse(fault);
+    return reject(errorDetail);
   }
   let previous: Uint8Array | "corrupt" | undefined;
   try {
@@ -42,12 +42,12 @@ export function applyPut(state: MemberState, request: PutRequest, context: Apply
   const committed = txn.commit();
   state.operations.add(rangesOfPut(request), 1, 0);
   const header = headerAt(state, committed.revision, context.term);
-  if (previous === "corrupt" || (previous !== undefined && previous.length > gatheredBytesMax)) {
-    return { kind: "done", reply: previousValueBody(state, header, request.key, context), committed };
+  if (previous === "corrupt" || (previous !== undefined && previous.length > inlineValueBytesMax)) {
+    return { kind: "done", response: deferredPutResponse(state, header, request.key, context), committed };
   }
   // Without a previous value, the response is only the header. That is immutable, so responses can share it.
-  const reply = previous === undefined ? header : builder.raw(header).bytes(2, previous).take();
-  return { kind: "done", reply, committed };
+  const response = previous === undefined ? header : builder.raw(header).bytes(2, previous).take();
+  return { kind: "done", response, committed };
 }
 
 /** A corrupt previous value fails the response. The put does not depend on it. */
@@ -61,15 +61,15 @@ function previousOf(put: Readonly<{ previous: Uint8Array | undefined }>): Uint8A
 }
 
 /** A response to the put that has just been applied, which reads the previous value when the client is ready for it. */
-function previousValueBody(
+function deferredPutResponse(
   { mvcc }: MemberState,
   header: Uint8Array,
   key: Uint8Array,
   context: ApplyContext,
-): ResponseBody {
+): DeferredResponse {
   const revision = (mvcc.revision - 1) as Revision;
   const snapshot = mvcc.openSnapshot({ oldest: revision, memory: context.memory });
-  const query = { range: keyRangeFromWire(key, nothing), revision };
+  const query = { range: keyRangeFromWire(key, emptyBytes), revision };
   return {
     snapshot,
     *write(out) {
@@ -89,41 +89,44 @@ export function* applyDeleteRange(
   const range = keyRangeFromWire(request.key, request.rangeEnd);
   const snapshot =
     request.prevKv && context.isAwaited ? state.mvcc.openSnapshot({ memory: context.memory }) : undefined;
-  let reply: ResponseBody | undefined;
+  let response: DeferredResponse | undefined;
   try {
     const { committed, counts } = yield* write(state, [{ kind: "delete", range }], context);
     state.operations.add(request.prevKv ? 1 : 0, 0, 1);
     const [deleted = 0] = counts;
     const header = headerAt(state, committed.revision, context.term);
-    reply = snapshot && { snapshot, write: (out) => writeDeleteResponse(out.raw(header), snapshot, request, deleted) };
-    return { kind: "done", reply: reply ?? builder.raw(header).number(2, deleted).take(), committed };
+    response = snapshot && {
+      snapshot,
+      write: (out) => writeDeleteResponse(out.raw(header), snapshot, request, deleted),
+    };
+    return { kind: "done", response: response ?? builder.raw(header).number(2, deleted).take(), committed };
   } finally {
-    if (reply === undefined) snapshot?.close();
+    if (response === undefined) snapshot?.close();
   }
 }
 
 /** Applies a transaction: chooses its branches, validates all their operations, and only then writes. */
 export function* applyTxn(state: MemberState, request: TxnRequest, context: ApplyContext): WaitingSteps<KvOutcome> {
   const snapshot = openTxnSnapshot(state.mvcc, request, context.memory);
-  let reply: ResponseBody | undefined;
+  let response: DeferredResponse | undefined;
   try {
     const plan = yield* planTxn(request, snapshot);
-    const fault = findPlanFault(state, snapshot, plan);
-    if (fault !== undefined) return refuse(fault);
+    const errorDetail = findPlanError(state, snapshot, plan);
+    if (errorDetail !== undefined) return reject(errorDetail);
     const { committed, counts } = yield* write(state, writesOf(plan), context);
     countTxn(state.operations, plan, "write");
     // No response is built if no client waits for it, as during the replay of the log after a restart.
-    if (!context.isAwaited) return { kind: "done", reply: nothing, committed };
+    if (!context.isAwaited) return { kind: "done", response: emptyBytes, committed };
     const header = headerAt(state, committed.revision, context.term);
-    reply = new AppliedTxnBody(header, request, { plan, snapshot, counts });
-    return { kind: "done", reply, committed };
+    response = new AppliedTxnResponse(header, request, { plan, snapshot, counts });
+    return { kind: "done", response, committed };
   } catch (error) {
     // An open-ended delete may have removed a key whose value or lease a later put wants to keep. etcd's members crash
     // on such an entry, at every start.
     if (!(error instanceof MvccError) || error.fault.code !== "mvcc/key-not-found") throw error;
-    return refuse({ code: "server/key-not-found" });
+    return reject({ code: "server/key-not-found" });
   } finally {
-    if (reply === undefined) snapshot.close();
+    if (response === undefined) snapshot.close();
   }
 }
 
@@ -131,19 +134,19 @@ export function* applyTxn(state: MemberState, request: TxnRequest, context: Appl
 export function applyCompaction(state: MemberState, request: CompactionRequest, context: ApplyContext): Outcome {
   const requested = clampedRevision(request.revision);
   const compacted = state.mvcc.compactedRevision ?? (0 as Revision);
-  if (requested < 0) return refuse({ code: "mvcc/compacted", requested, compacted });
+  if (requested < 0) return reject({ code: "mvcc/compacted", requested, compacted });
   const txn = beginTransaction(state, context);
   try {
     txn.compact(requested);
   } catch (error) {
     txn.abort();
     // Corruption is local to this member, so it must not decide the outcome of an entry.
-    if (error instanceof MvccError && error.fault.code !== "mvcc/corrupt") return refuse(error.fault);
+    if (error instanceof MvccError && error.fault.code !== "mvcc/corrupt") return reject(error.fault);
     throw error;
   }
   const committed = txn.commit();
   state.operations.add(1, 0, 0); // etcd reads the revision for its response
-  return { kind: "done", reply: builder.raw(headerAt(state, committed.revision, context.term)).take(), committed };
+  return { kind: "done", response: builder.raw(headerAt(state, committed.revision, context.term)).take(), committed };
 }
 
 /** Applies the writes of an entry, however many keys they change. */

@@ -2,18 +2,18 @@ import type { LeaseId, LogIndex, Term, WaitingSteps } from "@quorate/common";
 import { type LeaseEntry, LeaseError } from "@quorate/lease";
 import type { Write } from "@quorate/mvcc";
 import type { LeaseGrantRequest, LeaseRevokeRequest, LeaseWork } from "@quorate/proto";
-import { type ApplyContext, headerAt, type MemberState, type Outcome, refuse } from "../state/replicated-state.js";
-import { removedLease, savedLease, saveLease } from "../state/stored-leases.js";
+import { type ApplyContext, headerAt, type MemberState, type Outcome, reject } from "../state/replicated-state.js";
+import { removeLeaseWrite, saveLeaseWrite, saveLease } from "../state/stored-leases.js";
 import { MessageBuilder } from "../wire/message-builder.js";
 import { beginTransaction, write } from "./apply-kv.js";
 
 const builder = new MessageBuilder();
-const nothing = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 
 /** Grants a lease. The API layer has chosen the ID before proposing the entry. */
 export function applyLeaseGrant(state: MemberState, request: LeaseGrantRequest, context: ApplyContext): Outcome {
   const lease = { id: request.ID as LeaseId, ttlSeconds: Number(request.TTL), grantedAt: context.index };
-  return refusable(() => {
+  return catchLeaseError(() => {
     const grant = () => state.lessor.grant(lease, context.nowMs);
     const granted = (context.trace && state.leaseSpans?.grant(context.trace, lease.id, grant)) ?? grant();
     const txn = beginTransaction(state, context);
@@ -21,9 +21,9 @@ export function applyLeaseGrant(state: MemberState, request: LeaseGrantRequest, 
     const committed = txn.commit();
     builder
       .raw(headerAt(state, committed.revision, context.term))
-      .wide(2, request.ID)
+      .int64(2, request.ID)
       .number(3, granted.ttlSeconds);
-    return { kind: "done", reply: builder.take(), committed, ttlSeconds: granted.ttlSeconds };
+    return { kind: "done", response: builder.take(), committed, ttlSeconds: granted.ttlSeconds };
   });
 }
 
@@ -34,11 +34,11 @@ export function* applyLeaseRevoke(
   context: ApplyContext,
 ): WaitingSteps<Outcome> {
   const id = request.ID as LeaseId;
-  const written = state.lessor.has(id) ? yield* write(state, endingOf(id), context) : undefined;
-  return refusable(() => {
+  const written = state.lessor.has(id) ? yield* write(state, revocationWrites(id), context) : undefined;
+  return catchLeaseError(() => {
     revoke(state, id, written?.counts[0] ?? 0, context); // refuses a lease that is unknown
-    const reply = builder.raw(headerAt(state, state.mvcc.revision, context.term)).take();
-    return { kind: "done", reply, committed: written?.committed };
+    const response = builder.raw(headerAt(state, state.mvcc.revision, context.term)).take();
+    return { kind: "done", response, committed: written?.committed };
   });
 }
 
@@ -50,22 +50,22 @@ export function* applyLeaseRevoke(
 export function* applyLeaseWork(state: MemberState, work: LeaseWork, context: ApplyContext): WaitingSteps<Outcome> {
   const writes: Write[] = [];
   /** For each expired lease, the index in `writes` of the deletion of its keys. */
-  const ended = new Map<LeaseId, number>();
+  const expiredWriteIndexes = new Map<LeaseId, number>();
   const { expired, checkpoints } = state.lessor.validWork(entryOf(work), context.term);
   let revisionsLeft = (context.revisionMax ?? Number.POSITIVE_INFINITY) - state.mvcc.revision;
   for (const id of expired) {
     if (revisionsLeft <= 0) break;
-    ended.set(id, writes.length);
-    writes.push(...endingOf(id));
+    expiredWriteIndexes.set(id, writes.length);
+    writes.push(...revocationWrites(id));
     if (context.revisionMax !== undefined && hasKeys(state, id)) revisionsLeft--;
   }
   for (const { id, remainingTtlSeconds } of checkpoints) {
-    const record = ended.has(id) ? undefined : state.lessor.checkpoint(id, remainingTtlSeconds);
-    if (record !== undefined) writes.push(savedLease(record));
+    const record = expiredWriteIndexes.has(id) ? undefined : state.lessor.checkpoint(id, remainingTtlSeconds);
+    if (record !== undefined) writes.push(saveLeaseWrite(record));
   }
   const { committed, counts } = yield* write(state, writes, context);
-  for (const [id, at] of ended) revoke(state, id, counts[at] as number, context);
-  return { kind: "done", reply: nothing, committed };
+  for (const [id, at] of expiredWriteIndexes) revoke(state, id, counts[at] as number, context);
+  return { kind: "done", response: emptyBytes, committed };
 }
 
 function entryOf({ expired, checkpoints, term, seenIndex }: LeaseWork): LeaseEntry {
@@ -86,8 +86,8 @@ export function hasKeys({ mvcc }: Pick<MemberState, "mvcc">, id: LeaseId): boole
   return first !== undefined;
 }
 
-function endingOf(id: LeaseId): Write[] {
-  return [{ kind: "delete-leased", lease: id }, removedLease(id), { kind: "next-revision" }];
+function revocationWrites(id: LeaseId): Write[] {
+  return [{ kind: "delete-leased", lease: id }, removeLeaseWrite(id), { kind: "next-revision" }];
 }
 
 /** The lease leaves the table when its keys have left the store, so that clients see both at once. */
@@ -103,11 +103,11 @@ function revoke(
   else leaseSpans.revoke(trace, id, end, keyCount);
 }
 
-function refusable(apply: () => Outcome): Outcome {
+function catchLeaseError(apply: () => Outcome): Outcome {
   try {
     return apply();
   } catch (error) {
-    if (error instanceof LeaseError) return refuse(error.fault);
+    if (error instanceof LeaseError) return reject(error.fault);
     throw error;
   }
 }

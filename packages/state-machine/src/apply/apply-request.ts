@@ -15,10 +15,15 @@ import {
   PutRequest,
   TxnRequest,
 } from "@quorate/proto";
-import { findDeleteRefusal, findLeaseRefusal, findPutRefusal, findTxnRefusal } from "../checks/key-access.js";
+import {
+  checkDeletePermission,
+  checkLeasePermission,
+  checkPutPermission,
+  checkTxnPermission,
+} from "../checks/key-access.js";
 import { checkPermission } from "../checks/traced-check.js";
 import { txnCost } from "../state/quota.js";
-import { type ApplyContext, type KvOutcome, type MemberState, refuse } from "../state/replicated-state.js";
+import { type ApplyContext, type KvOutcome, type MemberState, reject } from "../state/replicated-state.js";
 import { EntryField, type EntryView } from "../wire/entry-codec.js";
 import { loggedDepthMax } from "../wire/normalize-message.js";
 import { applyAuth, isAuthField } from "./apply-auth.js";
@@ -28,7 +33,7 @@ import { applyCompaction, applyDeleteRange, applyPut, applyTxn } from "./apply-k
 import { applyLeaseGrant, applyLeaseRevoke, applyLeaseWork } from "./apply-lease.js";
 
 /** Requests that a corrupt cluster refuses. Alarms, membership and checkpoints go on. */
-const refusedWhenCorrupt: ReadonlySet<number> = new Set([
+const rejectedWhenCorrupt: ReadonlySet<number> = new Set([
   EntryField.put,
   EntryField.deleteRange,
   EntryField.txn,
@@ -48,40 +53,44 @@ export function applyRequest(
   view: EntryView,
   context: ApplyContext,
 ): KvOutcome | WaitingSteps<KvOutcome> {
-  const heedsAlarms = context.waived?.alarms !== true;
-  if (heedsAlarms && refusedWhenCorrupt.has(view.field) && state.alarms.isActive(AlarmType.CORRUPT)) {
-    return refuse({ code: "server/corrupt" });
+  const checksAlarms = context.waived?.alarms !== true;
+  if (checksAlarms && rejectedWhenCorrupt.has(view.field) && state.alarms.isActive(AlarmType.CORRUPT)) {
+    return reject({ code: "server/corrupt" });
   }
-  const hasSpace = !heedsAlarms || !state.alarms.isActive(AlarmType.NOSPACE);
+  const hasSpace = !checksAlarms || !state.alarms.isActive(AlarmType.NOSPACE);
   const { start, end } = view;
-  const isGuarded = state.auth.isEnabled && context.waived?.permissions !== true;
+  const checksPermissions = state.auth.isEnabled && context.waived?.permissions !== true;
   switch (view.field) {
     case EntryField.put: {
-      if (!hasSpace) return refuse({ code: "server/no-space" });
+      if (!hasSpace) return reject({ code: "server/no-space" });
       const request = PutRequest.decode(data, start, end);
-      const fault = isGuarded ? checkPermission(state, context, findPutRefusal, request) : undefined;
-      return fault === undefined ? applyPut(state, request, context) : refuse(fault);
+      const errorDetail = checksPermissions ? checkPermission(state, context, checkPutPermission, request) : undefined;
+      return errorDetail === undefined ? applyPut(state, request, context) : reject(errorDetail);
     }
     case EntryField.deleteRange: {
       const request = DeleteRangeRequest.decode(data, start, end);
-      const fault = isGuarded ? checkPermission(state, context, findDeleteRefusal, request) : undefined;
-      return fault === undefined ? applyDeleteRange(state, request, context) : refuse(fault);
+      const errorDetail = checksPermissions
+        ? checkPermission(state, context, checkDeletePermission, request)
+        : undefined;
+      return errorDetail === undefined ? applyDeleteRange(state, request, context) : reject(errorDetail);
     }
     case EntryField.txn: {
       const request = TxnRequest.decode(data, start, end, undefined, loggedDepthMax);
-      if (!hasSpace && txnCost(request) > 0) return refuse({ code: "server/no-space" });
-      const fault = isGuarded ? checkPermission(state, context, findTxnRefusal, request) : undefined;
-      return fault === undefined ? applyTxn(state, request, context) : refuse(fault);
+      if (!hasSpace && txnCost(request) > 0) return reject({ code: "server/no-space" });
+      const errorDetail = checksPermissions ? checkPermission(state, context, checkTxnPermission, request) : undefined;
+      return errorDetail === undefined ? applyTxn(state, request, context) : reject(errorDetail);
     }
     case EntryField.compaction:
       return applyCompaction(state, CompactionRequest.decode(data, start, end), context);
     case EntryField.leaseGrant:
-      if (!hasSpace) return refuse({ code: "server/no-space" });
+      if (!hasSpace) return reject({ code: "server/no-space" });
       return applyLeaseGrant(state, LeaseGrantRequest.decode(data, start, end), context);
     case EntryField.leaseRevoke: {
       const request = LeaseRevokeRequest.decode(data, start, end);
-      const fault = isGuarded ? checkPermission(state, context, findLeaseRefusal, request.ID as LeaseId) : undefined;
-      return fault === undefined ? applyLeaseRevoke(state, request, context) : refuse(fault);
+      const errorDetail = checksPermissions
+        ? checkPermission(state, context, checkLeasePermission, request.ID as LeaseId)
+        : undefined;
+      return errorDetail === undefined ? applyLeaseRevoke(state, request, context) : reject(errorDetail);
     }
     case EntryField.leaseWork:
       return applyLeaseWork(state, LeaseWork.decode(data, start, end), context);

@@ -18,15 +18,18 @@ export type TxnStep = Readonly<{ operation: RequestOp; nested: TxnPlan | undefin
 
 /** The state before a transaction, with the older revisions that its ranges may name. */
 export function openTxnSnapshot(mvcc: Mvcc, request: TxnRequest, memory: ReadMemory | undefined): Snapshot {
-  const oldest = Math.max(Math.min(oldestNamed(request), mvcc.revision), mvcc.compactedRevision ?? 0) as Revision;
+  const oldest = Math.max(
+    Math.min(oldestRequestedRevision(request), mvcc.revision),
+    mvcc.compactedRevision ?? 0,
+  ) as Revision;
   return mvcc.openSnapshot({ oldest, memory });
 }
 
-function oldestNamed({ success, failure }: TxnRequest): number {
+function oldestRequestedRevision({ success, failure }: TxnRequest): number {
   let oldest = Number.POSITIVE_INFINITY;
   for (const branch of [success, failure]) {
     for (const { request } of branch) {
-      if (request?.kind === "requestTxn") oldest = Math.min(oldest, oldestNamed(request.value));
+      if (request?.kind === "requestTxn") oldest = Math.min(oldest, oldestRequestedRevision(request.value));
       else if (request?.kind === "requestRange" && request.value.revision > 0n) {
         oldest = Math.min(oldest, Number(request.value.revision));
       }
@@ -85,7 +88,7 @@ function holdsForKey(compare: Compare, snapshot: Snapshot): boolean {
     return record !== undefined && holdsFor(compare, KeyValue.decode(record));
   }
   const meta = snapshot.getMeta(compare.key);
-  if (meta === undefined) return holdsFor(compare, absent);
+  if (meta === undefined) return holdsFor(compare, absentKey);
   const { createRevision, modRevision, version, lease = 0n } = meta;
   return holdsFor(compare, { value: empty, createRevision, modRevision, version, lease });
 }
@@ -103,18 +106,18 @@ function* holdsForRange(compare: Compare, snapshot: Snapshot): Steps<boolean> {
     for (const record of records) free(record);
     return holds;
   });
-  return holds ?? (target !== CompareTarget.VALUE && holdsFor(compare, absent));
+  return holds ?? (target !== CompareTarget.VALUE && holdsFor(compare, absentKey));
 }
 
 /** What a comparison may look at. */
-type Compared = Readonly<
+type ComparedFields = Readonly<
   { value: Uint8Array } & Record<"createRevision" | "modRevision" | "version" | "lease", bigint | number>
 >;
 
-const absent: KeyValue = KeyValue.create({});
+const absentKey: KeyValue = KeyValue.create({});
 const empty = new Uint8Array(0);
 
-function holdsFor(compare: Compare, kv: Compared): boolean {
+function holdsFor(compare: Compare, kv: ComparedFields): boolean {
   const difference = differenceOf(compare, kv);
   switch (compare.result) {
     case CompareResult.EQUAL:
@@ -134,19 +137,19 @@ function holdsFor(compare: Compare, kv: Compared): boolean {
  * Returns the sign of the key's field minus the comparison's operand. An operand of another kind than the target counts
  * as zero or empty.
  */
-function differenceOf(compare: Compare, kv: Compared): number {
-  const named = compare.targetUnion;
+function differenceOf(compare: Compare, kv: ComparedFields): number {
+  const operand = compare.targetUnion;
   switch (compare.target) {
     case CompareTarget.VALUE:
-      return compareBytes(kv.value, named?.kind === "value" ? named.value : empty);
+      return compareBytes(kv.value, operand?.kind === "value" ? operand.value : empty);
     case CompareTarget.CREATE:
-      return signOf(kv.createRevision, named?.kind === "createRevision" ? named.value : 0n);
+      return signOf(kv.createRevision, operand?.kind === "createRevision" ? operand.value : 0n);
     case CompareTarget.MOD:
-      return signOf(kv.modRevision, named?.kind === "modRevision" ? named.value : 0n);
+      return signOf(kv.modRevision, operand?.kind === "modRevision" ? operand.value : 0n);
     case CompareTarget.VERSION:
-      return signOf(kv.version, named?.kind === "version" ? named.value : 0n);
+      return signOf(kv.version, operand?.kind === "version" ? operand.value : 0n);
     case CompareTarget.LEASE:
-      return signOf(kv.lease, named?.kind === "lease" ? named.value : 0n);
+      return signOf(kv.lease, operand?.kind === "lease" ? operand.value : 0n);
     default: // a target this version does not know compares equal, as in etcd
       return 0;
   }
@@ -157,6 +160,6 @@ function signOf(a: bigint | number, b: bigint): number {
 }
 
 /** The revision in the header of a response inside a transaction. It is one higher after the first change. */
-export function revisionInside(begin: Revision, hasChanged: boolean): Revision {
+export function revisionInsideTxn(begin: Revision, hasChanged: boolean): Revision {
   return (hasChanged ? begin + 1 : begin) as Revision;
 }

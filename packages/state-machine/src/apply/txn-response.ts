@@ -4,11 +4,11 @@ import type { Snapshot } from "@quorate/mvcc";
 import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "@quorate/proto";
 import { putFromWire, rangeQueryFromWire } from "../wire/from-wire.js";
-import { innerHeader } from "../wire/message-builder.js";
-import { writeRange } from "../wire/range-reply.js";
-import type { ResponseBody, ResponseWriter } from "../wire/response-writer.js";
-import { HeldTxn } from "./held-txn.js";
-import { revisionInside, type TxnPlan } from "./txn-plan.js";
+import { txnOpHeader } from "../wire/message-builder.js";
+import { writeRange } from "../wire/range-response.js";
+import type { DeferredResponse, ResponseWriter } from "../wire/response-writer.js";
+import { RetainedTxn } from "./retained-txn.js";
+import { revisionInsideTxn, type TxnPlan } from "./txn-plan.js";
 
 const responseField = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
 const succeededField = 2;
@@ -37,7 +37,7 @@ export function writeTxnResponse(out: ResponseWriter, txn: ExecutedTxn): Steps<u
 }
 
 /** The response to a transaction that has been applied. */
-export class AppliedTxnBody extends HeldTxn implements ResponseBody {
+export class AppliedTxnResponse extends RetainedTxn implements DeferredResponse {
   readonly #header: Uint8Array;
   readonly #counts: readonly number[];
   #trace: SpanContext | undefined;
@@ -61,7 +61,7 @@ export class AppliedTxnBody extends HeldTxn implements ResponseBody {
   }
 
   *#chooseAndWrite(out: ResponseWriter): Steps<undefined> {
-    yield* this.choose();
+    yield* this.chooseBranches();
     return yield* this.write(out);
   }
 }
@@ -84,8 +84,8 @@ class TxnResponseWriter {
   readonly #out: ResponseWriter;
   readonly #txn: ExecutedTxn;
   /** Writes that are not yet replayed on the snapshot. That is done lazily, since usually no read follows them. */
-  #untold: (PutRequest | DeleteRangeRequest)[] = [];
-  #writes = 0;
+  #pendingWrites: (PutRequest | DeleteRangeRequest)[] = [];
+  #writeCount = 0;
   #hasChanged = false;
 
   constructor(out: ResponseWriter, txn: ExecutedTxn) {
@@ -116,62 +116,62 @@ class TxnResponseWriter {
   }
 
   #range(request: RangeRequest): Steps<undefined> {
-    this.#out.open(responseField.range).raw(innerHeader(this.#revision));
-    return writeRange(this.#out, this.#upToDate(), rangeQueryFromWire(request), this.#txn.trace);
+    this.#out.open(responseField.range).raw(txnOpHeader(this.#revision));
+    return writeRange(this.#out, this.#updatedSnapshot(), rangeQueryFromWire(request), this.#txn.trace);
   }
 
   /** The fast path for a read of one key, which needs no generator. */
   #get(key: Uint8Array): void {
-    const out = this.#out.open(responseField.range).raw(innerHeader(this.#revision));
-    const record = this.#upToDate().get(key);
+    const out = this.#out.open(responseField.range).raw(txnOpHeader(this.#revision));
+    const record = this.#updatedSnapshot().get(key);
     if (record === undefined) return;
     out.records(kvsField, [record]);
     out.number(countField, 1);
   }
 
   #put(request: PutRequest): void {
-    const previous = request.prevKv ? this.#upToDate().get(request.key) : undefined;
-    this.#wrote(request);
-    const header = innerHeader(this.#revision);
+    const previous = request.prevKv ? this.#updatedSnapshot().get(request.key) : undefined;
+    this.#recordWrite(request);
+    const header = txnOpHeader(this.#revision);
     const length = header.length + (previous === undefined ? 0 : fieldBytes(previous.length));
     this.#out.prefix(responsesField, fieldBytes(length)).prefix(responseField.put, length).raw(header);
     if (previous !== undefined) this.#out.records(2, [previous]);
   }
 
   #delete(request: DeleteRangeRequest): Steps<undefined> {
-    const snapshot = request.prevKv ? this.#upToDate() : this.#txn.snapshot;
-    const deleted = this.#wrote(request);
-    this.#out.open(responseField.deleteRange).raw(innerHeader(this.#revision));
+    const snapshot = request.prevKv ? this.#updatedSnapshot() : this.#txn.snapshot;
+    const deleted = this.#recordWrite(request);
+    this.#out.open(responseField.deleteRange).raw(txnOpHeader(this.#revision));
     return writeDeleteResponse(this.#out, snapshot, request, deleted);
   }
 
   /** @returns how many keys it has changed. */
-  #wrote(request: PutRequest | DeleteRangeRequest): number {
-    const count = this.#txn.counts[this.#writes++] as number;
-    this.#untold.push(request);
+  #recordWrite(request: PutRequest | DeleteRangeRequest): number {
+    const count = this.#txn.counts[this.#writeCount++] as number;
+    this.#pendingWrites.push(request);
     this.#hasChanged ||= count > 0;
     return count;
   }
 
   /** The snapshot, with all writes so far. */
-  #upToDate(): Snapshot {
+  #updatedSnapshot(): Snapshot {
     const { snapshot, counts } = this.#txn;
-    if (this.#untold.length === 0) return snapshot;
+    if (this.#pendingWrites.length === 0) return snapshot;
     // After the last write, the store itself has the state, and has it in its caches.
-    if (this.#writes === counts.length && this.#hasChanged) {
-      this.#untold = [];
+    if (this.#writeCount === counts.length && this.#hasChanged) {
+      this.#pendingWrites = [];
       snapshot.readNextRevision();
     }
-    for (const request of this.#untold) {
+    for (const request of this.#pendingWrites) {
       if ("rangeEnd" in request) snapshot.deleteRange(keyRangeFromWire(request.key, request.rangeEnd));
       else snapshot.put(putFromWire(request));
     }
-    this.#untold = [];
+    this.#pendingWrites = [];
     return snapshot;
   }
 
   get #revision(): Revision {
-    return revisionInside(this.#txn.snapshot.revision, this.#hasChanged);
+    return revisionInsideTxn(this.#txn.snapshot.revision, this.#hasChanged);
   }
 }
 

@@ -2,40 +2,40 @@ import type { Decision, Identity } from "@quorate/auth";
 import type { LeaseId } from "@quorate/common";
 import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "@quorate/proto";
-import type { Fault } from "../public-errors.js";
+import type { ErrorDetail } from "../public-errors.js";
 import type { MemberState } from "../state/replicated-state.js";
 import { requestedLease } from "../wire/from-wire.js";
 
 /** The state that permission checks read. */
-type Holders = Pick<MemberState, "auth" | "lessor" | "mvcc">;
+type PermissionState = Pick<MemberState, "auth" | "lessor" | "mvcc">;
 
 /**
  * A put needs write permission for its key, and read permission if it requests the previous value. With a lease, it
  * also needs write permission for every key of that lease, because those keys expire together.
  */
-export function findPutRefusal(
-  holders: Holders,
+export function checkPutPermission(
+  state: PermissionState,
   identity: Identity | undefined,
   request: PutRequest,
-): Fault | undefined {
+): ErrorDetail | undefined {
   const range = { kind: "key", key: request.key } as const;
   const lease = requestedLease(request.lease);
   return (
-    faultOf(holders.auth.authorize(identity, "write", range)) ??
-    (lease === undefined ? undefined : findLeaseRefusal(holders, identity, lease)) ??
-    (request.prevKv ? faultOf(holders.auth.authorize(identity, "read", range)) : undefined)
+    rejectionOf(state.auth.authorize(identity, "write", range)) ??
+    (lease === undefined ? undefined : checkLeasePermission(state, identity, lease)) ??
+    (request.prevKv ? rejectionOf(state.auth.authorize(identity, "read", range)) : undefined)
   );
 }
 
-export function findDeleteRefusal(
-  { auth }: Pick<Holders, "auth">,
+export function checkDeletePermission(
+  { auth }: Pick<PermissionState, "auth">,
   identity: Identity | undefined,
   request: DeleteRangeRequest,
-): Fault | undefined {
+): ErrorDetail | undefined {
   const range = keyRangeFromWire(request.key, request.rangeEnd);
   return (
-    faultOf(auth.authorize(identity, "write", range)) ??
-    (request.prevKv ? faultOf(auth.authorize(identity, "read", range)) : undefined)
+    rejectionOf(auth.authorize(identity, "write", range)) ??
+    (request.prevKv ? rejectionOf(auth.authorize(identity, "read", range)) : undefined)
   );
 }
 
@@ -43,83 +43,87 @@ export function findDeleteRefusal(
  * Checks the permissions for both branches of a transaction, at every depth. Checking only the chosen branch would
  * reveal something about keys that the user may not read.
  */
-export function findTxnRefusal(
-  holders: Holders,
+export function checkTxnPermission(
+  state: PermissionState,
   identity: Identity | undefined,
   request: TxnRequest,
-): Fault | undefined {
+): ErrorDetail | undefined {
   for (const { key, rangeEnd } of request.compare) {
-    const fault = faultOf(holders.auth.authorize(identity, "read", keyRangeFromWire(key, rangeEnd)));
-    if (fault !== undefined) return fault;
+    const errorDetail = rejectionOf(state.auth.authorize(identity, "read", keyRangeFromWire(key, rangeEnd)));
+    if (errorDetail !== undefined) return errorDetail;
   }
   for (const branch of [request.success, request.failure]) {
     for (const operation of branch) {
-      const fault = findOperationRefusal(holders, identity, operation);
-      if (fault !== undefined) return fault;
+      const errorDetail = checkOperationPermission(state, identity, operation);
+      if (errorDetail !== undefined) return errorDetail;
     }
   }
   return undefined;
 }
 
-function findOperationRefusal(
-  holders: Holders,
+function checkOperationPermission(
+  state: PermissionState,
   identity: Identity | undefined,
   { request }: RequestOp,
-): Fault | undefined {
+): ErrorDetail | undefined {
   switch (request?.kind) {
     case "requestRange": {
       const range = keyRangeFromWire(request.value.key, request.value.rangeEnd);
-      return faultOf(holders.auth.authorize(identity, "read", range));
+      return rejectionOf(state.auth.authorize(identity, "read", range));
     }
     case "requestPut":
-      return findPutRefusal(holders, identity, request.value);
+      return checkPutPermission(state, identity, request.value);
     case "requestDeleteRange":
-      return findDeleteRefusal(holders, identity, request.value);
+      return checkDeletePermission(state, identity, request.value);
     case "requestTxn":
-      return findTxnRefusal(holders, identity, request.value);
+      return checkTxnPermission(state, identity, request.value);
     case undefined:
       return undefined; // it names no key, and is refused as malformed elsewhere
   }
 }
 
 /** Requires write permission for every key that is attached to a lease. An unknown lease has no keys. */
-export function findLeaseRefusal(holders: Holders, identity: Identity | undefined, lease: LeaseId): Fault | undefined {
-  if (holders.auth.authorizeAdmin(identity).kind === "allowed") return undefined;
-  return findLeaseKeysRefusal(holders, identity, "write", lease);
+export function checkLeasePermission(
+  state: PermissionState,
+  identity: Identity | undefined,
+  lease: LeaseId,
+): ErrorDetail | undefined {
+  if (state.auth.authorizeAdmin(identity).kind === "allowed") return undefined;
+  return checkLeaseKeysPermission(state, identity, "write", lease);
 }
 
 /** Looks for a key of the lease in each gap between the user's permissions, so the number of its keys does not matter. */
-export function findLeaseKeysRefusal(
-  { auth, lessor, mvcc }: Holders,
+export function checkLeaseKeysPermission(
+  { auth, lessor, mvcc }: PermissionState,
   identity: Identity | undefined,
-  wanted: "read" | "write",
+  access: "read" | "write",
   lease: LeaseId,
-): Fault | undefined {
+): ErrorDetail | undefined {
   if (!lessor.has(lease)) return undefined;
   for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined; ) {
     const [key] = mvcc.leasedKeys(lease, from);
     if (key === undefined) return undefined;
-    const fault = findKeysRefusal(auth, identity, wanted, [key]);
-    if (fault !== undefined) return fault;
-    from = auth.firstRefusedKey(identity, wanted, key);
+    const errorDetail = checkKeysPermission(auth, identity, access, [key]);
+    if (errorDetail !== undefined) return errorDetail;
+    from = auth.firstRefusedKey(identity, access, key);
   }
   return undefined;
 }
 
 /** May this user read, or write, each of these keys? */
-export function findKeysRefusal(
+export function checkKeysPermission(
   auth: MemberState["auth"],
   identity: Identity | undefined,
-  wanted: "read" | "write",
+  access: "read" | "write",
   keys: Iterable<Uint8Array>,
-): Fault | undefined {
+): ErrorDetail | undefined {
   for (const key of keys) {
-    const fault = faultOf(auth.authorize(identity, wanted, { kind: "key", key }));
-    if (fault !== undefined) return fault;
+    const errorDetail = rejectionOf(auth.authorize(identity, access, { kind: "key", key }));
+    if (errorDetail !== undefined) return errorDetail;
   }
   return undefined;
 }
 
-export function faultOf(decision: Decision): Fault | undefined {
+export function rejectionOf(decision: Decision): ErrorDetail | undefined {
   return decision.kind === "allowed" ? undefined : decision.fault;
 }

@@ -1,7 +1,7 @@
 import type { Revision } from "@quorate/common";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from "@quorate/proto";
 import { requestedRevision } from "../wire/from-wire.js";
-import type { ServerFault } from "../server-fault.js";
+import type { ServerErrorDetail } from "../server-error-detail.js";
 import { findOverlap } from "./txn-overlap.js";
 
 const lastSortOrder = 2;
@@ -20,7 +20,7 @@ export function txnMessagesMax(operationsMax: number): number {
  * Validates a range request, in etcd's order.
  * @returns the first error, or undefined.
  */
-export function checkRange(request: RangeRequest): ServerFault | undefined {
+export function checkRange(request: RangeRequest): ServerErrorDetail | undefined {
   if (request.key.length === 0) return { code: "server/empty-key" };
   const hasKnownSort =
     request.sortOrder >= 0 &&
@@ -31,9 +31,9 @@ export function checkRange(request: RangeRequest): ServerFault | undefined {
 }
 
 /** Validates a streamed range, which supports neither custom sort orders nor revision filters. */
-export function checkRangeStream(request: RangeRequest): ServerFault | undefined {
-  const fault = checkRange(request);
-  if (fault !== undefined) return fault;
+export function checkRangeStream(request: RangeRequest): ServerErrorDetail | undefined {
+  const errorDetail = checkRange(request);
+  if (errorDetail !== undefined) return errorDetail;
   const isDefaultOrder = request.sortOrder === 0 || (request.sortOrder === 1 && request.sortTarget === 0);
   if (!isDefaultOrder) return { code: "server/range-stream-sort" };
   const isFiltered =
@@ -45,36 +45,36 @@ export function checkRangeStream(request: RangeRequest): ServerFault | undefined
 }
 
 /** Validates a put request, in etcd's order. */
-export function checkPut(request: PutRequest): ServerFault | undefined {
+export function checkPut(request: PutRequest): ServerErrorDetail | undefined {
   if (request.key.length === 0) return { code: "server/empty-key" };
   if (request.ignoreValue && request.value.length !== 0) return { code: "server/value-provided" };
   if (request.ignoreLease && request.lease !== 0n) return { code: "server/lease-provided" };
   return undefined;
 }
 
-export function checkDeleteRange(request: DeleteRangeRequest): ServerFault | undefined {
+export function checkDeleteRange(request: DeleteRangeRequest): ServerErrorDetail | undefined {
   return request.key.length === 0 ? { code: "server/empty-key" } : undefined;
 }
 
 /** Validates a transaction at every depth, and then checks each branch for overlapping writes. */
-export function checkTxn(request: TxnRequest, operationsMax: number): ServerFault | undefined {
+export function checkTxn(request: TxnRequest, operationsMax: number): ServerErrorDetail | undefined {
   return checkTxnArguments(request, operationsMax) ?? findOverlap(request.success) ?? findOverlap(request.failure);
 }
 
-function checkTxnArguments(request: TxnRequest, budget: number): ServerFault | undefined {
+function checkTxnArguments(request: TxnRequest, budget: number): ServerErrorDetail | undefined {
   const operations = Math.max(request.compare.length, request.success.length, request.failure.length);
   if (operations > budget) return { code: "server/too-many-operations" };
   for (const compare of request.compare) if (compare.key.length === 0) return { code: "server/empty-key" };
   for (const branch of [request.success, request.failure]) {
     for (const operation of branch) {
-      const fault = checkOperation(operation, budget - operations);
-      if (fault !== undefined) return fault;
+      const errorDetail = checkOperation(operation, budget - operations);
+      if (errorDetail !== undefined) return errorDetail;
     }
   }
   return undefined;
 }
 
-function checkOperation(operation: RequestOp, budget: number): ServerFault | undefined {
+function checkOperation(operation: RequestOp, budget: number): ServerErrorDetail | undefined {
   const request = operation.request;
   switch (request?.kind) {
     case "requestRange":
@@ -112,8 +112,8 @@ export function isSerializable(request: TxnRequest): boolean {
 export function newestRevisionOf(request: TxnRequest): Revision | undefined {
   let newest = 0n;
   for (const branch of [request.success, request.failure]) {
-    for (const { request: asked } of branch) {
-      if (asked?.kind === "requestRange" && asked.value.revision > newest) newest = asked.value.revision;
+    for (const { request: opRequest } of branch) {
+      if (opRequest?.kind === "requestRange" && opRequest.value.revision > newest) newest = opRequest.value.revision;
     }
   }
   return requestedRevision(newest);

@@ -1,12 +1,12 @@
 import type { DeleteRangeRequest, RequestOp } from "@quorate/proto";
-import type { ServerFault } from "../server-fault.js";
+import type { ServerErrorDetail } from "../server-error-detail.js";
 
 /**
  * Keys from `start` up to, not including, `end`, as latin1 text, which is ordered as the bytes are.
  */
 type Span = Readonly<{ start: string; end: string }>;
 /** The keys that one branch puts, and the spans that it deletes. The spans are sorted and disjoint. */
-type Touched = { puts: Set<string>; deletions: readonly Span[] };
+type WriteSet = { puts: Set<string>; deletions: readonly Span[] };
 
 /**
  * Looks for two writes of one branch that touch the same key: no key may be put twice, or be put and lie in a deleted
@@ -17,40 +17,40 @@ type Touched = { puts: Set<string>; deletions: readonly Span[] };
  * spans by binary search.
  * @returns the error "server/duplicate-key", or undefined.
  */
-export function findOverlap(operations: readonly RequestOp[]): ServerFault | undefined {
-  return touchedBy(operations) === undefined ? { code: "server/duplicate-key" } : undefined;
+export function findOverlap(operations: readonly RequestOp[]): ServerErrorDetail | undefined {
+  return writeSetOf(operations) === undefined ? { code: "server/duplicate-key" } : undefined;
 }
 
-function touchedBy(operations: readonly RequestOp[]): Touched | undefined {
-  const touched: Touched = { puts: new Set(), deletions: deletedBy(operations) };
+function writeSetOf(operations: readonly RequestOp[]): WriteSet | undefined {
+  const writeSet: WriteSet = { puts: new Set(), deletions: deletedSpansOf(operations) };
   for (const { request } of operations) {
     if (request?.kind !== "requestTxn") continue;
-    if (!addNested(touched, request.value.success, request.value.failure)) return undefined;
+    if (!addNested(writeSet, request.value.success, request.value.failure)) return undefined;
   }
   for (const { request } of operations) {
     if (request?.kind !== "requestPut") continue;
-    const key = textOf(request.value.key);
-    if (touched.puts.has(key) || isCovered(touched.deletions, key)) return undefined;
-    touched.puts.add(key);
+    const key = toLatin1(request.value.key);
+    if (writeSet.puts.has(key) || isCovered(writeSet.deletions, key)) return undefined;
+    writeSet.puts.add(key);
   }
-  return touched;
+  return writeSet;
 }
 
-function addNested(into: Touched, success: readonly RequestOp[], failure: readonly RequestOp[]): boolean {
-  const first = touchedBy(success);
-  const second = touchedBy(failure);
+function addNested(into: WriteSet, success: readonly RequestOp[], failure: readonly RequestOp[]): boolean {
+  const first = writeSetOf(success);
+  const second = writeSetOf(failure);
   if (first === undefined || second === undefined) return false;
   for (const branch of [first, second]) {
-    if (meets(branch.puts, into.puts)) return false;
+    if (intersects(branch.puts, into.puts)) return false;
     if (into.deletions.length === 0) continue;
     for (const key of branch.puts) if (isCovered(into.deletions, key)) return false;
   }
   into.puts = union(into.puts, union(first.puts, second.puts));
-  into.deletions = joined(into.deletions, joined(first.deletions, second.deletions));
+  into.deletions = mergeSpans(into.deletions, mergeSpans(first.deletions, second.deletions));
   return true;
 }
 
-function deletedBy(operations: readonly RequestOp[]): readonly Span[] {
+function deletedSpansOf(operations: readonly RequestOp[]): readonly Span[] {
   const spans: Span[] = [];
   for (const { request } of operations) {
     if (request?.kind !== "requestDeleteRange") continue;
@@ -58,16 +58,16 @@ function deletedBy(operations: readonly RequestOp[]): readonly Span[] {
     if (span.start < span.end) spans.push(span);
   }
   spans.sort((a, b) => (a.start < b.start ? -1 : a.start > b.start ? 1 : 0));
-  return joined(spans, []);
+  return mergeSpans(spans, []);
 }
 
 function spanOf({ key, rangeEnd }: DeleteRangeRequest): Span {
-  const start = textOf(key);
-  return { start, end: rangeEnd.length === 0 ? `${start}\0` : textOf(rangeEnd) };
+  const start = toLatin1(key);
+  return { start, end: rangeEnd.length === 0 ? `${start}\0` : toLatin1(rangeEnd) };
 }
 
 /** Merges two sorted lists of spans, and coalesces the spans that overlap or touch. */
-function joined(one: readonly Span[], other: readonly Span[]): readonly Span[] {
+function mergeSpans(one: readonly Span[], other: readonly Span[]): readonly Span[] {
   const spans: { start: string; end: string }[] = [];
   let [a, b] = [0, 0];
   while (a < one.length || b < other.length) {
@@ -94,7 +94,7 @@ function isCovered(spans: readonly Span[], key: string): boolean {
   return span !== undefined && key < span.end;
 }
 
-function meets(one: ReadonlySet<string>, other: ReadonlySet<string>): boolean {
+function intersects(one: ReadonlySet<string>, other: ReadonlySet<string>): boolean {
   const [small, large] = one.size < other.size ? [one, other] : [other, one];
   for (const key of small) if (large.has(key)) return true;
   return false;
@@ -107,6 +107,6 @@ function union(one: Set<string>, other: Set<string>): Set<string> {
   return large;
 }
 
-function textOf(key: Uint8Array): string {
+function toLatin1(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1");
 }

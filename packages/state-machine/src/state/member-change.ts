@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { type MemberRecord, memberToJson } from "@quorate/datadir";
 import { memberFromJson } from "@quorate/datadir/internal";
 import type { ConfChange } from "@quorate/raft";
-import type { Fault } from "../public-errors.js";
+import type { ErrorDetail } from "../public-errors.js";
 import type { Membership, WitnessAddress } from "./membership.js";
 
 /** A client's request to change the membership. Its URLs are validated, and sorted as etcd sorts them. */
@@ -21,14 +21,25 @@ export type MemberChange =
   /** Adds or removes the witness. It changes who is a quorum, so Raft must order it among the other changes. */
   | Readonly<{ kind: "witness"; witness: WitnessAddress | undefined }>;
 
-type Context = Readonly<{ isPromote?: boolean; learnersMax?: number; etcd?: string; witness?: WitnessAddress | null }>;
+type ConfChangeContext = Readonly<{
+  isPromote?: boolean;
+  learnersMax?: number;
+  etcd?: string;
+  witness?: WitnessAddress | null;
+}>;
 
 /**
  * A witness change is logged as an update of this member. Raft ignores it, and version 0.5.0 rejects it without
  * stopping.
  */
-const nobody: MemberRecord = { id: 0n as MemberId, name: "", peerURLs: [], clientURLs: [], isLearner: false };
-const nothing = new Uint8Array(0);
+const placeholderMember: MemberRecord = {
+  id: 0n as MemberId,
+  name: "",
+  peerURLs: [],
+  clientURLs: [],
+  isLearner: false,
+};
+const emptyBytes = new Uint8Array(0);
 /** The learner limit of entries that carry none: those of the initial members, and those of older releases. */
 const unbounded = Number.MAX_SAFE_INTEGER;
 
@@ -45,7 +56,7 @@ export function encodeMemberChange(change: MemberChange): ConfChange {
       };
     }
     case "remove":
-      return { version: 1, change: { kind: "remove", member: change.id }, context: nothing };
+      return { version: 1, change: { kind: "remove", member: change.id }, context: emptyBytes };
     case "update": {
       const context = Buffer.from(memberToJson(change.record));
       return { version: 1, change: { kind: "update", member: change.record.id }, context };
@@ -55,8 +66,8 @@ export function encodeMemberChange(change: MemberChange): ConfChange {
       return { version: 1, change: { kind: "add-voter", member: change.id }, context };
     }
     case "witness": {
-      const context = Buffer.from(JSON.stringify({ ...asJson(nobody), witness: change.witness ?? null }));
-      return { version: 1, change: { kind: "update", member: nobody.id }, context };
+      const context = Buffer.from(JSON.stringify({ ...asJson(placeholderMember), witness: change.witness ?? null }));
+      return { version: 1, change: { kind: "update", member: placeholderMember.id }, context };
     }
   }
 }
@@ -69,12 +80,12 @@ export function encodeMemberChange(change: MemberChange): ConfChange {
 export function decodeMemberChanges(change: ConfChange, etcdLearnersMax = 1): readonly MemberChange[] {
   const parts = change.version === 1 ? [change.change] : change.changes;
   const json = Buffer.from(change.context).toString();
-  const read = json === "" ? {} : (JSON.parse(json) as Context);
-  if (read.witness !== undefined) return [{ kind: "witness", witness: read.witness ?? undefined }];
-  const learnersMax = read.learnersMax ?? (read.etcd === undefined ? unbounded : etcdLearnersMax);
+  const parsedContext = json === "" ? {} : (JSON.parse(json) as ConfChangeContext);
+  if (parsedContext.witness !== undefined) return [{ kind: "witness", witness: parsedContext.witness ?? undefined }];
+  const learnersMax = parsedContext.learnersMax ?? (parsedContext.etcd === undefined ? unbounded : etcdLearnersMax);
   return parts.flatMap(({ kind, member }): readonly MemberChange[] => {
     if (kind === "remove") return [{ kind: "remove", id: member }];
-    if (read.isPromote === true) return [{ kind: "promote", id: member }];
+    if (parsedContext.isPromote === true) return [{ kind: "promote", id: member }];
     if (json === "") return [];
     const record = { ...memberFromJson(json), id: member };
     if (kind === "update") return [{ kind: "update", record }];
@@ -92,14 +103,14 @@ function asJson(record: MemberRecord): object {
  * @returns the error, or undefined if the change is valid.
  * @see etcd 3.7.1, RaftCluster.ValidateConfigurationChange.
  */
-export function findMemberFault(membership: Membership, change: MemberChange): Fault | undefined {
-  if (change.kind === "witness") return change.witness === undefined ? undefined : findWitnessFault(membership);
+export function findMemberChangeError(membership: Membership, change: MemberChange): ErrorDetail | undefined {
+  if (change.kind === "witness") return change.witness === undefined ? undefined : findWitnessError(membership);
   const id = "record" in change ? change.record.id : change.id;
   if (membership.isRemoved(id)) return { code: "server/member-removed" };
   const known = membership.get(id);
   switch (change.kind) {
     case "add":
-      return findAddFault(membership, change, known);
+      return findAddError(membership, change, known);
     case "promote":
       if (known === undefined) return { code: "server/member-not-found" };
       return known.isLearner ? undefined : { code: "server/member-not-learner" };
@@ -111,11 +122,11 @@ export function findMemberFault(membership: Membership, change: MemberChange): F
   }
 }
 
-function findAddFault(
+function findAddError(
   membership: Membership,
   { record, learnersMax }: Extract<MemberChange, { kind: "add" }>,
   known: MemberRecord | undefined,
-): Fault | undefined {
+): ErrorDetail | undefined {
   if (known !== undefined) return { code: "server/member-exists" };
   if (isUrlTaken(membership, record)) return { code: "server/peer-url-exists" };
   if (!record.isLearner) return undefined;
@@ -124,7 +135,7 @@ function findAddFault(
 }
 
 /** Why no witness can be added. */
-export function findWitnessFault(membership: Membership): Fault | undefined {
+export function findWitnessError(membership: Membership): ErrorDetail | undefined {
   const code = "server/witness-refused";
   if (membership.witness !== undefined)
     return { code, reason: `the cluster has the witness ${membership.witness.url}; remove that first` };

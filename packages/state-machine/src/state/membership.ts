@@ -35,8 +35,8 @@ export class Membership {
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #removed = new Set<MemberId>();
   #assumed: readonly MemberRecord[];
-  #parting: readonly MemberId[] = [];
-  #expelled: readonly MemberId[] = [];
+  #removedButConnected: readonly MemberId[] = [];
+  #forceRemoved: readonly MemberId[] = [];
   #clusterVersion: string | undefined;
   #downgrade: DowngradeJob | undefined;
   #witness: WitnessAddress | undefined;
@@ -91,11 +91,11 @@ export class Membership {
   /** The members from the log, and the assumed ones that the log has not reached yet. */
   known(): readonly MemberRecord[] {
     const assumed = this.#assumed.filter(({ id }) => !this.#members.has(id) && !this.#removed.has(id));
-    return [...this.list(), ...assumed].filter(({ id }) => !this.#expelled.includes(id));
+    return [...this.list(), ...assumed].filter(({ id }) => !this.#forceRemoved.includes(id));
   }
 
   /** Forgets the assumed members. Call it when the applied log contains the complete membership. */
-  settle(): void {
+  clearAssumed(): void {
     this.#assumed = [];
   }
 
@@ -110,21 +110,21 @@ export class Membership {
   }
 
   /** Sets the removed members to which this member stays connected until they have learned of their removal. */
-  keepInTouch(members: readonly MemberId[]): void {
-    this.#parting = members;
+  keepConnected(members: readonly MemberId[]): void {
+    this.#removedButConnected = members;
   }
 
   /**
    * Sets the members that `--force-new-cluster` removes. They are cut off before their removal is applied, because they
    * may still have a leader whose entries would mix with those of the new cluster.
    */
-  expel(members: readonly MemberId[]): void {
-    this.#expelled = members;
+  forceRemove(members: readonly MemberId[]): void {
+    this.#forceRemoved = members;
   }
 
   /** True for a removed member that this one does not stay connected to. */
-  isGone(id: MemberId): boolean {
-    return this.#expelled.includes(id) || (this.#removed.has(id) && !this.#parting.includes(id));
+  shouldDisconnect(id: MemberId): boolean {
+    return this.#forceRemoved.includes(id) || (this.#removed.has(id) && !this.#removedButConnected.includes(id));
   }
 
   put(writer: MembershipWriter, member: MemberRecord): void {

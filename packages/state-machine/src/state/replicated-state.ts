@@ -4,11 +4,11 @@ import type { MemberRecord } from "@quorate/datadir";
 import type { LeaseSpans, Lessor } from "@quorate/lease";
 import type { Committed, LargeCommit, ReadMemory, WriteOptions } from "@quorate/mvcc";
 import type { MemberStore } from "@quorate/mvcc/internal";
-import type { Fault } from "../public-errors.js";
+import type { ErrorDetail } from "../public-errors.js";
 import { HeaderWriter } from "../wire/message-builder.js";
-import type { ResponseBody } from "../wire/response-writer.js";
+import type { DeferredResponse } from "../wire/response-writer.js";
 import { AlarmTable } from "./alarm-table.js";
-import { Compatibility, type StoredMigration } from "./compatibility.js";
+import { EtcdCompatibility, type StoredMigration } from "./etcd-compatibility.js";
 import { Membership } from "./membership.js";
 import { OperationCounts } from "./operation-counts.js";
 import { restoreAuth } from "./stored-auth.js";
@@ -23,7 +23,7 @@ export type MemberState = Readonly<{
   auth: AuthStore;
   alarms: AlarmTable;
   membership: Membership;
-  compatibility: Compatibility;
+  compatibility: EtcdCompatibility;
   headers: HeaderWriter;
   operations: OperationCounts;
   /** Both are absent without tracing. */
@@ -35,8 +35,8 @@ export type MemberState = Readonly<{
 export type WaivedChecks = Readonly<{ alarms: boolean; permissions: boolean; grantRange: boolean }>;
 
 /** How a migrating member deviates from etcd 3.7.1 for one entry, to keep the same state as the older etcd members. */
-export type EtcdRuling = Readonly<{
-  refusal?: Fault;
+export type EtcdApplyOverrides = Readonly<{
+  rejection?: ErrorDetail;
   waived?: WaivedChecks;
   extraLearners?: number;
   /** Replaces the entry's bytes, which only etcd's decoder accepts. */
@@ -80,23 +80,23 @@ export type ApplyContext = Readonly<{
  * The result of applying an entry: the encoded response and the store's changes, or a rejection, which is the same on
  * every member.
  */
-export type Outcome<Reply = Uint8Array> =
+export type Outcome<ApplyResponse = Uint8Array> =
   | {
       kind: "done";
-      reply: Reply;
+      response: ApplyResponse;
       committed: Committed | LargeCommit | undefined;
       /** The TTL of the lease, if the entry granted one. */
       ttlSeconds?: number;
     }
-  | { kind: "refused"; fault: Fault };
+  | { kind: "refused"; errorDetail: ErrorDetail };
 
 /**
  * A response of unknown size is read afterwards, from the revision before the entry, so that neither
  * its size nor its client has any effect on apply.
  */
-export type KvOutcome = Outcome<Uint8Array | ResponseBody>;
+export type KvOutcome = Outcome<Uint8Array | DeferredResponse>;
 
-export const refuse = (fault: Fault): Outcome => ({ kind: "refused", fault });
+export const reject = (errorDetail: ErrorDetail): Outcome => ({ kind: "refused", errorDetail });
 
 /** The encoded `ResponseHeader`, as field 1 of a response. */
 export function headerAt(state: MemberState, revision: Revision, term: Term): Uint8Array {
@@ -104,28 +104,28 @@ export function headerAt(state: MemberState, revision: Revision, term: Term): Ui
 }
 
 /** The state at startup that does not come from the database. */
-type StartFacts = Readonly<{
+type StartupState = Readonly<{
   /** The members to assume until the log has named them. */
   knownMembers?: readonly MemberRecord[] | undefined;
-  expelled?: readonly MemberId[];
+  forceRemoved?: readonly MemberId[];
   migration?: StoredMigration | undefined;
 }>;
 
 /** Reads the state from the database, and fills the empty `lessor` and `auth`. */
 export function loadState(
   parts: Omit<MemberState, "alarms" | "membership" | "compatibility" | "headers" | "operations">,
-  { knownMembers, expelled = [], migration }: StartFacts = {},
+  { knownMembers, forceRemoved = [], migration }: StartupState = {},
 ): MemberState {
   const { cluster, member, mvcc, lessor, auth } = parts;
   lessor.restore(loadLeases(mvcc));
   restoreAuth(auth, mvcc);
   const membership = new Membership(cluster, mvcc, knownMembers);
-  membership.expel(expelled);
+  membership.forceRemove(forceRemoved);
   return {
     ...parts,
     alarms: new AlarmTable(mvcc),
     membership,
-    compatibility: new Compatibility(membership, mvcc, migration),
+    compatibility: new EtcdCompatibility(membership, mvcc, migration),
     headers: new HeaderWriter(cluster, member),
     operations: new OperationCounts(),
   };

@@ -46,7 +46,7 @@ export function restoreAuth(auth: AuthStore, store: Store): void {
 /** Writes what an entry has changed. */
 export function saveAuth(store: Store, txn: AuthWriter, records: readonly AuthRecord[]): void {
   const save = (bucket: SideTable, name: string, value: Uint8Array | undefined): void => {
-    for (const key of strayKeysOf(store.bucket(bucket), name)) txn.setBucket(bucket, key, undefined);
+    for (const key of nonUtf8KeysOf(store.bucket(bucket), name)) txn.setBucket(bucket, key, undefined);
     txn.setBucket(bucket, nameKey(name), value);
   };
   for (const record of records) {
@@ -111,7 +111,7 @@ function nameOf(key: string): string {
 }
 
 /** The keys that are not UTF-8 and are read as this name. */
-function strayKeysOf(rows: ReadonlyMap<string, Uint8Array>, name: string): string[] {
+function nonUtf8KeysOf(rows: ReadonlyMap<string, Uint8Array>, name: string): string[] {
   if (!name.includes("\ufffd")) return [];
   return [...rows.keys()].filter((key) => key !== nameKey(name) && nameOf(key) === name).sort();
 }

@@ -17,7 +17,7 @@ export function loadLeases(store: { bucket(name: string): ReadonlyMap<string, Ui
 }
 
 /** The write that stores a lease as of the entry that is being applied. */
-export function savedLease(lease: LeaseRecord): Write & { kind: "bucket" } {
+export function saveLeaseWrite(lease: LeaseRecord): Write & { kind: "bucket" } {
   const stored = {
     ID: lease.id,
     TTL: BigInt(lease.ttlSeconds),
@@ -28,13 +28,13 @@ export function savedLease(lease: LeaseRecord): Write & { kind: "bucket" } {
 }
 
 /** The write that removes a lease which has ended. */
-export function removedLease(id: LeaseId): Write {
+export function removeLeaseWrite(id: LeaseId): Write {
   return { kind: "bucket", bucket, key: leaseKey(id), value: undefined };
 }
 
 /** Stores a lease in a transaction. */
 export function saveLease(txn: Pick<WriteTransaction, "setBucket">, lease: LeaseRecord): void {
-  const { key, value } = savedLease(lease);
+  const { key, value } = saveLeaseWrite(lease);
   txn.setBucket(bucket, key, value);
 }
 

@@ -52,7 +52,7 @@ type Utf8Slice = (this: Uint8Array, start: number, end: number) => string;
 const utf8Slice: Utf8Slice = (Buffer.prototype as unknown as { utf8Slice: Utf8Slice }).utf8Slice;
 const slab = new ByteSlab();
 /** The weight of the upper half of a 64-bit integer. */
-export const two32 = 4_294_967_296;
+export const twoPow32 = 4_294_967_296;
 
 /**
  * Pairs an entry with the caller that waits for it: the low 16 bits of the id of the member that
@@ -84,19 +84,19 @@ const wrappingBytesMax = 32;
  * @param room how many bytes on each side of `body` in its buffer may be overwritten.
  * @returns the bytes that a protobuf encoder would produce. Nothing else writes to them.
  */
-export function encodeEntry(field: number, body: Uint8Array, id: RequestId, room = 0): Uint8Array {
-  const idHigh = id.proposer * 65_536 + Math.floor(id.serial / two32);
+export function encodeEntry(field: number, request: Uint8Array, id: RequestId, paddingBytes = 0): Uint8Array {
+  const idHigh = id.proposer * 65_536 + Math.floor(id.serial / twoPow32);
   const idLow = id.serial >>> 0;
   const idLength = varint64Length(idHigh, idLow);
   const tagLength = varintLength(field * 8 + 2);
-  const headLength = tagLength + varintLength(body.length);
-  const length = headLength + body.length + 3 + 1 + idLength;
-  const isInPlace = room >= wrappingBytesMax;
-  const out = isInPlace ? new Uint8Array(body.buffer, body.byteOffset - headLength, length) : slab.take(length);
+  const prefixLength = tagLength + varintLength(request.length);
+  const length = prefixLength + request.length + 3 + 1 + idLength;
+  const isInPlace = paddingBytes >= wrappingBytesMax;
+  const out = isInPlace ? new Uint8Array(request.buffer, request.byteOffset - prefixLength, length) : slab.take(length);
   let at = writeVarint(out, 0, field * 8 + 2);
-  at = writeVarint(out, at, body.length);
-  if (!isInPlace) out.set(body, at);
-  at = writeVarint(out, at + body.length, headerField * 8 + 2);
+  at = writeVarint(out, at, request.length);
+  if (!isInPlace) out.set(request, at);
+  at = writeVarint(out, at + request.length, headerField * 8 + 2);
   out[at++] = 1 + idLength;
   out[at++] = 8;
   at = writeVarint64(out, at, idHigh, idLow);
@@ -120,12 +120,12 @@ export function viewEntry(data: Uint8Array): EntryView {
     authRevision: 0,
   };
   let at = 0;
-  let hasNumbers = false;
+  let hasVarintFields = false;
   while (at < data.length) {
     const tag = readVarint(data, at);
     at += varintLength(tag);
     if (tag % 8 === 0) {
-      hasNumbers = true;
+      hasVarintFields = true;
       while ((data[at++] ?? 0) >= 128);
       continue;
     }
@@ -143,7 +143,7 @@ export function viewEntry(data: Uint8Array): EntryView {
     at += length;
   }
   // etcd logs a v2 request without an envelope. It begins with its ID as a varint field, and has no header.
-  if (hasNumbers && view.serial === 0 && readV2Request(data) !== undefined) {
+  if (hasVarintFields && view.serial === 0 && readV2Request(data) !== undefined) {
     return { ...view, field: EntryField.v2, start: 0, end: data.length };
   }
   return view;
@@ -158,46 +158,46 @@ export function fieldOf(entry: Uint8Array): number {
  * Returns a copy of an entry whose `RequestHeader` also has the user name and the auth revision.
  * @param entry must come from `encodeEntry`, which puts the header last and only the ID in it.
  */
-export function signEntry(entry: Uint8Array, identity: Identity): Uint8Array {
-  const signature = signatureOf(identity);
+export function addIdentity(entry: Uint8Array, identity: Identity): Uint8Array {
+  const encodedIdentity = encodeIdentity(identity);
   let idStart = entry.length - 2;
   while ((entry[idStart] as number) >= 128) idStart--; // skips the continuation bytes of the ID's varint
   const idLength = entry.length - idStart;
-  const length = idLength + signature.length;
-  const more = varintLength(length) - 1;
-  const out = slab.take(entry.length + signature.length + more);
+  const length = idLength + encodedIdentity.length;
+  const extraLengthBytes = varintLength(length) - 1;
+  const out = slab.take(entry.length + encodedIdentity.length + extraLengthBytes);
   out.set(entry);
   const at = writeVarint(out, idStart - 1, length);
-  for (let i = 0; more > 0 && i < idLength; i++) out[at + i] = entry[idStart + i] as number;
-  out.set(signature, at + idLength);
+  for (let i = 0; extraLengthBytes > 0 && i < idLength; i++) out[at + i] = entry[idStart + i] as number;
+  out.set(encodedIdentity, at + idLength);
   return out;
 }
 
 /** Caches the encoding of identities. The same `Identity` object is reused until the auth state changes. */
-const signatures = new WeakMap<Identity, Uint8Array>();
+const encodedIdentities = new WeakMap<Identity, Uint8Array>();
 
-function signatureOf(identity: Identity): Uint8Array {
-  const known = signatures.get(identity);
+function encodeIdentity(identity: Identity): Uint8Array {
+  const known = encodedIdentities.get(identity);
   if (known !== undefined) return known;
   assert(Number.isSafeInteger(identity.revision) && identity.revision >= 0, "an auth revision can be encoded");
   const user = utf8.encode(identity.user);
   const userLength = user.length === 0 ? 0 : 1 + varintLength(user.length) + user.length;
-  const signature = new Uint8Array(userLength + 1 + varintLength(identity.revision));
+  const encodedIdentity = new Uint8Array(userLength + 1 + varintLength(identity.revision));
   if (user.length > 0) {
-    signature[0] = 0x12;
-    signature.set(user, writeVarint(signature, 1, user.length));
+    encodedIdentity[0] = 0x12;
+    encodedIdentity.set(user, writeVarint(encodedIdentity, 1, user.length));
   }
-  signature[userLength] = 0x18;
-  writeVarint(signature, userLength + 1, identity.revision);
-  signatures.set(identity, signature);
-  return signature;
+  encodedIdentity[userLength] = 0x18;
+  writeVarint(encodedIdentity, userLength + 1, identity.revision);
+  encodedIdentities.set(identity, encodedIdentity);
+  return encodedIdentity;
 }
 
 /**
  * The user on whose behalf an entry was proposed.
  * @param view must have an identity: its `authRevision` is not 0.
  */
-export function signerOf(data: Uint8Array, view: EntryView): Identity {
+export function identityOfEntry(data: Uint8Array, view: EntryView): Identity {
   const user = utf8Slice.call(data, view.userStart, view.userEnd);
   return { user, revision: view.authRevision as AuthRevision };
 }
@@ -218,16 +218,16 @@ function readHeader(data: Uint8Array, start: number, end: number, view: EntryVie
     shift += 7;
   }
   view.proposer = high >>> 16;
-  view.serial = (high & 0xffff) * two32 + (low >>> 0);
+  view.serial = (high & 0xffff) * twoPow32 + (low >>> 0);
   // Releases up to 0.3.0 truncated the last varint for a token with a negative revision. Such an entry has no identity.
-  if (at + 1 < end && !endsInIncompleteRevision(data, end)) readSignature(data, at + 1, view);
+  if (at + 1 < end && !endsInIncompleteRevision(data, end)) readIdentity(data, at + 1, view);
 }
 
 function endsInIncompleteRevision(data: Uint8Array, end: number): boolean {
   return data[end - 2] === 0x18 && (data[end - 1] as number) >= 0x80;
 }
 
-function readSignature(data: Uint8Array, start: number, view: EntryView): void {
+function readIdentity(data: Uint8Array, start: number, view: EntryView): void {
   let at = start;
   if (data[at] === 0x12) {
     const length = readVarint(data, at + 1);

@@ -7,12 +7,12 @@ import { EntryField, type RequestId } from "./entry-codec.js";
  * An auth revision that never becomes old. etcd releases disagree about some requests that an auth
  * change has overtaken; with this revision all of them check the current permissions instead.
  */
-export const timelessRevision = (2 ** 48) as AuthRevision;
+export const neverOutdatedAuthRevision = (2 ** 48) as AuthRevision;
 
 /** Dir, PrevValue, PrevIndex and fields 9 to 16 of a v2 request, which etcd writes even when zero. */
 const v2Zeros = Buffer.from("2800320038004800500058006000680070007800800100", "hex");
 
-const wideId = ({ proposer, serial }: RequestId): bigint => (BigInt(proposer) << 48n) | BigInt(serial);
+const requestIdToBigint = ({ proposer, serial }: RequestId): bigint => (BigInt(proposer) << 48n) | BigInt(serial);
 
 /** The v2 request with which a member of etcd 3.4 publishes its name and client URLs. */
 export function encodeV2Attributes(
@@ -26,7 +26,7 @@ export function encodeV2Attributes(
     writer.tag(2 + at, 2);
     writer.bytes(Buffer.from(text));
   });
-  return Buffer.concat([InternalRaftRequest.encode({ ID: wideId(id) }), writer.finish(), v2Zeros]);
+  return Buffer.concat([InternalRaftRequest.encode({ ID: requestIdToBigint(id) }), writer.finish(), v2Zeros]);
 }
 
 /**
@@ -37,7 +37,7 @@ export function encodeMigrationFinish(members: readonly MemberId[], id: RequestI
   const writer = new Writer();
   writer.tag(EntryField.alarm, 2);
   writer.bytes(new Uint8Array(0));
-  InternalRaftRequest.write({ header: { ID: wideId(id), username: "", authRevision: 0n } }, writer);
+  InternalRaftRequest.write({ header: { ID: requestIdToBigint(id), username: "", authRevision: 0n } }, writer);
   writer.tag(EntryField.migrationFinish, 2);
   writer.bytes(MigrationFinish.encode({ members: [...members] }));
   return writer.finish();

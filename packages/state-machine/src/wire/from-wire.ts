@@ -5,7 +5,7 @@ import type { PutRequest, RangeRequest } from "@quorate/proto";
 
 const orders = ["none", "ascend", "descend"] as const;
 const targets = ["key", "version", "create", "mod", "value"] as const;
-const greatest = BigInt(Number.MAX_SAFE_INTEGER);
+const safeIntegerMax = BigInt(Number.MAX_SAFE_INTEGER);
 
 /**
  * Reads a revision a client asks for. Any int64 is legal: zero and below mean "the latest", a huge
@@ -13,7 +13,7 @@ const greatest = BigInt(Number.MAX_SAFE_INTEGER);
  */
 export function requestedRevision(value: bigint): Revision | undefined {
   if (value <= 0n) return undefined;
-  return Number(value > greatest ? greatest : value) as Revision;
+  return Number(value > safeIntegerMax ? safeIntegerMax : value) as Revision;
 }
 
 /** Reads a limit or a revision filter a client sets: zero and below switch it off. */
@@ -25,7 +25,7 @@ export function requestedBound(value: bigint): number | undefined {
  * Converts an int64 revision that is only compared, and clamps it to the safe integers. All values below -1 become -2.
  */
 export function clampedRevision(value: bigint): Revision {
-  return Number(value > greatest ? greatest : value < -2n ? -2n : value) as Revision;
+  return Number(value > safeIntegerMax ? safeIntegerMax : value < -2n ? -2n : value) as Revision;
 }
 
 /** Reads a lease a client names; 0 means none. */
@@ -58,10 +58,10 @@ export function rangeQueryFromWire(request: RangeRequest): RangeQuery {
     sort: sortFromWire(request),
     keysOnly: request.keysOnly,
     countOnly: request.countOnly,
-    minMod: filter(request.minModRevision),
-    maxMod: filter(request.maxModRevision),
-    minCreate: filter(request.minCreateRevision),
-    maxCreate: filter(request.maxCreateRevision),
+    minMod: revisionFilter(request.minModRevision),
+    maxMod: revisionFilter(request.maxModRevision),
+    minCreate: revisionFilter(request.minCreateRevision),
+    maxCreate: revisionFilter(request.maxCreateRevision),
   };
 }
 
@@ -74,8 +74,8 @@ function sortFromWire({ sortOrder, sortTarget }: RangeRequest): RangeQuery["sort
  * A filter of 0 is off. A negative one is on: as a lower bound it lets everything through, as an
  * upper bound nothing.
  */
-function filter(value: bigint): Revision | undefined {
+function revisionFilter(value: bigint): Revision | undefined {
   if (value === 0n) return undefined;
-  const bounded = value > greatest ? greatest : value < -greatest ? -greatest : value;
+  const bounded = value > safeIntegerMax ? safeIntegerMax : value < -safeIntegerMax ? -safeIntegerMax : value;
   return Number(bounded) as Revision;
 }

@@ -3,9 +3,9 @@ import { ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
 
 const slab = new ByteSlab();
 
-const nothing = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 /** The initial capacity is small, because the builders for a transaction's response are many and short-lived. */
-const firstBytes = 96;
+const initialCapacity = 96;
 /** Above this size, copying through a subarray is faster than a loop. */
 const viewBytesMin = 48;
 
@@ -14,7 +14,7 @@ const viewBytesMin = 48;
  * each finishes its message synchronously.
  */
 export class MessageBuilder {
-  #bytes: Uint8Array = nothing;
+  #bytes: Uint8Array = emptyBytes;
   #length = 0;
 
   get length(): number {
@@ -29,7 +29,7 @@ export class MessageBuilder {
     else for (let i = 0; i < this.#length; i++) out[i] = this.#bytes[i] ?? 0;
     this.#length = 0;
     // A reply of many megabytes must not keep its buffer for ever.
-    if (this.#bytes.length > 1_048_576) this.#bytes = nothing;
+    if (this.#bytes.length > 1_048_576) this.#bytes = emptyBytes;
     return out;
   }
 
@@ -51,7 +51,7 @@ export class MessageBuilder {
   }
 
   /** A field of a 64-bit number, signed or not; zero is left out. */
-  wide(field: number, value: bigint): this {
+  int64(field: number, value: bigint): this {
     if (value === 0n) return this;
     this.#reserve(20);
     this.#length = writeVarint(this.#bytes, this.#length, field * 8);
@@ -86,7 +86,7 @@ export class MessageBuilder {
   }
 
   /** Makes the bytes from `at` on a nested message. Field numbers are below 16. */
-  enclose(at: number, field: number): void {
+  wrapInField(at: number, field: number): void {
     const length = this.#length - at;
     const prefixBytes = 1 + varintLength(length);
     this.#reserve(prefixBytes);
@@ -99,7 +99,7 @@ export class MessageBuilder {
   #reserve(more: number): void {
     const needed = this.#length + more;
     if (needed <= this.#bytes.length) return;
-    const grown = slab.take(Math.max(needed, this.#bytes.length * 2, firstBytes));
+    const grown = slab.take(Math.max(needed, this.#bytes.length * 2, initialCapacity));
     if (this.#length > 0) grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
   }
@@ -113,7 +113,7 @@ export class HeaderWriter {
   #header: Uint8Array = new Uint8Array(0);
 
   constructor(cluster: ClusterId, member: MemberId) {
-    this.#ids = new MessageBuilder().wide(1, cluster).wide(2, member).take();
+    this.#ids = new MessageBuilder().int64(1, cluster).int64(2, member).take();
   }
 
   /** The encoded `ResponseHeader`, as field 1 of a response. */
@@ -142,7 +142,7 @@ export class HeaderWriter {
 }
 
 /** Field 1 of a response inside a transaction: a header with nothing but the revision. */
-export function innerHeader(revision: Revision): Uint8Array {
+export function txnOpHeader(revision: Revision): Uint8Array {
   const length = 1 + varintLength(revision); // below 128, and no revision is 0
   const header = slab.take(2 + length);
   header[0] = 10;

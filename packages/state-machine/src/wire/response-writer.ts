@@ -1,18 +1,18 @@
 import { assert, free, giveAway, type SpanContext, type Steps, type Wait } from "@quorate/common";
 import { varintLength } from "@quorate/common/internal";
 import type { RangePiece, Snapshot } from "@quorate/mvcc";
-import type { Fault } from "../public-errors.js";
+import type { ErrorDetail } from "../public-errors.js";
 import { MessageBuilder } from "./message-builder.js";
 
 /** A response that is produced later from a snapshot of the store. Its sender must close the snapshot. */
-export type ResponseBody = Readonly<{
+export type DeferredResponse = Readonly<{
   snapshot: Snapshot;
   /** The number of operations, if this is a transaction. Each holds about 500 bytes until `release`. */
   operations?: number;
   /** Frees the state that the next `write` can recompute. Must not be called during a `write`. */
   release?(): void;
   /** Writes the whole response, identically on each call. An error is returned before anything is written. */
-  write(out: ResponseWriter): Steps<Fault | undefined>;
+  write(out: ResponseWriter): Steps<ErrorDetail | undefined>;
   /** For a transaction: traces the ranges of the next `write` as children of `parent`. */
   traceNext?(parent: SpanContext): void;
 }>;
@@ -29,7 +29,9 @@ const placeholder = new Uint8Array(0);
  * the response. `at` is its offset in the builder. Once the builder has been emptied, `part` is the index of the
  * placeholder for its length prefix.
  */
-type Opened = Readonly<{ field: number; number: number; start: number; at: number }> & { part: number | undefined };
+type OpenMessage = Readonly<{ field: number; number: number; start: number; at: number }> & {
+  part: number | undefined;
+};
 
 /**
  * Writes a response whose size is not known in advance. A nested message begins with its length, so a
@@ -45,19 +47,19 @@ export class ResponseWriter {
   #parts: Uint8Array[] | undefined = [];
   /** The lengths of the nested messages, in the order in which they begin. */
   readonly #lengths: number[];
-  readonly #isMeasured: boolean;
-  readonly #opened: Opened[] = [];
+  readonly #isSecondPass: boolean;
+  readonly #openMessages: OpenMessage[] = [];
   #openedCount = 0;
   #expectedLength = 0;
 
   /** @param measured the writer of the first pass over the same response, which knows the nested lengths. */
-  constructor(measured?: ResponseWriter) {
-    this.#isMeasured = measured !== undefined;
-    this.#lengths = measured === undefined ? [] : measured.#lengths;
+  constructor(firstPass?: ResponseWriter) {
+    this.#isSecondPass = firstPass !== undefined;
+    this.#lengths = firstPass === undefined ? [] : firstPass.#lengths;
   }
 
   /** True while nothing that was written has been dropped. */
-  get isKeeping(): boolean {
+  get isBuffering(): boolean {
     return this.#parts !== undefined;
   }
 
@@ -100,7 +102,7 @@ export class ResponseWriter {
   }
 
   /** Records that the store has encoded as fields. They are not copied. */
-  piece({ bytes, length }: RangePiece): void {
+  chunk({ bytes, length }: RangePiece): void {
     this.length += length;
     if (this.#parts === undefined) return;
     assert(bytes !== undefined, "a response that is kept gets its values");
@@ -118,20 +120,20 @@ export class ResponseWriter {
   /** Begins a nested message, which lasts until `close`. */
   open(field: number): this {
     const number = this.#openedCount++;
-    if (this.#isMeasured) return this.prefix(field, this.#lengths[number] as number);
+    if (this.#isSecondPass) return this.prefix(field, this.#lengths[number] as number);
     this.#lengths.push(0);
-    this.#opened.push({ field, number, start: this.length, at: builder.length, part: undefined });
+    this.#openMessages.push({ field, number, start: this.length, at: builder.length, part: undefined });
     return this;
   }
 
   close(): this {
-    if (this.#isMeasured) return this;
-    const { field, number, part, start, at } = this.#opened.pop() as Opened;
+    if (this.#isSecondPass) return this;
+    const { field, number, part, start, at } = this.#openMessages.pop() as OpenMessage;
     const length = this.length - start;
     this.#lengths[number] = length;
     this.length += 1 + varintLength(length);
     if (this.#parts === undefined) return this;
-    if (part === undefined) builder.enclose(at, field);
+    if (part === undefined) builder.wrapInField(at, field);
     else {
       this.endStep();
       this.#parts[part] = builder.prefix(field, length).take();
@@ -145,13 +147,13 @@ export class ResponseWriter {
     if (parts === undefined) return;
     const bytes = builder.length > 0 ? builder.take() : placeholder;
     // In the second pass each chunk is sent exactly once, so its memory can be freed right afterwards.
-    if (this.#isMeasured) giveAway(bytes);
+    if (this.#isSecondPass) giveAway(bytes);
     let from = 0;
-    for (const opened of this.#opened) {
-      if (opened.part !== undefined) continue;
-      if (opened.at > from) parts.push(bytes.subarray(from, opened.at));
-      opened.part = parts.push(placeholder) - 1;
-      from = opened.at;
+    for (const openMessage of this.#openMessages) {
+      if (openMessage.part !== undefined) continue;
+      if (openMessage.at > from) parts.push(bytes.subarray(from, openMessage.at));
+      openMessage.part = parts.push(placeholder) - 1;
+      from = openMessage.at;
     }
     if (bytes.length > from) parts.push(from === 0 ? bytes : bytes.subarray(from));
   }
@@ -159,14 +161,14 @@ export class ResponseWriter {
   /** What has been written since the last call. */
   take(): Uint8Array[] {
     const parts = this.#parts;
-    assert(parts !== undefined && this.#opened.length === 0, "only bytes that are final are sent");
+    assert(parts !== undefined && this.#openMessages.length === 0, "only bytes that are final are sent");
     this.length = 0;
     this.#parts = [];
     return parts;
   }
 
   /** Drops what has been written, and only measures from here on. */
-  stopKeeping(): void {
+  stopBuffering(): void {
     for (const part of this.#parts ?? []) free(part);
     this.#parts = undefined;
   }

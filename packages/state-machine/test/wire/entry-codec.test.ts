@@ -3,7 +3,7 @@ import type { AuthRevision } from "@quorate/auth";
 import { InternalRaftRequest, PutRequest } from "@quorate/proto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { EntryField, encodeEntry, signEntry, signerOf, viewEntry } from "../../src/wire/entry-codec.js";
+import { EntryField, encodeEntry, addIdentity, identityOfEntry, viewEntry } from "../../src/wire/entry-codec.js";
 
 const serials = fc.oneof(fc.integer({ min: 0, max: 2 ** 48 - 1 }), fc.integer({ min: 0, max: 300 }));
 const members = fc.integer({ min: 0, max: 0xffff });
@@ -103,9 +103,9 @@ describe("signEntry", () => {
       fc.property(name, members, serials, fc.integer({ min: 1 }), (user, proposer, serial, revision) => {
         const put = PutRequest.create({ key: new Uint8Array([1]) });
         const identity = { user, revision: revision as AuthRevision };
-        const signed = signEntry(encodeEntry(EntryField.put, PutRequest.encode(put), { proposer, serial }), identity);
+        const signed = addIdentity(encodeEntry(EntryField.put, PutRequest.encode(put), { proposer, serial }), identity);
         const view = viewEntry(signed);
-        expect([view.proposer, view.serial, signerOf(signed, view)]).toEqual([proposer, serial, identity]);
+        expect([view.proposer, view.serial, identityOfEntry(signed, view)]).toEqual([proposer, serial, identity]);
         const header = {
           ID: (BigInt(proposer) << 48n) | BigInt(serial),
           username: user,

@@ -9,7 +9,7 @@ describe("MessageBuilder", () => {
     const check = (value: bigint): void => {
       const ID = BigInt.asIntN(64, value);
       const expected = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ ID }));
-      expect([...new MessageBuilder().wide(2, value).take()]).toEqual([...expected]);
+      expect([...new MessageBuilder().int64(2, value).take()]).toEqual([...expected]);
     };
     for (const value of edges) check(value);
     fc.assert(fc.property(fc.bigInt(-(2n ** 63n), 2n ** 64n - 1n), check));

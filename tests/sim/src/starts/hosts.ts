@@ -220,7 +220,7 @@ export class Hosts implements AsyncDisposable {
     const log = (message: string, fields = {}): void => void this.lines.push({ host, message, fields });
     const process = await SimMember.open(world, { ...options, ...host.options }, witness, {
       network: undefined,
-      connect: ({ member }, state) => connect(member, (other) => state.membership.isGone(other)),
+      connect: ({ member }, state) => connect(member, (other) => state.membership.shouldDisconnect(other)),
       connectForRepair: ({ member }) =>
         this.#calledByAll(
           host,

@@ -1,8 +1,8 @@
-import { type Fault, publicError } from "@quorate/state-machine";
+import { type ErrorDetail, publicError } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
 import type { Front } from "./front.js";
 
-function fail(call: StreamCall, fault: Fault): void {
+function fail(call: StreamCall, fault: ErrorDetail): void {
   const { status, message } = publicError(fault);
   call.fail({ code: status, message });
 }

@@ -1,7 +1,7 @@
 import { type Clock, IdMap, type Logger, type Tracer } from "@quorate/common";
 import type { RangeQuery } from "@quorate/mvcc";
 import { type MessageCodec, ProtoError, tooManyMessages } from "@quorate/proto";
-import { type Fault, publicError } from "@quorate/state-machine";
+import { type ErrorDetail, publicError } from "@quorate/state-machine";
 import { Code, type UnaryCall } from "@quorate/transport";
 import {
   type Caller,
@@ -38,7 +38,7 @@ type LargeAsker = Asker & PiecewiseCall & Pick<UnaryCall, "end">;
 /** Receives the messages of a server-streaming call from the core. */
 export interface ChunkReader {
   chunk(parts: readonly Uint8Array[], last: boolean): void;
-  fail(fault: Fault): void;
+  fail(fault: ErrorDetail): void;
 }
 
 /** Receives the responses of a watch stream from the core. */
@@ -46,7 +46,7 @@ export interface WatchReader {
   /** Delivers a complete message or, if `restBytes` is defined, the next chunk of one. */
   message(parts: readonly Uint8Array[], restBytes: number | undefined): void;
   /** Ends the stream with an error. */
-  end(fault: Fault): void;
+  end(fault: ErrorDetail): void;
 }
 
 /** The read of a health probe: a single key that is unlikely to exist. */
@@ -90,7 +90,7 @@ export class Front {
   readonly #largeReplies: LargeReplies;
   readonly #chunkReaders = new IdMap<ChunkReader>();
   readonly #watchReaders = new Map<number, WatchReader>();
-  readonly #streams = new Set<{ end(fault: Fault): void }>();
+  readonly #streams = new Set<{ end(fault: ErrorDetail): void }>();
   readonly #deadlines: CallDeadlines;
   #state = firstState;
 
@@ -233,7 +233,7 @@ export class Front {
   }
 
   /** Fails a call with the public gRPC status of an error. */
-  fail(call: Asker, fault: Fault): void {
+  fail(call: Asker, fault: ErrorDetail): void {
     const { status, message } = publicError(fault);
     if (!this.recorder.isAsked(call)) {
       this.recorder.refusing(call, message);
@@ -276,11 +276,11 @@ export class Front {
   }
 
   /** Registers a stream that has to be ended when the member stops. */
-  joinStreams(stream: { end(fault: Fault): void }): void {
+  joinStreams(stream: { end(fault: ErrorDetail): void }): void {
     this.#streams.add(stream);
   }
 
-  leaveStreams(stream: { end(fault: Fault): void }): void {
+  leaveStreams(stream: { end(fault: ErrorDetail): void }): void {
     this.#streams.delete(stream);
   }
 
@@ -346,7 +346,7 @@ export class Front {
     reader?.chunk(parts, last);
   }
 
-  #fail(serial: number, fault: Fault): void {
+  #fail(serial: number, fault: ErrorDetail): void {
     const call = this.#calls.get(serial);
     if (call !== undefined) {
       this.#calls.delete(serial);

@@ -20,13 +20,13 @@ import {
   checkTxn,
   encodeEntry,
   EntryField,
-  type Fault,
+  type ErrorDetail,
   isReadOnly,
   isSerializable,
   newestRevisionOf,
   putCost,
   rangeQueryFromWire,
-  type ServerFault,
+  type ServerErrorDetail,
   txnCost,
   txnMessagesMax,
 } from "@quorate/state-machine";
@@ -97,7 +97,7 @@ function deleteRange(front: Front, call: UnaryCall, message: Uint8Array): void {
 function txn(front: Front, call: UnaryCall, message: Uint8Array): void {
   const request = decodeRequest(call, TxnRequest, message, txnMessagesMax(front.limits.txnOperationsMax));
   if (request === undefined) return;
-  const fault: ServerFault | undefined =
+  const fault: ServerErrorDetail | undefined =
     findQuotaFault(front, txnCost(request)) ?? checkTxn(request, front.limits.txnOperationsMax);
   if (fault !== undefined) return front.fail(call, fault);
   if (!isReadOnly(request))
@@ -148,7 +148,7 @@ export function propose(
   const entry = encodeEntry(field, body, { proposer: front.ids.proposer, serial }, room);
   // With authentication enabled, its errors take precedence, so the core checks the size after the credentials.
   if (entry.length > front.limits.requestBytesMax && !front.state.needsCallers)
-    return front.fail(call, { code: "server/request-too-large" } satisfies Fault);
+    return front.fail(call, { code: "server/request-too-large" } satisfies ErrorDetail);
   front.expectAs(serial, call);
   const trace = call.span?.spanContext();
   const caller = callerOf(front, call);
@@ -165,7 +165,7 @@ function ask(front: Front, call: UnaryCall, question: ToCore): void {
  * Rejects a write for which memory, disk space or the quota is lacking, and raises the NOSPACE alarm for the quota. A
  * request that adds no data always passes.
  */
-export function findQuotaFault(front: Front, cost: number): ServerFault | undefined {
+export function findQuotaFault(front: Front, cost: number): ServerErrorDetail | undefined {
   const { databaseBytes, quotaBytes, hasRoom } = front.state;
   if (cost > 0 && !front.state.hasMemory) return { code: "server/too-many-requests" };
   // A full disk affects only this member, so it does not raise the cluster-wide alarm.

@@ -7,7 +7,7 @@ import {
   LeaseRevokeRequest,
   LeaseTimeToLiveRequest,
 } from "@quorate/proto";
-import { EntryField, type Fault, leaseGrantCost } from "@quorate/state-machine";
+import { EntryField, type ErrorDetail, leaseGrantCost } from "@quorate/state-machine";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
 import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
@@ -67,7 +67,7 @@ const askedMax = 64;
 type Renewal = {
   readonly serial: number;
   readonly span: Span | undefined;
-  outcome: { parts: readonly Uint8Array[] } | { fault: Fault } | undefined;
+  outcome: { parts: readonly Uint8Array[] } | { fault: ErrorDetail } | undefined;
 };
 
 /**
@@ -97,7 +97,7 @@ class KeepAliveStream {
   }
 
   /** Ends the stream with an error, because the member stops or moves it. */
-  end(fault: Fault): void {
+  end(fault: ErrorDetail): void {
     if (!this.#call.isOver) streamChunks.fail(this.#call, fault);
     this.#leave();
   }

@@ -1,5 +1,5 @@
 import { WatchRequest } from "@quorate/proto";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
 import { watchStreamBytesMin } from "../../core/contract/core-options.js";
 import { callerOf, logsInForEachStream } from "./caller.js";
@@ -46,7 +46,7 @@ class WatchStream {
         },
       },
     );
-    const end = (fault: Fault): void => {
+    const end = (fault: ErrorDetail): void => {
       front.closeWatch(this.#stream);
       streamChunks.fail(call, fault);
     };

@@ -2,7 +2,7 @@ import { AssertionError, type Clock, type Logger } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import { Mirror, type MirrorPlace, MvccError } from "@quorate/mvcc";
 import { recordsNeeded } from "@quorate/mvcc/internal";
-import { encodeRangeReply, lengthOf } from "@quorate/state-machine";
+import { encodeRangeResponse, lengthOf } from "@quorate/state-machine";
 import type { FromCore, ToCore } from "../../core/contract/core-link.js";
 import { isSampled } from "../../core/tracing/sampled.js";
 import { ReadDemand } from "./read-demand.js";
@@ -210,7 +210,7 @@ export class OwnReads {
     if (scansAll || mirror.isLargerThan(query, rangeBytesMax)) return undefined;
     let parts: Uint8Array[];
     try {
-      parts = encodeRangeReply(
+      parts = encodeRangeResponse(
         header,
         mirror.range(query.range.kind === "key" ? query : { ...query, bytesMax: rangeBytesMax }),
       );

@@ -5,15 +5,15 @@ import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, TxnRequest } fro
 import {
   checkPermission,
   EntryField,
-  type Fault,
-  faultOf,
+  type ErrorDetail,
+  rejectionOf,
   fieldOf,
-  findKeysRefusal,
-  findLeaseKeysRefusal,
-  findLeaseRefusal,
-  findTxnRefusal,
+  checkKeysPermission,
+  checkLeaseKeysPermission,
+  checkLeasePermission,
+  checkTxnPermission,
   type MemberState,
-  signEntry,
+  addIdentity,
   viewEntry,
 } from "@quorate/state-machine";
 import type { Caller, ClientQuestion, ToCore } from "../contract/core-link.js";
@@ -21,7 +21,7 @@ import type { Permission } from "../contract/rpc.js";
 import { ifSampled } from "../tracing/sampled.js";
 
 /** The caller's identity, which is undefined without credentials, or the error of an invalid token. */
-export type Identified = { readonly identity: Identity | undefined } | { readonly fault: Fault };
+export type Identified = { readonly identity: Identity | undefined } | { readonly fault: ErrorDetail };
 
 const invalidToken: Identified = { fault: { code: "auth/invalid-token" } };
 const anonymous: Identified = { identity: undefined };
@@ -77,7 +77,7 @@ export class Access {
   }
 
   /** Returns the error for a request that is not permitted. Call it only while `isEnabled`. */
-  findRefusal(question: ClientQuestion): Fault | undefined {
+  findRefusal(question: ClientQuestion): ErrorDetail | undefined {
     const { caller } = question;
     if (caller.isMember) return undefined;
     const trace = ifSampled(question.trace);
@@ -88,25 +88,27 @@ export class Access {
   }
 
   /** Checks a write, and adds the caller's identity to its entry. Call it only while `isEnabled`. */
-  sign(entry: Uint8Array, caller: Caller, trace?: SpanContext): { entry: Uint8Array } | { fault: Fault } {
+  sign(entry: Uint8Array, caller: Caller, trace?: SpanContext): { entry: Uint8Array } | { fault: ErrorDetail } {
     const identified = this.identify(caller, ifSampled(trace));
     if ("fault" in identified) return identified;
     const { identity } = identified;
     const fault = this.#findEntryRefusal(identity, entry, ifSampled(trace));
     if (fault !== undefined) return { fault };
-    return { entry: identity === undefined ? entry : signEntry(entry, identity) };
+    return { entry: identity === undefined ? entry : addIdentity(entry, identity) };
   }
 
   /**
    * Returns a function that repeats the check of a request, if users, roles or permissions have changed since now.
    * @returns undefined if apply checks all that the request needs.
    */
-  laterCheck(request: ClientQuestion | Extract<ToCore, { kind: "propose" }>): (() => Fault | undefined) | undefined {
+  laterCheck(
+    request: ClientQuestion | Extract<ToCore, { kind: "propose" }>,
+  ): (() => ErrorDetail | undefined) | undefined {
     if (request.kind === "propose" && neededFor(request.entry) === undefined) return undefined;
     return this.#afterChange(request);
   }
 
-  #afterChange(request: ClientQuestion | Extract<ToCore, { kind: "propose" }>): () => Fault | undefined {
+  #afterChange(request: ClientQuestion | Extract<ToCore, { kind: "propose" }>): () => ErrorDetail | undefined {
     const admittedAt = this.isEnabled ? this.revision : undefined;
     return () => {
       if (!this.isEnabled || this.revision === admittedAt) return undefined;
@@ -119,16 +121,16 @@ export class Access {
   }
 
   /** Checks that the caller may read these keys, in a response that another member has built. */
-  findKeysRefusal(caller: Caller, keys: Iterable<Uint8Array>): Steps<Fault | undefined> {
+  findKeysRefusal(caller: Caller, keys: Iterable<Uint8Array>): Steps<ErrorDetail | undefined> {
     return this.#checkEach(caller, keys, 2048, (identity, key) =>
-      findKeysRefusal(this.#state.auth, identity, "read", [key]),
+      checkKeysPermission(this.#state.auth, identity, "read", [key]),
     );
   }
 
   /** May this caller read all keys of these leases? */
-  findLeasesRefusal(caller: Caller, leases: Iterable<LeaseId>): Steps<Fault | undefined> {
+  findLeasesRefusal(caller: Caller, leases: Iterable<LeaseId>): Steps<ErrorDetail | undefined> {
     return this.#checkEach(caller, leases, 32, (identity, lease) =>
-      findLeaseKeysRefusal(this.#state, identity, "read", lease),
+      checkLeaseKeysPermission(this.#state, identity, "read", lease),
     );
   }
 
@@ -137,8 +139,8 @@ export class Access {
     caller: Caller,
     items: Iterable<Item>,
     stepItems: number,
-    check: (identity: Identity | undefined, item: Item) => Fault | undefined,
-  ): Steps<Fault | undefined> {
+    check: (identity: Identity | undefined, item: Item) => ErrorDetail | undefined,
+  ): Steps<ErrorDetail | undefined> {
     if (!this.isEnabled) return undefined;
     const identified = this.identify(caller);
     if ("fault" in identified) return identified.fault;
@@ -157,33 +159,39 @@ export class Access {
     return authSpans === undefined ? auth.identify(token) : authSpans.identify(trace, () => auth.identify(token));
   }
 
-  #findRefusalTraced(identity: Identity | undefined, question: ClientQuestion, trace: SpanContext): Fault | undefined {
+  #findRefusalTraced(
+    identity: Identity | undefined,
+    question: ClientQuestion,
+    trace: SpanContext,
+  ): ErrorDetail | undefined {
     return checkPermission(this.#state, { identity, trace }, () => this.#findRefusalOf(identity, question), question);
   }
 
-  #findRefusalOf(identity: Identity | undefined, question: ClientQuestion): Fault | undefined {
+  #findRefusalOf(identity: Identity | undefined, question: ClientQuestion): ErrorDetail | undefined {
     const { auth } = this.#state;
     switch (question.kind) {
       case "range":
       case "range-stream":
-        return faultOf(auth.authorize(identity, "read", question.query.range));
+        return rejectionOf(auth.authorize(identity, "read", question.query.range));
       case "read-txn":
         // As in etcd, an outdated token is rejected even if the transaction names no key.
         if (identity !== undefined && identity.revision < auth.revision) return { code: "auth/old-revision" };
-        return findTxnRefusal(this.#state, identity, TxnRequest.decode(question.request));
+        return checkTxnPermission(this.#state, identity, TxnRequest.decode(question.request));
       case "lease-renew":
-        return faultOf(auth.authorizeAnyUser(identity)) ?? findLeaseRefusal(this.#state, identity, question.lease);
+        return (
+          rejectionOf(auth.authorizeAnyUser(identity)) ?? checkLeasePermission(this.#state, identity, question.lease)
+        );
       case "lease-list": // each lease is checked as it is listed
       case "lease-time-to-live": // its keys are looked at in the answer, which may come from another member
       case "member-list":
-        return faultOf(auth.authorizeAnyUser(identity));
+        return rejectionOf(auth.authorizeAnyUser(identity));
       case "rpc":
         return findRoleRefusal(this.#state, identity, this.#permissionOf(question.path));
       case "downgrade":
       case "move-leader":
       case "member-change":
       case "set-password":
-        return faultOf(auth.authorizeAdmin(identity));
+        return rejectionOf(auth.authorizeAdmin(identity));
       default:
         return assertNever(question, "question of a client");
     }
@@ -197,7 +205,7 @@ export class Access {
     identity: Identity | undefined,
     entry: Uint8Array,
     trace: SpanContext | undefined,
-  ): Fault | undefined {
+  ): ErrorDetail | undefined {
     const needed = neededFor(entry);
     return needed && checkPermission(this.#state, { identity, trace }, findRoleRefusal, needed);
   }
@@ -208,7 +216,7 @@ function findRoleRefusal(
   identity: Identity | undefined,
   needed: "admin" | "user",
 ) {
-  return faultOf(needed === "admin" ? auth.authorizeAdmin(identity) : auth.authorizeAnyUser(identity));
+  return rejectionOf(needed === "admin" ? auth.authorizeAdmin(identity) : auth.authorizeAnyUser(identity));
 }
 
 function neededFor(entry: Uint8Array): "admin" | "user" | undefined {

@@ -1,7 +1,7 @@
 import type { Identity } from "@quorate/auth";
 import type { SpanContext } from "@quorate/common";
 import type { KeyRange } from "@quorate/mvcc";
-import { checkPermission, type Fault, faultOf, type MemberState, publicError } from "@quorate/state-machine";
+import { checkPermission, type ErrorDetail, rejectionOf, type MemberState, publicError } from "@quorate/state-machine";
 import { Code } from "@quorate/transport";
 import type { Caller } from "../contract/core-link.js";
 import { ifSampled } from "../tracing/sampled.js";
@@ -101,17 +101,17 @@ export class WatchAccess {
       const watcher = this.findWatcher(caller, range);
       return "refusal" in watcher ? watcher.refusal : undefined;
     }
-    const fault = faultOf(this.#auth.authorize({ user, revision: this.#auth.revision }, "read", range));
+    const fault = rejectionOf(this.#auth.authorize({ user, revision: this.#auth.revision }, "read", range));
     return fault === undefined ? undefined : reasonOf(fault);
   }
 }
 
-function findReadRefusal({ auth }: State, identity: Identity | undefined, range: KeyRange): Fault | undefined {
-  return faultOf(auth.authorize(identity, "read", range));
+function findReadRefusal({ auth }: State, identity: Identity | undefined, range: KeyRange): ErrorDetail | undefined {
+  return rejectionOf(auth.authorize(identity, "read", range));
 }
 
 /** Formats an error as Go's gRPC library does, because etcd puts that text into `cancel_reason`. */
-function reasonOf(fault: Fault): string {
+function reasonOf(fault: ErrorDetail): string {
   const { status, message } = publicError(fault);
   const name = Object.entries(Code).find(([, code]) => code === status)?.[0];
   return `rpc error: code = ${name} desc = ${message}`;

@@ -10,14 +10,14 @@ import {
   applyRequest,
   EntryField,
   type EntryView,
-  type EtcdRuling,
-  type Fault,
+  type EtcdApplyOverrides,
+  type ErrorDetail,
   isAuthField,
   type KvOutcome,
   type MemberState,
   putOverheadBytes,
-  refuse,
-  signerOf,
+  reject,
+  identityOfEntry,
   viewEntry,
 } from "@quorate/state-machine";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
@@ -62,7 +62,7 @@ type Applying = Readonly<{
   isOverQuota: boolean;
 }>;
 
-type Answer = Readonly<{ reply: Uint8Array } | { fault: Fault }>;
+type Answer = Readonly<{ reply: Uint8Array } | { fault: ErrorDetail }>;
 
 /** The request types whose size counts against the quota. */
 const costly: ReadonlySet<number> = new Set([EntryField.put, EntryField.txn, EntryField.leaseGrant]);
@@ -198,7 +198,7 @@ export class Applier {
     return undefined;
   }
 
-  #applyConfChange(entry: Entry, ruling: EtcdRuling | undefined): void {
+  #applyConfChange(entry: Entry, ruling: EtcdApplyOverrides | undefined): void {
     const { index, term } = entry;
     const { state, raft, ids, availability, peers, changeMembers, leaveCluster } = this.#parts;
     const { change, id } = readConfChange(decodeConfChange(entry.kind, entry.data));
@@ -207,7 +207,7 @@ export class Applier {
     const context = { index, term, nowMs, isAwaited, identity: undefined, isReplay: false };
     const span = this.#parts.spans.applying(index, isAwaited ? id.serial : undefined);
     const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax, ruling);
-    span?.end(outcome.kind === "refused" ? { fault: outcome.fault.code } : { committed: undefined });
+    span?.end(outcome.kind === "refused" ? { fault: outcome.errorDetail.code } : { committed: undefined });
     availability.membersChanged();
     this.#parts.claims.membersChanged();
     peers.membersChanged();
@@ -215,14 +215,14 @@ export class Applier {
     leaveCluster.membersChanged();
   }
 
-  #applyRequest(entry: Entry, ruling: EtcdRuling | undefined, nowMs: number): WaitingSteps<void> | undefined {
+  #applyRequest(entry: Entry, ruling: EtcdApplyOverrides | undefined, nowMs: number): WaitingSteps<void> | undefined {
     const { state, ids, spans, responses } = this.#parts;
     const { index, term } = entry;
     const view = viewEntry(entry.data);
     const isAwaited = ids.mayBeAwaited(view);
     const isOverQuota = costly.has(view.field) && this.#isOverQuota(view.end - view.start);
     const span = spans.applying(index, isAwaited ? view.serial : undefined);
-    const identity = view.authRevision === 0 ? undefined : signerOf(entry.data, view);
+    const identity = view.authRevision === 0 ? undefined : identityOfEntry(entry.data, view);
     const isReplay = index <= this.#lastOfStart;
     const trace = span?.context;
     const memory = responses.memory.forWrites;
@@ -234,8 +234,8 @@ export class Applier {
     if (view.field === EntryField.compaction) {
       this.#parts.watches.compacting(CompactionRequest.decode(entry.data, view.start, view.end));
     }
-    const refusal = ruling?.refusal;
-    const outcome = refusal === undefined ? applyRequest(state, entry.data, view, context) : refuse(refusal);
+    const refusal = ruling?.rejection;
+    const outcome = refusal === undefined ? applyRequest(state, entry.data, view, context) : reject(refusal);
     const first = "kind" in outcome ? { done: true as const, value: outcome } : outcome.next();
     if (first.done !== true) return this.#goOn(applying, outcome as WaitingSteps<KvOutcome>, first.value);
     this.#finish(applying, first.value);
@@ -261,7 +261,7 @@ export class Applier {
       else if (error.fault.code !== "mvcc/closed") this.#ports.fatal(error);
       yield () => {};
     } finally {
-      steps.return(refuse({ code: "server/stopped" }));
+      steps.return(reject({ code: "server/stopped" }));
     }
   }
 
@@ -294,8 +294,8 @@ export class Applier {
     if (tookMs > this.#options.limits.slowApplyMs) this.#warnSlow(view, tookMs, span?.context.traceId);
     if (outcome.kind === "refused") {
       state.mvcc.markApplied({ index, term });
-      span?.end({ fault: outcome.fault.code });
-      if (isAwaited) this.#answer(view, entry.data, { fault: outcome.fault });
+      span?.end({ fault: outcome.errorDetail.code });
+      if (isAwaited) this.#answer(view, entry.data, { fault: outcome.errorDetail });
       return;
     }
     const { committed, ttlSeconds } = outcome;
@@ -319,7 +319,7 @@ export class Applier {
       spaceAlarm.applied();
     }
     if (!isAwaited) return;
-    const { reply } = outcome;
+    const { response: reply } = outcome;
     if (isOverQuota) {
       if (!(reply instanceof Uint8Array)) reply.snapshot.close();
       spaceAlarm.raise();

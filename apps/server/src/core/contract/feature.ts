@@ -3,7 +3,7 @@
 import type { MemberId, Wait } from "@quorate/common";
 import type { OriginChecker } from "@quorate/common/internal";
 import type { Entry } from "@quorate/raft";
-import type { ApplyContext, EntryView, EtcdRuling } from "@quorate/state-machine";
+import type { ApplyContext, EntryView, EtcdApplyOverrides } from "@quorate/state-machine";
 import type { ToCore } from "./core-link.js";
 import type { Routes } from "./rpc.js";
 
@@ -35,7 +35,7 @@ export interface LogGuard {
   /** @returns the message to process, or undefined if the guard has already responded. */
   admit(message: ToCore): ToCore | undefined;
   delayOf(entry: Entry): Wait | undefined;
-  examine(entry: Entry): EtcdRuling | undefined;
+  examine(entry: Entry): EtcdApplyOverrides | undefined;
   snapshotDelivered(to: MemberId): void;
 }
 

@@ -1,6 +1,6 @@
 import type { Clock, LogIndex, Timer } from "@quorate/common";
 import type { EntryId } from "@quorate/mvcc";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 
 type Wait = { readonly index: LogIndex; readonly timer: Timer; run(isApplied: boolean): void };
 
@@ -20,7 +20,7 @@ export class Progress {
    * Set once corruption keeps this member from applying entries. It still stores them, and votes. `refusesReads` means
    * that the state applied so far cannot be trusted either.
    */
-  halt: Readonly<{ fault: Fault; refusesReads: boolean }> | undefined;
+  halt: Readonly<{ fault: ErrorDetail; refusesReads: boolean }> | undefined;
   /** A halted member has filled its memory with entries and dropped one, so it no longer contributes to a quorum. */
   isHaltedAndFull = false;
   readonly #clock: Clock;

@@ -1,5 +1,5 @@
 import { IdMap } from "@quorate/common";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { FromCore } from "./core-link.js";
 
 /** The component that is processing a request. It receives the request's cancellation, flow control and timeout. */
@@ -23,7 +23,7 @@ export interface RequestOwner {
  */
 export class Requests {
   readonly #owners = new IdMap<RequestOwner>();
-  readonly #permissionChecks = new IdMap<() => Fault | undefined>();
+  readonly #permissionChecks = new IdMap<() => ErrorDetail | undefined>();
   readonly #emit: (message: FromCore) => void;
 
   constructor(emit: (message: FromCore) => void) {
@@ -41,7 +41,7 @@ export class Requests {
   }
 
   /** Keeps the permission check of an admitted request until it ends, because apply will not repeat that check. */
-  keepPermissionCheck(serial: number, check: () => Fault | undefined): void {
+  keepPermissionCheck(serial: number, check: () => ErrorDetail | undefined): void {
     this.#permissionChecks.set(serial, check);
   }
 
@@ -50,7 +50,7 @@ export class Requests {
   }
 
   /** To be called after a request has waited, before it has any effect. @returns why it is no longer permitted. */
-  recheckPermission(serial: number): Fault | undefined {
+  recheckPermission(serial: number): ErrorDetail | undefined {
     return this.#permissionChecks.get(serial)?.();
   }
 
@@ -81,7 +81,7 @@ export class Requests {
     this.#emit({ kind: "piece", serial, parts, restBytes });
   }
 
-  fail(serial: number, fault: Fault): void {
+  fail(serial: number, fault: ErrorDetail): void {
     this.#end(serial);
     this.#emit({ kind: "fail", serial, fault });
   }

@@ -1,7 +1,7 @@
 import type { SpanContext } from "@quorate/common";
 import type { Caller } from "./core-link.js";
 import type { MessageCodec } from "@quorate/proto";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { AnswerHeaders } from "./answer-headers.js";
 import type { Requests } from "./requests.js";
 
@@ -59,7 +59,7 @@ export function routesOf<Declared extends Rpcs>(
 }
 
 /** A response without its header, or an error. */
-export type Told<T> = { readonly answer: T } | { readonly fault: Fault };
+export type Told<T> = { readonly answer: T } | { readonly fault: ErrorDetail };
 
 /** A handler that sends the result of `work`, after the usual header. `work` must not reject. */
 export function responding<Request, Response>(

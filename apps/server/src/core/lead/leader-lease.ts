@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/common";
 import type { RaftNode, ReadState } from "@quorate/raft";
-import type { Compatibility } from "@quorate/state-machine";
+import type { EtcdCompatibility } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";
 import { electionTimeoutMs, type RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
@@ -12,7 +12,7 @@ import type { Inbox } from "../contract/inbox.js";
 const transferElections = 60;
 
 type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
-type Policy = Pick<Compatibility, "mayReuseLeaderConfirmation">;
+type Policy = Pick<EtcdCompatibility, "mayReuseLeaderConfirmation">;
 type Waiter = (isConfirmed: boolean) => void;
 /** One ReadIndex request. Raft returns the same `context` object with its response. */
 type Round = Readonly<{ context: Uint8Array; askedAtMs: number; waiters: readonly Waiter[] }>;

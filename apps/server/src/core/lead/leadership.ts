@@ -1,7 +1,7 @@
 import { assert, type Clock, type Logger, type MemberId, type PeerNetwork, type Timer } from "@quorate/common";
 import { formatGoDuration, formatId } from "@quorate/common/internal";
 import type { RaftNode, SoftState } from "@quorate/raft";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import { type CoreObserver, type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
@@ -24,7 +24,7 @@ type LeadershipPorts = Readonly<{
 }>;
 type LeadershipOptions = Readonly<{ raft: RaftOptions; limits: Limits }>;
 /** A leadership transfer in progress. */
-type Move = { readonly to: MemberId; readonly startMs: number; readonly timer: Timer; tell(fault?: Fault): void };
+type Move = { readonly to: MemberId; readonly startMs: number; readonly timer: Timer; tell(fault?: ErrorDetail): void };
 
 /** Tracks and logs the current leader, and transfers the leadership to another member. */
 export class Leadership {
@@ -73,7 +73,7 @@ export class Leadership {
   }
 
   /** Chooses which of etcd's timeout errors explains a proposal that was made at `sinceMs`. */
-  timeoutFault(sinceMs: number): Fault {
+  timeoutFault(sinceMs: number): ErrorDetail {
     const { member, raft } = this.#parts;
     const network = this.#network;
     const electionMs = electionTimeoutMs(this.#options.raft);
@@ -93,7 +93,7 @@ export class Leadership {
   }
 
   /** Transfers the leadership. @param tell is called once, with an error if the transfer fails. */
-  move(to: MemberId, tell: (fault?: Fault) => void, timeoutMs = this.#options.limits.requestTimeoutMs): void {
+  move(to: MemberId, tell: (fault?: ErrorDetail) => void, timeoutMs = this.#options.limits.requestTimeoutMs): void {
     const { member, raft } = this.#parts;
     if (!this.isLeader) return tell({ code: "server/not-leader" });
     if (!raft.confState.voters.includes(to)) return tell({ code: "server/bad-leader-transferee" });
@@ -134,7 +134,7 @@ export class Leadership {
       return;
     }
     const to = this.#parts.successor();
-    const fault = await new Promise<Fault | undefined>((resolve) => {
+    const fault = await new Promise<ErrorDetail | undefined>((resolve) => {
       if (to === undefined) resolve({ code: "server/unhealthy" });
       else this.move(to, resolve, this.#handOverTimeoutMs());
     });

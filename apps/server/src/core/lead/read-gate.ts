@@ -1,6 +1,6 @@
 import type { Clock, Logger, LogIndex, Random, Timer } from "@quorate/common";
 import type { RaftNode, ReadState } from "@quorate/raft";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
@@ -20,7 +20,7 @@ export interface WaitingRead {
   readonly isBackground?: boolean;
   /** Everything that was committed when the read arrived has been applied. */
   serve(): void;
-  refuse(fault: Fault): void;
+  refuse(fault: ErrorDetail): void;
 }
 
 /** The reads of one event loop iteration, which share one ReadIndex request. `index` is set by its response. */

@@ -8,7 +8,7 @@ import {
   type Timer,
 } from "@quorate/common";
 import type { LeaseExpiry, LeaseRequestSpan, LeaseSpans, Lessor } from "@quorate/lease";
-import { type Fault, MessageBuilder } from "@quorate/state-machine";
+import { type ErrorDetail, MessageBuilder } from "@quorate/state-machine";
 import type { Caller } from "../contract/core-link.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Requests } from "../contract/requests.js";
@@ -33,7 +33,7 @@ const retryMs = 50;
 const askedMax = { renewals: 640, lookups: 320 };
 
 /** The result of a lease request, or its error. */
-export type LeaseAnswer<Result> = { result: Result } | { fault: Fault };
+export type LeaseAnswer<Result> = { result: Result } | { fault: ErrorDetail };
 
 /** Undefined if this member cannot serve the request now, so that it must be retried. */
 type LeaderAnswer = LeaseAnswer<Uint8Array> | undefined;
@@ -106,7 +106,7 @@ export class LeaseForwarding {
     );
   }
 
-  get timeoutFault(): Fault {
+  get timeoutFault(): ErrorDetail {
     return { code: this.#parts.leadership.leader === undefined ? "server/no-leader" : "server/timed-out" };
   }
 
@@ -261,9 +261,9 @@ export class LeaseForwarding {
 
   /** The `LeaseTimeToLiveResponse` without its header and keys. An unknown lease has a TTL of -1. */
   #encodeTimeToLive(id: LeaseId): Uint8Array {
-    const message = new MessageBuilder().wide(2, id);
+    const message = new MessageBuilder().int64(2, id);
     const found = this.#parts.lessor.timeToLive(id, this.#clock.monotonicMs());
-    if (found === undefined) return message.wide(3, -1n).take();
+    if (found === undefined) return message.int64(3, -1n).take();
     return message.number(3, found.remainingSeconds).number(4, found.grantedSeconds).take();
   }
 

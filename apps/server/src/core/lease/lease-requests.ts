@@ -104,7 +104,7 @@ export class LeaseRequests {
         parts.push(message.take());
         yield;
       }
-      message.bytes(2, status.wide(1, id).take());
+      message.bytes(2, status.int64(1, id).take());
     }
     return { result: [...parts, message.take()] };
   }
@@ -185,5 +185,5 @@ function* keysIn(response: Uint8Array): Generator<Uint8Array> {
 
 /** Encodes a `LeaseKeepAliveResponse`. @param header the encoded response header. */
 function encodeKeepAlive(header: Uint8Array, id: LeaseId, ttlSeconds: number): Uint8Array {
-  return new MessageBuilder().raw(header).wide(2, id).number(3, ttlSeconds).take();
+  return new MessageBuilder().raw(header).int64(2, id).number(3, ttlSeconds).take();
 }

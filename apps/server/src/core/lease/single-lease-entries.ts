@@ -2,13 +2,13 @@ import { rootName } from "@quorate/auth/internal";
 import type { LeaseId } from "@quorate/common";
 import type { LeaseCheckpoint } from "@quorate/lease";
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from "@quorate/proto";
-import { encodeEntry, EntryField, signEntry, timelessRevision } from "@quorate/state-machine";
+import { encodeEntry, EntryField, addIdentity, neverOutdatedAuthRevision } from "@quorate/state-machine";
 import type { RequestIds } from "../wire/request-ids.js";
 
 /**
  * Entries carry the root identity even while authentication is off, because it may be enabled before they are applied.
  */
-const root = { user: rootName, revision: timelessRevision };
+const root = { user: rootName, revision: neverOutdatedAuthRevision };
 
 /**
  * Encodes a leader's expirations and cleared checkpoints as entries that etcd can apply, with one revocation for each
@@ -19,7 +19,7 @@ export function singleLeaseEntries(
   ids: Pick<RequestIds, "nextId">,
 ): Uint8Array[] {
   const entries = expired.map((ID) =>
-    signEntry(encodeEntry(EntryField.leaseRevoke, LeaseRevokeRequest.encode({ ID }), ids.nextId()), root),
+    addIdentity(encodeEntry(EntryField.leaseRevoke, LeaseRevokeRequest.encode({ ID }), ids.nextId()), root),
   );
   if (cleared.length === 0) return entries;
   const checkpoints = cleared.map(({ id }) => ({ ID: id, remainingTTL: 0n }));

@@ -7,7 +7,7 @@ import {
   addsThirdVoter,
   decodeMemberChanges,
   encodeMemberChange,
-  findMemberFault,
+  findMemberChangeError,
   type MemberChange,
   type MemberRequest,
   type MemberState,
@@ -94,14 +94,17 @@ export class ChangeMembers implements RequestOwner {
   propose(serial: number, change: MemberChange, tell: (outcome: Outcome) => void, trace?: SpanContext): void {
     const { membership } = this.#state;
     if (membership.witness !== undefined && addsThirdVoter(membership, change))
-      return tell({ kind: "refused", fault: findMemberFault(membership, change) ?? { code: "server/third-voter" } });
+      return tell({
+        kind: "refused",
+        errorDetail: findMemberChangeError(membership, change) ?? { code: "server/third-voter" },
+      });
     this.#waiting.set(serial, tell);
     this.#proposals.proposeConfChange(serial, encodeMemberChange(change), trace);
   }
 
   answer(serial: number, outcome: Outcome): void {
-    if (outcome.kind === "done") this.#requests.reply(serial, [outcome.reply]);
-    else this.#requests.fail(serial, outcome.fault);
+    if (outcome.kind === "done") this.#requests.reply(serial, [outcome.response]);
+    else this.#requests.fail(serial, outcome.errorDetail);
   }
 
   /** The caller no longer waits for the outcome. */

@@ -3,7 +3,13 @@ import {
   DowngradeRequest_DowngradeAction as DowngradeAction,
   MembershippbDowngradeInfoSetRequest as DowngradeInfoSetRequest,
 } from "@quorate/proto";
-import { encodeDowngradeAnswer, encodeEntry, EntryField, type Fault, type MemberState } from "@quorate/state-machine";
+import {
+  encodeDowngradeResponse,
+  encodeEntry,
+  EntryField,
+  type ErrorDetail,
+  type MemberState,
+} from "@quorate/state-machine";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { MaintenanceOptions } from "../contract/core-options.js";
@@ -116,7 +122,7 @@ export class Downgrade implements RequestOwner {
     return this.#waiting.delete(serial);
   }
 
-  #findFault(target: string): Fault | undefined {
+  #findFault(target: string): ErrorDetail | undefined {
     const { clusterVersion, downgrade } = this.#parts.state.membership;
     if (!this.#parts.state.compatibility.mayChangeClusterVersion)
       return { code: "server/migrating", reason: "a downgrade" };
@@ -136,7 +142,7 @@ export class Downgrade implements RequestOwner {
 
   #reply(serial: number): void {
     const { requests, headers, state } = this.#parts;
-    requests.reply(serial, [encodeDowngradeAnswer(headers.now(), state.membership.clusterVersion)]);
+    requests.reply(serial, [encodeDowngradeResponse(headers.now(), state.membership.clusterVersion)]);
   }
 
   #propose({ serial, trace }: DowngradeQuestion, info: { enabled: boolean; ver: string }): void {

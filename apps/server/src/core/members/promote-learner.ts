@@ -9,7 +9,7 @@ import {
 } from "@quorate/common";
 import { MemberListResponse } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
-import { type Fault, type MemberState, MessageBuilder, type Outcome, publicError } from "@quorate/state-machine";
+import { type ErrorDetail, type MemberState, MessageBuilder, type Outcome, publicError } from "@quorate/state-machine";
 import type { CoreObserver, RaftOptions, Limits, ReconfigOptions } from "../contract/core-options.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { Progress } from "../contract/progress.js";
@@ -155,18 +155,18 @@ export class PromoteLearner implements RequestOwner {
   #promote(serial: number, learner: MemberId, trace: SpanContext | undefined, tell: (outcome: Outcome) => void): void {
     const { progress, changeMembers } = this.#parts;
     const end = (outcome: Outcome): void => {
-      const refusal = outcome.kind === "refused" ? publicError(outcome.fault).message : undefined;
+      const refusal = outcome.kind === "refused" ? publicError(outcome.errorDetail).message : undefined;
       this.#ports.observe.learnerPromoted(refusal);
       tell(outcome);
     };
     progress.whenCaughtUp(caughtUpMs, (isApplied) => {
-      const fault: Fault | undefined = isApplied ? this.#findFault(learner) : { code: "server/timed-out-apply" };
-      if (fault !== undefined) end({ kind: "refused", fault });
+      const fault: ErrorDetail | undefined = isApplied ? this.#findFault(learner) : { code: "server/timed-out-apply" };
+      if (fault !== undefined) end({ kind: "refused", errorDetail: fault });
       else changeMembers.propose(serial, { kind: "promote", id: learner }, end, trace);
     });
   }
 
-  #findFault(id: MemberId): Fault | undefined {
+  #findFault(id: MemberId): ErrorDetail | undefined {
     const { raft, state } = this.#parts;
     const { progress } = raft.status();
     const own = progress.find(({ member }) => member === state.member);
@@ -192,7 +192,7 @@ export class PromoteLearner implements RequestOwner {
   #answerPeer(learner: MemberId, trace: SpanContext | undefined): Promise<Uint8Array> {
     const { leadership, ids, changeMembers } = this.#parts;
     return new Promise((resolve, reject) => {
-      const refuse = (fault: Fault): void => reject(new Error(`${promotionRefused}${fault.code}`));
+      const refuse = (fault: ErrorDetail): void => reject(new Error(`${promotionRefused}${fault.code}`));
       if (!leadership.isLeader) return refuse({ code: "server/not-leader" });
       const serial = ids.next();
       // The other member has timed out by then. The change may have been lost with the leadership.
@@ -202,8 +202,8 @@ export class PromoteLearner implements RequestOwner {
       });
       this.#promote(serial, learner, trace, (outcome) => {
         timer.cancel();
-        if (outcome.kind === "refused") return refuse(outcome.fault);
-        const { members } = MemberListResponse.decode(outcome.reply);
+        if (outcome.kind === "refused") return refuse(outcome.errorDetail);
+        const { members } = MemberListResponse.decode(outcome.response);
         resolve(MemberListResponse.encode({ members }));
       });
     });
@@ -226,7 +226,7 @@ const finalFaults = [
 ] as const;
 
 /** Why the request has failed, or undefined when it is safe to try again. */
-function refusalOf(error: unknown): Fault | undefined {
+function refusalOf(error: unknown): ErrorDetail | undefined {
   if (!(error instanceof PeerError) || error.fault.code === "peer/unknown") return undefined;
   // The leader may have proposed the promotion, so it is not requested again.
   if (error.fault.code === "peer/timeout") return { code: "server/timed-out" };

@@ -61,7 +61,7 @@ export class PublishMember {
       "cluster-id": this.#state.cluster.toString(16),
       "publish-timeout": `${this.#options.limits.requestTimeoutMs / 1000}s`,
     });
-    membership.settle();
+    membership.clearAssumed();
     this.#resolve();
     this.#resolve = undefined;
     this.#retry?.cancel();
@@ -84,7 +84,7 @@ export class PublishMember {
     if (leader !== undefined && isMember && !this.#isPublished()) {
       const { name, clientURLs } = this.#options;
       const { member, compatibility } = this.#state;
-      const form = compatibility.attributesForm({ self: member, leader });
+      const form = compatibility.attributesRequestVersion({ self: member, leader });
       if (form === "v2") {
         this.#proposals.proposeEncoded((id) => encodeV2Attributes(member, { name, clientURLs }, id));
       } else if (form === "v3") {

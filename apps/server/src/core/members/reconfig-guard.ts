@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
-import type { Fault, MemberChange } from "@quorate/state-machine";
+import type { ErrorDetail, MemberChange } from "@quorate/state-machine";
 import { quorumSize } from "../contract/quorum.js";
 
 /** This member's view of the cluster, against which a membership change is checked. */
@@ -15,7 +15,7 @@ export type ClusterHealth = Readonly<{
 }>;
 
 /** The error for a rejected change, and its log line. */
-export type Obstacle = Readonly<{ fault: Fault; message: string; fields: Readonly<Record<string, unknown>> }>;
+export type Obstacle = Readonly<{ fault: ErrorDetail; message: string; fields: Readonly<Record<string, unknown>> }>;
 
 /**
  * Implements `--strict-reconfig-check`: rejects a change after which the cluster could lose its quorum.

@@ -1,4 +1,4 @@
-import { type Fault, faultOf, type MemberState } from "@quorate/state-machine";
+import { type ErrorDetail, rejectionOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import type { Caller, ClientQuestion } from "../contract/core-link.js";
 import type { Progress } from "../contract/progress.js";
@@ -19,7 +19,7 @@ type Parts = Readonly<{
 
 /** Sent as JSON. `token` is included only if the follower cannot resolve it to a user. */
 type Question = Readonly<{ applied: number; user?: string | undefined; token?: string | undefined }>;
-type Answer = Readonly<{ fault?: Fault | undefined }>;
+type Answer = Readonly<{ fault?: ErrorDetail | undefined }>;
 
 const encode = (value: Question | Answer): Uint8Array => Buffer.from(JSON.stringify(value));
 const decode = <T>(bytes: Uint8Array): T => JSON.parse(Buffer.from(bytes).toString());
@@ -62,10 +62,10 @@ export class AdminCheck {
     return "fault" in identified ? { applied, token: caller.token } : { applied, user: identified.identity?.user };
   }
 
-  #judge({ applied, user, token }: Question): Fault | undefined {
+  #judge({ applied, user, token }: Question): ErrorDetail | undefined {
     const { state, access, progress } = this.#parts;
     if (!access.isEnabled || progress.applied.index <= applied) return undefined;
     const identified = access.identify({ token, certifiedName: user });
-    return "fault" in identified ? identified.fault : faultOf(state.auth.authorizeAdmin(identified.identity));
+    return "fault" in identified ? identified.fault : rejectionOf(state.auth.authorizeAdmin(identified.identity));
   }
 }

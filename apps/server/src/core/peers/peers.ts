@@ -84,8 +84,8 @@ export class Peers {
 
   #connect(network: PeerNetwork, leaving: readonly PeerAddress[]): void {
     const { membership } = this.#state;
-    membership.keepInTouch(leaving.map(({ member }) => member));
+    membership.keepConnected(leaving.map(({ member }) => member));
     network.setPeers([...this.#peers, ...leaving]);
-    this.#mail?.forget((member) => membership.isRemoved(member) && membership.isGone(member));
+    this.#mail?.forget((member) => membership.isRemoved(member) && membership.shouldDisconnect(member));
   }
 }

@@ -7,7 +7,7 @@ import {
   type RaftMessage,
   type RaftNode,
 } from "@quorate/raft";
-import { type Compatibility, viewEntry } from "@quorate/state-machine";
+import { type EtcdCompatibility, viewEntry } from "@quorate/state-machine";
 import { type CoreOptions, electionTimeoutMs } from "../contract/core-options.js";
 import { readConfChange } from "../wire/conf-change-id.js";
 
@@ -51,7 +51,7 @@ type Tracked = {
 
 type Parts = Readonly<{
   raft: Pick<RaftNode, "id" | "term" | "isLeader">;
-  policy: Pick<Compatibility, "isMigrating">;
+  policy: Pick<EtcdCompatibility, "isMigrating">;
   /** The request may or may not be committed. */
   lost(serial: number): void;
   /** The proposal is certainly not in the log, and never will be. */

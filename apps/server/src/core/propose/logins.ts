@@ -1,7 +1,7 @@
 import { AuthError, type AuthRevision, makeNonce } from "@quorate/auth";
 import type { Clock, Random, SpanContext, Timer } from "@quorate/common";
 import { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } from "@quorate/proto";
-import { encodeEntry, EntryField, type Fault, type MemberState, signEntry } from "@quorate/state-machine";
+import { encodeEntry, EntryField, type ErrorDetail, type MemberState, addIdentity } from "@quorate/state-machine";
 import { anybody, type Caller, type PasswordChange, type ToCore, type CoreLink } from "../contract/core-link.js";
 import type { Limits, PasswordWork } from "../contract/core-options.js";
 import type { Requests, RequestOwner } from "../contract/requests.js";
@@ -15,7 +15,7 @@ import type { Proposals } from "./proposals.js";
 import type { WriteQueue } from "./write-queue.js";
 
 /** The result of applying a login's entry: the encoded response, or an error. */
-type LoginOutcome = { reply: Uint8Array } | { fault: Fault };
+type LoginOutcome = { reply: Uint8Array } | { fault: ErrorDetail };
 
 type LoginRequest = Extract<ToCore, { kind: "login" }>;
 /** A login in progress. `comparedWith` is the hash that its password was found to match. */
@@ -194,7 +194,7 @@ export class Logins implements RequestOwner {
     const simpleToken = makeNonce(this.#random);
     const body = InternalAuthenticateRequest.encode({ name: user, simpleToken });
     const entry = encodeEntry(EntryField.authenticate, body, { proposer: this.#parts.ids.proposer, serial });
-    const signed = signEntry(entry, { user: "", revision });
+    const signed = addIdentity(entry, { user: "", revision });
     // The entry goes through the write queue, because issuing a JWT is slow and one comparison can admit thousands of
     // logins.
     writes.add(flows.of(caller), { kind: "propose", serial, caller, entry: signed, trace }, () => {
@@ -203,7 +203,7 @@ export class Logins implements RequestOwner {
     });
   }
 
-  #refuse({ serial }: Login, fault: Fault): void {
+  #refuse({ serial }: Login, fault: ErrorDetail): void {
     if (this.#forget(serial) !== undefined) this.#parts.requests.fail(serial, fault);
   }
 
@@ -238,7 +238,7 @@ export class Logins implements RequestOwner {
 }
 
 /** Returns the detail of an `AuthError`. Any other error is a bug, and is rethrown. */
-function faultOf(error: unknown): Fault {
+function faultOf(error: unknown): ErrorDetail {
   if (error instanceof AuthError) return error.fault;
   throw error;
 }

@@ -1,11 +1,11 @@
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { Requests } from "../contract/requests.js";
 import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
 
 type Parts = Readonly<{
   gate: Pick<ReadGate, "wait" | "forget">;
   requests: Pick<Requests, "hasPermissionCheck" | "recheckPermission">;
-  fail(serial: number, fault: Fault): void;
+  fail(serial: number, fault: ErrorDetail): void;
 }>;
 
 /**
@@ -25,7 +25,7 @@ export class PermissionBarrier {
   pass(serial: number, send: () => void): void {
     const { gate, requests, fail } = this.#parts;
     if (!requests.hasPermissionCheck(serial)) return send();
-    const end = (readFault?: Fault): void => {
+    const end = (readFault?: ErrorDetail): void => {
       if (!this.#waiting.delete(serial) || !requests.hasPermissionCheck(serial)) return;
       if (readFault?.code === "server/leader-changed") return this.pass(serial, send);
       const fault = readFault ?? requests.recheckPermission(serial);

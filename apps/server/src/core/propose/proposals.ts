@@ -1,7 +1,7 @@
 import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
 import type { Span } from "@quorate/common/internal";
 import type { ConfChange, RaftFault, RaftNode } from "@quorate/raft";
-import { encodeEntry, type Fault, type RequestId } from "@quorate/state-machine";
+import { encodeEntry, type ErrorDetail, type RequestId } from "@quorate/state-machine";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { Progress } from "../contract/progress.js";
@@ -235,7 +235,7 @@ export class Proposals {
     return entries.length === 0 ? checked : [{ ...input, message: { ...input.message, entries } }, ...checked];
   }
 
-  #refuse(serial: number, fault: Fault): void {
+  #refuse(serial: number, fault: ErrorDetail): void {
     this.#parts.requests.cancel(serial);
     this.#fail(serial, fault);
   }
@@ -249,7 +249,7 @@ export class Proposals {
     return true;
   }
 
-  #fail(serial: number, fault: Fault): void {
+  #fail(serial: number, fault: ErrorDetail): void {
     this.#parts.forwarded.delete(serial);
     this.#observe.proposalFailed();
     this.#parts.spans.dropped(serial, fault.code);

@@ -1,7 +1,7 @@
 import type { Revision, SpanContext, Steps, Wait } from "@quorate/common";
 import type { PieceSink, RangeQuery, Snapshot } from "@quorate/mvcc";
 import type { RangeTotals } from "@quorate/mvcc/internal";
-import { encodeRangeReply, type Fault, lengthOf, MessageBuilder } from "@quorate/state-machine";
+import { encodeRangeResponse, type ErrorDetail, lengthOf, MessageBuilder } from "@quorate/state-machine";
 import type { RequestOwner } from "../contract/requests.js";
 import type { PacedJob } from "../respond/pacer.js";
 import type { ResponseParts } from "../respond/responses.js";
@@ -24,7 +24,7 @@ export type StreamedRange = Readonly<{
    */
   chunkBytes: number;
   /** Called before each chunk, because the caller may have lost the permission to read the range since the last one. */
-  findRefusal: () => Fault | undefined;
+  findRefusal: () => ErrorDetail | undefined;
   trace: SpanContext | undefined;
 }>;
 
@@ -96,7 +96,7 @@ export class RangeStream implements PacedJob, RequestOwner {
     this.#hold(-this.#aheadBytes);
   }
 
-  abort(fault: Fault): void {
+  abort(fault: ErrorDetail): void {
     this.cancel();
     this.#parts.requests.fail(this.#call.serial, fault);
   }
@@ -140,7 +140,7 @@ export class RangeStream implements PacedJob, RequestOwner {
     }
     const records = this.#ahead.splice(0, count);
     const totals = this.#ahead.length === 0 ? this.#totals : undefined;
-    const parts = encodeRangeReply(totals === undefined ? noHeader : header, { ...(totals ?? noTotals), records });
+    const parts = encodeRangeResponse(totals === undefined ? noHeader : header, { ...(totals ?? noTotals), records });
     const length = lengthOf(parts);
     this.#hold(-bytes);
     if (count === this.#chunkKeys && length < chunkBytes / 2) this.#chunkKeys *= 2;

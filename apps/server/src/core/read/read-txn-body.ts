@@ -3,11 +3,11 @@ import type { Snapshot } from "@quorate/mvcc";
 import type { TxnRequest } from "@quorate/proto";
 import {
   countTxn,
-  type Fault,
-  findPlanFault,
-  HeldTxn,
+  type ErrorDetail,
+  findPlanError,
+  RetainedTxn,
   type MemberState,
-  type ResponseBody,
+  type DeferredResponse,
   type ResponseWriter,
   writeTxnResponse,
 } from "@quorate/state-machine";
@@ -16,7 +16,7 @@ import {
  * The response to a read-only transaction. It is a class rather than a closure because V8 gives each newly created
  * generator function its own prototype, which slows down its callers.
  */
-export class ReadTxnBody extends HeldTxn implements ResponseBody {
+export class ReadTxnBody extends RetainedTxn implements DeferredResponse {
   /** The parent of the spans of its ranges, while they are to be traced. */
   trace: SpanContext | undefined;
   readonly #state: MemberState;
@@ -30,10 +30,10 @@ export class ReadTxnBody extends HeldTxn implements ResponseBody {
     this.#header = header;
   }
 
-  *write(out: ResponseWriter): Steps<Fault | undefined> {
+  *write(out: ResponseWriter): Steps<ErrorDetail | undefined> {
     const { snapshot } = this;
-    const plan = this.plan ?? (yield* this.choose());
-    const fault = findPlanFault(this.#state, snapshot, plan);
+    const plan = this.plan ?? (yield* this.chooseBranches());
+    const fault = findPlanError(this.#state, snapshot, plan);
     if (fault === undefined && !this.#isCounted) countTxn(this.#state.operations, plan, "read");
     this.#isCounted = true;
     return fault ?? (yield* writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: [], trace: this.trace }));

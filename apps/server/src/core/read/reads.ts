@@ -3,8 +3,8 @@ import { RejectionLog, toError } from "@quorate/common/internal";
 import { type MirrorState, MvccError, type RangeQuery, type Snapshot } from "@quorate/mvcc";
 import { MemberListResponse, TxnRequest } from "@quorate/proto";
 import {
-  encodeRangeReply,
-  type Fault,
+  encodeRangeResponse,
+  type ErrorDetail,
   type MemberState,
   memberToWire,
   MessageBuilder,
@@ -132,7 +132,7 @@ export class Reads {
     this.#parts.spans.waited(serial);
   }
 
-  refuse(request: ReadRequest, fault: Fault): void {
+  refuse(request: ReadRequest, fault: ErrorDetail): void {
     this.waited(request);
     this.#parts.requests.fail(request.serial, fault);
   }
@@ -166,7 +166,7 @@ export class Reads {
     this.#parts.requests.fail(read.serial, { code: "server/timed-out" });
   }
 
-  #findRefusal(request: ReadRequest): Fault | undefined {
+  #findRefusal(request: ReadRequest): ErrorDetail | undefined {
     const { access, progress } = this.#parts;
     if (this.#isStopped) return { code: "server/stopped" };
     if (progress.halt?.refusesReads === true && request.kind !== "member-list") return progress.halt.fault;
@@ -194,14 +194,14 @@ export class Reads {
       responses.memory.allocated(bytes);
       if (result !== undefined && responses.memory.maySendWhole(bytes)) {
         this.#ranged(span, startMs, undefined);
-        return requests.reply(serial, encodeRangeReply(headers.at(result.revision), result));
+        return requests.reply(serial, encodeRangeResponse(headers.at(result.revision), result));
       }
       const snapshot = this.#openSnapshot(query);
       const header = headers.at(snapshot.revision);
       const { revision } = access;
       let parent = result === undefined ? span?.trace : undefined;
       const write = (out: ResponseWriter) => writeRange(out.raw(header), snapshot, query, parent);
-      const read = (failure: Fault | undefined): Fault | undefined => {
+      const read = (failure: ErrorDetail | undefined): ErrorDetail | undefined => {
         parent = undefined; // Only the first pass has a span.
         const fault = failure ?? this.#findLateRefusal(revision);
         this.#ranged(span, startMs, fault);
@@ -213,14 +213,14 @@ export class Reads {
     }
   }
 
-  #ranged(span: ReadSpan | undefined, startMs: number, fault: Fault | undefined): void {
+  #ranged(span: ReadSpan | undefined, startMs: number, fault: ErrorDetail | undefined): void {
     const { clock, observe } = this.#ports;
     span?.end(fault);
     observe.ranged((clock.monotonicMs() - startMs) / 1000, fault === undefined);
   }
 
   /** A large read spans several event loop iterations, during which the caller may lose its permission. */
-  #findLateRefusal(authRevision: Access["revision"]): Fault | undefined {
+  #findLateRefusal(authRevision: Access["revision"]): ErrorDetail | undefined {
     const { access } = this.#parts;
     return access.isEnabled && access.revision !== authRevision ? { code: "auth/old-revision" } : undefined;
   }
@@ -251,7 +251,7 @@ export class Reads {
     const { revision } = access;
     const body = new ReadTxnBody(state, request, snapshot, header);
     body.trace = span?.trace;
-    const read = (failure: Fault | undefined): Fault | undefined => {
+    const read = (failure: ErrorDetail | undefined): ErrorDetail | undefined => {
       body.trace = undefined;
       const fault = failure ?? this.#findLateRefusal(revision);
       span?.end(fault);
@@ -266,7 +266,7 @@ export class Reads {
   }
 
   /** The revision was compacted or lies in the future, or a snapshot has replaced the database. */
-  #fail(serial: number, error: unknown, note?: (fault: Fault) => void): void {
+  #fail(serial: number, error: unknown, note?: (fault: ErrorDetail) => void): void {
     if (!(error instanceof MvccError)) return this.#ports.fatal(toError(error));
     note?.(error.fault);
     this.#parts.requests.fail(serial, error.fault);
@@ -296,7 +296,7 @@ class GatedRead implements WaitingRead, RequestOwner {
     this.#reads.serve(this.request);
   }
 
-  refuse(fault: Fault): void {
+  refuse(fault: ErrorDetail): void {
     this.#reads.refuse(this.request, fault);
   }
 
@@ -327,7 +327,7 @@ class AheadRead extends GatedRead {
     super.serve();
   }
 
-  override refuse(fault: Fault): void {
+  override refuse(fault: ErrorDetail): void {
     this.#timer.cancel();
     super.refuse(fault);
   }

@@ -3,7 +3,7 @@ import { toError } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
 import { isCorruptionError, type MemberStore } from "@quorate/mvcc/internal";
 import type { CorePorts } from "../contract/core-options.js";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { Ticket } from "../schedule/fair-queue.js";
 import type { Account, Queued, Scheduler } from "../schedule/scheduler.js";
 import { CostlyPlaces } from "./costly-places.js";
@@ -35,7 +35,7 @@ export interface PacedJob {
   spill?(open: (request: SpillRequest) => SpillFile): boolean;
   step(): void;
   /** Ends it with an error, and releases what it holds. */
-  abort(fault: Fault): void;
+  abort(fault: ErrorDetail): void;
 }
 
 /** More costly responses at a time would be no faster, since they share one thread. */

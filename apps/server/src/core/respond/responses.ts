@@ -1,5 +1,5 @@
 import { assert, type Revision, type Steps } from "@quorate/common";
-import { type Fault, lengthOf, publicError, type ResponseBody, ResponseWriter } from "@quorate/state-machine";
+import { type ErrorDetail, lengthOf, publicError, type DeferredResponse, ResponseWriter } from "@quorate/state-machine";
 import type { RequestOwner, Requests } from "../contract/requests.js";
 import { messageBytesMax } from "../contract/core-options.js";
 import type { Account } from "../schedule/scheduler.js";
@@ -11,14 +11,14 @@ import type { SpillFile, SpillRequest } from "./spill-file.js";
 export type Response = Readonly<{
   serial: number;
   account: Account;
-  body: ResponseBody;
+  body: DeferredResponse;
   /** The request has changed the store, so no error may suggest that it was rejected. */
   isApplied: boolean;
   /**
    * Called once, when the first pass over the response has finished or failed.
    * @returns an error if the response must not be sent after all.
    */
-  read?: ((fault: Fault | undefined) => Fault | undefined) | undefined;
+  read?: ((fault: ErrorDetail | undefined) => ErrorDetail | undefined) | undefined;
 }>;
 
 export type ResponseParts = Readonly<{ requests: Requests; memory: ResponseMemory; pacer: Pacer }>;
@@ -49,9 +49,9 @@ class ResponseJob implements PacedJob, RequestOwner {
   readonly #parts: ResponseParts;
   readonly #response: Omit<Response, "body" | "account">;
   /** Undefined once nothing more has to be read. */
-  #body: ResponseBody | undefined;
+  #body: DeferredResponse | undefined;
   #writer = new ResponseWriter();
-  #steps: Steps<Fault | undefined> | undefined;
+  #steps: Steps<ErrorDetail | undefined> | undefined;
   /** Undefined until the response has been measured. */
   #restBytes: number | undefined;
   /** The unsent parts of a buffered response, in reverse order. */
@@ -124,11 +124,11 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#noteRead({ code: "server/deadline" });
   }
 
-  abort(fault: Fault): void {
+  abort(fault: ErrorDetail): void {
     const { serial, isApplied } = this.#response;
     this.#release();
     this.#noteRead(fault);
-    const told: Fault = isApplied ? { code: "server/response-lost", reason: publicError(fault).message } : fault;
+    const told: ErrorDetail = isApplied ? { code: "server/response-lost", reason: publicError(fault).message } : fault;
     this.#parts.requests.fail(serial, told);
   }
 
@@ -145,19 +145,19 @@ class ResponseJob implements PacedJob, RequestOwner {
       const fault = step.value ?? this.#noteRead(undefined);
       if (fault !== undefined) return this.abort(fault);
       this.#hold(0);
-      if (writer.isKeeping && memory.maySendWhole(writer.length)) {
+      if (writer.isBuffering && memory.maySendWhole(writer.length)) {
         this.#release();
         return requests.reply(serial, writer.take());
       }
     }
     this.operations = this.#body?.operations ?? 0;
     if (step.done !== true && !pacer.mayGoOn(this)) return this.#startLater();
-    if (writer.isKeeping && !this.#mayKeep(step.done === true)) writer.stopKeeping();
-    this.#hold(writer.isKeeping ? writer.length : 0);
+    if (writer.isBuffering && !this.#mayKeep(step.done === true)) writer.stopBuffering();
+    this.#hold(writer.isBuffering ? writer.length : 0);
     requests.enter(serial, this);
     if (step.done !== true) return pacer.schedule(this, { sends: false });
     this.#restBytes = writer.length;
-    if (writer.isKeeping) {
+    if (writer.isBuffering) {
       this.#kept = writer.take().reverse();
       this.#endReading();
     } else {
@@ -269,16 +269,16 @@ class ResponseJob implements PacedJob, RequestOwner {
     requests.replyInPieces(this.#response.serial, piece, restBytes);
   }
 
-  #next(): IteratorResult<undefined, Fault | undefined> {
+  #next(): IteratorResult<undefined, ErrorDetail | undefined> {
     try {
-      this.#steps ??= (this.#body as ResponseBody).write(this.#writer);
+      this.#steps ??= (this.#body as DeferredResponse).write(this.#writer);
       return this.#steps.next();
     } finally {
       this.#writer.endStep();
     }
   }
 
-  #noteRead(fault: Fault | undefined): Fault | undefined {
+  #noteRead(fault: ErrorDetail | undefined): ErrorDetail | undefined {
     if (this.#isRead) return undefined;
     this.#isRead = true;
     return this.#response.read?.(fault);

@@ -1,4 +1,4 @@
-import { type Fault, lengthOf } from "@quorate/state-machine";
+import { type ErrorDetail, lengthOf } from "@quorate/state-machine";
 import type { RequestOwner } from "../contract/requests.js";
 import type { Account } from "../schedule/scheduler.js";
 import type { PacedJob } from "./pacer.js";
@@ -64,7 +64,7 @@ export class SentBytes implements PacedJob, RequestOwner {
     this.#ended();
   }
 
-  abort(fault: Fault): void {
+  abort(fault: ErrorDetail): void {
     this.cancel();
     this.#parts.requests.fail(this.#serial, fault);
   }

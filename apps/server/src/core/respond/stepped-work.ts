@@ -1,9 +1,9 @@
 import type { Steps } from "@quorate/common";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { Account } from "../schedule/scheduler.js";
 import type { PacedJob, Pacer } from "./pacer.js";
 
-export type Outcome<Result> = { result: Result } | { fault: Fault };
+export type Outcome<Result> = { result: Result } | { fault: ErrorDetail };
 
 /**
  * Runs a generator's steps in the scheduler, charged to `account`. `done` is called once, and not before this returns.

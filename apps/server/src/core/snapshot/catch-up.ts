@@ -2,7 +2,7 @@ import type { Clock, Logger, LogIndex, MemberId, Term } from "@quorate/common";
 import type { Mvcc } from "@quorate/mvcc";
 import type { CompactedEntries, Entry, MemoryLog, RaftNode } from "@quorate/raft";
 import { entryBytes } from "@quorate/raft/internal";
-import type { Compatibility } from "@quorate/state-machine";
+import type { EtcdCompatibility } from "@quorate/state-machine";
 import type { RaftOptions } from "../contract/core-options.js";
 import type { Inbox } from "../contract/inbox.js";
 import type { CompactedLog } from "./compacted-log.js";
@@ -18,7 +18,7 @@ const catchUpEntriesDefault = 5000;
 type Parts = Readonly<{
   state: {
     readonly mvcc: Pick<Mvcc, "size">;
-    readonly compatibility: Pick<Compatibility, "unreplayableIndex" | "isMigrating">;
+    readonly compatibility: Pick<EtcdCompatibility, "unreplayableIndex" | "isMigrating">;
   };
   raft: Pick<RaftNode, "status" | "isLeader">;
   log: Pick<MemoryLog, "firstIndex" | "lastIndex">;

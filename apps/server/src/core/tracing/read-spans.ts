@@ -1,7 +1,7 @@
 import { ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
 import type { Clock, LogIndex } from "@quorate/common";
 import type { RaftSpans } from "@quorate/raft";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { WaitingRequest } from "./waiting-request.js";
 import { isSampled } from "./sampled.js";
 import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
@@ -13,7 +13,7 @@ const tracedMax = 10_000;
 export type ReadSpan = Readonly<{
   /** The parent of the store's spans. */
   trace: SpanContext;
-  end(fault: Fault | undefined): void;
+  end(fault: ErrorDetail | undefined): void;
 }>;
 
 /** A read that may not be served yet. `forApply` starts once its read index is known. */

@@ -1,6 +1,6 @@
 import type { Revision } from "@quorate/common";
 import type { LargeBatch } from "@quorate/mvcc/internal";
-import { type Fault, lengthOf } from "@quorate/state-machine";
+import { type ErrorDetail, lengthOf } from "@quorate/state-machine";
 import type { PacedJob, Pacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { Account } from "../schedule/scheduler.js";
@@ -15,7 +15,7 @@ export interface LargeOutlet {
   /** Sends the next events, after which `restBytes` remain. */
   send(events: readonly Uint8Array[], restBytes: number): void;
   /** @param fault is set if the stream has to end, because the partly sent revision cannot be completed. */
-  ended(fault: Fault | undefined): void;
+  ended(fault: ErrorDetail | undefined): void;
 }
 
 /** Sends a watcher the events of one revision that does not fit into memory, at its client's pace. */
@@ -73,7 +73,7 @@ export class LargeDelivery implements PacedJob {
   }
 
   /** The client opens a new stream, and learns there whether its revision has been compacted. */
-  abort(fault: Fault): void {
+  abort(fault: ErrorDetail): void {
     this.#end(fault.code === "mvcc/compacted" ? { code: "server/watch-interrupted" } : fault);
   }
 
@@ -85,7 +85,7 @@ export class LargeDelivery implements PacedJob {
     this.#batch.close();
   }
 
-  #end(fault: Fault | undefined): void {
+  #end(fault: ErrorDetail | undefined): void {
     this.cancel();
     this.#outlet.ended(fault);
   }

@@ -71,13 +71,13 @@ export class WatchReplies {
   }
 
   #encodeId(id: bigint): Uint8Array {
-    const encoded = this.#builder.wide(field.watchId, id).take();
+    const encoded = this.#builder.int64(field.watchId, id).take();
     const kept = this.#idSlab.take(encoded.length);
     kept.set(encoded);
     return kept;
   }
 
   #begin(revision: Revision | 0, id: bigint): MessageBuilder {
-    return this.#builder.raw(this.#headers.at(revision)).wide(field.watchId, id);
+    return this.#builder.raw(this.#headers.at(revision)).int64(field.watchId, id);
   }
 }

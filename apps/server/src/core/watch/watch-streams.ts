@@ -14,7 +14,7 @@ import {
 } from "@quorate/mvcc";
 import { type LargeBatch, splitBatch } from "@quorate/mvcc/internal";
 import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@quorate/proto";
-import { type Fault, lengthOf, type MemberState } from "@quorate/state-machine";
+import { type ErrorDetail, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import { WatchAccess } from "../access/watch-access.js";
 import type { AnswerHeaders } from "../contract/answer-headers.js";
@@ -424,7 +424,7 @@ export class WatchStreams {
     }
   }
 
-  #fail(stream: Stream, fault: Fault): void {
+  #fail(stream: Stream, fault: ErrorDetail): void {
     this.#close(stream.id);
     this.#emit({ kind: "fail", serial: stream.id, fault });
   }
@@ -573,7 +573,7 @@ export class WatchStreams {
    */
   #failed(watch: Watch, error: Error): void {
     this.#damaged?.(error);
-    const fault: Fault =
+    const fault: ErrorDetail =
       error instanceof MvccError ? error.fault : { code: "mvcc/corrupt", path: "", reason: error.message };
     if (isProbableBug(error)) {
       const reason = "an event of this watch has a record that cannot be decoded, which is probably a bug";
@@ -582,7 +582,7 @@ export class WatchStreams {
     this.#fail(watch.stream, fault);
   }
 
-  #largeEnded(stream: Stream, fault: Fault | undefined): void {
+  #largeEnded(stream: Stream, fault: ErrorDetail | undefined): void {
     stream.large = undefined;
     if (fault !== undefined) return this.#fail(stream, fault);
     for (const parts of stream.held.splice(0)) this.#send(stream, parts);

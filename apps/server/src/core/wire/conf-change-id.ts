@@ -1,5 +1,5 @@
 import type { ConfChange } from "@quorate/raft";
-import { type RequestId, two32 } from "@quorate/state-machine";
+import { type RequestId, twoPow32 } from "@quorate/state-machine";
 
 /**
  * The first byte of a context that begins with a request ID. An initial member's context is JSON, which never begins
@@ -14,8 +14,8 @@ export function stampConfChange(change: ConfChange, id: RequestId): ConfChange {
   const view = new DataView(context.buffer);
   context[0] = mark;
   view.setUint16(1, id.proposer);
-  view.setUint16(3, Math.floor(id.serial / two32));
-  view.setUint32(5, id.serial % two32);
+  view.setUint16(3, Math.floor(id.serial / twoPow32));
+  view.setUint32(5, id.serial % twoPow32);
   context.set(change.context, 1 + idBytes);
   return { ...change, context };
 }
@@ -28,6 +28,6 @@ export function readConfChange(change: ConfChange): { change: ConfChange; id: Re
   const { context } = change;
   if (context.length <= idBytes || context[0] !== mark) return { change, id: undefined };
   const view = new DataView(context.buffer, context.byteOffset, context.length);
-  const id = { proposer: view.getUint16(1), serial: view.getUint16(3) * two32 + view.getUint32(5) };
+  const id = { proposer: view.getUint16(1), serial: view.getUint16(3) * twoPow32 + view.getUint32(5) };
   return { change: { ...change, context: context.subarray(1 + idBytes) }, id };
 }

@@ -1,7 +1,7 @@
 import type { Departures } from "@quorate/backup/internal";
 import type { Clock, Disk } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
-import { type DepartureLog, withoutCredentials } from "@quorate/state-machine";
+import { type EtcdDeviationLog, withoutCredentials } from "@quorate/state-machine";
 import type { ScanPosition } from "@quorate/wal/internal";
 import { readWal } from "../../core/snapshot/read-wal.js";
 import { isChange } from "./is-change.js";
@@ -21,14 +21,14 @@ const lookBackEntries = 256;
 /** Reads applied entries from memory, or else from the WAL. It never delays the deletion of a WAL file. */
 export class AppliedLog {
   readonly #journal: Journal;
-  readonly #departures: DepartureLog;
+  readonly #departures: EtcdDeviationLog;
   readonly #directory: string;
   readonly #ports: Readonly<{ clock: Clock; disk: Disk }>;
   /** The last entry of the previous WAL read and the position of its batch, from which the next read can continue. */
   #cursor: Readonly<{ index: number; place: ScanPosition }> | undefined;
 
   constructor(
-    { journal, departures }: Readonly<{ journal: Journal; departures: DepartureLog }>,
+    { journal, departures }: Readonly<{ journal: Journal; departures: EtcdDeviationLog }>,
     walDirectory: string,
     ports: Readonly<{ clock: Clock; disk: Disk }>,
   ) {

@@ -3,7 +3,7 @@ import type { Clock, Logger, MemberId } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
 import type { BackupCondition } from "@quorate/proto";
 import type { MemoryLog } from "@quorate/raft";
-import type { DepartureLog, MemberState } from "@quorate/state-machine";
+import type { EtcdDeviationLog, MemberState } from "@quorate/state-machine";
 import type { PeerCopies } from "@quorate/mvcc/internal";
 
 /** The parts of the core that continuous backup may use. */
@@ -11,7 +11,7 @@ export type BackupSource = Readonly<{
   state: MemberState;
   log: MemoryLog;
   copies: Pick<PeerCopies, "backup">;
-  departures: DepartureLog;
+  departures: EtcdDeviationLog;
   tracer?: Tracer | undefined;
   leadership: Readonly<{ leader: MemberId | undefined; isLeader: boolean }>;
   /** Resolves to true once everything committed by now is applied, to false without a quorum. */

@@ -24,7 +24,7 @@ export function encodeStatus(size: StoreSize, alarms: readonly AlarmMember[], fa
     .raw(facts.header)
     .bytes(2, Buffer.from(facts.version))
     .number(3, size.totalBytes)
-    .wide(4, facts.leader ?? 0n)
+    .int64(4, facts.leader ?? 0n)
     .number(5, facts.commitIndex)
     .number(6, facts.term)
     .number(7, facts.appliedIndex);
@@ -34,7 +34,7 @@ export function encodeStatus(size: StoreSize, alarms: readonly AlarmMember[], fa
   if (facts.storageVersion !== "") message.bytes(11, Buffer.from(facts.storageVersion));
   const { downgradeTarget } = facts;
   const downgrade = downgradeTarget === undefined ? {} : { enabled: true, targetVersion: downgradeTarget };
-  return message.wide(12, BigInt(facts.quotaBytes)).bytes(13, DowngradeInfo.encode(downgrade)).take();
+  return message.int64(12, BigInt(facts.quotaBytes)).bytes(13, DowngradeInfo.encode(downgrade)).take();
 }
 
 /** An alarm in protobuf's text form, as etcd 3.7.1 shows it: with two blanks between the fields. */

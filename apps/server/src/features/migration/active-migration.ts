@@ -12,8 +12,8 @@ import {
   databaseBytesOf,
   EntryField,
   type EtcdFacts,
-  type EtcdRuling,
-  type Fault,
+  type EtcdApplyOverrides,
+  type ErrorDetail,
   fieldOf,
   MigrationStop,
 } from "@quorate/state-machine";
@@ -105,7 +105,7 @@ export class ActiveMigration implements MigrationWork {
     return wait;
   }
 
-  examine(entry: Entry): EtcdRuling | undefined {
+  examine(entry: Entry): EtcdApplyOverrides | undefined {
     return this.#entries.examine(entry);
   }
 
@@ -190,10 +190,10 @@ export class ActiveMigration implements MigrationWork {
   }
 
   /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
-  #catchUp(): Promise<Fault | undefined> {
+  #catchUp(): Promise<ErrorDetail | undefined> {
     const { gate } = this.#parts;
     return new Promise((resolve) => {
-      const end = (fault?: Fault): void => {
+      const end = (fault?: ErrorDetail): void => {
         limit.cancel();
         resolve(fault);
       };
@@ -246,7 +246,7 @@ export class ActiveMigration implements MigrationWork {
     const bytes = databaseBytesOf(mvcc);
     const isNeeded = membership.get(member)?.isLearner === false && !toleratesFailure(listedVoters(membership.list()));
     if (quotaBytes === undefined || quotaForConverted(bytes) <= quotaBytes || isNeeded) {
-      return compatibility.noteQuotaChecked();
+      return compatibility.recordQuotaChecked();
     }
     this.stop();
     this.#ports.fatal(new MigrationStop({ code: "migration/over-quota", bytes, quotaBytes }));
@@ -262,7 +262,7 @@ export class ActiveMigration implements MigrationWork {
     if (compatibility.etcdReleases.length > 0 && !membership.list().some(({ isLearner }) => isLearner)) return;
     const json = { decode: (bytes: Uint8Array): EtcdFacts => JSON.parse(Buffer.from(bytes).toString()) };
     const answers = await others.ask(PeerQuestion.etcdFacts, new Uint8Array(0), json);
-    if (!this.#isStopped) for (const { answer } of answers) compatibility.adopt(answer);
+    if (!this.#isStopped) for (const { answer } of answers) compatibility.mergeEtcdFacts(answer);
   }
 
   #hasEtcdMember(): boolean {
@@ -276,7 +276,7 @@ export class ActiveMigration implements MigrationWork {
   #halt(reason: string): void {
     if (this.#isStopped) return;
     this.stop();
-    this.#parts.state.compatibility.noteStop(reason);
+    this.#parts.state.compatibility.recordStop(reason);
     this.#ports.fatal(new MigrationStop({ code: "migration/stopped", reason }));
   }
 }

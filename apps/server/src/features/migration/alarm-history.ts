@@ -39,7 +39,7 @@ export class AlarmHistory {
   notePublished(member: bigint, index: number): void {
     this.update();
     const { isFull, isCorrupt } = this.#active;
-    if (isFull || isCorrupt) this.#state.compatibility.noteRestart(Number(member & 0xffffn), index);
+    if (isFull || isCorrupt) this.#state.compatibility.recordRestart(Number(member & 0xffffn), index);
   }
 
   /** Whether the member that proposed a request has restarted since the alarms last changed. */

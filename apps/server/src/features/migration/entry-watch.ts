@@ -6,8 +6,8 @@ import { decodeConfChange, type Entry } from "@quorate/raft";
 import {
   decodeMemberChanges,
   EntryField,
-  type EtcdRuling,
-  findMemberFault,
+  type EtcdApplyOverrides,
+  findMemberChangeError,
   type MemberState,
   viewEntry,
 } from "@quorate/state-machine";
@@ -54,7 +54,7 @@ export class EntryWatch {
   /** Whether some release of the cluster's version may apply the entry differently. */
   dependsOnRelease({ kind, data }: Entry): boolean {
     const state = this.#state;
-    const isOlder = (difference: EtcdDifference): boolean => state.compatibility.mayMeet(difference);
+    const isOlder = (difference: EtcdDifference): boolean => state.compatibility.mayHaveOlderBehaviour(difference);
     if (kind !== "normal") {
       return isOlder(etcdDifference.learnerUpdate) && state.membership.list().some(({ isLearner }) => isLearner);
     }
@@ -63,7 +63,7 @@ export class EntryWatch {
   }
 
   /** @returns undefined for an entry that is applied as by 3.7.1. */
-  examine(entry: Entry): EtcdRuling | undefined {
+  examine(entry: Entry): EtcdApplyOverrides | undefined {
     const { kind, data, index } = entry;
     if (kind !== "normal") return this.#examineChange(entry);
     if (data.length === 0) return undefined;
@@ -73,11 +73,11 @@ export class EntryWatch {
     const ruling = this.#examineRequest(read.request, index);
     if (read.normalized === undefined) return ruling;
     // A member that is not migrating could not apply the entry.
-    this.#state.compatibility.noteUnreplayable(index);
+    this.#state.compatibility.recordUnreplayable(index);
     return { ...ruling, data: read.normalized };
   }
 
-  #examineRequest(request: InternalRaftRequest, index: number): EtcdRuling | undefined {
+  #examineRequest(request: InternalRaftRequest, index: number): EtcdApplyOverrides | undefined {
     const state = this.#state;
     const { compatibility } = state;
     const { alarmOrder } = this;
@@ -85,13 +85,13 @@ export class EntryWatch {
     const mayBeOlder = (difference: EtcdDifference): boolean => compatibility.behaviourOf(difference) !== "current";
     const found = findDifference(state, request, { ...alarmOrder, isOlder: mayBeOlder });
     if (found === undefined) return undefined;
-    compatibility.noteUnreplayable(index);
+    compatibility.recordUnreplayable(index);
     // An etcd that restarted during an alarm checks permissions again. Follow the member that proposed the request.
     const isChecked = this.#alarms.hasProposerRestarted(request.header?.ID ?? 0n, index);
     const isOlder = (difference: EtcdDifference): boolean =>
       compatibility.behaviourOf(difference) === "older" &&
       !(isChecked && difference === etcdDifference.noSpacePermission);
-    if (found.difference === etcdDifference.rootRevoke && isOlder(found.difference)) return { refusal: found.fault };
+    if (found.difference === etcdDifference.rootRevoke && isOlder(found.difference)) return { rejection: found.fault };
     return { waived: findWaivedChecks(state, request, { ...alarmOrder, isOlder }) };
   }
 
@@ -99,29 +99,29 @@ export class EntryWatch {
    * After an update of its URLs, older releases list a learner as a voter, although it stays a
    * learner in Raft. They refuse to promote it, and do not count it against the limit of learners.
    */
-  #examineChange({ kind, data, index }: Entry): EtcdRuling | undefined {
+  #examineChange({ kind, data, index }: Entry): EtcdApplyOverrides | undefined {
     const { membership, compatibility } = this.#state;
     const [change] = decodeMemberChanges(readConfChange(decodeConfChange(kind, data)).change);
     const behaviour = compatibility.behaviourOf(etcdDifference.learnerUpdate);
     if (change?.kind === "update") {
       const isOfLearner = membership.get(change.record.id)?.isLearner === true;
-      if (!isOfLearner || behaviour === "current" || findMemberFault(membership, change)) return undefined;
-      compatibility.noteUnreplayable(index);
-      if (behaviour === "older") compatibility.noteMislistedLearner(change.record.id, index);
+      if (!isOfLearner || behaviour === "current" || findMemberChangeError(membership, change)) return undefined;
+      compatibility.recordUnreplayable(index);
+      if (behaviour === "older") compatibility.recordMislistedLearner(change.record.id, index);
       return undefined;
     }
     const mislisted = compatibility.mislistedLearners(index);
     if (mislisted.length === 0) return undefined;
-    compatibility.noteUnreplayable(index);
+    compatibility.recordUnreplayable(index);
     const isRefused = change?.kind === "promote" && mislisted.includes(change.id);
-    return isRefused ? { refusal: { code: "server/member-not-learner" } } : { extraLearners: mislisted.length };
+    return isRefused ? { rejection: { code: "server/member-not-learner" } } : { extraLearners: mislisted.length };
   }
 
   /** Skips an entry that cannot be decoded. The comparison of hashes shows whether it has changed any keys in etcd. */
-  #skip(index: number): EtcdRuling {
+  #skip(index: number): EtcdApplyOverrides {
     this.#logger.error("skipped a log entry that cannot be decoded", { index });
-    this.#state.compatibility.noteUnreplayable(index);
-    return { refusal: { code: "server/migrating", reason: "a request that cannot be decoded" } };
+    this.#state.compatibility.recordUnreplayable(index);
+    return { rejection: { code: "server/migrating", reason: "a request that cannot be decoded" } };
   }
 
   #followV2({ data, index }: Entry): undefined {

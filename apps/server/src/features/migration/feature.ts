@@ -7,7 +7,7 @@ import {
   MigrationStatusResponse_Phase as Phase,
 } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
-import { DepartureLog, type EtcdRuling } from "@quorate/state-machine";
+import { EtcdDeviationLog, type EtcdApplyOverrides } from "@quorate/state-machine";
 import type { ToCore } from "../../core/contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../../core/contract/core-options.js";
 import type { Feature, LogGuard } from "../../core/contract/feature.js";
@@ -53,7 +53,7 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
       this.#work ? this.#work.status(serial, request.compareHashes) : this.#status(serial),
     finish: ({ serial, trace }) => (this.#work ? this.#work.finish(serial, trace) : this.#finish(serial)),
   });
-  readonly departures: DepartureLog;
+  readonly departures: EtcdDeviationLog;
   readonly #parts: Parts;
   readonly #version: string;
   #work: MigrationWork | undefined;
@@ -61,18 +61,18 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
   constructor(parts: Parts, open: OpenMigration | undefined) {
     const { state, raft, questions, options, ports } = parts;
     const { compatibility } = state;
-    this.departures = new DepartureLog(Math.min(compatibility.unreplayableIndex, state.mvcc.applied.index));
+    this.departures = new EtcdDeviationLog(Math.min(compatibility.unreplayableIndex, state.mvcc.applied.index));
     this.#parts = parts;
     this.#version = options.version;
     questions.register(PeerQuestion.migration, () => Promise.resolve(Buffer.from(options.version)));
     if (!compatibility.isMigrating) return;
     this.#work = open?.({ ...parts, dropUnreplayable: () => this.#dropUnreplayable() }, options, ports);
-    raft.foretellCommits(compatibility.mayForetellCommit);
+    raft.foretellCommits(compatibility.mayNotifyCommitEarly);
     compatibility.onFinish(() => {
       ports.logger.info("finished the migration from etcd", { "cluster-id": state.cluster.toString(16) });
       this.stop();
       this.#dropUnreplayable();
-      raft.foretellCommits(compatibility.mayForetellCommit);
+      raft.foretellCommits(compatibility.mayNotifyCommitEarly);
     });
   }
 
@@ -97,9 +97,9 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
   }
 
   /** Called before an entry is applied. @returns undefined when the etcd members apply it as 3.7.1 does. */
-  examine(entry: Entry): EtcdRuling | undefined {
+  examine(entry: Entry): EtcdApplyOverrides | undefined {
     const ruling = this.#work?.examine(entry);
-    if (ruling !== undefined && entry.kind === "normal") this.departures.note(entry.index, ruling);
+    if (ruling !== undefined && entry.kind === "normal") this.departures.record(entry.index, ruling);
     return ruling;
   }
 

@@ -8,12 +8,12 @@ import { type EtcdDifference, etcdDifference } from "@quorate/common/internal";
 import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { AlarmType, type InternalRaftRequest, type RequestOp, type TxnRequest } from "@quorate/proto";
 import {
-  type Fault,
-  faultOf,
-  findDeleteRefusal,
-  findLeaseRefusal,
-  findRevisionFault,
-  findTxnRefusal,
+  type ErrorDetail,
+  rejectionOf,
+  checkDeletePermission,
+  checkLeasePermission,
+  findRevisionError,
+  checkTxnPermission,
   hasKeys,
   type MemberState,
   planTxn,
@@ -24,7 +24,7 @@ import {
 import type { AlarmOrder } from "./alarm-history.js";
 
 /** A difference that a request hits, and the error of the releases that reject the request. */
-export type FoundDifference = Readonly<{ difference: EtcdDifference; fault: Fault }>;
+export type FoundDifference = Readonly<{ difference: EtcdDifference; fault: ErrorDetail }>;
 
 /** What decides a request's effect, besides the replicated state. */
 export type Circumstances = AlarmOrder &
@@ -37,7 +37,7 @@ export type Circumstances = AlarmOrder &
 
 type Case = Circumstances & Readonly<{ state: MemberState; identity: Identity | undefined }>;
 
-const noSpace: Fault = { code: "server/no-space" };
+const noSpace: ErrorDetail = { code: "server/no-space" };
 
 /** Finds out whether etcd releases disagree about the effect of a request on the present state. */
 export function findDifference(
@@ -52,13 +52,14 @@ export function findDifference(
     state.alarms.isActive(AlarmType.CORRUPT) &&
     (put ?? deleteRange ?? txn ?? compaction ?? leaseGrant ?? leaseRevoke)
   ) {
-    const fault: Fault = { code: "server/corrupt" };
+    const fault: ErrorDetail = { code: "server/corrupt" };
     // With both alarms their order decides, which a member that has restarted does not know.
     return isFull(state) ? found(given, etcdDifference.clearedAlarm, fault) : afterClearedAlarm(given, fault);
   }
   if (txn !== undefined) return ofTxn(given, txn);
   if ((put ?? leaseGrant) !== undefined) return isFull(state) ? afterClearedAlarm(given, noSpace) : undefined;
-  if (deleteRange !== undefined) return uncheckedDuringAlarm(given, findDeleteRefusal(state, identity, deleteRange));
+  if (deleteRange !== undefined)
+    return uncheckedDuringAlarm(given, checkDeletePermission(state, identity, deleteRange));
   if (leaseRevoke !== undefined) return ofRevoke(given, leaseRevoke.ID as LeaseId);
   return ofAuthChange(given, request);
 }
@@ -109,7 +110,7 @@ function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
     const difference = nested ?? afterClearedAlarm(given, noSpace);
     return difference && writes() ? difference : undefined;
   }
-  const fault = state.auth.isEnabled ? findTxnRefusal(state, identity, txn) : undefined;
+  const fault = state.auth.isEnabled ? checkTxnPermission(state, identity, txn) : undefined;
   if (fault !== undefined) {
     // The permission for a lease depends on its keys, which may change before a proposal is applied.
     const judged = given.isProposal === true ? mapOperations(txn, withoutPutOptions) : txn;
@@ -137,14 +138,14 @@ function findUncheckedPermission(given: Case, txn: TxnRequest): EtcdDifference |
   ] as const) {
     if (!given.isOlder(difference)) continue;
     checked = mapOperations(checked, strip);
-    if (findTxnRefusal(given.state, given.identity, checked) === undefined) return difference;
+    if (checkTxnPermission(given.state, given.identity, checked) === undefined) return difference;
   }
   return undefined;
 }
 
 function ofRevoke(given: Case, lease: LeaseId): FoundDifference | undefined {
   const { state, identity } = given;
-  const fault = findLeaseRefusal(state, identity, lease);
+  const fault = checkLeasePermission(state, identity, lease);
   if (fault !== undefined) return uncheckedDuringAlarm(given, fault);
   const isOld = state.auth.isEnabled && identity !== undefined && identity.revision < state.auth.revision;
   if (!isOld || !hasKeys(state, lease)) return undefined;
@@ -167,7 +168,7 @@ function ofAuthChange(given: Case, request: InternalRaftRequest): FoundDifferenc
     request.authRoleDelete ??
     request.authRoleRevokePermission;
   if (change === undefined) return undefined;
-  const fault = faultOf(auth.authorizeAdmin(given.identity));
+  const fault = rejectionOf(auth.authorizeAdmin(given.identity));
   if (fault !== undefined) return uncheckedDuringAlarm(given, fault);
   if (grant?.perm === undefined || auth.role(grant.name) === undefined) return undefined;
   if (isGrantable(keyRangeFromWire(grant.perm.key, grant.perm.rangeEnd))) return undefined;
@@ -175,23 +176,23 @@ function ofAuthChange(given: Case, request: InternalRaftRequest): FoundDifferenc
 }
 
 /** The first range among these operations that names a compacted or future revision. */
-export function revisionFaultOf({ mvcc }: MemberState, operations: readonly RequestOp[]): Fault | undefined {
+export function revisionFaultOf({ mvcc }: MemberState, operations: readonly RequestOp[]): ErrorDetail | undefined {
   for (const { request } of operations) {
-    const fault = request?.kind === "requestRange" ? findRevisionFault(mvcc, request.value) : undefined;
+    const fault = request?.kind === "requestRange" ? findRevisionError(mvcc, request.value) : undefined;
     if (fault !== undefined) return fault;
   }
   return undefined;
 }
 
-function uncheckedDuringAlarm(given: Case, fault: Fault | undefined): FoundDifference | undefined {
+function uncheckedDuringAlarm(given: Case, fault: ErrorDetail | undefined): FoundDifference | undefined {
   return hasAlarm(given.state) ? found(given, etcdDifference.noSpacePermission, fault) : undefined;
 }
 
-function afterClearedAlarm(given: Case, fault: Fault): FoundDifference | undefined {
+function afterClearedAlarm(given: Case, fault: ErrorDetail): FoundDifference | undefined {
   return given.isAlarmHalfCleared ? found(given, etcdDifference.clearedAlarm, fault) : undefined;
 }
 
-function found(given: Case, difference: EtcdDifference, fault: Fault | undefined): FoundDifference | undefined {
+function found(given: Case, difference: EtcdDifference, fault: ErrorDetail | undefined): FoundDifference | undefined {
   return fault !== undefined && given.isOlder(difference) ? { difference, fault } : undefined;
 }
 

@@ -1,6 +1,6 @@
 import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
 import { MigrationFinishResponse, type MigrationMember } from "@quorate/proto";
-import { encodeMigrationFinish, type Fault } from "@quorate/state-machine";
+import { encodeMigrationFinish, type ErrorDetail } from "@quorate/state-machine";
 import { type Comparison, unchecked } from "./known-comparisons.js";
 import type { MigrationParts } from "./feature.js";
 import { findObstacle, findUnchecked } from "./migration-survey.js";
@@ -8,7 +8,7 @@ import { findObstacle, findUnchecked } from "./migration-survey.js";
 type Parts = Pick<MigrationParts, "state" | "requests" | "headers" | "ids" | "proposals"> &
   Readonly<{
     /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
-    catchUp(): Promise<Fault | undefined>;
+    catchUp(): Promise<ErrorDetail | undefined>;
     survey(comparison: Comparison): Promise<readonly MigrationMember[]>;
     compareAll(isWanted: () => boolean): Promise<Comparison>;
   }>;
@@ -61,7 +61,7 @@ export class FinishRequests {
    * Compares the data only if there is no other obstacle, so that no etcd member scans. @returns the IDs of all
    * members.
    */
-  async #check(isWanted: () => boolean): Promise<readonly MemberId[] | Fault> {
+  async #check(isWanted: () => boolean): Promise<readonly MemberId[] | ErrorDetail> {
     const { catchUp, survey, compareAll } = this.#parts;
     const fault = await catchUp();
     if (fault !== undefined) return fault;

@@ -10,16 +10,16 @@ import {
   type TxnRequest,
 } from "@quorate/proto";
 import {
-  type Fault,
+  type ErrorDetail,
   loggedDepthMax,
   type MemberRequest,
   type MemberState,
-  timelessRevision,
+  neverOutdatedAuthRevision,
 } from "@quorate/state-machine";
 import type { AlarmOrder } from "./alarm-history.js";
 import { type Circumstances, findDifference, revisionFaultOf } from "./find-difference.js";
 
-const unsupported = (reason: string): Fault => ({ code: "server/migrating", reason });
+const unsupported = (reason: string): ErrorDetail => ({ code: "server/migrating", reason });
 
 /**
  * Keeps a client's request out of the log if it would crash an etcd member, or if a release of the
@@ -31,24 +31,26 @@ export function screenEntry(
   state: MemberState,
   entry: Uint8Array,
   alarmOrder: AlarmOrder,
-): Readonly<{ entry: Uint8Array } | { fault: Fault }> {
+): Readonly<{ entry: Uint8Array } | { fault: ErrorDetail }> {
   const { compatibility, auth } = state;
   const request = InternalRaftRequest.decode(entry, 0, entry.length, undefined, loggedDepthMax);
-  const isOlder: Circumstances["isOlder"] = (difference) => compatibility.mayMeet(difference);
+  const isOlder: Circumstances["isOlder"] = (difference) => compatibility.mayHaveOlderBehaviour(difference);
   const fault =
     findDifference(state, request, { ...alarmOrder, isOlder, isProposal: true })?.fault ?? findUnsafe(state, request);
   if (fault !== undefined) return { fault };
   const { header } = request;
   const isCurrent = header !== undefined && header.authRevision >= auth.revision;
   const isTimeless = isCurrent && dependsOnAuthRevision(state, request);
-  const signed = isTimeless ? { ...request, header: { ...header, authRevision: BigInt(timelessRevision) } } : request;
+  const signed = isTimeless
+    ? { ...request, header: { ...header, authRevision: BigInt(neverOutdatedAuthRevision) } }
+    : request;
   const encoded = InternalRaftRequest.encode(signed);
   const fatal = whyFatalToEtcd(encoded, compatibility.etcdMinor ?? 4);
   return fatal === undefined ? { entry: encoded } : { fault: unsupported(fatal) };
 }
 
 /** @returns the error with which a membership change must be rejected during a migration, if any. */
-export function screenMemberRequest(state: MemberState, request: MemberRequest): Fault | undefined {
+export function screenMemberRequest(state: MemberState, request: MemberRequest): ErrorDetail | undefined {
   const { membership, compatibility } = state;
   // Each etcd member judges a second learner by its own flag, which is not known here.
   if (request.kind === "add" && request.isLearner && membership.list().some(({ isLearner }) => isLearner)) {
@@ -58,7 +60,10 @@ export function screenMemberRequest(state: MemberState, request: MemberRequest):
   // etcd does not trim what it finds in the log.
   const isPadded = request.peerURLs.some((url) => /\s/.test(url));
   if (isPadded || !("urls" in parseUrls(request.peerURLs))) return { code: "server/bad-member-urls" };
-  if (membership.get(request.id)?.isLearner === true && compatibility.mayMeet(etcdDifference.learnerUpdate)) {
+  if (
+    membership.get(request.id)?.isLearner === true &&
+    compatibility.mayHaveOlderBehaviour(etcdDifference.learnerUpdate)
+  ) {
     return unsupported("changing a learner's peer URLs; remove the learner and add it again");
   }
   return undefined;
@@ -66,10 +71,10 @@ export function screenMemberRequest(state: MemberState, request: MemberRequest):
 
 /** Whether etcd releases would disagree about the request if an auth change were applied before it. */
 function dependsOnAuthRevision({ compatibility }: MemberState, { leaseRevoke, txn }: InternalRaftRequest): boolean {
-  if (leaseRevoke !== undefined) return compatibility.mayMeet(etcdDifference.rootRevoke);
+  if (leaseRevoke !== undefined) return compatibility.mayHaveOlderBehaviour(etcdDifference.rootRevoke);
   if (txn === undefined || txn.compare.length > 0) return false;
   const kinds = [...txn.success, ...txn.failure].map(({ request }) => request?.kind);
-  return kinds.includes("requestTxn") && compatibility.mayMeet(etcdDifference.nestedPermission);
+  return kinds.includes("requestTxn") && compatibility.mayHaveOlderBehaviour(etcdDifference.nestedPermission);
 }
 
 /** Requests that are unsafe in some state, which may be reached before the entry is applied. */
@@ -91,7 +96,7 @@ function findUnsafe(state: MemberState, { alarm, txn, authRoleGrantPermission }:
       "a transaction that deletes from a key on and puts a later key with ignore_value or ignore_lease",
     );
   }
-  if (!state.compatibility.mayMeet(etcdDifference.txnRevision)) return undefined;
+  if (!state.compatibility.mayHaveOlderBehaviour(etcdDifference.txnRevision)) return undefined;
   const branch = [txn.success, txn.failure].find(
     (operations) =>
       operations.some(({ request }) => request?.kind === "requestRange" && request.value.revision !== 0n) &&

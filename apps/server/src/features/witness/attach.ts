@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { formatGoDuration, messageOf } from "@quorate/common/internal";
 import { MemberCondition, WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
-import { type Fault, findWitnessFault, type WitnessAddress } from "@quorate/state-machine";
+import { type ErrorDetail, findWitnessError, type WitnessAddress } from "@quorate/state-machine";
 import type { RpcCall } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerQuestion } from "../../core/peers/peer-questions.js";
@@ -32,7 +32,7 @@ export type AttachKernel = KernelView<
   | "questions"
   | "others"
 >;
-type Plan = Readonly<{ witness: WitnessAddress | undefined } | { fault: Fault }>;
+type Plan = Readonly<{ witness: WitnessAddress | undefined } | { fault: ErrorDetail }>;
 
 const refuse = (reason: string): Plan => ({ fault: { code: "server/witness-refused", reason } });
 
@@ -81,8 +81,8 @@ export class AttachWitness {
     void planning.then((plan) => {
       if (!isWanted) return;
       if ("fault" in plan) return requests.fail(serial, plan.fault);
-      const applied = async (outcome: Readonly<{ kind: "done" } | { fault: Fault }>): Promise<void> => {
-        if ("fault" in outcome) return requests.fail(serial, outcome.fault);
+      const applied = async (outcome: Readonly<{ kind: "done" } | { errorDetail: ErrorDetail }>): Promise<void> => {
+        if ("errorDetail" in outcome) return requests.fail(serial, outcome.errorDetail);
         const response = await respond();
         if (isWanted) requests.reply(serial, [headers.now(), response]);
       };
@@ -109,7 +109,7 @@ export class AttachWitness {
     if (url.length > urlLengthMax) return refuse(`its URL is longer than ${urlLengthMax} characters`);
     if (state.compatibility.isMigrating) return refuse("the migration from etcd is not finished");
     if (!(await witness.catchUp())) return refuse("the cluster has no quorum; both members must be running");
-    const fault = findWitnessFault(state.membership);
+    const fault = findWitnessError(state.membership);
     if (fault !== undefined) return { fault };
     const unsupported = this.#whyUnsupported();
     if (unsupported !== undefined) return refuse(unsupported);

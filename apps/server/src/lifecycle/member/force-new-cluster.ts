@@ -12,10 +12,10 @@ import {
 } from "@quorate/raft";
 import { encodeConfChange, entryKindOf } from "@quorate/raft/internal";
 import {
-  applyToTable,
+  applyToMembership,
   decodeMemberChanges,
   encodeMemberChange,
-  findMemberFault,
+  findMemberChangeError,
   type MemberChange,
   Membership,
 } from "@quorate/state-machine";
@@ -173,8 +173,8 @@ export function membershipAfter(entries: readonly Entry[], mvcc: Mvcc, cluster: 
 /** Changes only the table in memory. @returns the changes that took effect. */
 function applyChanges(entry: Entry, membership: Membership): readonly MemberChange[] {
   const changes = changesOf(entry);
-  if (changes.some((change) => findMemberFault(membership, change) !== undefined)) return [];
-  for (const change of changes) applyToTable(membership, { setBucket: () => {} }, change);
+  if (changes.some((change) => findMemberChangeError(membership, change) !== undefined)) return [];
+  for (const change of changes) applyToMembership(membership, { setBucket: () => {} }, change);
   return changes;
 }
 

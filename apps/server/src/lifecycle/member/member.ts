@@ -215,7 +215,7 @@ function stateOf(
     {
       // An --initial-cluster that has changed since the bootstrap derives the IDs of members that never existed.
       knownMembers: settings.identity.cluster === identity.cluster ? settings.knownMembers : undefined,
-      expelled: recovered.expelled,
+      forceRemoved: recovered.expelled,
       migration: recovered.migration,
     },
   );

@@ -5,7 +5,7 @@ import type { Directories } from "@quorate/datadir";
 import { directoriesOf } from "@quorate/datadir/internal";
 import type { MvccFault } from "@quorate/mvcc";
 import type { RaftFault } from "@quorate/raft";
-import type { MigrationFault } from "@quorate/state-machine";
+import type { MigrationErrorDetail } from "@quorate/state-machine";
 import type { WalFault } from "@quorate/wal";
 import {
   type AdvisedMember,
@@ -21,7 +21,7 @@ import type { RecoverFault } from "../member/recover-error.js";
 import { hasLog } from "./prepare-start.js";
 
 /** The details of every coded error that can end a start or a running member. */
-export type FatalFault = WalFault | MvccFault | RecoverFault | MigrationFault | RaftFault | TlsFileErrorDetail;
+export type FatalFault = WalFault | MvccFault | RecoverFault | MigrationErrorDetail | RaftFault | TlsFileErrorDetail;
 
 /** The fields of the last log line: the error's own message followed by its cause in words, and the next step. */
 export type Explanation = Readonly<{ error: string; advice: string }>;

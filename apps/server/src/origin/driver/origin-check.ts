@@ -179,7 +179,9 @@ export class OriginCheck implements OriginChecker {
     const { state, log, origin } = this.#parts;
     const members = idsOf(state.membership.known());
     // A start with --force-new-cluster excludes members before it has applied their removal.
-    const removed = state.membership.isGone(call.from as MemberId) ? [call.from.toString(16)] : this.#removed();
+    const removed = state.membership.shouldDisconnect(call.from as MemberId)
+      ? [call.from.toString(16)]
+      : this.#removed();
     const additions = additionsOfSoleVoter(state, log);
     const added = [...idsOf(state.membership.list()), ...(additions ?? []).map((id) => id.toString(16))];
     const { isRecovered, isFromEtcd } = this.#state;

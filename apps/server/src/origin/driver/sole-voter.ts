@@ -20,7 +20,7 @@ export function additionsOfSoleVoter(
     if (entry.kind === "normal") continue;
     const changes = decodeMemberChanges(readConfChange(decodeConfChange(entry.kind, entry.data)).change);
     const ids = changes.flatMap((change) => ("record" in change ? change.record.id : "id" in change ? change.id : []));
-    const others = ids.filter((id) => id !== member && !membership.isGone(id));
+    const others = ids.filter((id) => id !== member && !membership.shouldDisconnect(id));
     if (others.length > 0) return others;
   }
   return [];

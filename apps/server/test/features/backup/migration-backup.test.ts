@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readCatalog, type Timeline, verifyTimeline } from "@quorate/backup";
 import type { LogIndex, Term } from "@quorate/common";
-import { DepartureLog } from "@quorate/state-machine";
+import { EtcdDeviationLog } from "@quorate/state-machine";
 import { openReplica } from "@quorate/state-machine/replay";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { guard, logIn } from "../../support/guarded.js";
@@ -101,7 +101,7 @@ it("a restore applies a put that only etcd's decoder accepts", async () => {
 });
 
 it("a full log of departures says which it has forgotten", () => {
-  const log = new DepartureLog(0);
-  for (let index = 1; index <= 65_537; index++) log.note(index, { refusal: { code: "auth/old-revision" } });
+  const log = new EtcdDeviationLog(0);
+  for (let index = 1; index <= 65_537; index++) log.record(index, { rejection: { code: "auth/old-revision" } });
   expect([log.unknownThrough, log.between(1, 32_769)]).toEqual([32_768, [[32_769, ["refused"]]]]);
 });

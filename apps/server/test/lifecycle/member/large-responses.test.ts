@@ -1,4 +1,4 @@
-import { HeldTxn, ResponseWriter } from "@quorate/state-machine";
+import { RetainedTxn, ResponseWriter } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
 import type { MemoryOptions } from "../../../src/core/contract/core-options.js";
 import type { MemoryPressure } from "../../../src/ports/memory-guard.js";
@@ -82,7 +82,7 @@ describe("a response that is larger than its memory", () => {
     const { harness, paused, heldBytes } = await begin({ responseBytes: 4_000_000 });
     await harness.advance(5000);
     await harness.must("KV/Put", { key: keyOf(100), value: "unflushed" });
-    const pieces = vi.spyOn(ResponseWriter.prototype, "piece");
+    const pieces = vi.spyOn(ResponseWriter.prototype, "chunk");
     const range = paused("KV/Range", everything);
     const txn = paused("KV/Txn", { success: [{ request: { kind: "requestRange", value: everything } }] });
     await harness.advance(100);
@@ -228,7 +228,7 @@ describe("many responses at once", () => {
     async (_, method, request, count) => {
       const { harness, paused, heldBytes } = await begin();
       await harness.must("KV/Put", { key: "small", value: "v".repeat(100) });
-      const release = vi.spyOn(HeldTxn.prototype, "release");
+      const release = vi.spyOn(RetainedTxn.prototype, "release");
       const withoutRevisions = (response: unknown) =>
         JSON.stringify(response, (key, field) =>
           key === "revision" ? 0 : typeof field === "bigint" ? String(field) : field,

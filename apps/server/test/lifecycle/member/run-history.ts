@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import type { FakeStream } from "../../support/fake-call.js";
 import { clusterId, type Harness, memberId } from "../../support/harness.js";
-import { type Answer, answerOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
+import { type MethodResponse, answerOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";
 import { Model, type Operation, type RelativeRevision, streamCount, type Write } from "@quorate/state-machine/model";
 import { resourceExhausted, type SlowReaders } from "./slow-readers.js";
@@ -94,7 +94,7 @@ export class HistoryRun {
     }
   }
 
-  async #same(method: string, request: PlainMessage, expected: Answer): Promise<void> {
+  async #same(method: string, request: PlainMessage, expected: MethodResponse): Promise<void> {
     if (this.#readers === undefined) return expect(await this.#harness.ask(method, request)).toEqual(expected);
     await this.#readers.ask(this.#harness, method, request, expected);
   }
@@ -116,7 +116,7 @@ export class HistoryRun {
     }
   }
 
-  #write(write: Write): Answer {
+  #write(write: Write): MethodResponse {
     switch (write.kind) {
       case "put":
         return this.#model.put(write.request);
@@ -184,7 +184,7 @@ export class HistoryRun {
 
   async #keepAlive(ID: bigint): Promise<void> {
     const call = this.#harness.stream(pathOf("Lease/LeaseKeepAlive"));
-    const { answer, isPending } = this.#model.leaseKeepAlive(ID);
+    const { response: answer, isPending } = this.#model.leaseKeepAlive(ID);
     call.receive(encodeRequest("Lease/LeaseKeepAlive", { ID }));
     await this.#harness.settle();
     if (isPending) {

@@ -3,11 +3,11 @@ import { expect } from "vitest";
 import type { MemoryGauge } from "../../../src/core/contract/core-options.js";
 import type { FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
-import { type Answer, answerOf } from "../../support/method-codec.js";
+import { type MethodResponse, answerOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";
 import { isReadOnly, type TxnRequest } from "@quorate/state-machine/model";
 
-type Reader = Readonly<{ method: string; call: FakeUnary; expected: Answer; mayBeRefused: boolean }>;
+type Reader = Readonly<{ method: string; call: FakeUnary; expected: MethodResponse; mayBeRefused: boolean }>;
 
 /** The status of a read that a limit refuses. */
 export const resourceExhausted = 8;
@@ -39,7 +39,7 @@ export class SlowReaders {
   }
 
   /** Sends a request. Its response is compared when all of it has been read. */
-  async ask(harness: Harness, method: string, request: PlainMessage, expected: Answer): Promise<void> {
+  async ask(harness: Harness, method: string, request: PlainMessage, expected: MethodResponse): Promise<void> {
     // The model has carried out a write already, so only reads may be refused.
     const isRead = method === "KV/Txn" ? isReadOnly(request as TxnRequest) : /Range$|TimeToLive$/.test(method);
     const call = harness.begin(method, request, { room: this.drawRoom() });

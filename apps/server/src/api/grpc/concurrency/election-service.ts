@@ -14,7 +14,7 @@ import {
   ResignResponse,
   type ResponseHeader,
 } from "@quorate/proto";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
 import { decodeRequest } from "../front.js";
 import { type OwnClient, RefusedError } from "./own-client.js";
@@ -59,7 +59,7 @@ async function campaign(
   client: OwnClient,
   { name, lease, value }: CampaignRequest,
   signal: AbortSignal,
-): Promise<Uint8Array | Fault> {
+): Promise<Uint8Array | ErrorDetail> {
   const own = await joinQueue(client, { name, lease, value });
   if (!own.isNew && Buffer.compare(own.value, value) !== 0) {
     const { isDone } = await ifStill(client, own, proposal(own, value));
@@ -72,13 +72,13 @@ async function campaign(
   return CampaignResponse.encode({ header: own.header, leader });
 }
 
-async function proclaim(client: OwnClient, { leader, value }: ProclaimRequest): Promise<Uint8Array | Fault> {
+async function proclaim(client: OwnClient, { leader, value }: ProclaimRequest): Promise<Uint8Array | ErrorDetail> {
   if (leader === undefined) return { code: "server/leader-key-missing" };
   const { isDone, header } = await ifStill(client, { key: leader.key, revision: leader.rev }, proposal(leader, value));
   return isDone ? ProclaimResponse.encode({ header }) : { code: "server/election-not-leader" };
 }
 
-async function resign(client: OwnClient, { leader }: ResignRequest): Promise<Uint8Array | Fault> {
+async function resign(client: OwnClient, { leader }: ResignRequest): Promise<Uint8Array | ErrorDetail> {
   if (leader === undefined) return { code: "server/leader-key-missing" };
   const { header } = await ifStill(client, { key: leader.key, revision: leader.rev }, deletion(leader.key));
   return ResignResponse.encode({ header });

@@ -1,5 +1,5 @@
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from "@quorate/proto";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import { decodeRequest } from "../front.js";
 import type { OwnClient } from "./own-client.js";
 import { deletion, joinQueue, waitForTurn } from "./owner-keys.js";
@@ -31,7 +31,7 @@ async function lock(
   client: OwnClient,
   owner: { name: Uint8Array; lease: bigint; value: Uint8Array },
   signal: AbortSignal,
-): Promise<Uint8Array | Fault> {
+): Promise<Uint8Array | ErrorDetail> {
   const own = await joinQueue(client, owner);
   const turn = await waitForTurn(client, own, { name: owner.name, signal });
   return turn === undefined

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "@quorate/common";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import { Code, GrpcServices, LocalCaller, type StreamCall, type UnaryCall } from "@quorate/transport";
 import { FairShare } from "../../../core/contract/fair-share.js";
 import type { Front } from "../front.js";
@@ -17,7 +17,7 @@ const waitingBytes = 16_000;
 export type WaitEnd = "gone" | "stopped";
 
 /** Handles one call, and returns the encoded response or an error. `signal` aborts with a `WaitEnd` as its reason. */
-export type Waiting = (client: OwnClient, signal: AbortSignal) => Promise<Uint8Array | Fault>;
+export type Waiting = (client: OwnClient, signal: AbortSignal) => Promise<Uint8Array | ErrorDetail>;
 
 /**
  * Runs lock and election calls, which take several steps and may block for as long as their clients wait. The steps are
@@ -99,7 +99,7 @@ export class WaitingCalls {
     this.#waiting++;
     const controller = new AbortController();
     const stream = {
-      end: (fault: Fault) => {
+      end: (fault: ErrorDetail) => {
         controller.abort("stopped" satisfies WaitEnd);
         if (!call.isOver) this.#front.fail(call as UnaryCall, fault);
       },

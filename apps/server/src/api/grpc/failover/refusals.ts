@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/common";
-import { type Fault, publicError } from "@quorate/state-machine";
+import { type ErrorDetail, publicError } from "@quorate/state-machine";
 import type { PeerInfo, StreamCall } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
 import type { FrontState } from "../../../core/contract/core-link.js";
@@ -9,7 +9,7 @@ import { RefusedConnection } from "./refused-connection.js";
 import type { Prospect } from "./refused-requests.js";
 import { retryHabitOf } from "./retry-habit.js";
 
-export const tryAnother: Fault = { code: "server/try-another-member" };
+export const tryAnother: ErrorDetail = { code: "server/try-another-member" };
 /** A member with one of these causes completes no request before its outage ends. */
 const blockingCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "disk-stalled"]);
 

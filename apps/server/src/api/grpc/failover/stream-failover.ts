@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/common";
-import type { Fault } from "@quorate/state-machine";
+import type { ErrorDetail } from "@quorate/state-machine";
 import type { PeerInfo } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
 import { type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";
@@ -34,7 +34,7 @@ type Stream = {
    * The outage during which the stream was opened and accepted. Its client has no better member until that one ends.
    */
   staysIn: number | undefined;
-  end(fault: Fault): void;
+  end(fault: ErrorDetail): void;
   readonly askToMove: (() => void) | undefined;
 };
 
@@ -89,7 +89,7 @@ export class StreamFailover {
    * @param end ends the stream and releases its resources.
    * @param askToMove for a watch stream, asks the core whether it can move. If so, the stream's owner calls `moved`.
    */
-  join(call: RefusableCall, end: (fault: Fault) => void, askToMove?: () => void): void {
+  join(call: RefusableCall, end: (fault: ErrorDetail) => void, askToMove?: () => void): void {
     if (!requiresLeader(call) && retryHabitOf(call) === "unknown") return;
     const staysIn = this.#movesStream(call) ? this.#outage : undefined;
     this.#streams.add({ call, end, askToMove, staysIn });

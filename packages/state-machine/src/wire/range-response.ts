@@ -12,14 +12,14 @@ const slab = new ByteSlab();
  * messages, and are used unchanged.
  * @param header the encoded field 1 of the message.
  */
-export function encodeRangeReply(header: Uint8Array, result: Omit<RangeResult, "revision">): Uint8Array[] {
+export function encodeRangeResponse(header: Uint8Array, result: Omit<RangeResult, "revision">): Uint8Array[] {
   const record = result.records[0];
   if (record !== undefined && result.count === 1 && !result.more && record.length <= joinedRecordBytesMax)
     return [encodeOneKey(header, record)];
-  whole.raw(header).records(field.kvs, result.records);
-  writeTotals(whole, result);
-  whole.endStep();
-  return whole.take();
+  sharedWriter.raw(header).records(field.kvs, result.records);
+  writeTotals(sharedWriter, result);
+  sharedWriter.endStep();
+  return sharedWriter.take();
 }
 
 /** The most frequent response. Its size is known, so the record is copied only once. */
@@ -40,18 +40,18 @@ export function* writeRange(
   query: RangeQuery,
   trace: SpanContext | undefined,
 ): Steps<undefined> {
-  const demanding: RangeQuery = {
+  const streamingQuery: RangeQuery = {
     ...query,
-    needsValues: () => out.isKeeping,
+    needsValues: () => out.isBuffering,
     expect: (bytes) => out.expect(bytes),
     pieces: {
-      take: (piece) => out.piece(piece),
+      take: (chunk) => out.chunk(chunk),
       waitFor: (wait) => {
         out.wait = wait;
       },
     },
   };
-  writeTotals(out, yield* snapshot.range(demanding, (records) => out.records(field.kvs, records), trace));
+  writeTotals(out, yield* snapshot.range(streamingQuery, (records) => out.records(field.kvs, records), trace));
 }
 
 function writeTotals(out: ResponseWriter, { more, count }: RangeTotals): void {
@@ -66,4 +66,4 @@ export function lengthOf(parts: readonly Uint8Array[]): number {
 }
 
 // Every use takes what it wrote before it returns, so one is enough.
-const whole = new ResponseWriter();
+const sharedWriter = new ResponseWriter();

@@ -7,7 +7,7 @@ import { planTxn, sizeOfTxn, type TxnPlan } from "./txn-plan.js";
  * A transaction that is retained until its response has been sent. While the response waits, `release` replaces the
  * decoded request with its encoding, which takes about a thirtieth of the memory.
  */
-export class HeldTxn {
+export class RetainedTxn {
   readonly snapshot: Snapshot;
   readonly operations: number;
   /** Undefined until `choose` has run, and again after `release`. */
@@ -31,7 +31,7 @@ export class HeldTxn {
   }
 
   /** Chooses the branches, which are the same each time. */
-  protected *choose(): Steps<TxnPlan> {
+  protected *chooseBranches(): Steps<TxnPlan> {
     this.snapshot.discardWrites();
     this.#request ??= TxnRequest.decode(this.#encoded as Uint8Array);
     this.plan = yield* planTxn(this.#request, this.snapshot);

@@ -1,5 +1,5 @@
 /** The server's own reasons to reject a request. `public-errors.ts` combines them with the errors of the packages. */
-export type ServerFault =
+export type ServerErrorDetail =
   | { code: "server/empty-key" }
   | { code: "server/key-not-found" }
   | { code: "server/value-provided" }

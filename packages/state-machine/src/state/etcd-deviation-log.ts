@@ -1,6 +1,6 @@
 import type { Departure } from "@quorate/backup";
 import type { Departures } from "@quorate/backup/internal";
-import type { EtcdRuling } from "./replicated-state.js";
+import type { EtcdApplyOverrides } from "./replicated-state.js";
 
 /** Beyond this many entries, the older half is forgotten. */
 const entriesMax = 65_536;
@@ -9,7 +9,7 @@ const entriesMax = 65_536;
  * Records the entries that this member, since its start, has applied like an older etcd release instead of like etcd
  * 3.7.1. A backup needs these deviations to replay the log, because the log does not record the release.
  */
-export class DepartureLog {
+export class EtcdDeviationLog {
   #entries: Departures[number][] = [];
   #unknownThrough: number;
 
@@ -23,10 +23,10 @@ export class DepartureLog {
     return this.#unknownThrough;
   }
 
-  note(index: number, { refusal, waived }: EtcdRuling): void {
+  record(index: number, { rejection, waived }: EtcdApplyOverrides): void {
     const checks = (["alarms", "permissions", "grantRange"] as const).filter((check) => waived?.[check] === true);
-    const departures: readonly Departure[] = refusal === undefined ? checks : ["refused"];
-    if (departures.length === 0 || this.#entries.push([index, departures]) <= entriesMax) return;
+    const deviations: readonly Departure[] = rejection === undefined ? checks : ["refused"];
+    if (deviations.length === 0 || this.#entries.push([index, deviations]) <= entriesMax) return;
     this.#unknownThrough = this.#entries[entriesMax / 2 - 1]?.[0] ?? index;
     this.#entries = this.#entries.slice(entriesMax / 2);
   }

@@ -23,7 +23,7 @@ export type StoredMigration = Readonly<{ record: MigrationRecord; save(record: M
  * its cluster. A member is migrating from the moment it has a migration record until it applies the
  * entry that finishes the migration. Other members are never restricted.
  */
-export class Compatibility {
+export class EtcdCompatibility {
   readonly #membership: Pick<Membership, "clusterVersion" | "downgrade" | "known">;
   readonly #save: StoredMigration["save"] | undefined;
   readonly #peers = new Map<MemberId, PeerKind>();
@@ -62,12 +62,12 @@ export class Compatibility {
   }
 
   /** The version to advertise to peers. A higher one would make an etcd leader raise the cluster version. */
-  get claimedVersion(): string | undefined {
+  get advertisedVersion(): string | undefined {
     return this.isMigrating && this.etcdMinor !== undefined ? this.#membership.clusterVersion : undefined;
   }
 
   /** An etcd follower would apply entries on an early commit notification before it has persisted them. */
-  get mayForetellCommit(): boolean {
+  get mayNotifyCommitEarly(): boolean {
     return !this.isMigrating;
   }
 
@@ -109,7 +109,7 @@ export class Compatibility {
    * The cluster has no version while one of its members has never started. The releases of the running members decide
    * then, and the result is undefined until it is known whether the leader runs etcd or Quorate.
    */
-  attributesForm({ self, leader }: Readonly<{ self: MemberId; leader: MemberId }>): "v2" | "v3" | undefined {
+  attributesRequestVersion({ self, leader }: Readonly<{ self: MemberId; leader: MemberId }>): "v2" | "v3" | undefined {
     if (!this.isMigrating) return "v3";
     if (this.etcdMinor !== undefined) return this.etcdMinor === oldestMinor ? "v2" : "v3";
     if (leader !== self && !this.#peers.has(leader)) return undefined;
@@ -118,7 +118,7 @@ export class Compatibility {
 
   /** 3.4 ignores a hash in the log, and would let the empty password log in. */
   get needsPlainPasswords(): boolean {
-    return this.mayMeet(etcdDifference.plainPassword);
+    return this.mayHaveOlderBehaviour(etcdDifference.plainPassword);
   }
 
   /** What is subtracted from the index of a login's entry to get the number in its simple token. */
@@ -136,13 +136,13 @@ export class Compatibility {
   }
 
   /** Whether some release of the cluster's version, which may join at any time, has the older behaviour. */
-  mayMeet(difference: EtcdDifference): boolean {
+  mayHaveOlderBehaviour(difference: EtcdDifference): boolean {
     return this.isMigrating && fixedIn(difference, `3.${this.etcdMinor ?? oldestMinor}.0`) !== undefined;
   }
 
   /** How the etcd members behave, by the releases that they were last seen to run. */
   behaviourOf(difference: EtcdDifference): "current" | "older" | "mixed" | "unknown" {
-    if (!this.mayMeet(difference)) return "current";
+    if (!this.mayHaveOlderBehaviour(difference)) return "current";
     const releases = this.etcdReleases;
     if (releases.length === 0) {
       const isInEveryPatch = fixedIn(difference, `3.${this.etcdMinor}.${Number.MAX_SAFE_INTEGER}`) !== undefined;
@@ -163,7 +163,7 @@ export class Compatibility {
   }
 
   /** Records what a peer runs. */
-  notePeer(member: MemberId, peer: PeerKind): void {
+  recordPeer(member: MemberId, peer: PeerKind): void {
     this.#peers.set(member, peer);
     if (!this.isMigrating || peer.kind !== "etcd") return;
     const peers = this.#membership.known().map(({ id }) => this.#peers.get(id));
@@ -178,7 +178,7 @@ export class Compatibility {
   }
 
   /** Merges what another member has learned. The last member to be replaced never has an etcd peer itself. */
-  adopt({ etcdReleases, mislistedLearners = {} }: EtcdFacts): void {
+  mergeEtcdFacts({ etcdReleases, mislistedLearners = {} }: EtcdFacts): void {
     if (this.etcdReleases.length === 0 && etcdReleases.length > 0) this.#update({ etcdReleases });
     const known = this.#record?.mislistedLearners ?? {};
     if (Object.keys(mislistedLearners).every((id) => id in known)) return;
@@ -192,7 +192,7 @@ export class Compatibility {
     return learners.map(({ id }) => id).filter((id) => (since[id.toString(16)] ?? index) < index);
   }
 
-  noteMislistedLearner(member: MemberId, index: number): void {
+  recordMislistedLearner(member: MemberId, index: number): void {
     this.#update({ mislistedLearners: { [member.toString(16)]: index, ...this.#record?.mislistedLearners } });
   }
 
@@ -204,12 +204,12 @@ export class Compatibility {
   /** Applies the entry that finishes the migration. */
   finish(writer: MembershipWriter): void {
     writer.setBucket(bucket, finishedKey, Buffer.from("true"));
-    this.#finished();
+    this.#markFinished();
   }
 
   /** Reads the replicated part again: a snapshot has replaced the store. */
   reload(store: MembershipStore): void {
-    if (store.bucket(bucket).has(finishedKey)) this.#finished();
+    if (store.bucket(bucket).has(finishedKey)) this.#markFinished();
   }
 
   /** The last entry that another member might apply differently if it replayed the log; 0 for none. */
@@ -217,12 +217,12 @@ export class Compatibility {
     return this.#record?.unreplayableIndex ?? 0;
   }
 
-  noteUnreplayable(index: number): void {
+  recordUnreplayable(index: number): void {
     if (index > this.unreplayableIndex) this.#update({ unreplayableIndex: index });
   }
 
   /** Records that a member has started during an alarm. `proposer` is the low 16 bits of its ID. */
-  noteRestart(proposer: number, index: number): void {
+  recordRestart(proposer: number, index: number): void {
     this.#update({ restartsDuringAlarm: { [proposer]: index, ...this.#record?.restartsDuringAlarm } });
   }
 
@@ -240,12 +240,12 @@ export class Compatibility {
     return this.#record?.isQuotaUnchecked === true;
   }
 
-  noteQuotaChecked(): void {
+  recordQuotaChecked(): void {
     this.#update({ isQuotaUnchecked: undefined });
   }
 
   /** Keeps this member from starting again on its data. */
-  noteStop(stoppedBecause: string): void {
+  recordStop(stoppedBecause: string): void {
     this.#update({ stoppedBecause });
   }
 
@@ -254,7 +254,7 @@ export class Compatibility {
     return { ...(isOlder ? this.#record?.updatedLearners : {}), ...this.#record?.mislistedLearners };
   }
 
-  #finished(): void {
+  #markFinished(): void {
     this.#isFinished = true;
     if (this.#record?.isFinished !== true) this.#update({ isFinished: true });
     for (const run of this.#onFinish.splice(0)) run();

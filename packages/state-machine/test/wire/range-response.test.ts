@@ -1,6 +1,6 @@
 import { KeyValue, RangeResponse, ResponseHeader } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { encodeRangeReply } from "../../src/wire/range-reply.js";
+import { encodeRangeResponse } from "../../src/wire/range-response.js";
 
 const header = Buffer.concat([
   Buffer.from([10, 2]),
@@ -26,22 +26,22 @@ describe("a range's answer", () => {
   ];
 
   it("is one message of all records in order, whatever their size", () => {
-    const parts = encodeRangeReply(header, { records, count: 9, more: true });
-    const answer = RangeResponse.decode(Buffer.concat(parts));
-    expect(answer.kvs.map((kv) => [Buffer.from(kv.key).toString(), kv.value.length])).toEqual([
+    const parts = encodeRangeResponse(header, { records, count: 9, more: true });
+    const response = RangeResponse.decode(Buffer.concat(parts));
+    expect(response.kvs.map((kv) => [Buffer.from(kv.key).toString(), kv.value.length])).toEqual([
       ["a", 10],
       ["b", 100_000],
       ["c", 20_000],
       ["d", 3],
       ["e", 5],
     ]);
-    expect([answer.header?.revision, answer.count, answer.more]).toEqual([7n, 9n, true]);
+    expect([response.header?.revision, response.count, response.more]).toEqual([7n, 9n, true]);
   });
 
   it("has large records in it where they lie, and joins small ones", () => {
-    const parts = encodeRangeReply(header, { records, count: 5, more: false });
+    const parts = encodeRangeResponse(header, { records, count: 5, more: false });
     expect(parts.map((part) => records.indexOf(part))).toEqual([-1, 1, -1, 2, -1]);
-    const answer = RangeResponse.decode(Buffer.concat(parts));
-    expect(answer.kvs.length).toBe(5);
+    const response = RangeResponse.decode(Buffer.concat(parts));
+    expect(response.kvs.length).toBe(5);
   });
 });

@@ -85,7 +85,7 @@ export const floors = {
     "mvcc-error.ts",
     "record",
   ],
-  "packages/state-machine/src": ["", "apply", "checks", "state", "wire", "public-errors.ts", "server-fault.ts"],
+  "packages/state-machine/src": ["", "apply", "checks", "state", "wire", "public-errors.ts", "server-error-detail.ts"],
   "apps/server/src": [
     "main.ts",
     "index.ts",

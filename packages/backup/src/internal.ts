@@ -1,9 +1,9 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { allRanges } from "./archive/catalog.js";
 export { defaultTimeline, isCandidate } from "./archive/lineage.js";
-export { hasObject, probeWrite, readHead } from "./archive/objects.js";
+export { hasObject, probeWrite, readObjectMetadata } from "./archive/objects.js";
 export { restoredFromKey, restoredRevisionKey } from "./archive/writer.js";
-export type { Departures } from "./format/content.js";
+export type { EtcdDeviations } from "./format/content.js";
 export { selectTimelines } from "./restore/choose-point.js";
 export { describeMark } from "./restore/problem.js";
 export type { OpenReplica } from "./restore/replica.js";

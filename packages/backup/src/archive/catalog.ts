@@ -6,12 +6,12 @@ import {
   type BaseName,
   type FloorName,
   type Mark,
-  type NoteName,
+  type RelationMarkerName,
   parseName,
-  parseNote,
+  parseRelationMarker,
   type SegmentName,
   type TimelineName,
-  wholeTimeline,
+  deletedTimelineFloor,
 } from "../format/names.js";
 import { type Lineage, lineageOf } from "./lineage.js";
 import { LogSummarizer, type LogSummary } from "./log-summary.js";
@@ -45,7 +45,7 @@ export type Timeline = Readonly<{
   Lineage;
 
 /** The bases, in ascending order, and the floor of a timeline. They are known without listing its segments. */
-export type Outline = TimelineName & { bases: Listed<BaseName>[]; floor: FloorName | undefined };
+export type TimelineOutline = TimelineName & { bases: Listed<BaseName>[]; floor: FloorName | undefined };
 
 const listingsMax = 3;
 
@@ -55,7 +55,7 @@ const listingsMax = 3;
  * @throws ArchiveError "archive/newer-format"; the store's error.
  */
 export async function readCatalog(archive: Omit<Archive, "key">, stepMs = 60_000): Promise<Timeline[]> {
-  const floorsOf = (all: Outline[]): string => all.flatMap(({ floor }) => floor?.name ?? []).join();
+  const floorsOf = (all: TimelineOutline[]): string => all.flatMap(({ floor }) => floor?.name ?? []).join();
   let outlines = await readOutlines(archive);
   for (let listings = 1; ; listings++) {
     const catalog = await listTimelines(archive, outlines, stepMs);
@@ -67,8 +67,8 @@ export async function readCatalog(archive: Omit<Archive, "key">, stepMs = 60_000
 }
 
 /** Lists bases and floors. */
-export async function readOutlines(archive: Omit<Archive, "key">): Promise<Outline[]> {
-  const outlines = new Map<string, Outline>();
+export async function readOutlines(archive: Omit<Archive, "key">): Promise<TimelineOutline[]> {
+  const outlines = new Map<string, TimelineOutline>();
   // A floor is written after its base, so the bases are listed second.
   for (const prefix of ["v1/floor/", "v1/base/"]) {
     for await (const object of listObjects(archive, prefix)) {
@@ -89,21 +89,25 @@ export const isBelowFloor = ({ kind, at }: BaseName | SegmentName, floor: number
 /** Every range that can be restored, ascending. */
 export const allRanges = ({ earlierPoints, ranges }: Timeline): RestoreRange[] => [...earlierPoints, ...ranges];
 
-async function listTimelines(archive: Omit<Archive, "key">, outlines: Outline[], stepMs: number): Promise<Timeline[]> {
-  const begin = (outline: Outline) => {
+async function listTimelines(
+  archive: Omit<Archive, "key">,
+  outlines: TimelineOutline[],
+  stepMs: number,
+): Promise<Timeline[]> {
+  const newListing = (outline: TimelineOutline) => {
     const baseIndexes = outline.bases.map(({ at }) => at.index);
     const bytes = outline.bases.reduce((sum, base) => sum + base.bytes, 0);
     return { outline, bytes, log: new LogSummarizer(baseIndexes, stepMs) };
   };
-  const listed = new Map(outlines.map((outline) => [outline.timeline, begin(outline)]));
-  const notes: NoteName[] = [];
+  const listed = new Map(outlines.map((outline) => [outline.timeline, newListing(outline)]));
+  const markers: RelationMarkerName[] = [];
   for await (const { name, bytes } of listNames(archive, "")) {
     const object = parseName(name);
-    const note = object === undefined ? parseNote(name) : undefined;
-    if (note !== undefined) notes.push(note);
+    const marker = object === undefined ? parseRelationMarker(name) : undefined;
+    if (marker !== undefined) markers.push(marker);
     if (object?.kind !== "log") continue;
     const { cluster, timeline } = object;
-    const entry = listed.get(timeline) ?? begin({ cluster, timeline, bases: [], floor: undefined });
+    const entry = listed.get(timeline) ?? newListing({ cluster, timeline, bases: [], floor: undefined });
     listed.set(timeline, entry);
     entry.bytes += bytes;
     // The last segment identifies the timeline, also if it ends at the floor.
@@ -112,14 +116,14 @@ async function listTimelines(archive: Omit<Archive, "key">, outlines: Outline[],
   const timelines = [...listed.values()].flatMap(({ outline, log, bytes }) => timelineOf(outline, log.summary, bytes));
   const extents = timelines.map(extentOf);
   return timelines
-    .map((timeline) => ({ ...timeline, ...lineageOf(timeline.id, extents, notes) }))
+    .map((timeline) => ({ ...timeline, ...lineageOf(timeline.id, extents, markers) }))
     .sort((a, b) => a.end.timeMs - b.end.timeMs || a.id.localeCompare(b.id));
 }
 
 export const extentOf = ({ id, ranges, end }: Omit<Timeline, keyof Lineage>) => ({ id, from: ranges[0]?.from, end });
 
 /** @returns nothing for a timeline that is being deleted. */
-function timelineOf({ timeline: id, cluster, bases, floor }: Outline, log: LogSummary, bytes: number) {
+function timelineOf({ timeline: id, cluster, bases, floor }: TimelineOutline, log: LogSummary, bytes: number) {
   const isEarlier = (base: BaseName): boolean => isBelowFloor(base, floor?.index ?? 0);
   const ranges = rangesOf(
     bases.filter((base) => !isEarlier(base)),
@@ -130,20 +134,20 @@ function timelineOf({ timeline: id, cluster, bases, floor }: Outline, log: LogSu
     .map((base) => ({ from: base.at, to: base.at, bases: [base], marks: [], segmentCount: 0 }));
   const [restorable, logged] = [ranges.at(-1)?.to, log.runs.at(-1)?.last.at];
   const end = (logged?.index ?? -1) > (restorable?.index ?? -1) ? logged : (restorable ?? bases.at(-1)?.at);
-  if (end === undefined || floor?.index === wholeTimeline) return [];
+  if (end === undefined || floor?.index === deletedTimelineFloor) return [];
   return [{ id, cluster, ranges, earlierPoints, log, floor, end, bytes }];
 }
 
 function rangesOf(bases: readonly Listed<BaseName>[], { runs, marks }: LogSummary): RestoreRange[] {
   const endAfter = ({ at }: BaseName): Mark =>
     runs.find(({ first, last }) => first.firstIndex <= at.index + 1 && at.index < last.at.index)?.last.at ?? at;
-  return [...Map.groupBy(bases, (base) => endAfter(base).index).values()].map((own) => {
-    const first = own[0] as BaseName;
+  return [...Map.groupBy(bases, (base) => endAfter(base).index).values()].map((rangeBases) => {
+    const first = rangeBases[0] as BaseName;
     const [from, end] = [first.at, endAfter(first)];
     const inside = marks.filter(({ index }) => from.index < index && index <= end.index);
     // A base is timed when its copy is complete, which may be after the last entry.
-    const to = { ...end, timeMs: Math.max(end.timeMs, own.at(-1)?.at.timeMs ?? 0) };
+    const to = { ...end, timeMs: Math.max(end.timeMs, rangeBases.at(-1)?.at.timeMs ?? 0) };
     const segmentCount = (inside.at(-1)?.ordinal ?? -1) - (inside[0]?.ordinal ?? 0) + 1;
-    return { from, to, bases: own, marks: inside, segmentCount };
+    return { from, to, bases: rangeBases, marks: inside, segmentCount };
   });
 }

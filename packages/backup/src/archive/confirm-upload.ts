@@ -6,9 +6,9 @@ import type { Written } from "./find-position.js";
 /** This much of an upload is read back. An object begins with 32 random bytes, which identify it. */
 export const readBackBytes = 65_536;
 
-const otherContent = "returns other content";
-const truncated = "has only a part of it";
-const unlisted = "does not list it; an S3 endpoint must not contain the bucket's name";
+const wrongContentProblem = "returns other content";
+const truncatedProblem = "has only a part of it";
+const unlistedProblem = "does not list it; an S3 endpoint must not contain the bucket's name";
 
 type Upload = Written &
   Readonly<{
@@ -28,7 +28,7 @@ export class UnconfirmedUpload extends StoreError {
   constructor(name: string, problem: string, confirm: UnconfirmedUpload["confirm"]) {
     super({ code: "store/failed", operation: "write", name, reason: `the target accepted it, but ${problem}` });
     this.confirm = confirm;
-    this.isOnlyUnlisted = problem === unlisted;
+    this.isOnlyUnlisted = problem === unlistedProblem;
   }
 }
 
@@ -38,11 +38,11 @@ export class UnconfirmedUpload extends StoreError {
  */
 export function confirmUpload(store: ObjectStore, upload: Upload, accept: () => void): UnconfirmedUpload["confirm"] {
   let problem: string | undefined;
-  const isDamaged = (): boolean => problem === otherContent || problem === truncated;
+  const isCorrupt = (): boolean => problem === wrongContentProblem || problem === truncatedProblem;
   const confirm: UnconfirmedUpload["confirm"] = async (signal) => {
-    if (!isDamaged()) problem = await findProblem(store, upload, signal);
+    if (!isCorrupt()) problem = await findProblem(store, upload, signal);
     // Another uploader, or a restore, would take the object for a whole one. If this fails, the next look tries again.
-    if (isDamaged()) await store.delete(upload.name, signal).catch(() => {});
+    if (isCorrupt()) await store.delete(upload.name, signal).catch(() => {});
     if (problem !== undefined) throw new UnconfirmedUpload(upload.name, problem, confirm);
     accept();
     return { name: upload.name, bytes: upload.bytes };
@@ -58,13 +58,13 @@ async function findProblem(store: ObjectStore, upload: Upload, signal?: AbortSig
   const [content, size] = await Promise.all(
     [findContentProblem, findSizeProblem].map((find) => find(store, upload, signal).catch(describe)),
   );
-  return size === truncated ? size : (content ?? size);
+  return size === truncatedProblem ? size : (content ?? size);
 }
 
 async function findContentProblem(store: ObjectStore, { name, start }: Upload, signal?: AbortSignal) {
   const reader = new ChunkReader(store.get(name, signal));
   try {
-    return (await reader.read(readBackBytes)).equals(start) ? undefined : otherContent;
+    return (await reader.read(readBackBytes)).equals(start) ? undefined : wrongContentProblem;
   } finally {
     await reader.close();
   }
@@ -75,7 +75,7 @@ async function findSizeProblem(store: ObjectStore, { name, bytes, listedUnder }:
   let stored: number | undefined;
   if (listedUnder === undefined) stored = await store.sizeOf(name, signal);
   else for await (const found of store.list(listedUnder, signal)) if (found.name === name) stored = found.bytes;
-  if (stored === undefined) return unlisted;
+  if (stored === undefined) return unlistedProblem;
   // A server that encrypts may state the size of what it stores.
-  return stored >= bytes ? undefined : truncated;
+  return stored >= bytes ? undefined : truncatedProblem;
 }

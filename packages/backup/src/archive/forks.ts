@@ -1,30 +1,31 @@
 // A clone of a member's disk has the same IDs and the same log as the original, so both can continue
 // one timeline. Their segments then hold different entries under the same indexes.
 import { Readable } from "node:stream";
-import { linkAfter } from "../format/content.js";
+import { lastRequestLink } from "../format/content.js";
 import type { Overlap } from "./log-summary.js";
-import { type Archive, readSegment, unlessDamaged } from "./objects.js";
+import { type Archive, readSegment, unlessCorruptOrMissing } from "./objects.js";
 
-const comparisonsAtOnce = 4;
+const comparisonConcurrency = 4;
 
 /** @returns the first overlap whose segments belong to different histories. */
 export async function findFork(archive: Archive, overlaps: readonly Overlap[]): Promise<Overlap | undefined> {
   if (overlaps.length === 0) return undefined;
   const isFork = async (overlap: Overlap): Promise<boolean> => {
-    const [one, other] = await Promise.all(
+    const [earlier, later] = await Promise.all(
       // Compares the last request that each segment has up to the end of the earlier one.
       overlap.map(async (name) => {
-        const segment = await unlessDamaged(readSegment(archive, name));
-        return segment && linkAfter(segment.metadata.link, segment.entries, overlap[0].at.index);
+        const segment = await unlessCorruptOrMissing(readSegment(archive, name));
+        return segment && lastRequestLink(segment.metadata.link, segment.entries, overlap[0].at.index);
       }),
     );
     archive.onProgress?.();
-    return one !== undefined && other !== undefined && one.digest !== other.digest;
+    return earlier !== undefined && later !== undefined && earlier.digest !== later.digest;
   };
   return Readable.from(overlaps)
-    .filter(isFork, { concurrency: comparisonsAtOnce })
+    .filter(isFork, { concurrency: comparisonConcurrency })
     .find(() => true);
 }
 
 /** The last entry that both histories surely share. */
-export const indexBeforeFork = ([one, other]: Overlap): number => Math.min(one.firstIndex, other.firstIndex) - 1;
+export const indexBeforeFork = ([earlier, later]: Overlap): number =>
+  Math.min(earlier.firstIndex, later.firstIndex) - 1;

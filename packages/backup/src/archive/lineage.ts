@@ -2,7 +2,14 @@
 // which are empty objects whose names state the relation. A timeline is a candidate unless it is a copy or has been
 // replaced. With several candidates there is no default, because only the operator knows which cluster is the intended
 // one.
-import { type Mark, type NoteName, noteName, notesFolder, parseNote, type TimelineName } from "../format/names.js";
+import {
+  type Mark,
+  type RelationMarkerName,
+  relationMarkerName,
+  relationMarkersFolder,
+  parseRelationMarker,
+  type TimelineName,
+} from "../format/names.js";
 import { clockSkewMsMax } from "./mark-times.js";
 import { type Archive, listNames, writeEmpty } from "./objects.js";
 
@@ -22,40 +29,44 @@ export type Lineage = Readonly<{
  * The first and last point of a timeline. `from` is undefined without a base, and `end` if the segments were not
  * listed.
  */
-export type Extent = Readonly<{ id: string; from: Mark | undefined; end: Mark | undefined }>;
+export type TimelineExtent = Readonly<{ id: string; from: Mark | undefined; end: Mark | undefined }>;
 
 /** A relation marker that is still to be written. */
-export type Note = readonly [owner: TimelineName, relation: NoteName["relation"], other: string];
+export type RelationMarker = readonly [owner: TimelineName, relation: RelationMarkerName["relation"], other: string];
 
 type Named = Readonly<{ id: string; cluster: string }>;
 export const nameOf = ({ id, cluster }: Named): TimelineName => ({ cluster, timeline: id });
 
 /** Markers that refer to a timeline outside `timelines` are ignored. */
-export function lineageOf(id: string, timelines: readonly Extent[], notes: readonly NoteName[]): Lineage {
-  const written = new Set(notes.map(({ timeline, relation, other }) => `${timeline} ${relation} ${other}`));
-  const has = (one: string, relation: NoteName["relation"], other: string) =>
+export function lineageOf(
+  id: string,
+  timelines: readonly TimelineExtent[],
+  markers: readonly RelationMarkerName[],
+): Lineage {
+  const written = new Set(markers.map(({ timeline, relation, other }) => `${timeline} ${relation} ${other}`));
+  const has = (one: string, relation: RelationMarkerName["relation"], other: string) =>
     written.has(`${one} ${relation} ${other}`);
-  const originalOf = (one: string, others: readonly Extent[]): string | undefined => {
+  const originalOf = (one: string, others: readonly TimelineExtent[]): string | undefined => {
     const rest = others.filter((other) => other.id !== one);
     const isCopyOf = (other: string) =>
       has(one, "after", other) && has(other, "beside", one) && !has(one, "beside", other);
     return rest.find((other) => isCopyOf(other.id) && originalOf(other.id, rest) === undefined)?.id;
   };
-  const knows = (one: string, other: string) => has(one, "after", other) || has(one, "beside", other);
-  const own = timelines.find((one) => one.id === id) ?? { id, from: undefined, end: undefined };
-  const replaces = ({ id: later, from }: Extent, { id: earlier, end }: Extent): boolean =>
-    knows(later, earlier) &&
-    !knows(earlier, later) &&
+  const hasSeen = (one: string, other: string) => has(one, "after", other) || has(one, "beside", other);
+  const extent = timelines.find((one) => one.id === id) ?? { id, from: undefined, end: undefined };
+  const replaces = ({ id: later, from }: TimelineExtent, { id: earlier, end }: TimelineExtent): boolean =>
+    hasSeen(later, earlier) &&
+    !hasSeen(earlier, later) &&
     !has(later, "apart", earlier) &&
     from !== undefined &&
     (end === undefined || (end.revision <= from.revision && end.timeMs <= from.timeMs + clockSkewMsMax)) &&
     originalOf(later, timelines) === undefined;
-  const isRival = (other: Extent): boolean =>
-    knows(id, other.id) && !replaces(own, other) && originalOf(other.id, timelines) === undefined;
+  const conflictsWith = (other: TimelineExtent): boolean =>
+    hasSeen(id, other.id) && !replaces(extent, other) && originalOf(other.id, timelines) === undefined;
   return {
     copyOf: originalOf(id, timelines),
-    replacedBy: timelines.find((later) => replaces(later, own))?.id,
-    rivalOf: timelines.find(isRival)?.id,
+    replacedBy: timelines.find((later) => replaces(later, extent))?.id,
+    rivalOf: timelines.find(conflictsWith)?.id,
   };
 }
 
@@ -69,33 +80,39 @@ export function defaultTimeline<T extends Lineage>(catalog: readonly T[]): T | u
 }
 
 /** The timeline that keeps `id` from being the default. */
-export function competitorOf(id: string, timelines: readonly Extent[], notes: readonly NoteName[]): string | undefined {
-  const { copyOf, replacedBy } = lineageOf(id, timelines, notes);
-  const isRival = (other: Extent): boolean => other.id !== id && isCandidate(lineageOf(other.id, timelines, notes));
-  return copyOf ?? replacedBy ?? timelines.find(isRival)?.id;
+export function competitorOf(
+  id: string,
+  timelines: readonly TimelineExtent[],
+  markers: readonly RelationMarkerName[],
+): string | undefined {
+  const { copyOf, replacedBy } = lineageOf(id, timelines, markers);
+  const conflictsWith = (other: TimelineExtent): boolean =>
+    other.id !== id && isCandidate(lineageOf(other.id, timelines, markers));
+  return copyOf ?? replacedBy ?? timelines.find(conflictsWith)?.id;
 }
 
 /** The markers that leave neither of two timelines the default. In this order, neither is a copy meanwhile. */
-export const rivalryNotes = (later: TimelineName, earlier: TimelineName): Note[] => [
+export const conflictMarkers = (later: TimelineName, earlier: TimelineName): RelationMarker[] => [
   [later, "beside", earlier.timeline],
   [earlier, "beside", later.timeline],
 ];
 
 /** Makes `copy` a copy of `original`, whatever their markers said before. It can be repeated after an interruption. */
-export async function subordinate(archive: Archive, copy: Named, original: Named): Promise<void> {
-  await writeNote(archive, [nameOf(copy), "after", original.id]);
-  await writeNote(archive, [nameOf(original), "beside", copy.id]);
-  await archive.store.delete(noteName(nameOf(copy), "beside", original.id), archive.signal);
-  await archive.store.delete(noteName(nameOf(original), "after", copy.id), archive.signal);
+export async function markAsCopy(archive: Archive, copy: Named, original: Named): Promise<void> {
+  await writeRelationMarker(archive, [nameOf(copy), "after", original.id]);
+  await writeRelationMarker(archive, [nameOf(original), "beside", copy.id]);
+  await archive.store.delete(relationMarkerName(nameOf(copy), "beside", original.id), archive.signal);
+  await archive.store.delete(relationMarkerName(nameOf(original), "after", copy.id), archive.signal);
 }
 
-export async function readNotes(archive: Archive): Promise<NoteName[]> {
-  const notes: NoteName[] = [];
-  for await (const { name } of listNames(archive, notesFolder)) {
-    const note = parseNote(name);
-    if (note !== undefined) notes.push(note);
+export async function readRelationMarkers(archive: Archive): Promise<RelationMarkerName[]> {
+  const markers: RelationMarkerName[] = [];
+  for await (const { name } of listNames(archive, relationMarkersFolder)) {
+    const marker = parseRelationMarker(name);
+    if (marker !== undefined) markers.push(marker);
   }
-  return notes;
+  return markers;
 }
 
-export const writeNote = (archive: Archive, note: Note): Promise<void> => writeEmpty(archive, noteName(...note));
+export const writeRelationMarker = (archive: Archive, marker: RelationMarker): Promise<void> =>
+  writeEmpty(archive, relationMarkerName(...marker));

@@ -3,14 +3,14 @@
 import type { Mark, SegmentName } from "../format/names.js";
 
 /** Segments that hold consecutive entries. */
-export type Run = Readonly<{ first: SegmentName; last: SegmentName }>;
+export type SegmentRun = Readonly<{ first: SegmentName; last: SegmentName }>;
 
 /** Two segments with common entries. They come from overlapping uploaders, or from two clusters. */
 export type Overlap = readonly [earlier: SegmentName, later: SegmentName];
 
 export type LogSummary = Readonly<{
   /** Ascending, with missing entries between any two. */
-  runs: readonly Run[];
+  runs: readonly SegmentRun[];
   /**
    * The ends of enough segments to follow the uploader's clock: those beside a base, a gap or a
    * backward step, and otherwise one for each `stepMs`. `ordinal` counts all segments from 1.
@@ -30,7 +30,7 @@ export const overlapsMax = 256;
 export class LogSummarizer {
   readonly #baseIndexes: readonly number[];
   readonly #stepMs: number;
-  readonly #runs: Run[] = [];
+  readonly #runs: SegmentRun[] = [];
   readonly #marks: LogSummary["marks"][number][] = [];
   #overlaps: Overlap[] = [];
   #penultimate: SegmentName | undefined;
@@ -75,15 +75,15 @@ export class LogSummarizer {
   #addMark({ at, firstIndex }: SegmentName, previous: SegmentName | undefined): void {
     const basesBefore = this.#basesPassed;
     while ((this.#baseIndexes[this.#basesPassed] ?? at.index) < at.index) this.#basesPassed++;
-    const isEdge =
+    const isBoundary =
       previous === undefined ||
       this.#basesPassed > basesBefore ||
       firstIndex > previous.at.index + 1 ||
       at.timeMs < previous.at.timeMs;
     const ordinal = (this.#marks.at(-1)?.ordinal ?? 0) + 1;
     const isNear = at.timeMs - (this.#marks.at(-2)?.timeMs ?? 0) <= this.#stepMs;
-    if (!isEdge && !this.#keepsLastMark && isNear) this.#marks.pop();
+    if (!isBoundary && !this.#keepsLastMark && isNear) this.#marks.pop();
     this.#marks.push({ index: at.index, revision: at.revision, timeMs: at.timeMs, ordinal });
-    this.#keepsLastMark = isEdge;
+    this.#keepsLastMark = isBoundary;
   }
 }

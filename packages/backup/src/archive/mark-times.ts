@@ -22,9 +22,9 @@ export const clockSkewMsMax = 1000;
 export function timeMarks(marks: readonly BatchMark[], previousMs: number): Pick<SegmentMetadata, "marks" | "untimed"> {
   let timeMs = previousMs;
   const timed = marks.map((mark) => {
-    const ownMs = mark.keepsTime === true && timeMs > 0 ? timeMs : Math.floor(mark.timeMs);
-    const isSetBack = ownMs < timeMs - clockSkewMsMax;
-    timeMs = isSetBack ? ownMs : Math.max(timeMs, ownMs);
+    const markMs = mark.keepsTime === true && timeMs > 0 ? timeMs : Math.floor(mark.timeMs);
+    const isSetBack = markMs < timeMs - clockSkewMsMax;
+    timeMs = isSetBack ? markMs : Math.max(timeMs, markMs);
     return { ...mark, timeMs, isUntimed: isSetBack || mark.isUntimed === true };
   });
   for (const mark of timed.toReversed()) {

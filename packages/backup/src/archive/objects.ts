@@ -38,7 +38,7 @@ export type Archive = Readonly<{
 export type Listed<Name extends ObjectName = ObjectName> = Name & Readonly<{ bytes: number }>;
 
 const progressEveryNames = 256;
-const deletionsAtOnce = 16;
+const deletionConcurrency = 16;
 
 /** All objects under a prefix. @throws the store's error, also if a folder is not listed in ascending order. */
 export async function* listNames(
@@ -99,7 +99,7 @@ export async function deleteObjects<T extends Readonly<{ name: string }>>(
     count++;
     onProgress?.();
   };
-  await Readable.from(objects).forEach(remove, { concurrency: deletionsAtOnce });
+  await Readable.from(objects).forEach(remove, { concurrency: deletionConcurrency });
   return count;
 }
 
@@ -126,7 +126,7 @@ async function withContent<T>(
 }
 
 /** Reads only the beginning of an object. @throws ArchiveError. */
-export function readHead(archive: Archive, name: string): Promise<Metadata> {
+export function readObjectMetadata(archive: Archive, name: string): Promise<Metadata> {
   return withContent(archive, name, (content) => readMetadata(name, content));
 }
 
@@ -141,12 +141,12 @@ export async function unlessCorrupt<T>(reading: Promise<T>): Promise<T | undefin
 }
 
 /** Whether an object is corrupt or missing, as opposed to a problem with the key or the target. */
-export const isDamage = (error: unknown): error is ArchiveError =>
+export const isCorruptOrMissing = (error: unknown): error is ArchiveError =>
   error instanceof ArchiveError && ["archive/corrupt", "archive/missing"].includes(error.fault.code);
 
 /** @returns undefined if the object is corrupt or missing. */
-export const unlessDamaged = <T>(reading: Promise<T>): Promise<T | undefined> =>
-  reading.catch((error: unknown) => (isDamage(error) ? undefined : Promise.reject(error)));
+export const unlessCorruptOrMissing = <T>(reading: Promise<T>): Promise<T | undefined> =>
+  reading.catch((error: unknown) => (isCorruptOrMissing(error) ? undefined : Promise.reject(error)));
 
 /** Whether an object exists. It transfers no content. */
 export function hasObject({ store, signal }: Omit<Archive, "key">, name: string): Promise<boolean> {

@@ -1,8 +1,14 @@
 import type { TimelineName } from "../format/names.js";
 import { StoreError } from "../store/store-error.js";
 import { extentOf, type Timeline } from "./catalog.js";
-import type { Base, Found } from "./find-position.js";
-import { competitorOf, type Extent, type Note, readNotes, writeNote } from "./lineage.js";
+import type { Base, FoundPosition } from "./find-position.js";
+import {
+  competitorOf,
+  type TimelineExtent,
+  type RelationMarker,
+  readRelationMarkers,
+  writeRelationMarker,
+} from "./lineage.js";
 import { type Archive, listObjects } from "./objects.js";
 
 type Uploader = Readonly<{ isCurrent(): Promise<boolean>; newestBase(): Base | undefined }>;
@@ -13,19 +19,19 @@ type Uploader = Readonly<{ isCurrent(): Promise<boolean>; newestBase(): Base | u
  */
 export class OtherTimelines {
   competitor: string | undefined;
-  readonly #own: TimelineName;
-  readonly #pending: Note[];
+  readonly #ownTimeline: TimelineName;
+  readonly #pendingMarkers: RelationMarker[];
   /** From the last complete listing. */
-  #extents = new Map<string, Extent>();
+  #extents = new Map<string, TimelineExtent>();
 
-  constructor({ position, notes, catalog, competitor }: Found) {
-    this.#own = position;
-    this.#pending = notes;
+  constructor({ position, notes: markers, catalog, competitor }: FoundPosition) {
+    this.#ownTimeline = position;
+    this.#pendingMarkers = markers;
     this.competitor = competitor;
-    this.learn(catalog);
+    this.updateFromCatalog(catalog);
   }
 
-  learn(catalog: readonly Timeline[]): void {
+  updateFromCatalog(catalog: readonly Timeline[]): void {
     this.#extents = new Map(catalog.map((timeline) => [timeline.id, extentOf(timeline)]));
   }
 
@@ -33,10 +39,10 @@ export class OtherTimelines {
     return this.#extents.has(timeline);
   }
 
-  async writePendingNotes(archive: Archive): Promise<void> {
-    for (let note = this.#pending[0]; note !== undefined; note = this.#pending[0]) {
-      await writeNote(archive, note);
-      if (this.#pending[0] === note) this.#pending.shift();
+  async writePendingMarkers(archive: Archive): Promise<void> {
+    for (let marker = this.#pendingMarkers[0]; marker !== undefined; marker = this.#pendingMarkers[0]) {
+      await writeRelationMarker(archive, marker);
+      if (this.#pendingMarkers[0] === marker) this.#pendingMarkers.shift();
     }
   }
 
@@ -44,11 +50,11 @@ export class OtherTimelines {
    * Writes a "beside" marker for each newly found timeline, and updates `competitor`. It lists only bases and markers,
    * so it can run every few seconds.
    */
-  async meet(archive: Archive, { isCurrent, newestBase }: Uploader): Promise<void> {
-    await this.writePendingNotes(archive);
-    const own = this.#own.timeline;
+  async refresh(archive: Archive, { isCurrent, newestBase }: Uploader): Promise<void> {
+    await this.writePendingMarkers(archive);
+    const ownId = this.#ownTimeline.timeline;
     const base = newestBase();
-    const present = new Map<string, Extent>();
+    const present = new Map<string, TimelineExtent>();
     let isListed = false;
     for await (const object of listObjects(archive, "v1/base/")) {
       if (object.kind !== "base") continue;
@@ -65,22 +71,22 @@ export class OtherTimelines {
         reason: "the listing omits it",
       });
     }
-    const isAlone = [...present.keys(), ...this.#extents.keys()].every((id) => id === own);
-    const notes = isAlone ? [] : await readNotes(archive);
+    const isAlone = [...present.keys(), ...this.#extents.keys()].every((id) => id === ownId);
+    const markers = isAlone ? [] : await readRelationMarkers(archive);
     // A timeline without a base is known only from a complete listing. It still exists as long as it has markers.
     for (const [id, extent] of this.#extents) {
-      const isNoted = notes.some(({ timeline, other }) => timeline === id || other === id);
-      if (!present.has(id) && isNoted) present.set(id, { ...extent, from: undefined });
+      const hasMarker = markers.some(({ timeline, other }) => timeline === id || other === id);
+      if (!present.has(id) && hasMarker) present.set(id, { ...extent, from: undefined });
     }
-    const unmet = [...present.keys()].filter(
-      (id) => id !== own && !notes.some(({ timeline, other }) => timeline === own && other === id),
+    const unmarked = [...present.keys()].filter(
+      (id) => id !== ownId && !markers.some(({ timeline, other }) => timeline === ownId && other === id),
     );
-    if (unmet.length > 0 && (await isCurrent())) {
-      for (const other of unmet) {
-        await writeNote(archive, [this.#own, "beside", other]);
-        notes.push({ name: "", timeline: own, relation: "beside", other });
+    if (unmarked.length > 0 && (await isCurrent())) {
+      for (const other of unmarked) {
+        await writeRelationMarker(archive, [this.#ownTimeline, "beside", other]);
+        markers.push({ name: "", timeline: ownId, relation: "beside", other });
       }
     }
-    this.competitor = competitorOf(own, [...present.values()], notes);
+    this.competitor = competitorOf(ownId, [...present.values()], markers);
   }
 }

@@ -13,22 +13,22 @@ export type Retention = Readonly<{
   days?: number | undefined;
 }>;
 
-export type BaseFacts = Readonly<{
+export type RetentionContext = Readonly<{
   nowMs: number;
   /** For how long the caller has known of a base, by a clock that cannot jump. */
   knownForMs(base: BaseName): number;
   /** Whether the base can be read to its end. */
-  isWhole(base: BaseName): Promise<boolean>;
+  isComplete(base: BaseName): Promise<boolean>;
 }>;
 
 /**
  * A time gap between two objects may be a jump of the clock, so it counts as at most this fraction of the age limit.
  */
-const pauseShareMax = 1 / 12;
+const gapFractionMax = 1 / 12;
 const dayMs = 86_400_000;
 
 /** The spacing of the catalog's marks that keeps the steps between them from being taken for time gaps. */
-export const markStepMs = ({ ageMs }: Retention): number => Math.min(60_000, ((ageMs || dayMs) * pauseShareMax) / 4);
+export const markStepMs = ({ ageMs }: Retention): number => Math.min(60_000, ((ageMs || dayMs) * gapFractionMax) / 4);
 
 /**
  * Deletes what no retained point of the uploader's own timeline needs; its newest base always stays.
@@ -41,32 +41,36 @@ export async function prune(
   archive: Archive,
   timeline: Timeline,
   { days = 0, ...limits }: Retention,
-  facts: BaseFacts,
+  context: RetentionContext,
 ): Promise<{ removed: number; floor: number }> {
-  const own = nameOf(timeline);
+  const timelineName = nameOf(timeline);
   const before = timeline.floor?.index ?? 0;
-  const floor = (await newFloor(timeline.ranges, limits, facts)) ?? before;
+  const floor = (await newFloor(timeline.ranges, limits, context)) ?? before;
   // Without the base at the floor, the earlier bases may be all that can be restored.
   if (floor === 0 || timeline.ranges.length === 0) return { removed: 0, floor };
   const bases = allRanges(timeline).flatMap((range) => range.bases);
   const daily = await dailyBases(bases, days, async (base) => {
     const isJustExpired = isBelowFloor(base, floor) && !isBelowFloor(base, before);
-    return !isJustExpired || facts.isWhole(base);
+    return !isJustExpired || context.isComplete(base);
   });
-  if (floor > before) await writeEmpty(archive, floorName(own, floor));
+  if (floor > before) await writeEmpty(archive, floorName(timelineName, floor));
   // The next uploader recognizes the timeline by its last segment, so one that ends at the floor stays.
-  let removed = await deleteObjects(archive, listSegments(archive, own, { from: 0, to: floor - 1 }));
+  let removed = await deleteObjects(archive, listSegments(archive, timelineName, { from: 0, to: floor - 1 }));
   removed += await deleteObjects(archive, bases, (base) => isBelowFloor(base, floor) && !daily.has(base));
-  const floors = listObjects(archive, folderOf(own, "floor"));
+  const floors = listObjects(archive, folderOf(timelineName, "floor"));
   removed += await deleteObjects(archive, floors, (object) => object.kind === "floor" && object.index < floor);
   return { removed, floor };
 }
 
 /** The index of the newest complete base before which the limits allow everything to be deleted, if there is one. */
-async function newFloor(ranges: readonly RestoreRange[], { ageMs = 0, count = 0 }: Retention, facts: BaseFacts) {
+async function newFloor(
+  ranges: readonly RestoreRange[],
+  { ageMs = 0, count = 0 }: Retention,
+  context: RetentionContext,
+) {
   const bases = ranges.flatMap((range) => range.bases);
-  const oldest = Math.max(ageMs > 0 ? lastExpired(ranges, ageMs, facts) : 0, count > 0 ? bases.length - count : 0);
-  for (const base of bases.slice(1, oldest + 1).reverse()) if (await facts.isWhole(base)) return base.at.index;
+  const oldest = Math.max(ageMs > 0 ? lastExpired(ranges, ageMs, context) : 0, count > 0 ? bases.length - count : 0);
+  for (const base of bases.slice(1, oldest + 1).reverse()) if (await context.isComplete(base)) return base.at.index;
   return undefined;
 }
 
@@ -88,15 +92,15 @@ async function dailyBases(bases: readonly BaseName[], days: number, isUsable: (b
 }
 
 /** @returns the position of the newest base that is surely older than `ageMs`, or -1. */
-function lastExpired(ranges: readonly RestoreRange[], ageMs: number, { nowMs, knownForMs }: BaseFacts): number {
+function lastExpired(ranges: readonly RestoreRange[], ageMs: number, { nowMs, knownForMs }: RetentionContext): number {
   const bases = ranges.flatMap((range) => range.bases);
   const marks = [...ranges.flatMap((range) => range.marks), ...bases.map(({ at }) => at)];
   const ageOf = new Map<Mark, number>();
   let [laterMs, sumMs, longestMs] = [nowMs, 0, 0];
   for (const mark of marks.sort((a, b) => a.index - b.index).reverse()) {
-    const pauseMs = Math.min(Math.max(laterMs - mark.timeMs, 0), ageMs * pauseShareMax);
-    sumMs += pauseMs;
-    longestMs = Math.max(longestMs, pauseMs);
+    const gapMs = Math.min(Math.max(laterMs - mark.timeMs, 0), ageMs * gapFractionMax);
+    sumMs += gapMs;
+    longestMs = Math.max(longestMs, gapMs);
     laterMs = mark.timeMs;
     ageOf.set(mark, sumMs - longestMs);
   }

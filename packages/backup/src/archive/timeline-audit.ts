@@ -4,8 +4,8 @@ import { type BaseName, type ObjectName, parseName } from "../format/names.js";
 import { allRanges, type Timeline } from "./catalog.js";
 import { findFork } from "./forks.js";
 import type { Overlap } from "./log-summary.js";
-import { type Archive, readBase, readHead, unlessDamaged } from "./objects.js";
-import type { BaseFacts } from "./retention.js";
+import { type Archive, readBase, readObjectMetadata, unlessCorruptOrMissing } from "./objects.js";
+import type { RetentionContext } from "./retention.js";
 
 /** Without `monotonicMs`, retention goes by the times in the archive alone, and keeps more of a quiet history. */
 export type WriterClock = Pick<Clock, "wallMs"> & Partial<Pick<Clock, "monotonicMs">>;
@@ -17,9 +17,9 @@ const unlistedSegmentsMax = 64;
 export class TimelineAudit {
   readonly #clock: WriterClock;
   /** When each base was first listed, on the monotonic clock. */
-  #basesKnownMs = new Map<string, number>();
+  #baseFirstSeenMs = new Map<string, number>();
   /** A damaged base is not downloaded again each time that retention runs. */
-  #damagedBases = new Set<string>();
+  #corruptBases = new Set<string>();
   #harmlessOverlaps = new Set<string>();
 
   constructor(clock: WriterClock) {
@@ -34,22 +34,23 @@ export class TimelineAudit {
     return false;
   }
 
-  async isWhole(archive: Archive, { name }: BaseName): Promise<boolean> {
-    if (this.#damagedBases.has(name)) return false;
-    const isWhole = (await unlessDamaged(readBase(archive, name, () => archive.onProgress?.()))) !== undefined;
-    if (!isWhole) this.#damagedBases.add(name);
-    return isWhole;
+  async isComplete(archive: Archive, { name }: BaseName): Promise<boolean> {
+    if (this.#corruptBases.has(name)) return false;
+    const isComplete =
+      (await unlessCorruptOrMissing(readBase(archive, name, () => archive.onProgress?.()))) !== undefined;
+    if (!isComplete) this.#corruptBases.add(name);
+    return isComplete;
   }
 
   /** Whether the segments that end with `last` exist back to the entry after `index`. A listing can lack the newest ones. */
-  async leadsBack(archive: Archive, last: string, index: number): Promise<boolean> {
+  async isContiguousBackTo(archive: Archive, last: string, index: number): Promise<boolean> {
     let name: string | undefined = last;
     let needed = 0;
     for (let count = 0; count < unlistedSegmentsMax; count++) {
       const segment: ObjectName | undefined = name === undefined ? undefined : parseName(name);
       if (segment?.kind !== "log" || segment.at.index < needed) return false;
       if (segment.at.index <= index) return true;
-      const metadata: Metadata | undefined = await unlessDamaged(readHead(archive, segment.name));
+      const metadata: Metadata | undefined = await unlessCorruptOrMissing(readObjectMetadata(archive, segment.name));
       if (metadata === undefined) return false;
       archive.onProgress?.();
       name = metadata.previous;
@@ -59,15 +60,15 @@ export class TimelineAudit {
     return false;
   }
 
-  baseFacts(archive: Archive, timeline: Timeline): BaseFacts {
+  retentionContext(archive: Archive, timeline: Timeline): RetentionContext {
     const names = allRanges(timeline).flatMap(({ bases }) => bases.map(({ name }) => name));
     const monotonicMs = this.#clock.monotonicMs?.() ?? 0;
-    this.#basesKnownMs = new Map(names.map((name) => [name, this.#basesKnownMs.get(name) ?? monotonicMs]));
-    this.#damagedBases = new Set(names.filter((name) => this.#damagedBases.has(name)));
+    this.#baseFirstSeenMs = new Map(names.map((name) => [name, this.#baseFirstSeenMs.get(name) ?? monotonicMs]));
+    this.#corruptBases = new Set(names.filter((name) => this.#corruptBases.has(name)));
     return {
       nowMs: this.#clock.wallMs(),
-      knownForMs: ({ name }) => monotonicMs - (this.#basesKnownMs.get(name) ?? monotonicMs),
-      isWhole: (base) => this.isWhole(archive, base),
+      knownForMs: ({ name }) => monotonicMs - (this.#baseFirstSeenMs.get(name) ?? monotonicMs),
+      isComplete: (base) => this.isComplete(archive, base),
     };
   }
 }

@@ -1,7 +1,7 @@
 import { encodeMetadata, type Metadata } from "../format/content.js";
 import { seal } from "../format/envelope.js";
 import { verificationName } from "../format/names.js";
-import { type Archive, readHead, unlessDamaged } from "./objects.js";
+import { type Archive, readObjectMetadata, unlessCorruptOrMissing } from "./objects.js";
 
 /** The result of the last verification. The archive holds it, so that a verification needs no access to the cluster. */
 export type VerificationRecord = Readonly<{
@@ -22,5 +22,6 @@ export async function writeVerification({ store, key, signal }: Archive, verific
 
 /** @returns undefined if there is no readable record. @throws ArchiveError for a wrong key; the store's error. */
 export async function readVerification(archive: Archive): Promise<VerificationRecord | undefined> {
-  return ((await unlessDamaged(readHead(archive, verificationName))) as Content | undefined)?.verification;
+  return ((await unlessCorruptOrMissing(readObjectMetadata(archive, verificationName))) as Content | undefined)
+    ?.verification;
 }

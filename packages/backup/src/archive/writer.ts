@@ -3,10 +3,10 @@ import { assert } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import { ArchiveError } from "../archive-error.js";
 import {
-  type Departures,
+  type EtcdDeviations,
   encodeEntries,
   encodeMetadata,
-  linkAfter,
+  lastRequestLink,
   type Metadata,
   type RecordedHash,
   segmentBytesMax,
@@ -19,15 +19,15 @@ import { type RestoreRange, readCatalog, type Timeline } from "./catalog.js";
 import { confirmUpload, readBackBytes } from "./confirm-upload.js";
 import {
   type Base,
-  type Found,
+  type FoundPosition,
   findPosition,
-  type OwnHistory,
+  type LocalHistory,
   type Position,
   type Tail,
   type Written,
 } from "./find-position.js";
 import { type BatchMark, timeMarks } from "./mark-times.js";
-import { type Archive, hasObject, readHead } from "./objects.js";
+import { type Archive, hasObject, readObjectMetadata } from "./objects.js";
 import { OtherTimelines } from "./other-timelines.js";
 import { markStepMs, prune, type Retention } from "./retention.js";
 import { TimelineAudit, type WriterClock } from "./timeline-audit.js";
@@ -37,7 +37,7 @@ export const restoredFromKey = "backupRestoredFrom";
 /** In the same table: the revision, in decimal, at which the restored cluster started. */
 export const restoredRevisionKey = "backupRestoredRevision";
 
-export type WriterOptions = OwnHistory &
+export type WriterOptions = LocalHistory &
   Readonly<{
     store: ObjectStore;
     key: ArchiveKey | undefined;
@@ -53,7 +53,7 @@ export type Batch = Readonly<{
   entries: readonly Entry[];
   marks: readonly BatchMark[];
   hashes?: readonly RecordedHash[] | undefined;
-  departures?: Departures | undefined;
+  departures?: EtcdDeviations | undefined;
 }>;
 export type BaseCopy = Mark &
   Readonly<{ chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>; hash?: RecordedHash | undefined }>;
@@ -81,7 +81,7 @@ export class ArchiveWriter {
   #listedCount = 0;
   #isOvertaken = false;
 
-  private constructor(options: WriterOptions, clock: WriterClock, found: Found) {
+  private constructor(options: WriterOptions, clock: WriterClock, found: FoundPosition) {
     const { cluster, timeline, tail, base, logStart = 0 } = found.position;
     this.#options = options;
     this.#clock = clock;
@@ -113,7 +113,7 @@ export class ArchiveWriter {
       });
     }
     const archive = { ...options, signal };
-    const position = await resumable(archive, options.resume);
+    const position = await validateCheckpoint(archive, options.resume);
     const found = position
       ? { position, notes: [], catalog: [], competitor: undefined }
       : await findPosition(archive, options, newTimeline(options.cluster));
@@ -198,19 +198,19 @@ export class ArchiveWriter {
     const link = first === (tail?.at.index ?? -1) + 1 ? tail?.link : undefined;
     const encoded = encodeEntries(entries);
     assert(encoded.length <= segmentBytesMax, "a segment fits into the memory of a reader");
-    const name = segmentName(this.#name, at, first, uniqueText());
+    const name = segmentName(this.#name, at, first, randomSuffix());
     const content = [encodeMetadata({ ...this.#metadata(hashes), link, ...timed, departures }), encoded];
     const stored: Uint8Array[] = [];
     for await (const bytes of seal(name, content, this.#options.key)) stored.push(bytes);
     const body = Buffer.concat(stored);
-    await this.#others.writePendingNotes(this.#archive(signal));
+    await this.#others.writePendingMarkers(this.#archive(signal));
     this.#sentIndex = Math.max(this.#sentIndex, index);
     const { store } = this.#options;
     await store.put(name, body, signal);
     // Listing a folder of many segments is slow, so later ones are left to the listing of `prune`.
     const listedUnder = tail === undefined ? folderOf(this.#name, "log") : undefined;
     const upload = { name, bytes: body.length, start: Buffer.from(body.subarray(0, readBackBytes)), listedUnder };
-    const next = { name, at, link: linkAfter(link, entries) };
+    const next = { name, at, link: lastRequestLink(link, entries) };
     return confirmUpload(store, upload, () => {
       assert(this.#tail === tail, "a segment is confirmed before the next one");
       if (tail === undefined || first > tail.at.index + 1) this.#logStart = first;
@@ -225,20 +225,20 @@ export class ArchiveWriter {
    */
   async writeBase({ index, revision, timeMs, chunks, hash }: BaseCopy, signal?: AbortSignal): Promise<Written> {
     const at = { index, revision, timeMs: Math.floor(timeMs) };
-    const name = baseName(this.#name, at, uniqueText());
-    const head = encodeMetadata(this.#metadata(hash === undefined ? [] : [hash]));
+    const name = baseName(this.#name, at, randomSuffix());
+    const metadata = encodeMetadata(this.#metadata(hash === undefined ? [] : [hash]));
     const { store, key } = this.#options;
     let bytes = 0;
     let start = Buffer.alloc(0);
     async function* content() {
-      yield head;
+      yield metadata;
       yield* chunks;
     }
     async function* counted() {
-      for await (const piece of seal(name, content(), key)) {
-        if (bytes < readBackBytes) start = Buffer.concat([start, piece.subarray(0, readBackBytes - bytes)]);
-        bytes += piece.length;
-        yield piece;
+      for await (const chunk of seal(name, content(), key)) {
+        if (bytes < readBackBytes) start = Buffer.concat([start, chunk.subarray(0, readBackBytes - bytes)]);
+        bytes += chunk.length;
+        yield chunk;
       }
     }
     await store.put(name, counted(), signal);
@@ -268,7 +268,7 @@ export class ArchiveWriter {
    * @throws StoreError also if the listing lacks this timeline's newest base, which a restore would then not find.
    */
   async meetOthers(isCurrent: () => Promise<boolean>, signal?: AbortSignal): Promise<string | undefined> {
-    await this.#others.meet(this.#archive(signal), { isCurrent, newestBase: () => this.#base });
+    await this.#others.refresh(this.#archive(signal), { isCurrent, newestBase: () => this.#base });
     return this.competitor;
   }
 
@@ -280,36 +280,42 @@ export class ArchiveWriter {
     const archive = { ...this.#archive(signal), onProgress };
     const [base, tail] = [this.#base, this.#tail];
     const catalog = await readCatalog(archive, markStepMs(retention));
-    this.#others.learn(catalog);
+    this.#others.updateFromCatalog(catalog);
     this.#listedCount = catalog.reduce((sum, { log }) => sum + (log.marks.at(-1)?.ordinal ?? 0), 0);
-    const own = catalog.find(({ id }) => id === this.timeline);
-    const loggedIndex = own?.log.runs.at(-1)?.last.at.index ?? 0;
+    const ownTimeline = catalog.find(({ id }) => id === this.timeline);
+    const loggedIndex = ownTimeline?.log.runs.at(-1)?.last.at.index ?? 0;
     this.#isOvertaken =
-      own !== undefined && (loggedIndex > this.#sentIndex || (await this.#audit.isForked(archive, own)));
+      ownTimeline !== undefined &&
+      (loggedIndex > this.#sentIndex || (await this.#audit.isForked(archive, ownTimeline)));
     if (this.#isOvertaken) return { removed: 0 };
-    if (base !== undefined) await this.#checkEnd(archive, own, base, tail);
-    const { removed, floor } = own
-      ? await prune(archive, own, retention, this.#audit.baseFacts(archive, own))
+    if (base !== undefined) await this.#checkEnd(archive, ownTimeline, base, tail);
+    const { removed, floor } = ownTimeline
+      ? await prune(archive, ownTimeline, retention, this.#audit.retentionContext(archive, ownTimeline))
       : { removed: 0, floor: 0 };
-    this.#restorable = (own?.ranges ?? []).flatMap(({ bases, to }) => {
+    this.#restorable = (ownTimeline?.ranges ?? []).flatMap(({ bases, to }) => {
       const from = bases.find(({ at }) => at.index >= floor)?.at;
       return from === undefined ? [] : [{ from, to }];
     });
-    this.#oldest = (retention.days ? own?.earlierPoints[0]?.from : undefined) ?? this.#restorable[0]?.from;
+    this.#oldest = (retention.days ? ownTimeline?.earlierPoints[0]?.from : undefined) ?? this.#restorable[0]?.from;
     return { removed };
   }
 
   /** Makes a new base necessary unless the listed objects lead from `base` to `tail`. */
-  async #checkEnd(archive: Archive, own: Timeline | undefined, base: Base, tail: Tail | undefined): Promise<void> {
-    const range = own?.ranges.find(({ bases }) => bases.some(({ name }) => name === base.name));
+  async #checkEnd(
+    archive: Archive,
+    ownTimeline: Timeline | undefined,
+    base: Base,
+    tail: Tail | undefined,
+  ): Promise<void> {
+    const range = ownTimeline?.ranges.find(({ bases }) => bases.some(({ name }) => name === base.name));
     const listed = range?.bases.find(({ name }) => name === base.name);
     const isUsable =
       range !== undefined &&
       listed !== undefined &&
       listed.bytes >= base.bytes &&
-      (base.isUnread !== true || (await this.#audit.isWhole(archive, listed)));
+      (base.isUnread !== true || (await this.#audit.isComplete(archive, listed)));
     const isLinked =
-      isUsable && (tail === undefined || (await this.#audit.leadsBack(archive, tail.name, range.to.index)));
+      isUsable && (tail === undefined || (await this.#audit.isContiguousBackTo(archive, tail.name, range.to.index)));
     if (this.#base !== base) return;
     if (!isUsable) this.#base = undefined;
     else if (base.isUnread === true) this.#base = { ...base, isUnread: undefined };
@@ -328,17 +334,20 @@ export class ArchiveWriter {
   }
 }
 
-const uniqueText = (): string => randomBytes(4).toString("hex");
+const randomSuffix = (): string => randomBytes(4).toString("hex");
 const newTimeline = (cluster: bigint): TimelineName => ({
   cluster: cluster.toString(16),
   timeline: randomBytes(6).toString("hex"),
 });
 
-async function resumable(archive: Archive, checkpoint: WriterCheckpoint | undefined): Promise<Position | undefined> {
+async function validateCheckpoint(
+  archive: Archive,
+  checkpoint: WriterCheckpoint | undefined,
+): Promise<Position | undefined> {
   if (checkpoint === undefined) return undefined;
   const { tail, base } = checkpoint;
   try {
-    await Promise.all([tail, base ?? tail].map(({ name }) => readHead(archive, name)));
+    await Promise.all([tail, base ?? tail].map(({ name }) => readObjectMetadata(archive, name)));
     return checkpoint;
   } catch (error) {
     // The listing finds out what is missing or damaged, and reports a wrong key.

@@ -13,7 +13,7 @@ export type RecordedHash = Readonly<{ revision: number; compactRevision: number 
  * The index and digest of the latest request in a history, which identify that history. Request IDs are unique, whereas
  * empty entries and initial members are the same in every cluster that has the same settings.
  */
-export type Link = Readonly<{ index: number; digest: string }>;
+export type RequestLink = Readonly<{ index: number; digest: string }>;
 
 /**
  * How a migrating cluster deviated from the usual rules for one entry, to keep the same state as its etcd members. It
@@ -22,7 +22,7 @@ export type Link = Readonly<{ index: number; digest: string }>;
 export type Departure = "refused" | "alarms" | "permissions" | "grantRange";
 
 /** The entries that have deviations, in ascending order. */
-export type Departures = readonly (readonly [index: number, departures: readonly Departure[]])[];
+export type EtcdDeviations = readonly (readonly [index: number, departures: readonly Departure[]])[];
 
 export type Metadata = Readonly<{
   /** The one setting on which applying an entry depends. */
@@ -36,11 +36,11 @@ export type Metadata = Readonly<{
 export type SegmentMetadata = Metadata &
   Readonly<{
     /** The last request before the first entry. Absent at the start of a timeline and after a gap. */
-    link?: Link | undefined;
+    link?: RequestLink | undefined;
     marks: readonly (readonly [index: number, revision: number, timeMs: number])[];
     /** The indexes of marks whose changes were made at an unknown time since the mark before. */
     untimed?: readonly number[] | undefined;
-    departures?: Departures | undefined;
+    departures?: EtcdDeviations | undefined;
   }>;
 
 export type Segment = Readonly<{
@@ -53,19 +53,19 @@ export type Segment = Readonly<{
 /** A reader holds one whole segment in memory. */
 export const segmentBytesMax = 256 << 20;
 
-export function linkOf(entry: Entry): Link {
+export function requestLinkOf(entry: Entry): RequestLink {
   const digest = createHash("sha256").update(encodeEntryHeader(entry)).update(entry.data).digest("hex").slice(0, 32);
   return { index: entry.index, digest };
 }
 
 /** The link to the last request up to index `upTo`, or `before` if `entries` has none. */
-export function linkAfter(
-  before: Link | undefined,
+export function lastRequestLink(
+  before: RequestLink | undefined,
   entries: readonly Entry[],
   upTo = Number.POSITIVE_INFINITY,
-): Link | undefined {
+): RequestLink | undefined {
   const request = entries.findLast(({ index, kind, data }) => index <= upTo && kind === "normal" && data.length > 0);
-  return request === undefined ? before : linkOf(request);
+  return request === undefined ? before : requestLinkOf(request);
 }
 
 export function encodeMetadata(metadata: Metadata | SegmentMetadata): Buffer {
@@ -76,8 +76,8 @@ export function encodeMetadata(metadata: Metadata | SegmentMetadata): Buffer {
 }
 
 export async function readMetadata<T extends Metadata>(name: string, content: ChunkReader): Promise<T> {
-  const word = await content.read(4);
-  const length = word.length === 4 ? word.readUInt32BE() : 0;
+  const lengthField = await content.read(4);
+  const length = lengthField.length === 4 ? lengthField.readUInt32BE() : 0;
   const json = await content.read(Math.min(length, segmentBytesMax));
   try {
     return JSON.parse(json.toString()) as T;
@@ -87,17 +87,17 @@ export async function readMetadata<T extends Metadata>(name: string, content: Ch
 }
 
 export function encodeEntries(entries: readonly Entry[]): Buffer {
-  const heads = entries.map(encodeEntryHeader);
+  const entryHeaders = entries.map(encodeEntryHeader);
   const bytes = Buffer.allocUnsafe(
-    entries.reduce((sum, { data }, at) => sum + 4 + (heads[at]?.length ?? 0) + data.length, 0),
+    entries.reduce((sum, { data }, at) => sum + 4 + (entryHeaders[at]?.length ?? 0) + data.length, 0),
   );
   let offset = 0;
   entries.forEach(({ data }, at) => {
-    const head = heads[at] as Uint8Array;
-    offset = bytes.writeUInt32BE(head.length + data.length, offset);
-    bytes.set(head, offset);
-    bytes.set(data, offset + head.length);
-    offset += head.length + data.length;
+    const entryHeader = entryHeaders[at] as Uint8Array;
+    offset = bytes.writeUInt32BE(entryHeader.length + data.length, offset);
+    bytes.set(entryHeader, offset);
+    bytes.set(data, offset + entryHeader.length);
+    offset += entryHeader.length + data.length;
   });
   return bytes;
 }

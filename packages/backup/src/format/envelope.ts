@@ -38,11 +38,11 @@ export async function* seal(name: string, content: Chunks, key: ArchiveKey | und
       // Each chunk of output waits for a turn of the event loop, so one chunk has to hold the frame.
       const chunkSize = plain.length + (plain.length >> 6) + 1024;
       const compressed = await promisify(zstdCompress)(plain, { chunkSize, params });
-      const word = Buffer.alloc(4);
-      word.writeUInt32BE(compressed.length + (isLast ? lastFlag : 0));
-      const [body, tag] = sealer.seal(word, compressed);
-      const frame = Buffer.concat([word, body, tag]);
-      for (const used of [compressed, body]) freeBuffer(used);
+      const frameHeader = Buffer.alloc(4);
+      frameHeader.writeUInt32BE(compressed.length + (isLast ? lastFlag : 0));
+      const [ciphertext, tag] = sealer.seal(frameHeader, compressed);
+      const frame = Buffer.concat([frameHeader, ciphertext, tag]);
+      for (const matchingKey of [compressed, ciphertext]) freeBuffer(matchingKey);
       yield frame;
     }
   } finally {
@@ -64,22 +64,23 @@ export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | un
   };
   try {
     const header = await take(headerBytes);
-    const used = key?.legacy !== undefined && header.subarray(keyIdAt, saltAt).equals(key.legacy.id) ? key.legacy : key;
-    checkHeader(name, header, used);
-    const sealer = new FrameSealer(name, header, used);
+    const matchingKey =
+      key?.legacy !== undefined && header.subarray(keyIdAt, saltAt).equals(key.legacy.id) ? key.legacy : key;
+    checkHeader(name, header, matchingKey);
+    const sealer = new FrameSealer(name, header, matchingKey);
     for (let isLast = false; !isLast; ) {
-      const word = await take(4);
-      isLast = word.readUInt32BE() >= lastFlag;
-      const length = word.readUInt32BE() % lastFlag;
+      const frameHeader = await take(4);
+      isLast = frameHeader.readUInt32BE() >= lastFlag;
+      const length = frameHeader.readUInt32BE() % lastFlag;
       if (length > storedFrameBytesMax) throw corrupt(name, "a frame has an impossible length");
       const frame = await take(length + tagBytes, "borrow");
-      const compressed = sealer.open(word, frame.subarray(0, length), frame.subarray(length));
+      const compressed = sealer.open(frameHeader, frame.subarray(0, length), frame.subarray(length));
       if (compressed === undefined) throw corrupt(name, "its checksum does not match its content and name");
       const plain = await decompress(compressed).catch((error) => {
         throw corrupt(name, "a frame cannot be decompressed", error);
       });
       // Without a key, it is a view of the stored bytes.
-      if (used !== undefined) freeBuffer(compressed);
+      if (matchingKey !== undefined) freeBuffer(compressed);
       yield plain;
     }
     if ((await reader.read(1)).length > 0) throw corrupt(name, "it has data after its end");
@@ -121,21 +122,22 @@ class FrameSealer {
     this.#key = key && Buffer.from(hkdfSync("sha256", key.secret, this.#context, "quorate backup object", 32));
   }
 
-  seal(word: Buffer, data: Buffer): [body: Buffer, tag: Buffer] {
+  seal(frameHeader: Buffer, data: Buffer): [body: Buffer, tag: Buffer] {
     const nonce = this.#nextNonce();
-    if (this.#key === undefined) return [data, this.#checksum(nonce, word, data)];
-    const cipher = createCipheriv("aes-256-gcm", this.#key, nonce).setAAD(word);
-    const body = cipher.update(data);
+    if (this.#key === undefined) return [data, this.#checksum(nonce, frameHeader, data)];
+    const cipher = createCipheriv("aes-256-gcm", this.#key, nonce).setAAD(frameHeader);
+    const ciphertext = cipher.update(data);
     cipher.final();
-    return [body, cipher.getAuthTag()];
+    return [ciphertext, cipher.getAuthTag()];
   }
 
   /** @returns undefined when the tag does not match. */
-  open(word: Buffer, body: Buffer, tag: Buffer): Buffer | undefined {
+  open(frameHeader: Buffer, ciphertext: Buffer, tag: Buffer): Buffer | undefined {
     const nonce = this.#nextNonce();
-    if (this.#key === undefined) return this.#checksum(nonce, word, body).equals(tag) ? body : undefined;
-    const decipher = createDecipheriv("aes-256-gcm", this.#key, nonce).setAAD(word).setAuthTag(tag);
-    const data = decipher.update(body);
+    if (this.#key === undefined)
+      return this.#checksum(nonce, frameHeader, ciphertext).equals(tag) ? ciphertext : undefined;
+    const decipher = createDecipheriv("aes-256-gcm", this.#key, nonce).setAAD(frameHeader).setAuthTag(tag);
+    const data = decipher.update(ciphertext);
     try {
       decipher.final();
     } catch {
@@ -150,12 +152,12 @@ class FrameSealer {
     return nonce;
   }
 
-  #checksum(nonce: Buffer, word: Buffer, body: Buffer): Buffer {
+  #checksum(nonce: Buffer, frameHeader: Buffer, ciphertext: Buffer): Buffer {
     return createHash("sha256")
       .update(this.#context)
       .update(nonce)
-      .update(word)
-      .update(body)
+      .update(frameHeader)
+      .update(ciphertext)
       .digest()
       .subarray(0, tagBytes);
   }

@@ -44,11 +44,11 @@ function keyOf(bytes: Buffer): ArchiveKey {
 }
 
 function keyBytesOf(file: Buffer): Buffer {
-  const whole = file.toString("latin1");
-  const text = whole.replace(/^\xef\xbb\xbf/, "");
+  const raw = file.toString("latin1");
+  const text = raw.replace(/^\xef\xbb\xbf/, "");
   if (!/^[\t\n\r -~]*$/.test(text)) {
     // A raw key may itself end in these bytes, so only what follows its first 32 is a line break.
-    return Buffer.from(whole.slice(0, keyBytesMin) + whole.slice(keyBytesMin).replace(/[\r\n]+$/, ""), "latin1");
+    return Buffer.from(raw.slice(0, keyBytesMin) + raw.slice(keyBytesMin).replace(/[\r\n]+$/, ""), "latin1");
   }
   const joined = text.replaceAll(/\s/g, "");
   const encoding = /^([0-9a-f]{2})+$/i.test(joined) ? "hex" : /^[\w+/-]+={0,2}$/.test(joined) ? "base64" : undefined;

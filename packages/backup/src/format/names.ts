@@ -26,7 +26,7 @@ export type ObjectName = BaseName | SegmentName | FloorName;
  */
 const relations = ["after", "apart", "beside"] as const;
 /** The parsed name of a marker object that records the relation of `timeline` to `other`. */
-export type NoteName = Readonly<{
+export type RelationMarkerName = Readonly<{
   name: string;
   timeline: string;
   relation: (typeof relations)[number];
@@ -36,7 +36,7 @@ export type NoteName = Readonly<{
 export type TimelineName = Readonly<{ cluster: string; timeline: string }>;
 
 /** The floor index that marks a whole timeline as deleted. */
-export const wholeTimeline = Number.MAX_SAFE_INTEGER;
+export const deletedTimelineFloor = Number.MAX_SAFE_INTEGER;
 
 const padded = (index: number): string => String(index).padStart(16, "0");
 const markText = ({ index, revision, timeMs }: Mark): string => `${padded(index)}-r${revision}-t${timeMs}`;
@@ -58,10 +58,13 @@ export const segmentName = (timeline: TimelineName, at: Mark, firstIndex: number
 export const floorName = (timeline: TimelineName, index: number): string =>
   `${folderOf(timeline, "floor")}${padded(index)}.qb`;
 
-export const notesFolder = `v${formatVersion}/note/`;
+export const relationMarkersFolder = `v${formatVersion}/note/`;
 
-export const noteName = ({ cluster, timeline }: TimelineName, relation: NoteName["relation"], other: string): string =>
-  `${notesFolder}${cluster}-${timeline}-${relation}-${other}.qb`;
+export const relationMarkerName = (
+  { cluster, timeline }: TimelineName,
+  relation: RelationMarkerName["relation"],
+  other: string,
+): string => `${relationMarkersFolder}${cluster}-${timeline}-${relation}-${other}.qb`;
 
 /** Members that do not upload write and delete this object, to check that they could. */
 export const probeName = `v${formatVersion}/probe`;
@@ -69,13 +72,13 @@ export const probeName = `v${formatVersion}/probe`;
 /** The object with the result of the last verification. */
 export const verificationName = `v${formatVersion}/verification`;
 
-export function parseNote(name: string): NoteName | undefined {
-  const [, timeline = "", word, other = ""] = notePattern.exec(name) ?? [];
-  const relation = relations.find((one) => one === word);
+export function parseRelationMarker(name: string): RelationMarkerName | undefined {
+  const [, timeline = "", relationName, other = ""] = relationMarkerPattern.exec(name) ?? [];
+  const relation = relations.find((one) => one === relationName);
   return relation && { name, timeline, relation, other };
 }
 
-const notePattern = /^v1\/note\/[0-9a-f]{1,16}-([0-9a-f]{12})-([a-z]+)-([0-9a-f]{12})\.qb$/;
+const relationMarkerPattern = /^v1\/note\/[0-9a-f]{1,16}-([0-9a-f]{12})-([a-z]+)-([0-9a-f]{12})\.qb$/;
 const folderPattern = /^v1\/(base|log|floor)\/([0-9a-f]{1,16})-([0-9a-f]{12})\/([^/]+)\.qb$/;
 const markPattern = /^(\d{16})-r(\d{1,16})-t(\d{1,15})(?:-f(\d{1,16}))?-[0-9a-f]{8}$/;
 

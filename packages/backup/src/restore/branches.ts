@@ -2,19 +2,19 @@
 import { indexBeforeFork } from "../archive/forks.js";
 import type { Overlap } from "../archive/log-summary.js";
 import { ArchiveError } from "../archive-error.js";
-import { type Link, linkAfter, type Segment } from "../format/content.js";
+import { type RequestLink, lastRequestLink, type Segment } from "../format/content.js";
 import type { SegmentName } from "../format/names.js";
-import { describeMark, refusal } from "./problem.js";
-import type { Fetched } from "./read-ahead.js";
+import { describeMark, noSuchPointError } from "./problem.js";
+import type { PrefetchedSegment } from "./read-ahead.js";
 
 export function parseTimelineName(name: string | undefined): { id: string | undefined; branch: 0 | 1 | undefined } {
   const [, id = name, number] = /^(.*)\/([12])$/.exec(name ?? "") ?? [];
   return { id, branch: number === undefined ? undefined : number === "1" ? 0 : 1 };
 }
 
-export function forkRefusal(timeline: string, fork: Overlap): ArchiveError {
+export function forkError(timeline: string, fork: Overlap): ArchiveError {
   const choices = fork.map(({ at }, n) => `--timeline=${timeline}/${n + 1} is the one that has ${describeMark(at)}`);
-  return refusal(
+  return noSuchPointError(
     `two clusters have written to timeline ${timeline}, as after a disk was cloned; choose one: ${choices.join("; ")}; --timeline=${timeline} --to-index=${indexBeforeFork(fork)} is their last common point`,
   );
 }
@@ -35,7 +35,7 @@ export class BranchFilter {
    * @returns the segment if it continues the branch.
    * @throws ArchiveError for a damaged or lost segment, because it may be this branch's.
    */
-  async select(fetched: Fetched, index: number, link: Link | undefined): Promise<Segment | undefined> {
+  async select(fetched: PrefetchedSegment, index: number, link: RequestLink | undefined): Promise<Segment | undefined> {
     this.#seen.add(fetched.name);
     this.#hasBegun ||= fetched.name === this.first.name;
     if (!this.#hasBegun) return undefined;
@@ -44,7 +44,7 @@ export class BranchFilter {
     if (fetched.firstIndex > index + 1 && previous !== undefined && !this.#seen.has(previous))
       throw new ArchiveError({ code: "archive/missing", object: previous });
     if (fetched.at.index <= index || fetched.firstIndex > index + 1) return undefined;
-    const found = linkAfter(segment.metadata.link, segment.entries, index);
+    const found = lastRequestLink(segment.metadata.link, segment.entries, index);
     return link === undefined || found?.digest === link.digest ? segment : undefined;
   }
 }

@@ -2,8 +2,8 @@ import { allRanges, type RestoreRange, type Timeline } from "../archive/catalog.
 import { defaultTimeline, isCandidate } from "../archive/lineage.js";
 import type { Overlap } from "../archive/log-summary.js";
 import type { BaseName, Mark, SegmentName } from "../format/names.js";
-import { locateTime, type TimePlace } from "./locate-time.js";
-import { describeMark, describePoint, refusal } from "./problem.js";
+import { locateTime, type TimePosition } from "./locate-time.js";
+import { describeMark, describePoint, noSuchPointError } from "./problem.js";
 
 /** The point to restore. A revision means the moment at which it was written. */
 export type Target = Readonly<{ kind: "latest" } | { kind: keyof Mark; value: number }>;
@@ -15,7 +15,7 @@ export type Plan = Readonly<{
   bases: readonly BaseName[];
   target: Readonly<{ kind: keyof Mark; value: number }>;
   /** For a target that is a time. */
-  place?: TimePlace | undefined;
+  place?: TimePosition | undefined;
   /** Set if two clusters have written to the timeline. */
   fork?: Overlap | undefined;
   /** The first segment of the chosen branch of a fork. */
@@ -39,7 +39,7 @@ export function intendedTimeline(catalog: readonly Timeline[], timelineId: strin
   if (timeline !== undefined) return timeline;
   const candidates = catalog.some(isCandidate) ? catalog.filter(isCandidate) : catalog;
   const choices = candidates.map((one) => describeChoice(one, one.ranges.at(-1))).join("; ");
-  throw refusal(
+  throw noSuchPointError(
     `the archive has ${candidates.length} histories of which none continues the others, as after a start on an empty or cloned disk; choose one: ${choices}. "backup set-default" makes a choice permanent`,
   );
 }
@@ -64,7 +64,7 @@ export function choosePoint(catalog: readonly Timeline[], target: Target, timeli
   if (matches.length > 1) {
     const choices = matches.map(({ timeline, range }) => describeChoice(timeline, range)).join("; ");
     const count = new Set(matches.map(({ timeline }) => timeline)).size;
-    throw refusal(
+    throw noSuchPointError(
       count > 1
         ? `${wanted} is in ${count} timelines, which are different histories; choose one: ${choices}`
         : `${wanted} occurs more than once, because the uploader's clock was set back; use --to-revision: ${choices}`,
@@ -72,21 +72,24 @@ export function choosePoint(catalog: readonly Timeline[], target: Target, timeli
   }
   const [match] = matches;
   if (match !== undefined && match.timeline !== intended && match.timeline.rivalOf !== undefined) {
-    throw refusal(
+    throw noSuchPointError(
       `${wanted} is only in a history that does not continue timeline ${match.timeline.rivalOf}, as after a start on an empty or cloned disk; name it if you want it: ${describeChoice(match.timeline, match.range)}`,
     );
   }
   if (match !== undefined) return planOf(match.timeline, match.range, target);
-  const edges = timelines
+  const boundaries = timelines
     .flatMap((timeline) =>
       allRanges(timeline).flatMap(({ from, to }) => [from, to].map((mark) => ({ timeline, mark }))),
     )
     .sort((a, b) => a.mark[kind] - b.mark[kind]);
-  if (edges.length === 0) throw withoutBase();
-  const nearest = [edges.findLast(({ mark }) => mark[kind] < value), edges.find(({ mark }) => mark[kind] > value)]
-    .filter((edge) => edge !== undefined)
+  if (boundaries.length === 0) throw noBaseError();
+  const nearest = [
+    boundaries.findLast(({ mark }) => mark[kind] < value),
+    boundaries.find(({ mark }) => mark[kind] > value),
+  ]
+    .filter((boundary) => boundary !== undefined)
     .map(({ timeline, mark }) => describePoint(timeline.id, mark));
-  throw refusal(
+  throw noSuchPointError(
     nearest.length === 2
       ? `${wanted} is inside a gap of the archive; the nearest points are ${nearest.join(" and ")}`
       : `${wanted} is outside the retained range; the nearest point is ${nearest[0]}`,
@@ -95,19 +98,19 @@ export function choosePoint(catalog: readonly Timeline[], target: Target, timeli
 
 /** @throws ArchiveError "archive/no-such-point" for an empty archive or an unknown ID. */
 export function selectTimelines(catalog: readonly Timeline[], timelineId: string | undefined): readonly Timeline[] {
-  if (catalog.length === 0) throw refusal("there is no backup at this URL");
+  if (catalog.length === 0) throw noSuchPointError("there is no backup at this URL");
   const selected = catalog.filter(({ id }) => timelineId === undefined || id === timelineId);
   if (selected.length > 0) return selected;
-  throw refusal(`the archive has no timeline ${timelineId}; it has ${catalog.map(({ id }) => id).join(", ")}`);
+  throw noSuchPointError(`the archive has no timeline ${timelineId}; it has ${catalog.map(({ id }) => id).join(", ")}`);
 }
 
-const withoutBase = () => refusal("there is no restore point: no base has been uploaded completely");
+const noBaseError = () => noSuchPointError("there is no restore point: no base has been uploaded completely");
 
 function planLatest(timeline: Timeline): Plan {
   const range = allRanges(timeline).at(-1);
-  if (range === undefined) throw withoutBase();
+  if (range === undefined) throw noBaseError();
   if (range.to.index < timeline.end.index) {
-    throw refusal(
+    throw noSuchPointError(
       `the log goes on to ${describeMark(timeline.end)} after a gap that no base has closed; the last point before the gap is ${describePoint(timeline.id, range.to)}`,
     );
   }
@@ -116,18 +119,19 @@ function planLatest(timeline: Timeline): Plan {
 
 function planOf(timeline: Timeline, range: RestoreRange, target: Plan["target"]): Plan {
   const { kind, value } = target;
-  const place = kind === "timeMs" ? locateTime(range, value) : undefined;
-  if (place?.setBack !== undefined) {
-    const [before, after] = place.setBack.map(describeMark);
-    throw refusal(
+  const timePosition = kind === "timeMs" ? locateTime(range, value) : undefined;
+  if (timePosition?.setBack !== undefined) {
+    const [before, after] = timePosition.setBack.map(describeMark);
+    throw noSuchPointError(
       `the state at that time is not certain, because the uploader's clock was set back between ${before} and ${after}; use --timeline=${timeline.id} with --to-revision`,
     );
   }
   const isUsable = (at: Mark): boolean => {
-    if (place !== undefined) return at.index <= place.fromIndex || (at.index <= place.toIndex && at.timeMs <= value);
+    if (timePosition !== undefined)
+      return at.index <= timePosition.fromIndex || (at.index <= timePosition.toIndex && at.timeMs <= value);
     // A base that has the revision already may also have later changes of users, leases or compaction.
     return kind === "revision" ? at.revision < value : at.index <= value;
   };
   const usable = range.bases.filter(({ at }) => at.index === range.from.index || isUsable(at));
-  return { timeline, range, bases: usable.toReversed(), target, place };
+  return { timeline, range, bases: usable.toReversed(), target, place: timePosition };
 }

@@ -3,7 +3,7 @@ import { clockSkewMsMax } from "../archive/mark-times.js";
 import type { Mark } from "../format/names.js";
 
 /** The log indexes between which a time lies, as far as the names of the objects show. */
-export type TimePlace = Readonly<{
+export type TimePosition = Readonly<{
   /** All entries up to here are part of the point, whatever times they have. */
   fromIndex: number;
   /** No entry after this index is part of the point. */
@@ -16,7 +16,7 @@ export type TimePlace = Readonly<{
  * Finds the two consecutive marks around a time. If the clock was set back there are several pairs, and the closest is
  * the most likely.
  */
-export function locateTime({ from, to, marks }: RestoreRange, timeMs: number): TimePlace {
+export function locateTime({ from, to, marks }: RestoreRange, timeMs: number): TimePosition {
   const steps = [from, ...marks].map((mark, n) => [mark, marks[n] ?? to] as const);
   const lengthOf = ([a, b]: readonly [Mark, Mark]): number => b.timeMs - a.timeMs;
   const [start, end] = steps
@@ -25,8 +25,8 @@ export function locateTime({ from, to, marks }: RestoreRange, timeMs: number): T
       (best, step) => (best === undefined || lengthOf(step) <= lengthOf(best) ? step : best),
       undefined,
     ) ?? [from, to];
-  const setBack = steps
+  const clockSetBack = steps
     .slice(1)
     .find(([a, b]) => b.timeMs < a.timeMs - clockSkewMsMax && b.timeMs <= end.timeMs && a.timeMs >= start.timeMs);
-  return { fromIndex: start.index, toIndex: end.index, setBack };
+  return { fromIndex: start.index, toIndex: end.index, setBack: clockSetBack };
 }

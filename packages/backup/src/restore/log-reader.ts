@@ -2,10 +2,10 @@ import type { RestoreRange, Timeline } from "../archive/catalog.js";
 import { nameOf } from "../archive/lineage.js";
 import { type Archive, listSegments } from "../archive/objects.js";
 import { ArchiveError, corrupt } from "../archive-error.js";
-import { type Link, linkAfter, type Segment } from "../format/content.js";
+import { type RequestLink, lastRequestLink, type Segment } from "../format/content.js";
 import type { SegmentName } from "../format/names.js";
 import { BranchFilter } from "./branches.js";
-import { type Fetched, readAhead } from "./read-ahead.js";
+import { type PrefetchedSegment, readAhead } from "./read-ahead.js";
 
 export type LogSource = Readonly<{
   timeline: Timeline;
@@ -20,10 +20,10 @@ export class LogReader {
   readonly #source: LogSource;
   readonly #onSkipped: ((error: ArchiveError) => void) | undefined;
   readonly #branch: BranchFilter | undefined;
-  #segments: AsyncGenerator<Fetched> | undefined;
+  #segments: AsyncGenerator<PrefetchedSegment> | undefined;
   #current: Segment | undefined;
   /** The last request before `#current`. */
-  #link: Link | undefined;
+  #link: RequestLink | undefined;
 
   constructor(archive: Archive, source: LogSource, onSkipped?: (error: ArchiveError) => void) {
     this.#archive = archive;
@@ -43,7 +43,7 @@ export class LogReader {
     if (index >= range.to.index) return undefined;
     const current = this.#current;
     if (current !== undefined && index < (current.entries.at(-1)?.index ?? 0)) return current;
-    this.#link = current && linkAfter(this.#link ?? current.metadata.link, current.entries);
+    this.#link = current && lastRequestLink(this.#link ?? current.metadata.link, current.entries);
     const indexes = { from: index + 1, to: range.to.index };
     this.#segments ??= readAhead(this.#archive, listSegments(this.#archive, nameOf(timeline), indexes));
     const branch = this.#branch;
@@ -54,30 +54,30 @@ export class LogReader {
     return this.#current;
   }
 
-  async #next(segments: AsyncGenerator<Fetched>, index: number): Promise<Segment> {
+  async #next(segments: AsyncGenerator<PrefetchedSegment>, index: number): Promise<Segment> {
     const { id, log } = this.#source.timeline;
-    const damage: ArchiveError[] = [];
+    const corruption: ArchiveError[] = [];
     for (let next = await segments.next(); next.done !== true; next = await segments.next()) {
       const { firstIndex, at, read } = next.value;
       if (at.index > index + log.segmentEntriesMax) break;
       if (at.index <= index || firstIndex > index + 1) continue;
       const segment = await read().catch((error: unknown) => {
         if (!(error instanceof ArchiveError)) throw error;
-        damage.push(error);
+        corruption.push(error);
       });
       if (segment === undefined) continue;
-      const link = linkAfter(segment.metadata.link, segment.entries, index);
+      const link = lastRequestLink(segment.metadata.link, segment.entries, index);
       if (link !== undefined && this.#link !== undefined && link.digest !== this.#link.digest) {
         throw corrupt(segment.name, `it continues another history than the one up to entry ${index}`);
       }
-      for (const error of damage) this.#onSkipped?.(error);
+      for (const error of corruption) this.#onSkipped?.(error);
       return segment;
     }
-    throw damage[0] ?? new ArchiveError({ code: "archive/missing-entry", timeline: id, index: index + 1 });
+    throw corruption[0] ?? new ArchiveError({ code: "archive/missing-entry", timeline: id, index: index + 1 });
   }
 
   async #nextOfBranch(
-    segments: AsyncGenerator<Fetched>,
+    segments: AsyncGenerator<PrefetchedSegment>,
     branch: BranchFilter,
     index: number,
   ): Promise<Segment | undefined> {

@@ -1,5 +1,5 @@
 import { allRanges, isBelowFloor, type Timeline } from "../archive/catalog.js";
-import { type Archive, readHead } from "../archive/objects.js";
+import { type Archive, readObjectMetadata } from "../archive/objects.js";
 import { ArchiveError } from "../archive-error.js";
 import { parseName } from "../format/names.js";
 import type { Problem } from "./problem.js";
@@ -9,7 +9,7 @@ import type { Problem } from "./problem.js";
  * so it is enough to read the objects that follow an interruption of the timeline.
  * @param after only objects after this entry are read.
  */
-export async function findLosses(archive: Archive, timeline: Timeline, after: number): Promise<Problem[]> {
+export async function findMissingObjects(archive: Archive, timeline: Timeline, after: number): Promise<Problem[]> {
   const { ranges, log, floor } = timeline;
   const listed = [...allRanges(timeline).flatMap(({ bases }) => bases), ...log.runs.map(({ last }) => last)];
   const known = new Set(listed.map(({ name }) => name));
@@ -17,25 +17,25 @@ export async function findLosses(archive: Archive, timeline: Timeline, after: nu
     .map(({ last }) => last)
     .filter(({ at }) => !ranges.some(({ to }) => to.index === at.index));
   const starts = [...log.runs.map(({ first }) => first), ...ranges.flatMap(({ bases }) => bases.slice(0, 1))];
-  const edges = new Set([...starts, ...unreachable]);
+  const boundaries = new Set([...starts, ...unreachable]);
   const problems: Problem[] = [];
-  for (const edge of [...edges].sort((a, b) => a.at.index - b.at.index)) {
-    if (edge.at.index <= after || isBelowFloor(edge, floor?.index ?? -1)) continue;
+  for (const boundary of [...boundaries].sort((a, b) => a.at.index - b.at.index)) {
+    if (boundary.at.index <= after || isBelowFloor(boundary, floor?.index ?? -1)) continue;
     try {
-      const { previous, base } = await readHead(archive, edge.name);
+      const { previous, base } = await readObjectMetadata(archive, boundary.name);
       for (const name of [previous, base]) {
         const object = name === undefined || known.has(name) ? undefined : parseName(name);
         if (object === undefined || object.kind === "floor" || isBelowFloor(object, floor?.index ?? -1)) continue;
         known.add(object.name);
         // A listing is no snapshot: the object may have been completed while it ran.
-        await readHead(archive, object.name);
+        await readObjectMetadata(archive, object.name);
       }
     } catch (error) {
       if (!(error instanceof ArchiveError)) throw error;
       problems.push({
         error,
         timeline: timeline.id,
-        lastGood: ranges.findLast(({ to }) => to.index < edge.at.index)?.to,
+        lastGood: ranges.findLast(({ to }) => to.index < boundary.at.index)?.to,
       });
     }
   }

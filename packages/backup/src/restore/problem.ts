@@ -20,4 +20,5 @@ export function describeProblem({ error, timeline, lastGood }: Problem): string 
 export const failureOf = (problem: Problem): ArchiveError =>
   Object.assign(new ArchiveError(problem.error.fault, { cause: problem.error }), { message: describeProblem(problem) });
 
-export const refusal = (reason: string): ArchiveError => new ArchiveError({ code: "archive/no-such-point", reason });
+export const noSuchPointError = (reason: string): ArchiveError =>
+  new ArchiveError({ code: "archive/no-such-point", reason });

@@ -8,18 +8,21 @@ export const aheadSegmentsMax = 64;
 /** Segments wait as they are stored, so this also bounds the memory of those that compress well. */
 export const aheadBytesMax = 8_388_608;
 
-export type Fetched = Listed<SegmentName> & Readonly<{ read(): Promise<Segment> }>;
+export type PrefetchedSegment = Listed<SegmentName> & Readonly<{ read(): Promise<Segment> }>;
 
 /** Yields segments in the order of `names`, while the following ones are being downloaded. */
-export async function* readAhead(archive: Archive, names: AsyncIterable<Listed<SegmentName>>): AsyncGenerator<Fetched> {
+export async function* readAhead(
+  archive: Archive,
+  names: AsyncIterable<Listed<SegmentName>>,
+): AsyncGenerator<PrefetchedSegment> {
   const ended = new AbortController();
   const signal = AbortSignal.any([ended.signal, ...(archive.signal ? [archive.signal] : [])]);
-  const waiting: Fetched[] = [];
+  const waiting: PrefetchedSegment[] = [];
   let bytes = 0;
   try {
     for await (const name of names) {
       while (waiting.length >= aheadSegmentsMax || (waiting.length > 0 && bytes + name.bytes > aheadBytesMax)) {
-        const next = waiting.shift() as Fetched;
+        const next = waiting.shift() as PrefetchedSegment;
         bytes -= next.bytes;
         // A request is sent only when the event loop runs. Without this, all would be sent together after the last
         // downloaded segment has been used, and the replay would then wait for a whole round trip.

@@ -34,7 +34,7 @@ export class Replay {
   readonly #ports: ReplayPorts;
   readonly #log: LogReader;
 
-  private constructor(archive: Archive, start: Start, replica: Replica, ports: ReplayPorts) {
+  private constructor(archive: Archive, start: ReplayStart, replica: Replica, ports: ReplayPorts) {
     this.#directory = start.directory;
     this.#log = new LogReader(archive, start, ports.onSkipped);
     this.#ports = ports;
@@ -46,7 +46,7 @@ export class Replay {
   /** Downloads a base. @throws ArchiveError; nothing is left in the directory then. */
   static async open(
     archive: Archive,
-    start: Start,
+    start: ReplayStart,
     ports: ReplayPorts,
   ): Promise<{ replay: Replay; metadata: Metadata }> {
     const { directory, base } = start;
@@ -55,10 +55,10 @@ export class Replay {
     try {
       const file = await open(path, "wx", 0o600);
       let bytes = 0;
-      const metadata = await readBase(archive, base.name, async (piece) => {
+      const metadata = await readBase(archive, base.name, async (chunk) => {
         archive.signal?.throwIfAborted();
-        await file.writeFile(piece);
-        bytes += piece.length;
+        await file.writeFile(chunk);
+        bytes += chunk.length;
         ports.onProgress?.({ kind: "base", name: base.name, bytes });
       }).finally(() => file.close());
       const { bavail, bsize } = await statfs(directory);
@@ -75,23 +75,23 @@ export class Replay {
   }
 
   /** Applies entries up to a target in the range. @throws ArchiveError. */
-  async advance({ target, place }: Pick<Plan, "target" | "place">, inspect?: Inspect): Promise<void> {
+  async advance({ target, place: timePosition }: Pick<Plan, "target" | "place">, inspect?: Inspect): Promise<void> {
     const { kind, value } = target;
     const { replica } = this;
-    const isThere = (): boolean => kind !== "timeMs" && replica[kind] >= value;
-    while (!isThere()) {
+    const hasReachedTarget = (): boolean => kind !== "timeMs" && replica[kind] >= value;
+    while (!hasReachedTarget()) {
       const segment = await this.#log.segmentAfter(replica.index);
       if (segment === undefined) return;
       const ahead = segment.marks.filter(({ index }) => index > replica.index);
       const next = ahead.find(
-        ({ index, timeMs }) => kind === "timeMs" && index > (place?.fromIndex ?? 0) && timeMs > value,
+        ({ index, timeMs }) => kind === "timeMs" && index > (timePosition?.fromIndex ?? 0) && timeMs > value,
       );
       const marks = ahead.filter(({ index }) => next === undefined || index < next.index);
       if (next !== undefined && segment.metadata.untimed?.includes(next.index) === true) this.untimed = next;
       const firstIndex = segment.entries[0]?.index ?? 0;
       const departures = new Map(segment.metadata.departures);
       for (const mark of marks) {
-        while (replica.index < mark.index && !isThere()) {
+        while (replica.index < mark.index && !hasReachedTarget()) {
           replica.apply(
             segment.entries[replica.index + 1 - firstIndex] as Segment["entries"][number],
             kind === "revision" ? value : undefined,
@@ -99,7 +99,7 @@ export class Replay {
           );
           if (replica.isFull) await replica.settle();
         }
-        const isCutShort = replica.index < mark.index || (kind === "revision" && isThere());
+        const isCutShort = replica.index < mark.index || (kind === "revision" && hasReachedTarget());
         if (!isCutShort && replica.revision !== mark.revision) {
           throw corrupt(
             segment.name,
@@ -111,7 +111,7 @@ export class Replay {
           revision: replica.revision,
           timeMs: Math.max(mark.timeMs, this.reached.timeMs),
         };
-        if (isThere()) break;
+        if (hasReachedTarget()) break;
       }
       this.#ports.onProgress?.({ kind: "log", revision: replica.revision, index: replica.index });
       await inspect?.(replica, segment.name, segment.metadata);
@@ -134,4 +134,4 @@ export class Replay {
   }
 }
 
-type Start = LogSource & Readonly<{ base: BaseName; directory: string }>;
+type ReplayStart = LogSource & Readonly<{ base: BaseName; directory: string }>;

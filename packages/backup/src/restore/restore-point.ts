@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import type { Timeline } from "../archive/catalog.js";
 import { findFork, indexBeforeFork } from "../archive/forks.js";
-import { type Archive, isDamage } from "../archive/objects.js";
+import { type Archive, isCorruptOrMissing } from "../archive/objects.js";
 import { ArchiveError } from "../archive-error.js";
 import type { BaseName, Mark } from "../format/names.js";
-import { forkRefusal, parseTimelineName } from "./branches.js";
+import { forkError, parseTimelineName } from "./branches.js";
 import { choosePoint, intendedTimeline, type Plan, type Target } from "./choose-point.js";
-import { findLosses } from "./missing-objects.js";
-import { describePoint, describeProblem, failureOf, refusal } from "./problem.js";
+import { findMissingObjects } from "./missing-objects.js";
+import { describePoint, describeProblem, failureOf, noSuchPointError } from "./problem.js";
 import { Replay, type ReplayPorts } from "./replay.js";
 
 /**
@@ -23,29 +23,34 @@ export async function planRestore(
   timelineName?: string,
 ): Promise<Plan> {
   const { id, branch } = parseTimelineName(timelineName);
-  const plan = await choosePointOrLoss(archive, catalog, target, id);
+  const plan = await choosePointReportingLosses(archive, catalog, target, id);
   const fork = await findFork(archive, plan.timeline.log.overlaps);
   if (branch === undefined) {
-    if (fork !== undefined && target.kind === "latest") throw forkRefusal(plan.timeline.id, fork);
+    if (fork !== undefined && target.kind === "latest") throw forkError(plan.timeline.id, fork);
     return { ...plan, fork };
   }
-  if (fork === undefined) throw refusal(`timeline ${id} has no branches`);
+  if (fork === undefined) throw noSuchPointError(`timeline ${id} has no branches`);
   const bases = plan.bases.filter(({ at }) => at.index <= indexBeforeFork(fork));
-  if (bases.length === 0) throw refusal(`timeline ${id} has no base from before the fork`);
+  if (bases.length === 0) throw noSuchPointError(`timeline ${id} has no base from before the fork`);
   return { ...plan, bases, fork, branch: fork[branch], isOpenEnded: target.kind === "latest" };
 }
 
-async function choosePointOrLoss(archive: Archive, catalog: readonly Timeline[], target: Target, timelineId?: string) {
+async function choosePointReportingLosses(
+  archive: Archive,
+  catalog: readonly Timeline[],
+  target: Target,
+  timelineId?: string,
+) {
   const intended = intendedTimeline(catalog, timelineId);
   if (target.kind === "latest") {
-    const [lost] = await findLosses(archive, intended, intended.ranges.at(-1)?.to.index ?? -1);
+    const [lost] = await findMissingObjects(archive, intended, intended.ranges.at(-1)?.to.index ?? -1);
     if (lost !== undefined) throw failureOf(lost);
   }
   try {
     return choosePoint(catalog, target, timelineId);
   } catch (error) {
     for (const timeline of timelineId === undefined ? catalog : [intended]) {
-      const [lost] = await findLosses(archive, timeline, -1);
+      const [lost] = await findMissingObjects(archive, timeline, -1);
       if (lost !== undefined) (error as Error).message += `; ${describeProblem(lost)}`;
     }
     throw error;
@@ -74,7 +79,7 @@ export async function restorePoint(
     await replay?.discard();
     if (!(error instanceof ArchiveError) || error.fault.code === "archive/no-such-point") throw error;
     if (fork !== undefined && plan.branch === undefined && (replay?.reached.index ?? -1) >= indexBeforeFork(fork))
-      throw forkRefusal(timeline.id, fork);
+      throw forkError(timeline.id, fork);
     const earlier = timeline.ranges[timeline.ranges.indexOf(range) - 1]?.to;
     throw failureOf({ error, timeline: timelineNameOf(plan), lastGood: replay?.reached ?? earlier });
   }
@@ -93,7 +98,7 @@ async function openFirstUsable(
   try {
     return (await Replay.open(archive, { ...plan, base, directory }, ports)).replay;
   } catch (error) {
-    if (!isDamage(error) || older.length === 0) throw error;
+    if (!isCorruptOrMissing(error) || older.length === 0) throw error;
     ports.onSkipped?.(error);
     return openFirstUsable(archive, { plan: { ...plan, bases: older }, directory }, ports);
   }
@@ -102,12 +107,12 @@ async function openFirstUsable(
 function requireCertain(plan: Plan, { reached, untimed }: Replay): void {
   const { timeline, target, fork, branch } = plan;
   if (fork !== undefined && branch === undefined && reached.index > indexBeforeFork(fork))
-    throw forkRefusal(timeline.id, fork);
+    throw forkError(timeline.id, fork);
   const describe = (mark: Mark): string => describePoint(timelineNameOf(plan), mark);
   if (target.kind !== "timeMs" && reached[target.kind] < target.value && plan.isOpenEnded !== true)
-    throw refusal(`${target.kind} ${target.value} is not in this history, which ends at ${describe(reached)}`);
+    throw noSuchPointError(`${target.kind} ${target.value} is not in this history, which ends at ${describe(reached)}`);
   if (untimed === undefined) return;
-  throw refusal(
+  throw noSuchPointError(
     `the times of some changes near that time are not known; the state before them is ${describe(reached)}, and the state after them is ${describe(untimed)}`,
   );
 }

@@ -6,7 +6,7 @@ import { selectTimelines } from "./choose-point.js";
 import { describeProblem } from "./problem.js";
 import type { ReplayPorts, ReplayProgress } from "./replay.js";
 import { planRestore } from "./restore-point.js";
-import { isAboutKey, type Verified, verifyTimeline } from "./verify.js";
+import { isKeyProblem, type Verified, verifyTimeline } from "./verify.js";
 
 export type VerifiedArchive = Readonly<{
   timelines: readonly (Verified & Readonly<{ id: string }>)[];
@@ -19,7 +19,7 @@ export type VerifiedArchive = Readonly<{
 type Ports = Omit<ReplayPorts, "onProgress"> &
   Readonly<{
     /** `share` is the part of the log that has been verified, from 0 to 1. */
-    onProgress?: ((progress: ReplayProgress, share: number) => void) | undefined;
+    onProgress?: ((progress: ReplayProgress, fraction: number) => void) | undefined;
   }>;
 
 /**
@@ -33,7 +33,7 @@ export async function verifyArchive(
 ): Promise<VerifiedArchive> {
   const { catalog, timelineId, directory } = given;
   const selected = selectTimelines(catalog, timelineId);
-  const refusals = await planRestore(archive, catalog, { kind: "latest" }, timelineId).then(
+  const planErrors = await planRestore(archive, catalog, { kind: "latest" }, timelineId).then(
     () => [],
     (error: unknown) => (error instanceof ArchiveError ? [error.message] : Promise.reject(error)),
   );
@@ -55,8 +55,8 @@ export async function verifyArchive(
     basesToReplace.push(...baseToReplace(timeline, verified));
   }
   const problems = timelines.flatMap((timeline) => timeline.problems);
-  const failures = [...new Set([...refusals, ...problems.map(describeProblem)])];
-  const hasOtherKey = problems.some(isAboutKey) && timelines.every(({ latest }) => latest === undefined);
+  const failures = [...new Set([...planErrors, ...problems.map(describeProblem)])];
+  const hasOtherKey = problems.some(isKeyProblem) && timelines.every(({ latest }) => latest === undefined);
   return { timelines, failures, record: hasOtherKey ? undefined : { failure: failures[0], basesToReplace } };
 }
 
@@ -66,6 +66,6 @@ function baseToReplace(timeline: Timeline, { problems, spare, latest }: Verified
   const base = range?.bases.at(-1);
   if (range === undefined || base === undefined) return [];
   const errors = [...spare, ...problems.map(({ error }) => error)];
-  const isDamaged = errors.some(({ fault }) => "object" in fault && fault.object === base.name);
-  return isDamaged || (latest?.index ?? -1) < range.to.index ? [base.name] : [];
+  const isCorrupt = errors.some(({ fault }) => "object" in fault && fault.object === base.name);
+  return isCorrupt || (latest?.index ?? -1) < range.to.index ? [base.name] : [];
 }

@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import { allRanges, isBelowFloor, type RestoreRange, readOutlines, type Timeline } from "../archive/catalog.js";
 import { findFork, indexBeforeFork } from "../archive/forks.js";
-import { type Archive, isDamage } from "../archive/objects.js";
+import { type Archive, isCorruptOrMissing } from "../archive/objects.js";
 import { ArchiveError, corrupt } from "../archive-error.js";
 import type { RecordedHash } from "../format/content.js";
 import { type BaseName, type Mark, parseName } from "../format/names.js";
-import { forkRefusal } from "./branches.js";
-import { findLosses } from "./missing-objects.js";
+import { forkError } from "./branches.js";
+import { findMissingObjects } from "./missing-objects.js";
 import type { Problem } from "./problem.js";
 import { type Inspect, Replay, type ReplayPorts } from "./replay.js";
 import type { Replica } from "./replica.js";
@@ -41,7 +41,7 @@ class Verification {
   readonly #directory: string;
   readonly #ports: ReplayPorts;
   readonly #problems = new Map<string, Problem>();
-  readonly #spare = new Map<string, ArchiveError>();
+  readonly #redundantErrors = new Map<string, ArchiveError>();
   #objects = 0;
   #lastSegment: string | undefined;
   /** Hashes of revisions that the replay has not reached yet. */
@@ -54,7 +54,7 @@ class Verification {
     this.#archive = archive;
     this.#timeline = timeline;
     this.#directory = directory;
-    this.#ports = { ...ports, onSkipped: (error) => void this.#spare.set(error.message, error) };
+    this.#ports = { ...ports, onSkipped: (error) => void this.#redundantErrors.set(error.message, error) };
   }
 
   async run(): Promise<Verified> {
@@ -64,25 +64,25 @@ class Verification {
       const fork = await findFork(this.#archive, log.overlaps);
       if (fork === undefined) return;
       lastIndex = indexBeforeFork(fork);
-      throw forkRefusal(id, fork);
+      throw forkError(id, fork);
     });
     try {
       for (const range of allRanges(this.#timeline)) {
         await this.#verifyRange(range, Math.min(range.to.index, lastIndex));
         // Every further object would fail for the same reason.
-        if (this.#latest === undefined && [...this.#problems.values()].some(isAboutKey)) return this.#result();
+        if (this.#latest === undefined && [...this.#problems.values()].some(isKeyProblem)) return this.#result();
       }
     } finally {
       await this.#replay?.discard();
     }
-    for (const { error, lastGood } of await findLosses(this.#archive, this.#timeline, -1))
+    for (const { error, lastGood } of await findMissingObjects(this.#archive, this.#timeline, -1))
       this.#report(error, lastGood);
     return this.#result();
   }
 
   /** Retention runs beside a verification, so the floor is read again to tell an expired object from a lost one. */
   async #result(): Promise<Verified> {
-    const outlines = this.#problems.size + this.#spare.size > 0 ? await readOutlines(this.#archive) : [];
+    const outlines = this.#problems.size + this.#redundantErrors.size > 0 ? await readOutlines(this.#archive) : [];
     const floor = outlines.find(({ timeline }) => timeline === this.#timeline.id)?.floor?.index ?? 0;
     const isRetained = ({ fault }: ArchiveError): boolean => {
       if (fault.code === "archive/missing-entry") return fault.index > floor;
@@ -91,7 +91,7 @@ class Verification {
     };
     return {
       problems: [...this.#problems.values()].filter(({ error }) => isRetained(error)),
-      spare: [...this.#spare.values()].filter(isRetained),
+      spare: [...this.#redundantErrors.values()].filter(isRetained),
       latest: this.#latest,
       objects: this.#objects,
       hashesCompared: this.#hashesCompared,
@@ -102,11 +102,11 @@ class Verification {
     for (const [n, base] of range.bases.entries()) {
       if (base.at.index > lastIndex) break;
       await this.#advance(base.at.index);
-      const hasStandIn = this.#replay !== undefined || range.bases[n + 1]?.at.index === base.at.index;
+      const hasReplacement = this.#replay !== undefined || range.bases[n + 1]?.at.index === base.at.index;
       await this.#attempt(() =>
         this.#openBase(range, base, join(this.#directory, `base-${n}`)).catch((error: unknown) => {
-          if (!hasStandIn || !isDamage(error)) throw error;
-          this.#spare.set(error.message, error);
+          if (!hasReplacement || !isCorruptOrMissing(error)) throw error;
+          this.#redundantErrors.set(error.message, error);
         }),
       );
     }
@@ -191,5 +191,5 @@ class Verification {
   }
 }
 
-export const isAboutKey = ({ error }: Problem): boolean =>
+export const isKeyProblem = ({ error }: Problem): boolean =>
   ["archive/wrong-key", "archive/key-needed", "archive/not-encrypted"].includes(error.fault.code);

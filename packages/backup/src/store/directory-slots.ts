@@ -7,18 +7,18 @@ import type { StorePurpose } from "./object-store.js";
 const callsMax = { backup: 2, witness: 1 };
 const mountsAgeMaxMs = 1000;
 const slowCallMs = 250;
-const shareTypes = /^(nfs4?|cifs|smb3|fuse.*|ceph|9p|virtiofs|lustre)$/;
+const networkFileSystemTypes = /^(nfs4?|cifs|smb3|fuse.*|ceph|9p|virtiofs|lustre)$/;
 
-export type Mount = Readonly<{ id: string; path: string; isShare: boolean }>;
+export type Mount = Readonly<{ id: string; path: string; isNetworkShare: boolean }>;
 
 /** Runs a call once a slot is free. */
 export type RunInSlot = <T>(call: () => Promise<T>, signal?: AbortSignal) => Promise<T>;
 
-type Shared = { slots: CallSlots; calls: number; directory: string; mount: Mount | undefined };
+type SharedSlots = { slots: CallSlots; calls: number; directory: string; mount: Mount | undefined };
 
 export class DirectorySlots {
   readonly #readMountinfo: () => string;
-  readonly #inUse = new Map<string, Shared>();
+  readonly #inUse = new Map<string, SharedSlots>();
   #mounts: readonly Mount[] = [];
   #readAtMs = Number.NEGATIVE_INFINITY;
 
@@ -33,13 +33,13 @@ export class DirectorySlots {
   of(directory: string, purpose: StorePurpose): RunInSlot {
     if (performance.now() - this.#readAtMs >= mountsAgeMaxMs) this.#readMounts();
     const mount = mountOf(directory, this.#mounts);
-    const key = [purpose, mount?.id, mount?.isShare === true ? "" : directory].join(" ");
+    const key = [purpose, mount?.id, mount?.isNetworkShare === true ? "" : directory].join(" ");
     return async (call, signal) => {
       const shared = this.#inUse.get(key) ?? { slots: new CallSlots(callsMax[purpose]), calls: 0, directory, mount };
       this.#inUse.set(key, shared);
       shared.calls++;
       try {
-        return await shared.slots.run(() => this.#watch(call), signal);
+        return await shared.slots.run(() => this.#refreshMountsIfSlow(call), signal);
       } finally {
         if (--shared.calls === 0 && this.#inUse.get(key) === shared) this.#inUse.delete(key);
       }
@@ -47,7 +47,7 @@ export class DirectorySlots {
   }
 
   /** A call may hang in a new mount, which can be detached again before the next operation would notice it. */
-  async #watch<T>(call: () => Promise<T>): Promise<T> {
+  async #refreshMountsIfSlow<T>(call: () => Promise<T>): Promise<T> {
     const timer = setTimeout(() => this.#readMounts(), slowCallMs).unref();
     try {
       return await call();
@@ -78,7 +78,7 @@ export function parseMounts(text: string): Mount[] {
   return [...text.matchAll(/^(\d+) \S+ \S+ \S+ (\S+) .*? - (\S+)/gm)].map(([, id = "", path = "", type = ""]) => ({
     id,
     path: path.replaceAll(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8))),
-    isShare: shareTypes.test(type),
+    isNetworkShare: networkFileSystemTypes.test(type),
   }));
 }
 

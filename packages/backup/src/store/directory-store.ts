@@ -4,7 +4,7 @@ import { inheritOwnerInBackground, invalidArgument } from "@quorate/common/inter
 import { CallSlots } from "./call-slots.js";
 import { directorySlots } from "./directory-slots.js";
 import { type FileCall, fileCalls } from "./file-calls.js";
-import { holds } from "./holds.js";
+import { contentEquals } from "./content-equals.js";
 import type { ObjectInfo, ConditionalStore, StorePurpose } from "./object-store.js";
 import { type InSlot, readFolder } from "./read-folder.js";
 import { StoreError } from "./store-error.js";
@@ -20,7 +20,7 @@ const temporaryPrefix = ".upload-";
 type Operation = "write" | "read" | "list" | "delete";
 type Query = Readonly<{ prefix: string; after: string; signal: AbortSignal | undefined }>;
 /** The system calls of one operation. Their errors are StoreErrors. */
-type Call = InSlot &
+type OperationCalls = InSlot &
   Readonly<{
     /** Runs also after an abort, and never rejects. */
     cleanUp(work: (file: FileCall) => Promise<unknown>): Promise<unknown>;
@@ -45,7 +45,7 @@ export class DirectoryStore implements ConditionalStore {
   readonly #root: string;
   readonly #purpose: StorePurpose;
   readonly #createsRoot: boolean;
-  readonly #swept = new Set<string>();
+  readonly #cleanedFolders = new Set<string>();
   /** The root without symbolic links, once it is known. It tells on which share the store is. */
   #realRoot: string | undefined;
 
@@ -65,7 +65,7 @@ export class DirectoryStore implements ConditionalStore {
 
   async *get(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
     const path = join(this.#root, name);
-    const call = this.#caller("read", path, signal);
+    const call = this.#callsFor("read", path, signal);
     const opening = call(async (file) => {
       // NFS remembers for up to a minute that a file is missing. Opening its folder makes it ask again.
       const folder = this.#createsRoot ? undefined : await file("open", dirname(path), "r").catch(unlessMissing);
@@ -74,8 +74,8 @@ export class DirectoryStore implements ConditionalStore {
     });
     let reading: Promise<unknown> | undefined;
     try {
-      const opened = await untilAborted(opening, signal);
-      if (opened === undefined) {
+      const descriptor = await untilAborted(opening, signal);
+      if (descriptor === undefined) {
         if (!this.#createsRoot) await untilAborted(this.#requireRoot("read", call), signal);
         throw new StoreError({ code: "store/not-found", name });
       }
@@ -84,22 +84,22 @@ export class DirectoryStore implements ConditionalStore {
         reading = result;
         return untilAborted(result, signal);
       };
-      let { size: left } = await read((file) => file("fstat", opened));
+      let { size: remainingBytes } = await read((file) => file("fstat", descriptor));
       for (;;) {
         // With room for one more byte, the last read also shows that the file ends where its size says.
-        const room = left < 0 ? readBytes : Math.min(left + 1, readBytes);
-        const bytes = await read((file) => file("read", opened, Buffer.allocUnsafe(room)));
+        const bufferBytes = remainingBytes < 0 ? readBytes : Math.min(remainingBytes + 1, readBytes);
+        const bytes = await read((file) => file("read", descriptor, Buffer.allocUnsafe(bufferBytes)));
         if (bytes.length === 0) return;
-        left -= bytes.length;
-        const isLast = left === 0 && bytes.length < room;
+        remainingBytes -= bytes.length;
+        const isLast = remainingBytes === 0 && bytes.length < bufferBytes;
         yield bytes;
         if (isLast) return;
       }
     } finally {
       // Not awaited, because it can hang. An aborted read must end first, or it could get another file with this number.
       void Promise.allSettled([opening, reading]).then(([outcome]) => {
-        const opened = outcome.status === "fulfilled" ? outcome.value : undefined;
-        return opened === undefined ? undefined : call.cleanUp((file) => file("close", opened));
+        const descriptor = outcome.status === "fulfilled" ? outcome.value : undefined;
+        return descriptor === undefined ? undefined : call.cleanUp((file) => file("close", descriptor));
       });
     }
   }
@@ -110,8 +110,8 @@ export class DirectoryStore implements ConditionalStore {
 
   async sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined> {
     const path = join(this.#root, name);
-    const looking = this.#caller("read", path, signal)((file) => file("stat", path).catch(unlessMissing));
-    return (await untilAborted(looking, signal))?.size;
+    const statting = this.#callsFor("read", path, signal)((file) => file("stat", path).catch(unlessMissing));
+    return (await untilAborted(statting, signal))?.size;
   }
 
   /**
@@ -121,8 +121,8 @@ export class DirectoryStore implements ConditionalStore {
    */
   async identify(name: string, signal?: AbortSignal): Promise<readonly string[]> {
     const path = join(this.#root, name);
-    const looking = this.#caller("read", path, signal)((file) => file("stat", path).catch(unlessMissing));
-    const found = await untilAborted(looking, signal);
+    const statting = this.#callsFor("read", path, signal)((file) => file("stat", path).catch(unlessMissing));
+    const found = await untilAborted(statting, signal);
     return found === undefined ? [] : [`inode ${found.ino} born ${found.birthtimeMs}`, `changed ${found.ctimeMs}`];
   }
 
@@ -132,7 +132,7 @@ export class DirectoryStore implements ConditionalStore {
 
   delete(name: string, signal?: AbortSignal): Promise<void> {
     const path = join(this.#root, name);
-    const call = this.#caller("delete", path, signal);
+    const call = this.#callsFor("delete", path, signal);
     return untilAborted(
       call((file) => file("unlink", path).catch(unlessMissing)),
       signal,
@@ -140,10 +140,10 @@ export class DirectoryStore implements ConditionalStore {
   }
 
   /** @param entered the IDs of the folders above this one, which prevent a cycle of links. */
-  async *#walk(folder: string, query: Query, entered: readonly string[]): AsyncGenerator<ObjectInfo> {
+  async *#walk(folder: string, query: Query, ancestors: readonly string[]): AsyncGenerator<ObjectInfo> {
     const { prefix, after, signal } = query;
     const path = join(this.#root, folder);
-    const inSlot = this.#caller("list", path, signal);
+    const inSlot = this.#callsFor("list", path, signal);
     const call: InSlot = (work) => untilAborted(inSlot(work), signal);
     const filter = {
       prefix: prefix.slice(folder.length),
@@ -152,7 +152,7 @@ export class DirectoryStore implements ConditionalStore {
     // Only the first folder may be missing. One that disappears later may be on a share that was unmounted.
     const last = await call((file) => {
       const finding = file("lastName", path, filter);
-      return entered.length === 0 ? finding.catch(unlessMissing) : finding;
+      return ancestors.length === 0 ? finding.catch(unlessMissing) : finding;
     });
     for await (const entries of readFolder(path, { ...filter, last: last ?? "" }, call)) {
       for (const [file, entry] of entries) {
@@ -161,7 +161,7 @@ export class DirectoryStore implements ConditionalStore {
         if (typeof entry === "number") {
           if (name > after) yield { name, bytes: entry };
         } else if (typeof entry === "object") {
-          if (!entered.includes(entry.folderId)) yield* this.#walk(`${name}/`, query, [...entered, entry.folderId]);
+          if (!ancestors.includes(entry.folderId)) yield* this.#walk(`${name}/`, query, [...ancestors, entry.folderId]);
         } else if (entry === "broken link" && folder !== "") {
           // Objects may be behind it. The root is exempt, because users keep their own links there.
           const reason = "it is a symbolic link whose target is missing";
@@ -174,10 +174,10 @@ export class DirectoryStore implements ConditionalStore {
   async #put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
     if (typeof body !== "object") invalidArgument("body", "a Uint8Array or an async iterable", body);
     const path = join(this.#root, name);
-    const call = this.#caller("write", path, signal);
+    const call = this.#callsFor("write", path, signal);
     const folder = dirname(path);
     await this.#makeFolder(folder, call);
-    if (!(body instanceof Uint8Array) || !this.#swept.has(folder)) await this.#removeAbandoned(folder, call);
+    if (!(body instanceof Uint8Array) || !this.#cleanedFolders.has(folder)) await this.#removeAbandoned(folder, call);
     await this.#withTemporary(folder, body, call, (temporary) => call((file) => file("rename", temporary, path)));
     await call((file) => syncFolder(file, folder));
   }
@@ -185,14 +185,15 @@ export class DirectoryStore implements ConditionalStore {
   async #create(name: string, body: Uint8Array, signal?: AbortSignal): Promise<boolean> {
     if (!(body instanceof Uint8Array)) invalidArgument("body", "a Uint8Array", body);
     const path = join(this.#root, name);
-    const call = this.#caller("write", path, signal);
+    const call = this.#callsFor("write", path, signal);
     const folder = dirname(path);
     await this.#makeFolder(folder, call);
     return this.#withTemporary(folder, body, call, async (temporary) => {
       const isCreated =
         (await call((file) => file("link", temporary, path).then(() => true, unlessExists))) ||
         // NFS repeats a request whose response was lost, and may then find the link that it has made itself.
-        ((await call((file) => file("stat", temporary))).nlink > 1 && (await holds(this.get(name, signal), body)));
+        ((await call((file) => file("stat", temporary))).nlink > 1 &&
+          (await contentEquals(this.get(name, signal), body)));
       if (isCreated) await call((file) => syncFolder(file, folder));
       // The outcome is known, and a temporary file that stays does no harm.
       await call.cleanUp((file) => file("unlink", temporary));
@@ -204,20 +205,20 @@ export class DirectoryStore implements ConditionalStore {
   async #withTemporary<T>(
     folder: string,
     body: Uint8Array | AsyncIterable<Uint8Array>,
-    call: Call,
+    call: OperationCalls,
     publish: (temporary: string) => Promise<T>,
   ): Promise<T> {
     const temporary = join(folder, temporaryPrefix + randomUUID());
-    const opened = await call((file) => file("open", temporary, "wx", 0o600));
+    const descriptor = await call((file) => file("open", temporary, "wx", 0o600));
     let isOpen = true;
     // Even a failed close frees the descriptor, so it is never repeated.
     const close = (): Promise<void> => {
       isOpen = false;
-      return fileCalls()("close", opened);
+      return fileCalls()("close", descriptor);
     };
     try {
       await this.#inheritOwner(temporary, call);
-      await write(opened, body instanceof Uint8Array ? [body] : body, call);
+      await write(descriptor, body instanceof Uint8Array ? [body] : body, call);
       await call(close);
       return await publish(temporary);
     } catch (error) {
@@ -232,7 +233,7 @@ export class DirectoryStore implements ConditionalStore {
    * Files that root adds to another user's archive or witness must stay readable for that user. An archive that root
    * creates stays root's.
    */
-  async #inheritOwner(path: string, call: Call): Promise<void> {
+  async #inheritOwner(path: string, call: OperationCalls): Promise<void> {
     const beginsArchive = resolve(path, "..").length <= resolve(this.#root).length;
     if (process.geteuid?.() !== 0 || beginsArchive) return;
     await call(async (file) => {
@@ -241,13 +242,13 @@ export class DirectoryStore implements ConditionalStore {
     });
   }
 
-  async #requireRoot(operation: "read" | "write", call: Call): Promise<void> {
+  async #requireRoot(operation: "read" | "write", call: OperationCalls): Promise<void> {
     if ((await call((file) => file("stat", this.#root).catch(unlessMissing))) !== undefined) return;
     const reason = "the directory does not exist; create it, or mount its share";
     throw new StoreError({ code: "store/failed", operation, name: this.#root, reason });
   }
 
-  async #makeFolder(folder: string, call: Call): Promise<void> {
+  async #makeFolder(folder: string, call: OperationCalls): Promise<void> {
     if (!this.#createsRoot) await this.#requireRoot("write", call);
     const first = await call((file) => {
       const making = file("mkdir", folder, { recursive: this.#createsRoot, mode: 0o700 });
@@ -262,7 +263,7 @@ export class DirectoryStore implements ConditionalStore {
     }
   }
 
-  async #removeAbandoned(folder: string, call: Call): Promise<void> {
+  async #removeAbandoned(folder: string, call: OperationCalls): Promise<void> {
     // "/" sorts after every name with the prefix.
     for await (const entries of readFolder(folder, { prefix: temporaryPrefix, after: "", last: "/" }, call)) {
       for (const [name] of entries) {
@@ -271,11 +272,11 @@ export class DirectoryStore implements ConditionalStore {
         await call((file) => file("unlink", join(folder, name)).catch(unlessMissing));
       }
     }
-    this.#swept.add(folder);
+    this.#cleanedFolders.add(folder);
   }
 
   /** Makes system calls within the limit, and turns their errors into StoreErrors. */
-  #caller(operation: Operation, name: string, signal: AbortSignal | undefined): Call {
+  #callsFor(operation: Operation, name: string, signal: AbortSignal | undefined): OperationCalls {
     const fail = (error: Error): never => {
       if (error === signal?.reason) throw error;
       const reason = error.message.replace(/, \w+( '.*)?$/s, "");
@@ -288,21 +289,25 @@ export class DirectoryStore implements ConditionalStore {
         this.#realRoot ??= await file("realpath", this.#root).catch(() => undefined);
         return work(file).catch(fail);
       }, signal);
-    const cleanUp: Call["cleanUp"] = (work) => inSlot(() => work(fileCalls())).catch(() => {});
+    const cleanUp: OperationCalls["cleanUp"] = (work) => inSlot(() => work(fileCalls())).catch(() => {});
     return Object.assign(call, { cleanUp });
   }
 }
 
-async function write(opened: number, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>, call: Call) {
+async function write(
+  descriptor: number,
+  chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  call: OperationCalls,
+) {
   let unsynced = 0;
   for await (const chunk of chunks) {
-    await call((file) => file("writeFile", opened, chunk));
+    await call((file) => file("writeFile", descriptor, chunk));
     unsynced += chunk.length;
     if (unsynced < syncEveryBytes) continue;
-    await call((file) => file("fdatasync", opened));
+    await call((file) => file("fdatasync", descriptor));
     unsynced = 0;
   }
-  await call((file) => file("fsync", opened));
+  await call((file) => file("fsync", descriptor));
 }
 
 async function syncFolder(file: FileCall, path: string): Promise<void> {

@@ -38,7 +38,7 @@ export type FileCall = <Name extends keyof FileCalls>(
   ...args: Parameters<FileCalls[Name]>
 ) => Promise<ReturnType<FileCalls[Name]>>;
 
-type Reply = Readonly<{ result?: unknown; failure?: Readonly<{ message: string; code: string }> }>;
+type ThreadResponse = Readonly<{ result?: unknown; failure?: Readonly<{ message: string; code: string }> }>;
 
 /** It is text, so that it needs no file of its own in a bundle. */
 const threadCode = `
@@ -83,10 +83,10 @@ async function inPool(name: keyof FileCalls, args: unknown[]): Promise<unknown> 
 
 async function inThread(name: keyof FileCalls, args: unknown[]): Promise<unknown> {
   const thread = takeThread();
-  const { result, failure } = await new Promise<Reply>((resolve, reject) => {
-    thread.once("error", reject).once("message", (reply: Reply) => {
+  const { result, failure } = await new Promise<ThreadResponse>((resolve, reject) => {
+    thread.once("error", reject).once("message", (response: ThreadResponse) => {
       thread.off("error", reject);
-      resolve(reply);
+      resolve(response);
     });
     thread.postMessage([name, args]);
   });

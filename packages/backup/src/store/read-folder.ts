@@ -24,17 +24,17 @@ export async function* readFolder(
     const text = Buffer.from(names.buffer, names.byteOffset, names.length);
     try {
       for (let at = 0; at < text.length; ) {
-        const some: string[] = [];
-        while (at < text.length && some.length < entriesPerCall) {
+        const batch: string[] = [];
+        while (at < text.length && batch.length < entriesPerCall) {
           const end = text.indexOf(slash, at);
           const name = text.toString("utf8", at, end);
           at = end + 1;
           // A folder that changes may return a name twice. Only root can read the lost+found of a volume.
-          if (name !== above && name !== "lost+found") some.push(name);
+          if (name !== above && name !== "lost+found") batch.push(name);
           above = name;
         }
-        const entries = await call((file) => file("entries", path, some));
-        yield some.map((name, n) => [name, entries[n]]);
+        const entries = await call((file) => file("entries", path, batch));
+        yield batch.map((name, n) => [name, entries[n]]);
       }
     } finally {
       // The garbage collector would let many batches pile up.

@@ -18,26 +18,31 @@ export function s3Agents(connectTimeoutMs: number): { httpAgent: HttpAgent; http
   let bundle = readBundle(process.env.AWS_CA_BUNDLE);
   let secureContext: SecureContext | undefined;
   const open = async (scheme: "http" | "https", options: ClientRequestArgs): Promise<Duplex> => {
-    const place = { host: options.host ?? "", port: Number(options.port) };
-    const proxy = proxyFor(place, scheme, process.env);
+    const socketAddress = { host: options.host ?? "", port: Number(options.port) };
+    const proxy = proxyFor(socketAddress, scheme, process.env);
     const signal = AbortSignal.timeout(connectTimeoutMs);
-    if (scheme === "http") return dial(proxy ?? place, { signal });
-    const socket = await dial(place, { proxy, signal });
-    const latest = readAgain(bundle);
+    if (scheme === "http") return dial(proxy ?? socketAddress, { signal });
+    const socket = await dial(socketAddress, { proxy, signal });
+    const latest = reloadBundle(bundle);
     if (latest !== bundle) [bundle, secureContext] = [latest, undefined];
     secureContext ??= createSecureContext({ ca: [...systemCaCertificates(), ...(bundle ? [bundle] : [])] });
-    const servername = sniNameOf(place.host);
-    return connect({ socket, host: place.host, secureContext, ...(servername === undefined ? {} : { servername }) });
+    const servername = sniNameOf(socketAddress.host);
+    return connect({
+      socket,
+      host: socketAddress.host,
+      secureContext,
+      ...(servername === undefined ? {} : { servername }),
+    });
   };
-  const using = <Agent extends HttpAgent>(scheme: "http" | "https", agent: Agent): Agent =>
+  const withConnector = <Agent extends HttpAgent>(scheme: "http" | "https", agent: Agent): Agent =>
     Object.assign(agent, {
       createConnection(options: ClientRequestArgs, done: Connected): undefined {
         open(scheme, options).then((socket) => done(null, socket), done as (error: Error) => void);
       },
     });
   return {
-    httpAgent: using("http", new HttpAgent({ keepAlive: true })),
-    httpsAgent: using("https", new HttpsAgent({ keepAlive: true })),
+    httpAgent: withConnector("http", new HttpAgent({ keepAlive: true })),
+    httpsAgent: withConnector("https", new HttpsAgent({ keepAlive: true })),
   };
 }
 
@@ -53,8 +58,8 @@ export type SignedRequest = Readonly<{
 /** A proxy gets plain HTTP to forward, as from Go and the AWS CLI: many allow tunnels only to port 443. */
 export function addressedToProxy(request: SignedRequest): SignedRequest {
   const { protocol, hostname, port = 80, path, headers } = request;
-  const place = { host: hostname.replace(/^\[(.*)\]$/, "$1"), port };
-  const proxy = protocol === "http:" ? proxyFor(place, "http", process.env) : undefined;
+  const socketAddress = { host: hostname.replace(/^\[(.*)\]$/, "$1"), port };
+  const proxy = protocol === "http:" ? proxyFor(socketAddress, "http", process.env) : undefined;
   if (proxy === undefined) return request;
   const login = proxy.credentials && {
     "proxy-authorization": `Basic ${Buffer.from(proxy.credentials).toString("base64")}`,
@@ -63,7 +68,7 @@ export function addressedToProxy(request: SignedRequest): SignedRequest {
 }
 
 /** The bundle may have been replaced. While it is missing or empty, the known one stays. */
-function readAgain(known: string | undefined): string | undefined {
+function reloadBundle(known: string | undefined): string | undefined {
   try {
     return readBundle(process.env.AWS_CA_BUNDLE) || known;
   } catch {

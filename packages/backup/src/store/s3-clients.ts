@@ -100,8 +100,8 @@ export async function secretsOf(s3: S3): Promise<readonly (string | undefined)[]
 async function connect(options: S3Options, agents: Agents): Promise<S3> {
   const { S3 } = await import("@aws-sdk/client-s3");
   const { endpoint, credentials = credentialsOfVariables(), idleTimeoutMs = idleTimeoutDefaultMs } = options;
-  const quiet = (): void => {};
-  const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet };
+  const noop = (): void => {};
+  const logger = { debug: noop, info: noop, warn: noop, error: noop };
   // The SDK does not know this variable of the AWS CLI.
   const profile = process.env.AWS_PROFILE ? "" : process.env.AWS_DEFAULT_PROFILE;
   const common = { logger, ...(profile ? { profile } : {}) };

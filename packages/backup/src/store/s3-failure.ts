@@ -24,7 +24,7 @@ const hints: Readonly<Record<string, string>> = {
     "no usable credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use another credential source of the AWS SDK",
 };
 
-const word = (text: unknown): string | undefined =>
+const asErrorName = (text: unknown): string | undefined =>
   typeof text === "string" && /^[A-Z](?:[A-Z]?[a-z][A-Za-z]{1,48}|[A-Z_]{2,48})$/.test(text) ? text : undefined;
 
 const messageLengthMax = 300;
@@ -40,17 +40,23 @@ export async function describeS3Failure(
   const { name, code, message, $metadata, $responseBodyText: page, errors } = error as SdkError;
   if (errors?.[0] !== undefined) return describeS3Failure(errors[0], secrets);
   const status = $metadata?.httpStatusCode;
-  const kind = word(name) ?? "Error";
+  const kind = asErrorName(name) ?? "Error";
   if (status !== undefined) {
     // Without credentials it was their source that has responded, and there is nothing to hide.
-    const said = withoutSecrets(page?.replaceAll(/<[^<>]*>/g, " ") ?? message, await secrets().catch(() => []));
-    const parts = [hints[kind], said === "" || said === "UnknownError" ? undefined : `the server says: ${said}`];
+    const serverMessage = withoutSecrets(
+      page?.replaceAll(/<[^<>]*>/g, " ") ?? message,
+      await secrets().catch(() => []),
+    );
+    const parts = [
+      hints[kind],
+      serverMessage === "" || serverMessage === "UnknownError" ? undefined : `the server says: ${serverMessage}`,
+    ];
     const details = parts.filter((part) => part !== undefined).join("; ");
     return `${kind} (HTTP ${status})${details === "" ? "" : `: ${details}`}`;
   }
   if (code === "EPROXY" || message === "no connection in time")
     return `the connection to the S3 endpoint failed: ${message}`;
-  if (word(code) !== undefined) {
+  if (asErrorName(code) !== undefined) {
     const advice = /CERT|VERIFY|ISSUER/.test(String(code))
       ? "; AWS_CA_BUNDLE or SSL_CERT_FILE can name its authority"
       : "";

@@ -12,7 +12,7 @@ const failure = (name: "NotListing" | "IncompleteListing"): Error =>
 export class ListingPage {
   readonly #bytes: Buffer;
   /** For each object, where its key begins and ends, and its size. */
-  readonly #places: number[] = [];
+  readonly #offsets: number[] = [];
   /** The document without its objects, for the SDK. */
   readonly rest: Buffer;
 
@@ -20,13 +20,15 @@ export class ListingPage {
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
     const head = bytes.toString("latin1", 0, 4096);
-    const [found, space = ""] = /<(\w+:)?(?:ListBucketResult|IsTruncated|KeyCount|Contents)\b/.exec(head) ?? [];
+    const [found, namespacePrefix = ""] =
+      /<(\w+:)?(?:ListBucketResult|IsTruncated|KeyCount|Contents)\b/.exec(head) ?? [];
     if (found === undefined) throw failure("NotListing");
     const [, root, isEmpty] = /<([\w:]+)[^<>]*?(\/)?>/.exec(head) ?? [];
     const tail = bytes.toString("latin1", Math.max(0, bytes.length - 4096));
     if (isEmpty === undefined && !tail.includes(`</${root}>`)) throw failure("IncompleteListing");
-    const tag = (name: string) => [Buffer.from(`<${space}${name}>`), Buffer.from(`</${space}${name}>`)] as const;
-    const [opening, closing] = [Buffer.from(`<${space}Contents`), tag("Contents")[1]];
+    const tag = (name: string) =>
+      [Buffer.from(`<${namespacePrefix}${name}>`), Buffer.from(`</${namespacePrefix}${name}>`)] as const;
+    const [opening, closing] = [Buffer.from(`<${namespacePrefix}Contents`), tag("Contents")[1]];
     const [key, size] = [tag("Key"), tag("Size")];
     const rest: Buffer[] = [];
     let at = 0;
@@ -39,7 +41,7 @@ export class ListingPage {
         sizeAt < 0 || sizeAt > end
           ? "0"
           : bytes.toString("latin1", sizeAt + size[0].length, bytes.indexOf(size[1], sizeAt));
-      this.#places.push(keyAt + key[0].length, bytes.indexOf(key[1], keyAt), Number(digits));
+      this.#offsets.push(keyAt + key[0].length, bytes.indexOf(key[1], keyAt), Number(digits));
       at = end + closing.length;
     }
     this.rest = Buffer.concat([...rest, bytes.subarray(at)]);
@@ -52,9 +54,12 @@ export class ListingPage {
 
   /** The objects in the server's order. Their names are whole keys. */
   *[Symbol.iterator](): Generator<ObjectInfo> {
-    const places = this.#places;
-    for (let n = 0; n < places.length; n += 3)
-      yield { name: unescaped(this.#bytes.toString("utf8", places[n], places[n + 1])), bytes: places[n + 2] as number };
+    const offsets = this.#offsets;
+    for (let n = 0; n < offsets.length; n += 3)
+      yield {
+        name: unescaped(this.#bytes.toString("utf8", offsets[n], offsets[n + 1])),
+        bytes: offsets[n + 2] as number,
+      };
   }
 }
 

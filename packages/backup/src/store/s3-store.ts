@@ -4,7 +4,7 @@ import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { CompletedPart, ListObjectsV2Request, PutObjectRequest, S3 } from "@aws-sdk/client-s3";
 import { invalidArgument, withCode } from "@quorate/common/internal";
 import { digestOf } from "./digest.js";
-import { holds } from "./holds.js";
+import { contentEquals } from "./content-equals.js";
 import type { ObjectInfo, ConditionalStore, StorePurpose } from "./object-store.js";
 import { idleTimeoutDefaultMs, listPage, S3Clients, type S3Options, secretsOf } from "./s3-clients.js";
 import { describeS3Failure } from "./s3-failure.js";
@@ -46,30 +46,30 @@ export class S3Store implements ConditionalStore {
 
   async put(name: string, body: Uint8Array | AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
     if (typeof body !== "object") invalidArgument("body", "a Uint8Array or an async iterable", body);
-    const place = this.#place(name);
+    const bucketAndKey = this.#bucketAndKey(name);
     const send = <T>(request: Request<T>): Promise<T> => this.#send("write", name, request, signal);
-    const putWhole = async (Body: Uint8Array) => {
-      const object = { ...place, ...this.#encryption, Body, ContentMD5: await md5Of(Body) };
+    const putSingle = async (Body: Uint8Array) => {
+      const object = { ...bucketAndKey, ...this.#encryption, Body, ContentMD5: await md5Of(Body) };
       return send((s3, options) => s3.putObject(object, options));
     };
-    if (body instanceof Uint8Array) return void (await putWhole(body));
+    if (body instanceof Uint8Array) return void (await putSingle(body));
     let UploadId: string | undefined;
     const Parts: CompletedPart[] = [];
     try {
       for await (const { bytes: Body, isLast } of partsOf(body)) {
-        if (isLast && UploadId === undefined) return void (await putWhole(Body));
-        const start = { ...place, ...this.#encryption };
+        if (isLast && UploadId === undefined) return void (await putSingle(Body));
+        const start = { ...bucketAndKey, ...this.#encryption };
         UploadId ??= (await send((s3, options) => s3.createMultipartUpload(start, options))).UploadId;
         const PartNumber = Parts.length + 1;
-        const part = { ...place, UploadId, PartNumber, Body, ContentMD5: await md5Of(Body) };
+        const part = { ...bucketAndKey, UploadId, PartNumber, Body, ContentMD5: await md5Of(Body) };
         const { ETag } = await send((s3, options) => s3.uploadPart(part, options));
         Parts.push({ ETag, PartNumber });
       }
-      const upload = { ...place, UploadId, MultipartUpload: { Parts } };
+      const upload = { ...bucketAndKey, UploadId, MultipartUpload: { Parts } };
       await send((s3, options) => s3.completeMultipartUpload(upload, options));
     } catch (error) {
       if (UploadId === undefined) throw error;
-      const abort: Request<unknown> = (s3, options) => s3.abortMultipartUpload({ ...place, UploadId }, options);
+      const abort: Request<unknown> = (s3, options) => s3.abortMultipartUpload({ ...bucketAndKey, UploadId }, options);
       // If this fails too, the parts stay until a lifecycle rule of the bucket removes them.
       const aborting = this.#send("write", name, abort, AbortSignal.timeout(abortTimeoutMs)).catch(() => {});
       await untilAborted(aborting, signal);
@@ -80,7 +80,7 @@ export class S3Store implements ConditionalStore {
   async create(name: string, Body: Uint8Array, signal?: AbortSignal): Promise<boolean> {
     if (!(Body instanceof Uint8Array)) invalidArgument("body", "a Uint8Array", Body);
     const condition = { ContentMD5: await md5Of(Body), IfNoneMatch: "*" };
-    const object = { ...this.#place(name), ...this.#encryption, Body, ...condition };
+    const object = { ...this.#bucketAndKey(name), ...this.#encryption, Body, ...condition };
     let attempts = 0;
     const request: Request<boolean> = async (s3, options) => {
       for (let round = 0; ; round++) {
@@ -99,11 +99,16 @@ export class S3Store implements ConditionalStore {
     };
     if (await this.#send("write", name, request, signal)) return true;
     // After a retry, the object that exists may be that of an earlier attempt.
-    return attempts > 1 && holds(this.get(name, signal), Body);
+    return attempts > 1 && contentEquals(this.get(name, signal), Body);
   }
 
   async *get(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
-    const { Body } = await this.#send("read", name, (s3, options) => s3.getObject(this.#place(name), options), signal);
+    const { Body } = await this.#send(
+      "read",
+      name,
+      (s3, options) => s3.getObject(this.#bucketAndKey(name), options),
+      signal,
+    );
     const stream = Body as IncomingMessage;
     const chunks = stream[Symbol.asyncIterator]();
     const stall = (): void =>
@@ -131,13 +136,13 @@ export class S3Store implements ConditionalStore {
 
   async sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined> {
     const head: Request<number | undefined> = (s3, options) =>
-      s3.headObject(this.#place(name), options).then(
+      s3.headObject(this.#bucketAndKey(name), options).then(
         ({ ContentLength }) => ContentLength,
         (error: SdkError) => (error.$metadata?.httpStatusCode === undefined ? Promise.reject(error) : undefined),
       );
     // The response to HEAD has no body. That to GET tells a missing object from a missing bucket or a refusal.
     const get: Request<number | undefined> = (s3, options) =>
-      s3.getObject(this.#place(name), options).then(
+      s3.getObject(this.#bucketAndKey(name), options).then(
         ({ Body, ContentLength = 0 }) => {
           (Body as IncomingMessage).destroy();
           return ContentLength;
@@ -157,7 +162,7 @@ export class S3Store implements ConditionalStore {
       const url = endpoint === undefined ? undefined : new URL(endpoint);
       const server = url === undefined ? "AWS" : url.origin + url.pathname.replace(/\/$/, "");
       // Unlike HEAD, GET tells a missing object from a missing bucket.
-      return s3.getObject(this.#place(name), options).then(
+      return s3.getObject(this.#bucketAndKey(name), options).then(
         async ({ Body, LastModified }) => {
           await finished((Body as IncomingMessage).resume());
           return [`${server} modified ${LastModified?.getTime() ?? 0}`];
@@ -232,7 +237,7 @@ export class S3Store implements ConditionalStore {
   async delete(name: string, signal?: AbortSignal): Promise<void> {
     // Google's service answers 404 for a missing object, where S3 answers 204.
     const request: Request<unknown> = (s3, options) =>
-      s3.deleteObject(this.#place(name), options).catch(async (error: SdkError) => {
+      s3.deleteObject(this.#bucketAndKey(name), options).catch(async (error: SdkError) => {
         if (error.name === "NoSuchKey") return;
         // A 404 without a code may also come from a server that is not S3.
         if (error.name !== "NotFound" || (await this.has(name, signal).catch(() => true))) throw error;
@@ -248,7 +253,7 @@ export class S3Store implements ConditionalStore {
     return { ServerSideEncryption: this.#options.serverSideEncryption, SSEKMSKeyId: this.#options.kmsKeyId };
   }
 
-  #place(name: string): { Bucket: string; Key: string } {
+  #bucketAndKey(name: string): { Bucket: string; Key: string } {
     return { Bucket: this.#bucket, Key: this.#prefix + name };
   }
 
@@ -263,7 +268,8 @@ export class S3Store implements ConditionalStore {
         return request(s3, options);
       });
     // The uploader repeats its own writes, and reports their failures meanwhile.
-    const sending = operation === "write" ? attempt() : (this.#throttling?.outlast(attempt, signal) ?? attempt());
+    const sending =
+      operation === "write" ? attempt() : (this.#throttling?.retryWhileThrottled(attempt, signal) ?? attempt());
     try {
       return await untilAborted(sending, signal);
     } catch (error) {

@@ -18,7 +18,7 @@ export class Throttling {
     this.#pause = pause;
   }
 
-  async outlast<T>(request: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  async retryWhileThrottled<T>(request: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     let [served, idlePauses] = [this.#served, 0];
     for (let pauses = 0; ; pauses++) {
       try {

@@ -115,7 +115,7 @@ export async function restore(
 export async function verifyAll(store: ObjectStore, timelineId?: string, onProgress?: (share: number) => void) {
   const archive = { store, key: undefined };
   const catalog = await readCatalog(archive);
-  const ports = { openReplica, onProgress: (_: unknown, share: number) => onProgress?.(share) };
+  const ports = { openReplica, onProgress: (_: unknown, fraction: number) => onProgress?.(fraction) };
   return inDirectory((directory) => verifyArchive(archive, { catalog, timelineId, directory }, ports));
 }
 

@@ -164,21 +164,21 @@ describe("an archive", () => {
 });
 
 describe("a damaged archive", () => {
-  it.each(["missing", "truncated", "swapped"])("names a %s segment and the last good point", async (damage) => {
+  it.each(["missing", "truncated", "swapped"])("names a %s segment and the last good point", async (corruption) => {
     const { store, segments, base } = await started();
     const [other, name] = segments;
-    if (damage === "missing") store.objects.delete(name);
+    if (corruption === "missing") store.objects.delete(name);
     else
       store.objects.set(
         name,
-        (damage === "swapped" ? store.objects.get(other) : store.objects.get(name)?.subarray(0, -1)) as Buffer,
+        (corruption === "swapped" ? store.objects.get(other) : store.objects.get(name)?.subarray(0, -1)) as Buffer,
       );
     expect(await verify(store)).toEqual([[expect.stringContaining(name), 5]]);
     await expect(restore(store)).rejects.toThrow(new RegExp(`${name} is .*last good point before it is revision 5 `));
     expect(await restore(store, revision(5))).toHaveLength(5);
     expect((await verifyAll(store)).record).toEqual({
       failure: expect.stringContaining(name),
-      basesToReplace: damage === "missing" ? [] : [base],
+      basesToReplace: corruption === "missing" ? [] : [base],
     });
   });
 

@@ -19,7 +19,7 @@ export async function names(store: Store, prefix = ""): Promise<string[]> {
   return found.sort();
 }
 
-export async function* pieces(bytes: Uint8Array, atEnd?: () => unknown): AsyncGenerator<Uint8Array> {
+export async function* chunks(bytes: Uint8Array, atEnd?: () => unknown): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += 1_000_003) yield bytes.subarray(at, at + 1_000_003);
   await atEnd?.();
 }
@@ -40,7 +40,7 @@ export function objectStoreConformance(open: () => Store): void {
   for (const bytes of [0, 1, 8 << 20, (16 << 20) + 1]) {
     it(`stores a stream of ${bytes} bytes`, async () => {
       const [store, body] = [open(), randomBytes(bytes)];
-      await store.put("stream", pieces(body));
+      await store.put("stream", chunks(body));
       expect(digest(await read(store, "stream"))).toBe(digest(body));
       expect(await names(store)).toEqual([`stream:${bytes}`]);
     });
@@ -128,7 +128,7 @@ export function objectStoreConformance(open: () => Store): void {
   it("keeps the old object during an upload and after its stream fails", async () => {
     const store = open();
     await store.put("object", text("old"));
-    const failing = pieces(Buffer.alloc(9 << 20), async () => {
+    const failing = chunks(Buffer.alloc(9 << 20), async () => {
       expect(await names(store)).toEqual(["object:3"]);
       throw new Error("the source failed");
     });
@@ -138,7 +138,7 @@ export function objectStoreConformance(open: () => Store): void {
 
   it("stores nothing of an aborted upload", async () => {
     const [store, abort] = [open(), new AbortController()];
-    const body = pieces(Buffer.alloc(9 << 20), () => abort.abort(new Error("stopped")));
+    const body = chunks(Buffer.alloc(9 << 20), () => abort.abort(new Error("stopped")));
     await expect(store.put("object", body, abort.signal)).rejects.toThrow("stopped");
     expect(await names(store)).toEqual([]);
   });
@@ -146,7 +146,7 @@ export function objectStoreConformance(open: () => Store): void {
   it("keeps one whole object of concurrent writers", async () => {
     const store = open();
     const bodies = [1, 2, 3].map((fill) => Buffer.alloc(2 << 20, fill));
-    await Promise.all(bodies.map((body) => store.put("object", pieces(body))));
+    await Promise.all(bodies.map((body) => store.put("object", chunks(body))));
     expect(bodies.map(digest)).toContain(digest(await read(store, "object")));
   });
 }

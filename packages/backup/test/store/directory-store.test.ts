@@ -95,8 +95,8 @@ describe("mountOf", () => {
     ["/mnt/a share", "32", true],
     ["/mnt/a share/witness", "32", true],
     ["/mnt/a shared", "20", false],
-  ])("finds the mount of %s", (directory, id, isShare) => {
-    expect(mountOf(directory, mounts)).toMatchObject({ id, isShare });
+  ])("finds the mount of %s", (directory, id, isNetworkShare) => {
+    expect(mountOf(directory, mounts)).toMatchObject({ id, isNetworkShare });
   });
 });
 

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { ArchiveWriter, type ConditionalStore, openObjectStore, type S3Options } from "../../src/index.js";
-import { names, objectStoreConformance, pieces, read } from "./conformance.js";
+import { names, objectStoreConformance, chunks, read } from "./conformance.js";
 import { isServerInstalled, kmsKeyId, s3Environment, serverKinds, startS3Server } from "./s3-servers.js";
 
 for (const kind of serverKinds) {
@@ -45,7 +45,7 @@ for (const kind of serverKinds) {
         });
         return Uploads.filter(({ Key }) => Key?.endsWith("unfinished")).length;
       };
-      const failing = pieces(Buffer.alloc(9 << 20), async () => {
+      const failing = chunks(Buffer.alloc(9 << 20), async () => {
         throw new Error(`failed with ${await uploads()} upload`);
       });
       await expect(store.put("unfinished", failing)).rejects.toThrow("failed with 1 upload");
@@ -72,7 +72,7 @@ for (const kind of serverKinds) {
           const [store, large] = [open(options), randomBytes(9 << 20)];
           await store.put("put", Buffer.from("x"));
           await store.create("created", Buffer.from("x"));
-          await store.put("parts", pieces(large));
+          await store.put("parts", chunks(large));
           for (const name of ["put", "created", "parts"]) {
             const found = await server.client.headObject({ Bucket: server.bucket, Key: `case/${count}/${name}` });
             expect(found.ServerSideEncryption).toBe(options.serverSideEncryption);

@@ -14,7 +14,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type ConditionalStore, openObjectStore, type S3Options } from "../../src/index.js";
 import { parseStoreUrl } from "../../src/store/store-url.js";
 import { Throttling } from "../../src/store/throttling.js";
-import { names, pieces, read } from "./conformance.js";
+import { names, chunks, read } from "./conformance.js";
 import { s3Environment } from "./s3-servers.js";
 
 const credentials = { accessKeyId: "VISIBLEKEYID", secretAccessKey: "visible-secret" };
@@ -205,10 +205,10 @@ describe("S3Store", () => {
     ["serves only other requests", true, 161],
   ])("stops repeating a throttled request at a server that %s", async (_, servesOthers, expected) => {
     const throttling: Throttling = new Throttling(async () => {
-      if (servesOthers) await throttling.outlast(async () => {}, undefined);
+      if (servesOthers) await throttling.retryWhileThrottled(async () => {}, undefined);
     });
     const request = vi.fn(() => Promise.reject({ $metadata: { httpStatusCode: 503 } }));
-    await expect(throttling.outlast(request, undefined)).rejects.toBeDefined();
+    await expect(throttling.retryWhileThrottled(request, undefined)).rejects.toBeDefined();
     expect(request).toHaveBeenCalledTimes(expected);
   });
 
@@ -228,7 +228,7 @@ describe("S3Store", () => {
     const store = await storeAt(listener, { serverSideEncryption: "aws:kms", kmsKeyId: "alias/k" });
     await store.put("a", Buffer.from("x"));
     await store.create("a", Buffer.from("x"));
-    await store.put("b", pieces(Buffer.alloc(9 << 20)));
+    await store.put("b", chunks(Buffer.alloc(9 << 20)));
     await (await storeAt(listener)).put("a", Buffer.from("x"));
     const encrypted = ["PUT", "PUT", "POST"].map((method) => `${method} aws:kms alias/k`);
     expect(asked).toEqual([...encrypted, "PUT - -", "PUT - -", "POST - -", "PUT - -"]);
@@ -327,7 +327,7 @@ describe("S3Store", () => {
       response.writeHead(200, { etag: "1" }).end(request.method === "POST" ? "<R><UploadId>1</UploadId></R>" : "");
     });
     await store.put("a", Buffer.from("x"));
-    await store.put("b", pieces(Buffer.alloc(9 << 20, "y")));
+    await store.put("b", chunks(Buffer.alloc(9 << 20, "y")));
     expect(matches).toEqual([true, true, true]);
   });
 

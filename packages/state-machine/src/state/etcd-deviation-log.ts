@@ -1,5 +1,5 @@
 import type { Departure } from "@quorate/backup";
-import type { Departures } from "@quorate/backup/internal";
+import type { EtcdDeviations } from "@quorate/backup/internal";
 import type { EtcdApplyOverrides } from "./replicated-state.js";
 
 /** Beyond this many entries, the older half is forgotten. */
@@ -10,7 +10,7 @@ const entriesMax = 65_536;
  * 3.7.1. A backup needs these deviations to replay the log, because the log does not record the release.
  */
 export class EtcdDeviationLog {
-  #entries: Departures[number][] = [];
+  #entries: EtcdDeviations[number][] = [];
   #unknownThrough: number;
 
   /** @param unknownThrough the last index that may have had a deviation before the start, or 0. */
@@ -32,7 +32,7 @@ export class EtcdDeviationLog {
   }
 
   /** The deviations of the entries `first` to `last`, inclusive. */
-  between(first: number, last: number): Departures {
+  between(first: number, last: number): EtcdDeviations {
     return this.#entries.filter(([index]) => first <= index && index <= last);
   }
 }

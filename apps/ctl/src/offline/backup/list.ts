@@ -6,7 +6,7 @@ import {
   defaultTimeline,
   describeMark,
   isCandidate,
-  readHead,
+  readObjectMetadata,
   selectTimelines,
 } from "@quorate/backup/internal";
 import { formatGoBytes } from "@quorate/common/internal";
@@ -26,7 +26,7 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
       const timelines = selectTimelines(catalog, timelineId);
       const latest = defaultTimeline(catalog);
       const sample = (latest ?? timelines.at(-1))?.ranges.at(-1)?.bases.at(-1);
-      if (archive.key !== undefined && sample !== undefined) await readHead(archive, sample.name);
+      if (archive.key !== undefined && sample !== undefined) await readObjectMetadata(archive, sample.name);
       const lines = timelines.flatMap((timeline) => linesOf(timeline, timeline === latest));
       return {
         simple: (page) => {

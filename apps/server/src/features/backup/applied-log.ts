@@ -1,4 +1,4 @@
-import type { Departures } from "@quorate/backup/internal";
+import type { EtcdDeviations } from "@quorate/backup/internal";
 import type { Clock, Disk } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
 import { type EtcdDeviationLog, withoutCredentials } from "@quorate/state-machine";
@@ -7,7 +7,7 @@ import { readWal } from "../../core/snapshot/read-wal.js";
 import { isChange } from "./is-change.js";
 import { entryOverheadBytes, type Journal, type Point } from "./journal.js";
 
-export type EntryBatch = Readonly<{ entries: readonly Entry[]; marks: readonly Point[]; departures?: Departures }>;
+export type EntryBatch = Readonly<{ entries: readonly Entry[]; marks: readonly Point[]; departures?: EtcdDeviations }>;
 
 const batchBytes = 4_194_304;
 /**

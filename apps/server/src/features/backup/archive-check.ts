@@ -1,5 +1,5 @@
 import { ArchiveError, type ArchiveWriter, readVerification, type VerificationRecord } from "@quorate/backup";
-import { readHead } from "@quorate/backup/internal";
+import { readObjectMetadata } from "@quorate/backup/internal";
 import { type BackupContext, reporter } from "./backup-context.js";
 import { RetriedJob } from "./retried-job.js";
 
@@ -81,7 +81,7 @@ export class ArchiveCheck {
     if (name === undefined || (name === last.name && this.#nowMs() < last.dueMs)) return;
     try {
       // An object with a new name has just been read by the writer.
-      if (name === last.name) await readHead({ store: ports.store, key: options.key, signal }, name);
+      if (name === last.name) await readObjectMetadata({ store: ports.store, key: options.key, signal }, name);
     } catch (error) {
       const code = error instanceof ArchiveError ? error.fault.code : undefined;
       if (code === "archive/corrupt") this.#isDamaged = true;

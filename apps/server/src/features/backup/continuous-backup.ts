@@ -1,5 +1,5 @@
 import type { WriterCheckpoint } from "@quorate/backup";
-import { hasObject, probeWrite, readHead } from "@quorate/backup/internal";
+import { hasObject, probeWrite, readObjectMetadata } from "@quorate/backup/internal";
 import type { Timer } from "@quorate/common";
 import { BackupCondition } from "@quorate/proto";
 import { type BackupSource, backupStopMsMax, type MemberBackup } from "./backup-port.js";
@@ -189,7 +189,7 @@ export class ContinuousBackup implements MemberBackup {
       throw new Error(`the leader's archive is not at ${options.url} on this member: --backup-url must be ${remedy}`);
     }
     if (base !== this.#probedBase || ports.clock.monotonicMs() >= this.#probeWriteDueMs) {
-      await readHead(archive, base);
+      await readObjectMetadata(archive, base);
       await probeWrite(archive);
       this.#probedBase = base;
       this.#probeWriteDueMs = ports.clock.monotonicMs() + probeWriteEveryMs;

@@ -28,7 +28,7 @@ export class AuthSpans {
       if (result === false) span.setAttribute("error.type", "auth/login-failed");
       return result;
     } catch (error) {
-      throw noteError(span, error);
+      throw recordError(span, error);
     } finally {
       span.end();
     }
@@ -79,13 +79,13 @@ function run<T>(span: Span, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw noteError(span, error);
+    throw recordError(span, error);
   } finally {
     span.end();
   }
 }
 
-function noteError(span: Span, error: unknown): unknown {
+function recordError(span: Span, error: unknown): unknown {
   if (error instanceof AuthError) span.setAttribute("error.type", error.fault.code);
   else span.setStatus({ code: SpanStatusCode.ERROR });
   return error;

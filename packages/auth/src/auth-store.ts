@@ -1,7 +1,7 @@
 import { checkInteger, checkType, compareBytes, type LogIndex } from "@quorate/common";
 import { checkNumber, copyBytes, withCode } from "@quorate/common/internal";
 import { AuthError, type AuthFault } from "./auth-error.js";
-import { allowed, type Decision, refusals } from "./decision.js";
+import { allowed, type Decision, rejections } from "./decision.js";
 import { checkRange, equalRanges, isGrantable, type KeyRange, mapKeys, startOf } from "./key-range.js";
 import { noTokens } from "./no-tokens.js";
 import { parseRecords } from "./parse-records.js";
@@ -14,7 +14,7 @@ import {
   rootName,
   type User,
 } from "./records.js";
-import { Rights } from "./rights.js";
+import { Permissions } from "./permissions.js";
 import type { Login, TokenProvider } from "./token-provider.js";
 
 const firstRevision = 1 as AuthRevision;
@@ -31,7 +31,7 @@ export class AuthStore {
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
   /** Caches each user's merged permissions. Every change clears it. */
-  readonly #rights = new Map<string, Rights>();
+  readonly #permissions = new Map<string, Permissions>();
   #isEnabled = false;
   #revision = firstRevision;
 
@@ -78,8 +78,8 @@ export class AuthStore {
   enable(): readonly AuthRecord[] {
     if (this.#isEnabled) return [];
     const root = this.#users.get(rootName);
-    if (root === undefined) throw refused("auth/root-user-missing");
-    if (!root.roles.includes(rootName)) throw refused("auth/root-role-missing");
+    if (root === undefined) throw authError("auth/root-user-missing");
+    if (!root.roles.includes(rootName)) throw authError("auth/root-role-missing");
     this.#isEnabled = true;
     return [this.#status()];
   }
@@ -88,8 +88,8 @@ export class AuthStore {
   disable(): readonly AuthRecord[] {
     if (!this.#isEnabled) return [];
     this.#isEnabled = false;
-    this.#tokens.endAll();
-    return this.#changed([]);
+    this.#tokens.revokeAllTokens();
+    return this.#recordChange([]);
   }
 
   /**
@@ -99,17 +99,17 @@ export class AuthStore {
   addUser(name: string, passwordHash: string | undefined): readonly AuthRecord[] {
     checkType(name, "name", "string");
     if (passwordHash !== undefined) checkType(passwordHash, "passwordHash", "string");
-    if (name === "") throw refused("auth/user-name-empty");
-    if (this.#users.has(name)) throw refused("auth/user-exists");
-    return this.#changed([this.#setUser({ name, passwordHash, roles: [] })]);
+    if (name === "") throw authError("auth/user-name-empty");
+    if (this.#users.has(name)) throw authError("auth/user-exists");
+    return this.#recordChange([this.#setUser({ name, passwordHash, roles: [] })]);
   }
 
   /** @throws AuthError "auth/root-protected", "auth/user-not-found". */
   deleteUser(name: string): readonly AuthRecord[] {
-    if (this.#isEnabled && name === rootName) throw refused("auth/root-protected");
-    if (!this.#users.delete(name)) throw refused("auth/user-not-found");
-    this.#tokens.endUser(name);
-    return this.#changed([{ kind: "user", name, user: undefined }]);
+    if (this.#isEnabled && name === rootName) throw authError("auth/root-protected");
+    if (!this.#users.delete(name)) throw authError("auth/user-not-found");
+    this.#tokens.revokeUserTokens(name);
+    return this.#recordChange([{ kind: "user", name, user: undefined }]);
   }
 
   /**
@@ -119,8 +119,8 @@ export class AuthStore {
   changePassword(name: string, passwordHash: string): readonly AuthRecord[] {
     checkType(passwordHash, "passwordHash", "string");
     const user = this.#mustFindUser(name);
-    this.#tokens.endUser(name);
-    return this.#changed([
+    this.#tokens.revokeUserTokens(name);
+    return this.#recordChange([
       this.#setUser({ ...user, passwordHash: user.passwordHash === undefined ? undefined : passwordHash }),
     ]);
   }
@@ -133,32 +133,32 @@ export class AuthStore {
     const user = this.#mustFindUser(name);
     if (role !== rootName) this.#mustFindRole(role);
     if (user.roles.includes(role)) return [];
-    return this.#changed([this.#setUser({ ...user, roles: [...user.roles, role].sort(compareNames) })]);
+    return this.#recordChange([this.#setUser({ ...user, roles: [...user.roles, role].sort(compareNames) })]);
   }
 
   /** @throws AuthError "auth/root-protected", "auth/user-not-found", "auth/role-not-granted". */
   revokeRole(name: string, role: string): readonly AuthRecord[] {
-    if (this.#isEnabled && name === rootName && role === rootName) throw refused("auth/root-protected");
+    if (this.#isEnabled && name === rootName && role === rootName) throw authError("auth/root-protected");
     const user = this.#mustFindUser(name);
-    if (!user.roles.includes(role)) throw refused("auth/role-not-granted");
-    return this.#changed([this.#setUser(withoutRole(user, role))]);
+    if (!user.roles.includes(role)) throw authError("auth/role-not-granted");
+    return this.#recordChange([this.#setUser(withoutRole(user, role))]);
   }
 
   /** @throws AuthError "auth/role-name-empty", "auth/role-exists". */
   addRole(name: string): readonly AuthRecord[] {
     checkType(name, "name", "string");
-    if (name === "") throw refused("auth/role-name-empty");
-    if (this.#roles.has(name)) throw refused("auth/role-exists");
-    return this.#changed([this.#setRole({ name, grants: [] })]);
+    if (name === "") throw authError("auth/role-name-empty");
+    if (this.#roles.has(name)) throw authError("auth/role-exists");
+    return this.#recordChange([this.#setRole({ name, grants: [] })]);
   }
 
   /** Deletes a role and revokes it from all users. @throws AuthError "auth/root-protected", "auth/role-not-found". */
   deleteRole(name: string): readonly AuthRecord[] {
-    if (this.#isEnabled && name === rootName) throw refused("auth/root-protected");
-    if (!this.#roles.delete(name)) throw refused("auth/role-not-found");
+    if (this.#isEnabled && name === rootName) throw authError("auth/root-protected");
+    if (!this.#roles.delete(name)) throw authError("auth/role-not-found");
     const holders = this.userNames().map((user) => this.#users.get(user) as User);
     const changed = holders.filter((user) => user.roles.includes(name)).map((user) => withoutRole(user, name));
-    return this.#changed([{ kind: "role", name, role: undefined }, ...changed.map((user) => this.#setUser(user))]);
+    return this.#recordChange([{ kind: "role", name, role: undefined }, ...changed.map((user) => this.#setUser(user))]);
   }
 
   /**
@@ -170,19 +170,19 @@ export class AuthStore {
   grantPermission(name: string, grant: Grant, { keepsInvalid = false } = {}): readonly AuthRecord[] {
     checkInteger(grant?.access, "grant.access (a value of Access)");
     checkRange(grant.range);
-    if (!keepsInvalid && !isGrantable(grant.range)) throw refused("auth/invalid-range");
+    if (!keepsInvalid && !isGrantable(grant.range)) throw authError("auth/invalid-range");
     const role = this.#mustFindRole(name);
     const owned = { access: grant.access, range: mapKeys(grant.range, copyBytes) };
     const grants = [...role.grants];
     const start = startOf(grant.range);
-    const place = grants.findIndex((other) => compareBytes(startOf(other.range), start) >= 0);
-    const first = grants[place];
-    if (first !== undefined && equalRanges(first.range, grant.range)) grants[place] = owned;
+    const position = grants.findIndex((other) => compareBytes(startOf(other.range), start) >= 0);
+    const first = grants[position];
+    if (first !== undefined && equalRanges(first.range, grant.range)) grants[position] = owned;
     else {
       const after = grants.findIndex((other) => compareBytes(startOf(other.range), start) > 0);
       grants.splice(after < 0 ? grants.length : after, 0, owned);
     }
-    return this.#changed([this.#setRole({ name, grants })]);
+    return this.#recordChange([this.#setRole({ name, grants })]);
   }
 
   /**
@@ -192,8 +192,8 @@ export class AuthStore {
     checkRange(range);
     const role = this.#mustFindRole(name);
     const grants = role.grants.filter((grant) => !equalRanges(grant.range, range));
-    if (grants.length === role.grants.length) throw refused("auth/permission-not-granted");
-    return this.#changed([this.#setRole({ name, grants })]);
+    if (grants.length === role.grants.length) throw authError("auth/permission-not-granted");
+    return this.#recordChange([this.#setRole({ name, grants })]);
   }
 
   // Logging in.
@@ -203,10 +203,10 @@ export class AuthStore {
    * @throws AuthError "auth/not-enabled", "auth/login-failed" when there is no such user, "auth/no-password-user".
    */
   passwordHashOf(name: string): string {
-    if (!this.#isEnabled) throw refused("auth/not-enabled");
+    if (!this.#isEnabled) throw authError("auth/not-enabled");
     const user = this.#users.get(name);
-    if (user === undefined) throw refused("auth/login-failed");
-    if (user.passwordHash === undefined) throw refused("auth/no-password-user");
+    if (user === undefined) throw authError("auth/login-failed");
+    if (user.passwordHash === undefined) throw authError("auth/no-password-user");
     return user.passwordHash;
   }
 
@@ -218,13 +218,13 @@ export class AuthStore {
   login(login: Login): string {
     checkInteger(login?.revision, "login.revision");
     this.passwordHashOf(login.user);
-    if (login.revision !== this.#revision) throw refused("auth/old-revision");
+    if (login.revision !== this.#revision) throw authError("auth/old-revision");
     return this.#tokens.issue(login);
   }
 
   /** True if every member must apply each `login`, and not only the member that serves the client. */
-  get sharesTokens(): boolean {
-    return this.#tokens.isShared;
+  get replicatesLogins(): boolean {
+    return this.#tokens.isReplicated;
   }
 
   /** False if tokens can only be verified, so that every `login` fails. */
@@ -243,49 +243,49 @@ export class AuthStore {
   /**
    * The index of the log entry that issued a token, or undefined for a token that any member can verify, such as a JWT.
    */
-  entryOfToken(token: string): LogIndex | undefined {
-    return this.#tokens.entryOf(token);
+  logIndexOfToken(token: string): LogIndex | undefined {
+    return this.#tokens.logIndexOf(token);
   }
 
   // Permission checks. An undefined identity is a caller without credentials.
 
   /** Whether these keys may be read, or written. */
-  can(identity: Identity | undefined, wanted: "read" | "write", range: KeyRange): boolean {
-    return this.authorize(identity, wanted, range).kind === "allowed";
+  can(identity: Identity | undefined, access: "read" | "write", range: KeyRange): boolean {
+    return this.authorize(identity, access, range).kind === "allowed";
   }
 
   /**
    * Like `can`, but with the reason for a denial. **A denial is a truthy object too:** test its `kind`, or use `can`.
    */
-  authorize(identity: Identity | undefined, wanted: "read" | "write", range: KeyRange): Decision {
+  authorize(identity: Identity | undefined, access: "read" | "write", range: KeyRange): Decision {
     if (!this.#isEnabled) return allowed;
-    if (identity === undefined) return refusals.noCredentials;
-    checkRequest(identity, wanted, range);
-    if (identity.revision < this.#revision) return refusals.oldRevision;
-    const rights = this.#rightsOf(identity.user);
-    if (rights === undefined) return refusals.denied;
-    return rights.isRoot || rights[wanted].hasRange(range) ? allowed : refusals.denied;
+    if (identity === undefined) return rejections.noCredentials;
+    checkRequest(identity, access, range);
+    if (identity.revision < this.#revision) return rejections.oldRevision;
+    const permissions = this.#permissionsOf(identity.user);
+    if (permissions === undefined) return rejections.denied;
+    return permissions.isRoot || permissions[access].hasRange(range) ? allowed : rejections.denied;
   }
 
   /** The first key at or after `key` that `authorize` would deny, or undefined if there is none. */
-  firstRefusedKey(identity: Identity | undefined, wanted: "read" | "write", key: Uint8Array): Uint8Array | undefined {
-    if (this.authorize(identity, wanted, { kind: "key", key }).kind !== "allowed") return key;
-    const rights = this.#isEnabled && identity !== undefined ? this.#rightsOf(identity.user) : undefined;
-    return rights === undefined || rights.isRoot ? undefined : rights[wanted].firstKeyOutside(key);
+  firstDeniedKey(identity: Identity | undefined, access: "read" | "write", key: Uint8Array): Uint8Array | undefined {
+    if (this.authorize(identity, access, { kind: "key", key }).kind !== "allowed") return key;
+    const permissions = this.#isEnabled && identity !== undefined ? this.#permissionsOf(identity.user) : undefined;
+    return permissions === undefined || permissions.isRoot ? undefined : permissions[access].firstKeyOutside(key);
   }
 
   /** Checks for the root role, which is needed to change users, roles and members, and for maintenance. */
   authorizeAdmin(identity: Identity | undefined): Decision {
     if (!this.#isEnabled) return allowed;
-    if (identity === undefined || identity.user === "") return refusals.noCredentials;
-    const rights = this.#rightsOf(identity.user);
-    if (rights === undefined) return refusals.userNotFound;
-    return rights.isRoot ? allowed : refusals.denied;
+    if (identity === undefined || identity.user === "") return rejections.noCredentials;
+    const permissions = this.#permissionsOf(identity.user);
+    if (permissions === undefined) return rejections.userNotFound;
+    return permissions.isRoot ? allowed : rejections.denied;
   }
 
   /** Allows any authenticated user. */
   authorizeAnyUser(identity: Identity | undefined): Decision {
-    return this.#isEnabled && (identity === undefined || identity.user === "") ? refusals.noCredentials : allowed;
+    return this.#isEnabled && (identity === undefined || identity.user === "") ? rejections.noCredentials : allowed;
   }
 
   /** Allows an administrator, or the user itself, to view a user's roles. */
@@ -322,7 +322,7 @@ export class AuthStore {
     const before = [...this.#users.values()];
     this.#users.clear();
     this.#roles.clear();
-    this.#rights.clear();
+    this.#permissions.clear();
     this.#isEnabled = false;
     this.#revision = firstRevision;
     for (const record of parsed) {
@@ -336,25 +336,25 @@ export class AuthStore {
       else this.#roles.delete(record.name);
     }
     for (const { name, passwordHash } of before) {
-      if (this.#users.get(name)?.passwordHash !== passwordHash) this.#tokens.endUser(name);
+      if (this.#users.get(name)?.passwordHash !== passwordHash) this.#tokens.revokeUserTokens(name);
     }
-    if (!this.#isEnabled) this.#tokens.endAll();
+    if (!this.#isEnabled) this.#tokens.revokeAllTokens();
   }
 
-  #rightsOf(name: string): Rights | undefined {
-    const known = this.#rights.get(name);
+  #permissionsOf(name: string): Permissions | undefined {
+    const known = this.#permissions.get(name);
     if (known !== undefined) return known;
     const user = this.#users.get(name);
     if (user === undefined) return undefined;
-    const rights = new Rights(user, (role) => this.#roles.get(role));
-    this.#rights.set(name, rights);
-    return rights;
+    const permissions = new Permissions(user, (role) => this.#roles.get(role));
+    this.#permissions.set(name, permissions);
+    return permissions;
   }
 
   /** Increments the revision after a change. @returns the records to persist for it. */
-  #changed(records: readonly AuthRecord[]): readonly AuthRecord[] {
+  #recordChange(records: readonly AuthRecord[]): readonly AuthRecord[] {
     this.#revision = (this.#revision + 1) as AuthRevision;
-    this.#rights.clear();
+    this.#permissions.clear();
     return [...records, this.#status()];
   }
 
@@ -374,13 +374,13 @@ export class AuthStore {
 
   #mustFindUser(name: string): User {
     const user = this.#users.get(name);
-    if (user === undefined) throw refused("auth/user-not-found");
+    if (user === undefined) throw authError("auth/user-not-found");
     return user;
   }
 
   #mustFindRole(name: string): Role {
     const role = this.#roles.get(name);
-    if (role === undefined) throw refused("auth/role-not-found");
+    if (role === undefined) throw authError("auth/role-not-found");
     return role;
   }
 }
@@ -388,15 +388,15 @@ export class AuthStore {
 /** The codes of errors that have no further details. */
 type PlainCode = Exclude<AuthFault["code"], "auth/password-too-long" | "auth/invalid-key">;
 
-function checkRequest(identity: Identity, wanted: "read" | "write", range: KeyRange): void {
+function checkRequest(identity: Identity, access: "read" | "write", range: KeyRange): void {
   checkType(identity, "identity (the result of identify)", "object");
   checkNumber(identity.revision, "identity.revision", Number.NEGATIVE_INFINITY);
-  if (wanted !== "read" && wanted !== "write")
+  if (access !== "read" && access !== "write")
     throw withCode("argument/invalid", new TypeError('wanted must be "read" or "write"'));
   checkRange(range);
 }
 
-function refused(code: PlainCode): AuthError {
+function authError(code: PlainCode): AuthError {
   return new AuthError({ code });
 }
 

@@ -15,7 +15,7 @@ import type { Auth, AuthKeys, AuthOptions } from "./auth.js";
 import { AuthError, type AuthFault } from "./auth-error.js";
 import { AuthStore } from "./auth-store.js";
 import { equalRanges, type KeyRange, prefixRange } from "./key-range.js";
-import { findPasswordFault, Passwords } from "./passwords.js";
+import { findPasswordError, Passwords } from "./passwords.js";
 import { Access, type AuthRecord, rootName } from "./records.js";
 import { makeNonce, SimpleTokens } from "./simple-tokens.js";
 
@@ -58,7 +58,7 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
     const compared = store.user(user)?.passwordHash ?? unknownUserHash;
     const isMatch = await passwords.matches(password, compared, user);
     // bcrypt ignores the end of a long password, and repeats a short one with NUL in between.
-    const isAmbiguous = findPasswordFault(password) !== undefined || password.includes("\0");
+    const isAmbiguous = findPasswordError(password) !== undefined || password.includes("\0");
     // The password may have changed during the comparison.
     if (!isMatch || isAmbiguous || store.user(user)?.passwordHash !== compared)
       throw new AuthError({ code: "auth/login-failed" });
@@ -122,7 +122,7 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
     login: (user, password) => spans.run("auth.login", () => login(user, password)),
     revokeTokens(user) {
       if (store.user(user) === undefined) throw new AuthError({ code: "auth/user-not-found" });
-      tokens.endUser(user);
+      tokens.revokeUserTokens(user);
     },
     userOf: (token) => identify(token)?.user,
     can: (token, access, keys) => findDenial(token, access, keys) === undefined,

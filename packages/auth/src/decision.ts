@@ -5,12 +5,12 @@ export type Decision = { readonly kind: "allowed" } | { readonly kind: "refused"
 
 export const allowed: Decision = { kind: "allowed" };
 
-const refusal = (fault: AuthFault): Decision => ({ kind: "refused", fault });
+const rejection = (errorDetail: AuthFault): Decision => ({ kind: "refused", fault: errorDetail });
 
 /** Preallocated denials, so that the check of each request allocates nothing. */
-export const refusals = {
-  noCredentials: refusal({ code: "auth/no-credentials" }),
-  oldRevision: refusal({ code: "auth/old-revision" }),
-  denied: refusal({ code: "auth/permission-denied" }),
-  userNotFound: refusal({ code: "auth/user-not-found" }),
+export const rejections = {
+  noCredentials: rejection({ code: "auth/no-credentials" }),
+  oldRevision: rejection({ code: "auth/old-revision" }),
+  denied: rejection({ code: "auth/permission-denied" }),
+  userNotFound: rejection({ code: "auth/user-not-found" }),
 } as const;

@@ -18,7 +18,7 @@ export type JwtTokensOptions = Readonly<{
 }>;
 
 type Claims = Readonly<{ username?: unknown; revision?: unknown; exp?: unknown; nbf?: unknown }>;
-type Verified = Readonly<{ identity: Identity; endsSeconds: number }>;
+type Verified = Readonly<{ identity: Identity; expiresAtSeconds: number }>;
 
 /**
  * JSON Web Tokens with the claims `username`, `revision` and `exp`. Any member with the key can verify them, even after
@@ -26,7 +26,7 @@ type Verified = Readonly<{ identity: Identity; endsSeconds: number }>;
  * them.
  */
 export class JwtTokens implements TokenProvider {
-  readonly isShared = false;
+  readonly isReplicated = false;
   readonly #options: Required<JwtTokensOptions>;
   readonly #clock: Pick<Clock, "wallMs">;
   /** In the order in which they were verified. */
@@ -67,22 +67,22 @@ export class JwtTokens implements TokenProvider {
     const nowSeconds = this.#clock.wallMs() / 1000;
     const known = this.#verified.get(token);
     if (known !== undefined) {
-      if (nowSeconds < known.endsSeconds) return known.identity;
+      if (nowSeconds < known.expiresAtSeconds) return known.identity;
       this.#verified.delete(token);
       return undefined;
     }
-    const verified = this.#read(token, nowSeconds);
-    if (verified !== undefined) this.#remember(token, verified);
+    const verified = this.#verifyAndParse(token, nowSeconds);
+    if (verified !== undefined) this.#addToCache(token, verified);
     return verified?.identity;
   }
 
-  entryOf(): undefined {}
+  logIndexOf(): undefined {}
 
-  endUser(): void {}
+  revokeUserTokens(): void {}
 
-  endAll(): void {}
+  revokeAllTokens(): void {}
 
-  #read(token: string, nowSeconds: number): Verified | undefined {
+  #verifyAndParse(token: string, nowSeconds: number): Verified | undefined {
     let claims: Claims;
     try {
       claims = this.#verify(token);
@@ -99,10 +99,10 @@ export class JwtTokens implements TokenProvider {
       user: username,
       revision: Math.min(Math.trunc(revision), Number.MAX_SAFE_INTEGER) as AuthRevision,
     };
-    return { identity, endsSeconds: exp ?? Number.POSITIVE_INFINITY };
+    return { identity, expiresAtSeconds: exp ?? Number.POSITIVE_INFINITY };
   }
 
-  #remember(token: string, verified: Verified): void {
+  #addToCache(token: string, verified: Verified): void {
     for (const oldest of this.#verified.keys()) {
       if (this.#verified.size < this.#options.rememberedMax) break;
       this.#verified.delete(oldest);

@@ -17,13 +17,13 @@ export class KeySet {
   }
 
   hasKey(key: Uint8Array): boolean {
-    const span = this.#spanBefore(key);
+    const span = this.#spanAtOrBefore(key);
     return span !== undefined && (span.end === undefined || compareBytes(key, span.end) < 0);
   }
 
   /** The first key from `key` on that is not in this set; undefined when all are. */
   firstKeyOutside(key: Uint8Array): Uint8Array | undefined {
-    return this.hasKey(key) ? this.#spanBefore(key)?.end : key;
+    return this.hasKey(key) ? this.#spanAtOrBefore(key)?.end : key;
   }
 
   /**
@@ -32,7 +32,7 @@ export class KeySet {
    */
   hasRange(range: KeyRange): boolean {
     if (range.kind === "key") return this.hasKey(range.key);
-    const span = this.#spanBefore(range.start);
+    const span = this.#spanAtOrBefore(range.start);
     if (span === undefined) return false;
     if (span.end === undefined) return range.end === undefined || compareBytes(span.start, range.end) <= 0;
     if (range.end === undefined || compareBytes(range.start, span.end) >= 0) return false;
@@ -40,7 +40,7 @@ export class KeySet {
   }
 
   /** The last span that begins at or before a key. */
-  #spanBefore(key: Uint8Array): Span | undefined {
+  #spanAtOrBefore(key: Uint8Array): Span | undefined {
     let low = 0;
     let high = this.#spans.length;
     while (low < high) {

@@ -3,12 +3,12 @@ import type { TokenProvider } from "./token-provider.js";
 
 /** Disables tokens. Password logins fail, so only client certificates identify users. */
 export const noTokens: TokenProvider = {
-  isShared: false,
+  isReplicated: false,
   issue() {
     throw new AuthError({ code: "auth/no-tokens" });
   },
   identify: () => undefined,
-  entryOf: () => undefined,
-  endUser() {},
-  endAll() {},
+  logIndexOf: () => undefined,
+  revokeUserTokens() {},
+  revokeAllTokens() {},
 };

@@ -16,7 +16,7 @@ const defaults: PasswordsOptions = { cost: 10, atOnceMax: 1, waitingMax: 10_000 
 const passwordBytesMax = 72;
 
 /** Rejects a new password that exceeds 72 bytes, because bcrypt would ignore the rest. */
-export function findPasswordFault(password: string): AuthFault | undefined {
+export function findPasswordError(password: string): AuthFault | undefined {
   const bytes = Buffer.byteLength(password);
   if (bytes <= passwordBytesMax) return undefined;
   return { code: "auth/password-too-long", bytes, bytesMax: passwordBytesMax };
@@ -27,7 +27,7 @@ export function findPasswordFault(password: string): AuthFault | undefined {
  * @param salt 16 bytes that are unique to this password. They are visible in the hash, so do not derive them from the
  * password.
  */
-export function hashAtOnce(password: string, salt: Uint8Array): string {
+export function hashPasswordSync(password: string, salt: Uint8Array): string {
   return hashSync(password, { salt, cost: defaults.cost });
 }
 
@@ -42,7 +42,7 @@ export class Passwords {
   #waitingCount = 0;
   /** Comparisons under way, by hash and password. */
   readonly #comparing = new Map<string, Promise<boolean>>();
-  #working = 0;
+  #runningCount = 0;
 
   constructor(options: Partial<PasswordsOptions> = {}) {
     this.#options = { ...defaults, ...options };
@@ -54,9 +54,9 @@ export class Passwords {
   /** @throws AuthError "auth/password-too-long", "auth/too-many-logins", "auth/bcrypt-failed". */
   async hash(password: string): Promise<string> {
     checkType(password, "password", "string");
-    const fault = findPasswordFault(password);
-    if (fault !== undefined) throw new AuthError(fault);
-    return this.#inTurn(() => hash(password, { cost: this.#options.cost }));
+    const errorDetail = findPasswordError(password);
+    if (errorDetail !== undefined) throw new AuthError(errorDetail);
+    return this.#runWhenSlotFree(() => hash(password, { cost: this.#options.cost }));
   }
 
   /**
@@ -70,7 +70,7 @@ export class Passwords {
     const key = `${passwordHash} ${password}`;
     const same = this.#comparing.get(key);
     if (same !== undefined) return same;
-    const comparing = this.#inTurn(() => verify(password, passwordHash), client);
+    const comparing = this.#runWhenSlotFree(() => verify(password, passwordHash), client);
     this.#comparing.set(key, comparing);
     try {
       return await comparing;
@@ -79,22 +79,22 @@ export class Passwords {
     }
   }
 
-  async #inTurn<T>(work: () => Promise<T>, client = ""): Promise<T> {
-    const { atOnceMax, waitingMax } = this.#options;
-    if (this.#working >= atOnceMax) {
+  async #runWhenSlotFree<T>(work: () => Promise<T>, client = ""): Promise<T> {
+    const { atOnceMax: concurrencyMax, waitingMax } = this.#options;
+    if (this.#runningCount >= concurrencyMax) {
       if (this.#waitingCount >= waitingMax) throw new AuthError({ code: "auth/too-many-logins" });
       const queue = this.#waiting.get(client) ?? [];
       this.#waiting.set(client, queue);
       this.#waitingCount++;
       await new Promise<void>((run) => queue.push(run));
-    } else this.#working++;
+    } else this.#runningCount++;
     try {
       return await work();
     } catch (cause) {
       throw new AuthError({ code: "auth/bcrypt-failed" }, { cause });
     } finally {
       const next = this.#takeNext();
-      if (next === undefined) this.#working--;
+      if (next === undefined) this.#runningCount--;
       else next();
     }
   }

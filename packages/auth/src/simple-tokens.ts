@@ -17,7 +17,7 @@ const defaults: SimpleTokensOptions = { ttlMs: 300_000, tokensMax: 1_000_000 };
 const sweepsPerTtl = 10;
 
 /** `identity` is reallocated only when the auth revision has changed. */
-type Token = { identity: Identity; endsMs: number };
+type Token = { identity: Identity; expiresAtMs: number };
 
 /**
  * etcd's simple tokens, of the form `<nonce>.<log index>`. Each member that applies the login keeps the token in
@@ -25,9 +25,9 @@ type Token = { identity: Identity; endsMs: number };
  * revision.
  */
 export class SimpleTokens implements TokenProvider {
-  readonly isShared = true;
+  readonly isReplicated = true;
   readonly #options: SimpleTokensOptions;
-  readonly #given: Partial<SimpleTokensOptions>;
+  readonly #givenOptions: Partial<SimpleTokensOptions>;
   readonly #clock: Pick<Clock, "monotonicMs">;
   /** In the order of issue. */
   readonly #tokens = new Map<string, Token>();
@@ -38,7 +38,7 @@ export class SimpleTokens implements TokenProvider {
     checkNumber(this.#options.ttlMs, "options.ttlMs", Number.NEGATIVE_INFINITY);
     checkNumber(this.#options.tokensMax, "options.tokensMax");
     checkType(ports?.clock?.monotonicMs, "ports.clock.monotonicMs", "function");
-    this.#given = options;
+    this.#givenOptions = options;
     this.#clock = ports.clock;
   }
 
@@ -54,7 +54,7 @@ export class SimpleTokens implements TokenProvider {
     this.#sweep(nowMs);
     const token = `${login.nonce}.${login.index}`;
     const { user, revision } = login;
-    this.#tokens.set(token, { identity: { user, revision }, endsMs: nowMs + this.#options.ttlMs });
+    this.#tokens.set(token, { identity: { user, revision }, expiresAtMs: nowMs + this.#options.ttlMs });
     return token;
   }
 
@@ -62,25 +62,25 @@ export class SimpleTokens implements TokenProvider {
     const token = this.#tokens.get(text);
     if (token === undefined) return undefined;
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs >= token.endsMs) {
+    if (nowMs >= token.expiresAtMs) {
       this.#tokens.delete(text);
       return undefined;
     }
-    token.endsMs = nowMs + this.#options.ttlMs;
+    token.expiresAtMs = nowMs + this.#options.ttlMs;
     if (token.identity.revision !== current) token.identity = { user: token.identity.user, revision: current };
     return token.identity;
   }
 
-  entryOf(token: string): LogIndex | undefined {
+  logIndexOf(token: string): LogIndex | undefined {
     const index = /^[A-Za-z]+\.([0-9]{1,15})$/.exec(token)?.[1];
     return index === undefined ? undefined : (Number(index) as LogIndex);
   }
 
-  endUser(user: string): void {
+  revokeUserTokens(user: string): void {
     for (const [text, token] of this.#tokens) if (token.identity.user === user) this.#tokens.delete(text);
   }
 
-  endAll(): void {
+  revokeAllTokens(): void {
     this.#tokens.clear();
   }
 
@@ -88,31 +88,32 @@ export class SimpleTokens implements TokenProvider {
    * Deletes expired tokens periodically or when the table is full, because a scan at each login would cost too much.
    */
   #sweep(nowMs: number): void {
-    const tokensMax = this.#given?.tokensMax ?? defaults.tokensMax;
+    const tokensMax = this.#givenOptions?.tokensMax ?? defaults.tokensMax;
     const isFull = this.#tokens.size >= tokensMax;
     if (nowMs < this.#nextSweepMs && !isFull) return;
     this.#nextSweepMs = nowMs + this.#options.ttlMs / sweepsPerTtl;
-    for (const [text, token] of this.#tokens) if (nowMs >= token.endsMs) this.#tokens.delete(text);
+    for (const [text, token] of this.#tokens) if (nowMs >= token.expiresAtMs) this.#tokens.delete(text);
     // Evict 1% at once. Otherwise each further login would scan the full table.
     if (isFull) this.#evict(this.#tokens.size + 1 - Math.ceil(0.99 * tokensMax));
   }
 
   #evict(count: number): void {
-    const held = new Map<string, number>();
-    for (const { identity } of this.#tokens.values()) held.set(identity.user, (held.get(identity.user) ?? 0) + 1);
+    const countByUser = new Map<string, number>();
+    for (const { identity } of this.#tokens.values())
+      countByUser.set(identity.user, (countByUser.get(identity.user) ?? 0) + 1);
     // Find the highest per-user limit that evicts at least `count` tokens.
-    let level = 0;
+    let perUserMax = 0;
     let sum = 0;
-    for (const [place, tokens] of [...held.values()].sort((a, b) => b - a).entries()) {
+    for (const [rank, tokens] of [...countByUser.values()].sort((a, b) => b - a).entries()) {
       sum += tokens;
-      level = Math.max(level, Math.floor((sum - count) / (place + 1)));
+      perUserMax = Math.max(perUserMax, Math.floor((sum - count) / (rank + 1)));
     }
     const keptMax = this.#tokens.size - count;
     for (const [text, { identity }] of this.#tokens) {
       if (this.#tokens.size <= keptMax) return;
-      const tokens = held.get(identity.user) ?? 0;
-      if (tokens <= level) continue;
-      held.set(identity.user, tokens - 1);
+      const tokens = countByUser.get(identity.user) ?? 0;
+      if (tokens <= perUserMax) continue;
+      countByUser.set(identity.user, tokens - 1);
       this.#tokens.delete(text);
     }
   }

@@ -14,7 +14,7 @@ export type Login = Readonly<{
 /** Issues tokens and resolves them to identities. */
 export interface TokenProvider {
   /** True if a member recognizes only tokens that it has issued itself, so that every member must apply each login. */
-  readonly isShared: boolean;
+  readonly isReplicated: boolean;
   /** True: all tokens come from an outside issuer. */
   readonly isVerifyOnly?: boolean;
   /** @throws AuthError "auth/cannot-sign", "auth/no-tokens". */
@@ -28,9 +28,9 @@ export interface TokenProvider {
    * The index of the log entry that issued this token, if logins are replicated. A member must apply that entry before
    * it can reject the token as invalid.
    */
-  entryOf(token: string): LogIndex | undefined;
+  logIndexOf(token: string): LogIndex | undefined;
   /** Revokes a user's tokens, if the provider can. Called when the password changes or the user is deleted. */
-  endUser(user: string): void;
+  revokeUserTokens(user: string): void;
   /** Revokes all tokens, if the provider can. */
-  endAll(): void;
+  revokeAllTokens(): void;
 }

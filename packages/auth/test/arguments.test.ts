@@ -15,7 +15,7 @@ const bad = null as never;
 const clock = new HandClock();
 const secret = { privateKey: bytes("secret") };
 
-const refusal = (text: string) =>
+const rejection = (text: string) =>
   expect.objectContaining({ code: "argument/invalid", message: expect.stringContaining(text) });
 
 const can = (store: AuthStore, wanted: "read", keys: object) =>
@@ -77,7 +77,7 @@ it.each<StoreCase>([
 ])("AuthStore refuses with '%s', and changes nothing (%#)", (message, call) => {
   const store = enabledStore();
   const records = store.records();
-  expect(() => call(store)).toThrow(refusal(message));
+  expect(() => call(store)).toThrow(rejection(message));
   expect(store.records()).toEqual(records);
 });
 
@@ -99,7 +99,7 @@ it.each<[string, () => unknown]>([
   ["password must", () => new Passwords().matches(bad, "hash")],
   ["passwordHash must", () => new Passwords().matches("password", bad)],
 ])("tokens and passwords refuse with '%s' (%#)", async (message, call) => {
-  await expect(async () => call()).rejects.toThrow(refusal(message));
+  await expect(async () => call()).rejects.toThrow(rejection(message));
 });
 
 it.each<[string, (auth: Auth) => unknown]>([
@@ -119,7 +119,7 @@ it.each<[string, (auth: Auth) => unknown]>([
   ["keys must be a key or { prefix }", (auth) => auth.can("token", "read", bad)],
   ["keys has a lone surrogate", (auth) => auth.can("token", "read", "\ud800")],
 ])("createAuth refuses with '%s' (%#)", async (message, call) => {
-  await expect(async () => call(createAuth({ passwordCost: 4 }))).rejects.toThrow(refusal(message));
+  await expect(async () => call(createAuth({ passwordCost: 4 }))).rejects.toThrow(rejection(message));
 });
 
 it("createAuth takes a password cost from 4 to 31", () => {

@@ -191,7 +191,7 @@ describe("login", () => {
     expect(token).toBe("nonce.7");
     store.addRole("r");
     expect(store.identify(token)).toEqual(identityOf(store, "root"));
-    expect(store.entryOfToken(token)).toBe(7 as LogIndex);
+    expect(store.logIndexOfToken(token)).toBe(7 as LogIndex);
   });
 
   it("refuses when users have changed since the password was compared", () => {
@@ -277,7 +277,7 @@ it("finds the first key that a user may not read", () => {
   const store = enabledStore();
   addReader(store, "u", [range("b", "d"), range("d"), range("x", "*")]);
   const firstRefused = (user: string | undefined, key: string) =>
-    store.firstRefusedKey(user === undefined ? undefined : identityOf(store, user), "read", bytes(key));
+    store.firstDeniedKey(user === undefined ? undefined : identityOf(store, user), "read", bytes(key));
   expect([..."abx"].map((key) => firstRefused("u", key))).toEqual([bytes("a"), bytes("d\0"), undefined]);
   expect(["root", "nobody", undefined].map((user) => firstRefused(user, "b"))).toEqual([
     undefined,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { AuthError, Passwords } from "../src/index.js";
-import { hashAtOnce } from "../src/passwords.js";
+import { hashPasswordSync } from "../src/passwords.js";
 
 /** What etcd 3.4.23 keeps of the password "pw". */
 const fromEtcd = "$2a$04$MvjubuLJKsE/YzAxUYw2ruozexVHk3lrS5Li/zCXR8HLN6qTdpCl.";
@@ -31,8 +31,8 @@ describe("Passwords", () => {
 
   it("makes the same hash of the same salt", async () => {
     const salt = new Uint8Array(16).fill(7);
-    expect(hashAtOnce("pw", salt)).toBe(hashAtOnce("pw", salt));
-    expect(await new Passwords().matches("pw", hashAtOnce("pw", salt))).toBe(true);
+    expect(hashPasswordSync("pw", salt)).toBe(hashPasswordSync("pw", salt));
+    expect(await new Passwords().matches("pw", hashPasswordSync("pw", salt))).toBe(true);
   });
 
   it("answers no for what is no hash", async () => {
@@ -43,9 +43,9 @@ describe("Passwords", () => {
   it("refuses a password of which bcrypt would not see the end", async () => {
     const passwords = new Passwords({ cost: 4 });
     await expect(passwords.hash("ü".repeat(36))).resolves.toContain("$04$");
-    const refusal = await passwords.hash(`${"ü".repeat(36)}x`).catch((error: unknown) => error);
-    expect(refusal).toBeInstanceOf(AuthError);
-    expect((refusal as AuthError).fault).toEqual({ code: "auth/password-too-long", bytes: 73, bytesMax: 72 });
+    const rejection = await passwords.hash(`${"ü".repeat(36)}x`).catch((error: unknown) => error);
+    expect(rejection).toBeInstanceOf(AuthError);
+    expect((rejection as AuthError).fault).toEqual({ code: "auth/password-too-long", bytes: 73, bytesMax: 72 });
   });
 
   it("lets only as many wait as allowed, and goes on afterwards", async () => {
@@ -86,8 +86,8 @@ describe("Passwords", () => {
   it("compares once for all who come with the same password at the same time", async () => {
     const passwords = new Passwords({ cost: 4, waitingMax: 0 });
     const hash = await passwords.hash("pw");
-    const answers = await Promise.all(Array.from({ length: 100 }, () => passwords.matches("pw", hash)));
-    expect(answers.every(Boolean)).toBe(true);
+    const responses = await Promise.all(Array.from({ length: 100 }, () => passwords.matches("pw", hash)));
+    expect(responses.every(Boolean)).toBe(true);
     await expect(passwords.matches("other", hash)).resolves.toBe(false);
   });
 });

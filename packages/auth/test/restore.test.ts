@@ -44,10 +44,10 @@ it.each<[string, (records: readonly AuthRecord[]) => unknown]>([
   ["a key with a gap", replaced('{"0":107}', '{"1":107}')],
   ["a byte out of range", replaced('{"0":107}', '{"0":256}')],
   ["a null end", replaced('{"0":109}', "null")],
-])("changes nothing when it is given %s", (_, damage) => {
+])("changes nothing when it is given %s", (_, corruption) => {
   const store = build();
   const token = store.login(login("ann", store.revision));
-  expect(() => store.restore(damage(store.records()) as AuthRecord[])).toThrow(TypeError);
+  expect(() => store.restore(corruption(store.records()) as AuthRecord[])).toThrow(TypeError);
   expect(store.records()).toStrictEqual(build().records());
   expect(store.can(undefined, "write", range("k"))).toBe(false);
   expect(store.can(store.identify(token), "read", range("k"))).toBe(true);

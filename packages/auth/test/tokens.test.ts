@@ -128,7 +128,7 @@ describe("JwtTokens", () => {
     const simple = new SimpleTokens({}, { clock });
     const issued = login("u", revision, "abcdefghijklmnopk");
     const token = `abcdefghijklmnopk.${issued.index}`;
-    expect([simple.issue(issued), simple.entryOf(token)]).toEqual([token, issued.index]);
+    expect([simple.issue(issued), simple.logIndexOf(token)]).toEqual([token, issued.index]);
     expect(simple.identify(token, revision)).toEqual({ user: "u", revision });
   });
 

@@ -32,7 +32,7 @@ const transactions = [2, 1] as const;
 export class BoltWriter {
   readonly #output: PageOutput;
   /** The root and the buckets that are open, each in the one before. */
-  readonly #open: OpenBucket[];
+  readonly #openBuckets: OpenBucket[];
   #isFinished = false;
 
   constructor(sink: BoltSink, options: BoltWriterOptions = {}) {
@@ -42,7 +42,7 @@ export class BoltWriter {
       "pages are of a usual size",
     );
     this.#output = new PageOutput(sink, pageBytes, options);
-    this.#open = [{ tree: new TreeBuilder(this.#output), name: new Uint8Array(0) }];
+    this.#openBuckets = [{ tree: new TreeBuilder(this.#output), name: new Uint8Array(0) }];
   }
 
   /**
@@ -53,7 +53,7 @@ export class BoltWriter {
     const key = typeof name === "string" ? Buffer.from(name) : name;
     checkBytes(key, "a name that is not a string");
     checkKey(key, this.#top.tree.lastKey);
-    this.#open.push({ tree: new TreeBuilder(this.#output), name: key });
+    this.#openBuckets.push({ tree: new TreeBuilder(this.#output), name: key });
   }
 
   /**
@@ -65,7 +65,7 @@ export class BoltWriter {
   put(key: Uint8Array, value: Uint8Array | DeferredValue): void {
     checkBytes(key, "key");
     if (typeof (value as Partial<DeferredValue> | undefined)?.writeTo !== "function") checkBytes(value, "value");
-    assert(this.#open.length > 1, "an entry belongs to a bucket");
+    assert(this.#openBuckets.length > 1, "an entry belongs to a bucket");
     const { tree } = this.#top;
     checkKey(key, tree.lastKey);
     if (value.length > valueBytesMax) throw badEntry(`a value of ${value.length} bytes is too large`);
@@ -74,8 +74,8 @@ export class BoltWriter {
 
   /** Ends the bucket that was begun last. */
   endBucket(): void {
-    assert(this.#open.length > 1, "a bucket that ends was begun");
-    const { tree, name } = this.#open.pop() as OpenBucket;
+    assert(this.#openBuckets.length > 1, "a bucket that ends was begun");
+    const { tree, name } = this.#openBuckets.pop() as OpenBucket;
     this.#top.tree.add({ key: name, value: tree.finishAsValue(), isBucket: true });
   }
 
@@ -84,23 +84,23 @@ export class BoltWriter {
    * @returns the size of the file.
    */
   finish(): { bytes: number } {
-    assert(this.#open.length === 1 && !this.#isFinished, "all buckets have ended, and the file once");
+    assert(this.#openBuckets.length === 1 && !this.#isFinished, "all buckets have ended, and the file once");
     this.#isFinished = true;
     const rootPage = this.#top.tree.finish();
     const endPage = this.#output.nextPage;
     this.#output.flush();
     const { pageBytes } = this.#output;
-    const front = Buffer.alloc(2 * pageBytes);
+    const metaPages = Buffer.alloc(2 * pageBytes);
     for (const [id, transaction] of transactions.entries()) {
-      const page = front.subarray(id * pageBytes, (id + 1) * pageBytes);
+      const page = metaPages.subarray(id * pageBytes, (id + 1) * pageBytes);
       writeMeta(page, id, { pageBytes, rootPage, freelistPage: undefined, endPage, transaction });
     }
-    this.#output.writeFront(front);
+    this.#output.writeMetaPages(metaPages);
     return { bytes: endPage * pageBytes };
   }
 
   get #top(): OpenBucket {
-    return this.#open.at(-1) as OpenBucket;
+    return this.#openBuckets.at(-1) as OpenBucket;
   }
 }
 

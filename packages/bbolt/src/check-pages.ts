@@ -28,7 +28,7 @@ class PageCheck {
 
   run(): BoltCheck {
     const { rootPage, freelistPage, endPage } = this.#pages.meta;
-    this.#use(0, 2);
+    this.#markUsed(0, 2);
     this.#walk({ kind: "page", page: rootPage });
     if (freelistPage === undefined) return this.#result(endPage - this.#usedPages);
     const freePages = this.#readFreelist(freelistPage);
@@ -43,7 +43,7 @@ class PageCheck {
   }
 
   #walk(root: TreeRoot): void {
-    const walk = new TreeWalk(this.#pages, root, (page, pages) => this.#use(page, pages));
+    const walk = new TreeWalk(this.#pages, root, (page, pages) => this.#markUsed(page, pages));
     for (const { page, element } of walk.elements(undefined)) {
       if (element.isBucket) {
         this.#buckets++;
@@ -57,17 +57,17 @@ class PageCheck {
   #readFreelist(page: number): number {
     const { header, bytes } = this.#pages.read(page);
     if (header.flags !== PageFlag.freelist) throw corrupt(page, "it is no list of free pages");
-    this.#use(page, 1 + header.overflow);
+    this.#markUsed(page, 1 + header.overflow);
     // If the count does not fit the header's 16 bits, it is stored as the first element.
     const isLong = header.count === 0xffff;
     const start = pageHeaderBytes + (isLong ? 8 : 0);
     const count = isLong ? readUint64(bytes, pageHeaderBytes) : header.count;
     if (start + count * 8 > bytes.length) throw corrupt(page, "the list of free pages is longer than its page");
-    for (let i = 0; i < count; i++) this.#use(readUint64(bytes, start + i * 8), 1);
+    for (let i = 0; i < count; i++) this.#markUsed(readUint64(bytes, start + i * 8), 1);
     return count;
   }
 
-  #use(first: number, pages: number): void {
+  #markUsed(first: number, pages: number): void {
     for (let page = first; page < first + pages; page++) {
       if (page >= this.#pages.meta.endPage) throw corrupt(page, "it lies beyond the last page");
       if (this.#isUsed(page)) throw corrupt(page, "it is used twice");

@@ -68,18 +68,18 @@ export type FoundMeta = { kind: "meta"; meta: Meta } | { kind: "other-version"; 
 /** Reads a meta page. @param page at least its first 80 bytes. */
 export function readMeta(page: Buffer): FoundMeta {
   if (page.length < pageHeaderBytes + metaBytes) return { kind: "none" };
-  const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
-  if (body.readUInt32LE(0) !== magic) return { kind: "none" };
-  if (body.readBigUInt64LE(56) !== fnv1a(body.subarray(0, 56))) return { kind: "none" };
-  const version = body.readUInt32LE(4);
+  const fields = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
+  if (fields.readUInt32LE(0) !== magic) return { kind: "none" };
+  if (fields.readBigUInt64LE(56) !== fnv1a(fields.subarray(0, 56))) return { kind: "none" };
+  const version = fields.readUInt32LE(4);
   if (version !== formatVersion) return { kind: "other-version", version };
-  const freelist = body.readBigUInt64LE(32);
+  const freelist = fields.readBigUInt64LE(32);
   const meta = {
-    pageBytes: body.readUInt32LE(8),
-    rootPage: readUint64(body, 16),
+    pageBytes: fields.readUInt32LE(8),
+    rootPage: readUint64(fields, 16),
     freelistPage: freelist === noFreelist ? undefined : Number(freelist),
-    endPage: readUint64(body, 40),
-    transaction: readUint64(body, 48),
+    endPage: readUint64(fields, 40),
+    transaction: readUint64(fields, 48),
   };
   return { kind: "meta", meta };
 }
@@ -87,15 +87,15 @@ export function readMeta(page: Buffer): FoundMeta {
 /** Writes a meta page. @param id its page number, 0 or 1. */
 export function writeMeta(page: Buffer, id: number, meta: Meta): void {
   writePageHeader(page, { id, flags: PageFlag.meta, count: 0, overflow: 0 });
-  const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
-  body.writeUInt32LE(magic, 0);
-  body.writeUInt32LE(formatVersion, 4);
-  body.writeUInt32LE(meta.pageBytes, 8);
-  writeUint64(body, 16, meta.rootPage);
-  body.writeBigUInt64LE(meta.freelistPage === undefined ? noFreelist : BigInt(meta.freelistPage), 32);
-  writeUint64(body, 40, meta.endPage);
-  writeUint64(body, 48, meta.transaction);
-  body.writeBigUInt64LE(fnv1a(body.subarray(0, 56)), 56);
+  const fields = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
+  fields.writeUInt32LE(magic, 0);
+  fields.writeUInt32LE(formatVersion, 4);
+  fields.writeUInt32LE(meta.pageBytes, 8);
+  writeUint64(fields, 16, meta.rootPage);
+  fields.writeBigUInt64LE(meta.freelistPage === undefined ? noFreelist : BigInt(meta.freelistPage), 32);
+  writeUint64(fields, 40, meta.endPage);
+  writeUint64(fields, 48, meta.transaction);
+  fields.writeBigUInt64LE(fnv1a(fields.subarray(0, 56)), 56);
 }
 
 /** The 64-bit FNV-1a hash. */

@@ -33,21 +33,21 @@ export class PageOutput {
    * Allocates enough consecutive, zeroed pages for `bytes`. The caller must fill them before the next call. `room` is
    * undefined if only the layout is computed.
    */
-  take(bytes: number): { page: number; overflow: number; room: Buffer | undefined } {
+  allocate(bytes: number): { page: number; overflow: number; buffer: Buffer | undefined } {
     const pages = Math.ceil(bytes / this.pageBytes);
     const size = pages * this.pageBytes;
     if (this.#large !== undefined || this.#blockUsed + size > blockBytes) this.flush();
     const page = this.#nextPage;
     this.#nextPage += pages;
-    if (this.#isLayoutOnly) return { page, overflow: pages - 1, room: undefined };
+    if (this.#isLayoutOnly) return { page, overflow: pages - 1, buffer: undefined };
     if (size > blockBytes) {
       // Written with the next flush, which comes before anything else is handed out.
       this.#large = Buffer.alloc(size);
-      return { page, overflow: pages - 1, room: this.#large };
+      return { page, overflow: pages - 1, buffer: this.#large };
     }
-    const room = this.#block.subarray(this.#blockUsed, this.#blockUsed + size).fill(0);
+    const buffer = this.#block.subarray(this.#blockUsed, this.#blockUsed + size).fill(0);
     this.#blockUsed += size;
-    return { page, overflow: pages - 1, room };
+    return { page, overflow: pages - 1, buffer };
   }
 
   /** Writes what was handed out. */
@@ -59,7 +59,7 @@ export class PageOutput {
   }
 
   /** Writes the two meta pages. */
-  writeFront(bytes: Buffer): void {
+  writeMetaPages(bytes: Buffer): void {
     this.#sink.write(0, [bytes]);
   }
 }

@@ -90,11 +90,11 @@ function parseLeaf(page: number, count: number, bytes: Buffer): LeafElement[] {
   const elements: LeafElement[] = [];
   for (let i = 0, at = pageHeaderBytes; i < count; i++, at += elementBytes) {
     const start = at + bytes.readUInt32LE(at + 4);
-    const middle = start + bytes.readUInt32LE(at + 8);
-    const end = middle + bytes.readUInt32LE(at + 12);
+    const keyEnd = start + bytes.readUInt32LE(at + 8);
+    const end = keyEnd + bytes.readUInt32LE(at + 12);
     if (end > bytes.length) throw corrupt(page, `element ${i} lies outside`);
     const isBucket = (bytes.readUInt32LE(at) & bucketFlag) !== 0;
-    elements.push({ key: bytes.subarray(start, middle), value: bytes.subarray(middle, end), isBucket });
+    elements.push({ key: bytes.subarray(start, keyEnd), value: bytes.subarray(keyEnd, end), isBucket });
   }
   return elements;
 }
@@ -123,8 +123,8 @@ export function asBuffer(bytes: Uint8Array): Buffer {
 function findMeta(source: BoltSource): Meta {
   const read = (at: number): FoundMeta => readMeta(asBuffer(source.read(at, 80)));
   const first = read(0);
-  const places = first.kind === "meta" ? [first.meta.pageBytes] : pageBytesGuesses;
-  const found = [first, ...places.map(read)];
+  const secondMetaOffsets = first.kind === "meta" ? [first.meta.pageBytes] : pageBytesGuesses;
+  const found = [first, ...secondMetaOffsets.map(read)];
   const metas = found.flatMap((one) => (one.kind === "meta" ? [one.meta] : []));
   const newest = metas.reduce<Meta | undefined>(
     (best, meta) => (best === undefined || meta.transaction > best.transaction ? meta : best),

@@ -16,7 +16,7 @@ export type DeferredValue = Readonly<{ length: number; writeTo(target: Uint8Arra
 type Leaf = Readonly<{ key: Uint8Array; value: Uint8Array | DeferredValue; isBucket: boolean }>;
 type Branch = Readonly<{ key: Uint8Array; child: number }>;
 /** The page of a level that is being filled. */
-type Draft<Element> = { elements: Element[]; bytes: number };
+type PendingPage<Element> = { elements: Element[]; bytes: number };
 
 /** The minimum number of children of a branch page. */
 const branchElementsMin = 2;
@@ -30,9 +30,9 @@ const leafPagesMax = 16;
  */
 export class TreeBuilder {
   readonly #output: PageOutput;
-  readonly #leaf: Draft<Leaf> = { elements: [], bytes: pageHeaderBytes };
+  readonly #leaf: PendingPage<Leaf> = { elements: [], bytes: pageHeaderBytes };
   /** The levels above the leaves, the lowest first. */
-  readonly #branches: Draft<Branch>[] = [];
+  readonly #branches: PendingPage<Branch>[] = [];
   #lastKey: Uint8Array | undefined;
   #hasBuckets = false;
 
@@ -49,7 +49,7 @@ export class TreeBuilder {
   add(entry: Leaf): void {
     const leaf = this.#leaf;
     const size = elementBytes + entry.key.length + entry.value.length;
-    if (leaf.elements.length > 0 && this.#endsLeaf(size)) this.#raise(0, this.#writeLeaf());
+    if (leaf.elements.length > 0 && this.#endsLeaf(size)) this.#addToBranch(0, this.#writeLeaf());
     leaf.elements.push(entry);
     leaf.bytes += size;
     this.#lastKey = entry.key;
@@ -59,9 +59,9 @@ export class TreeBuilder {
   /** Finishes the tree, and returns the bucket's value for its parent. As in bbolt, a small bucket is stored inline. */
   finishAsValue(): Uint8Array {
     const { bytes } = this.#leaf;
-    const isSmall = this.#branches.length === 0 && !this.#hasBuckets && bytes <= this.#output.pageBytes / 4;
-    const value = Buffer.alloc(bucketHeaderBytes + (isSmall ? bytes : 0));
-    if (isSmall) fillLeaf(value.subarray(bucketHeaderBytes), { id: 0, overflow: 0 }, this.#leaf.elements);
+    const isInline = this.#branches.length === 0 && !this.#hasBuckets && bytes <= this.#output.pageBytes / 4;
+    const value = Buffer.alloc(bucketHeaderBytes + (isInline ? bytes : 0));
+    if (isInline) fillLeaf(value.subarray(bucketHeaderBytes), { id: 0, overflow: 0 }, this.#leaf.elements);
     else writeUint64(value, 0, this.finish());
     return value;
   }
@@ -71,7 +71,7 @@ export class TreeBuilder {
     let top = this.#writeLeaf();
     // `#raise` may add a level, so the length is read in each iteration.
     for (let level = 0; level < this.#branches.length; level++) {
-      this.#raise(level, top);
+      this.#addToBranch(level, top);
       top = this.#writeBranch(level);
     }
     return top.child;
@@ -81,34 +81,34 @@ export class TreeBuilder {
   #endsLeaf(size: number): boolean {
     const { bytes, elements } = this.#leaf;
     const { pageBytes } = this.#output;
-    const room = Math.ceil(bytes / pageBytes) * pageBytes;
-    if (bytes + size <= room) return elements.length === elementsMax;
+    const buffer = Math.ceil(bytes / pageBytes) * pageBytes;
+    if (bytes + size <= buffer) return elements.length === elementsMax;
     // Like bbolt, it keeps leaves of many small entries to one page: etcd rewrites a whole leaf for each change in it.
     const isLarge = size > pageBytes / 4 && bytes > elements.length * (pageBytes / 4);
-    return !isLarge || room - bytes <= room * unusedShareMax || bytes + size > leafPagesMax * pageBytes;
+    return !isLarge || buffer - bytes <= buffer * unusedShareMax || bytes + size > leafPagesMax * pageBytes;
   }
 
   /** Adds a page that has been written to the pending branch page of a level. */
-  #raise(level: number, page: Branch): void {
+  #addToBranch(level: number, page: Branch): void {
     this.#branches[level] ??= { elements: [], bytes: pageHeaderBytes };
-    const draft = this.#branches[level];
+    const pending = this.#branches[level];
     const size = elementBytes + page.key.length;
-    const isFull = draft.bytes + size > this.#output.pageBytes || draft.elements.length === elementsMax;
-    if (isFull && draft.elements.length > branchElementsMin) {
+    const isFull = pending.bytes + size > this.#output.pageBytes || pending.elements.length === elementsMax;
+    if (isFull && pending.elements.length > branchElementsMin) {
       // The last element is held back, so that the next page is sure to have two.
-      const last = draft.elements.pop() as Branch;
-      this.#raise(level + 1, this.#writeBranch(level));
-      draft.elements.push(last);
-      draft.bytes += elementBytes + last.key.length;
+      const last = pending.elements.pop() as Branch;
+      this.#addToBranch(level + 1, this.#writeBranch(level));
+      pending.elements.push(last);
+      pending.bytes += elementBytes + last.key.length;
     }
-    draft.elements.push(page);
-    draft.bytes += size;
+    pending.elements.push(page);
+    pending.bytes += size;
   }
 
   #writeLeaf(): Branch {
     const { elements, bytes } = this.#leaf;
-    const { page, overflow, room } = this.#output.take(bytes);
-    if (room !== undefined) fillLeaf(room, { id: page, overflow }, elements);
+    const { page, overflow, buffer } = this.#output.allocate(bytes);
+    if (buffer !== undefined) fillLeaf(buffer, { id: page, overflow }, elements);
     const key = copyOf(elements[0]?.key);
     this.#leaf.elements = [];
     this.#leaf.bytes = pageHeaderBytes;
@@ -116,44 +116,44 @@ export class TreeBuilder {
   }
 
   #writeBranch(level: number): Branch {
-    const draft = this.#branches[level] as Draft<Branch>;
-    const { elements } = draft;
+    const pending = this.#branches[level] as PendingPage<Branch>;
+    const { elements } = pending;
     const bytes = elements.reduce((sum, { key }) => sum + elementBytes + key.length, pageHeaderBytes);
-    const { page, overflow, room } = this.#output.take(bytes);
-    if (room !== undefined) fillBranch(room, { id: page, overflow }, elements);
-    draft.elements = [];
-    draft.bytes = pageHeaderBytes;
+    const { page, overflow, buffer } = this.#output.allocate(bytes);
+    if (buffer !== undefined) fillBranch(buffer, { id: page, overflow }, elements);
+    pending.elements = [];
+    pending.bytes = pageHeaderBytes;
     return { key: (elements[0] as Branch).key, child: page };
   }
 }
 
-function fillBranch(room: Buffer, place: { id: number; overflow: number }, elements: readonly Branch[]): void {
-  writePageHeader(room, { ...place, flags: PageFlag.branch, count: elements.length });
+function fillBranch(buffer: Buffer, header: { id: number; overflow: number }, elements: readonly Branch[]): void {
+  writePageHeader(buffer, { ...header, flags: PageFlag.branch, count: elements.length });
   let element = pageHeaderBytes;
   let content = pageHeaderBytes + elements.length * elementBytes;
   for (const { key, child } of elements) {
-    room.writeUInt32LE(content - element, element);
-    room.writeUInt32LE(key.length, element + 4);
-    writeUint64(room, element + 8, child);
-    room.set(key, content);
+    buffer.writeUInt32LE(content - element, element);
+    buffer.writeUInt32LE(key.length, element + 4);
+    writeUint64(buffer, element + 8, child);
+    buffer.set(key, content);
     element += elementBytes;
     content += key.length;
   }
 }
 
-function fillLeaf(room: Buffer, place: { id: number; overflow: number }, elements: readonly Leaf[]): void {
-  writePageHeader(room, { ...place, flags: PageFlag.leaf, count: elements.length });
+function fillLeaf(buffer: Buffer, header: { id: number; overflow: number }, elements: readonly Leaf[]): void {
+  writePageHeader(buffer, { ...header, flags: PageFlag.leaf, count: elements.length });
   let element = pageHeaderBytes;
   let content = pageHeaderBytes + elements.length * elementBytes;
   for (const { key, value, isBucket } of elements) {
-    room.writeUInt32LE(isBucket ? bucketFlag : 0, element);
-    room.writeUInt32LE(content - element, element + 4);
-    room.writeUInt32LE(key.length, element + 8);
-    room.writeUInt32LE(value.length, element + 12);
-    room.set(key, content);
+    buffer.writeUInt32LE(isBucket ? bucketFlag : 0, element);
+    buffer.writeUInt32LE(content - element, element + 4);
+    buffer.writeUInt32LE(key.length, element + 8);
+    buffer.writeUInt32LE(value.length, element + 12);
+    buffer.set(key, content);
     content += key.length;
-    if ("writeTo" in value) value.writeTo(room.subarray(content, content + value.length));
-    else room.set(value, content);
+    if ("writeTo" in value) value.writeTo(buffer.subarray(content, content + value.length));
+    else buffer.set(value, content);
     element += elementBytes;
     content += value.length;
   }

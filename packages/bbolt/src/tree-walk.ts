@@ -4,11 +4,11 @@ import { corrupt, type LeafElement, type Pages, parseTreePage, type TreePage, ty
 const depthMax = 32;
 
 /** The keys allowed in a subtree: from `low`, inclusive, to `high`, exclusive. */
-type Span = Readonly<{ low: Buffer | undefined; high: Buffer | undefined }>;
-type Step = Readonly<{ page: number; tree: TreePage; span: Span }> & { next: number };
+type KeyBounds = Readonly<{ low: Buffer | undefined; high: Buffer | undefined }>;
+type PathFrame = Readonly<{ page: number; tree: TreePage; bounds: KeyBounds }> & { next: number };
 
 /** An element and the number of its page, which is 0 in an inline bucket. */
-export type PlacedElement = Readonly<{ page: number; element: LeafElement }>;
+export type ElementWithPage = Readonly<{ page: number; element: LeafElement }>;
 
 /**
  * Traverses a tree in key order. The keys of each page must be sorted, and within the bounds that its parent sets. So a
@@ -17,50 +17,50 @@ export type PlacedElement = Readonly<{ page: number; element: LeafElement }>;
 export class TreeWalk {
   readonly #pages: Pages;
   readonly #root: TreeRoot;
-  readonly #seen: (page: number, pages: number) => void;
+  readonly #onPage: (page: number, pages: number) => void;
 
   /** @param seen is called for every page that is read, with its length in pages. */
-  constructor(pages: Pages, root: TreeRoot, seen: (page: number, pages: number) => void = () => {}) {
+  constructor(pages: Pages, root: TreeRoot, onPage: (page: number, pages: number) => void = () => {}) {
     this.#pages = pages;
     this.#root = root;
-    this.#seen = seen;
+    this.#onPage = onPage;
   }
 
   /** @param from the first key; undefined: all. @throws BoltError "bolt/corrupt". */
-  *elements(from: Buffer | undefined): Generator<PlacedElement> {
+  *elements(from: Buffer | undefined): Generator<ElementWithPage> {
     const path = [this.#open(this.#root, { low: undefined, high: undefined }, from)];
     for (;;) {
-      const step = path.at(-1);
-      if (step === undefined) return;
-      if (step.next === step.tree.elements.length) {
+      const frame = path.at(-1);
+      if (frame === undefined) return;
+      if (frame.next === frame.tree.elements.length) {
         path.pop();
-      } else if (step.tree.kind === "leaf") {
-        yield { page: step.page, element: step.tree.elements[step.next++] as LeafElement };
+      } else if (frame.tree.kind === "leaf") {
+        yield { page: frame.page, element: frame.tree.elements[frame.next++] as LeafElement };
       } else {
-        if (path.length === depthMax) throw corrupt(step.page, "the tree is too deep");
-        const { elements } = step.tree;
-        const { key, child } = elements[step.next++] as (typeof elements)[number];
-        const span = { low: key, high: elements[step.next]?.key ?? step.span.high };
-        path.push(this.#open({ kind: "page", page: child }, span, from));
+        if (path.length === depthMax) throw corrupt(frame.page, "the tree is too deep");
+        const { elements } = frame.tree;
+        const { key, child } = elements[frame.next++] as (typeof elements)[number];
+        const bounds = { low: key, high: elements[frame.next]?.key ?? frame.bounds.high };
+        path.push(this.#open({ kind: "page", page: child }, bounds, from));
       }
     }
   }
 
-  #open(root: TreeRoot, span: Span, from: Buffer | undefined): Step {
+  #open(root: TreeRoot, bounds: KeyBounds, from: Buffer | undefined): PathFrame {
     const page = root.kind === "page" ? root.page : 0;
     const tree = root.kind === "inline" ? root.tree : this.#read(root.page);
-    checkOrder(page, tree, span);
-    return { page, tree, span, next: from === undefined ? 0 : firstPlace(tree, from) };
+    checkOrder(page, tree, bounds);
+    return { page, tree, bounds, next: from === undefined ? 0 : seekIndex(tree, from) };
   }
 
   #read(page: number): TreePage {
     const { header, bytes } = this.#pages.read(page);
-    this.#seen(page, 1 + header.overflow);
+    this.#onPage(page, 1 + header.overflow);
     return parseTreePage(page, header, bytes);
   }
 }
 
-function checkOrder(page: number, tree: TreePage, { low, high }: Span): void {
+function checkOrder(page: number, tree: TreePage, { low, high }: KeyBounds): void {
   const { elements } = tree;
   let before = low;
   for (let i = 0; i < elements.length; i++) {
@@ -78,7 +78,7 @@ function checkOrder(page: number, tree: TreePage, { low, high }: Span): void {
 }
 
 /** The index of a leaf's first element that is not below `key`, or of the branch's child that may contain `key`. */
-function firstPlace(tree: TreePage, key: Buffer): number {
+function seekIndex(tree: TreePage, key: Buffer): number {
   const { elements } = tree;
   let low = 0;
   let high = elements.length;

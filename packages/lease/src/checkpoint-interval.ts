@@ -13,6 +13,6 @@ const checkpointsPerSecond = 200;
 export function checkpointIntervalMs(lease: Lease, leaseCount: number, options: LessorOptions): number {
   const { checkpointIntervalSeconds: maxSeconds, checkpointIntervalMinSeconds: minSeconds = maxSeconds } = options;
   const seconds = Math.max(minSeconds, lease.ttlSeconds / checkpointsPerTtl, leaseCount / checkpointsPerSecond);
-  const usualSilenceMs = lease.remainingTtlSeconds === undefined ? lease.longestSilenceMs : 0;
-  return Math.min(maxSeconds * 1000, seconds * 1000 + usualSilenceMs);
+  const usualRenewalGapMs = lease.remainingTtlSeconds === undefined ? lease.longestRenewalGapMs : 0;
+  return Math.min(maxSeconds * 1000, seconds * 1000 + usualRenewalGapMs);
 }

@@ -53,13 +53,13 @@ class LocalLeases implements Leases {
     checkpointIntervalSeconds: Number.POSITIVE_INFINITY,
   });
   readonly #live = new Map<LeaseId, LiveLease>();
-  readonly #owners = new Map<string, LeaseId>();
+  readonly #leaseIdByKey = new Map<string, LeaseId>();
   readonly #ports: Required<Omit<LeasesPorts, "tracer">>;
   readonly #spans: OperationSpans;
   readonly #onEnd: LeasesOptions["onEnd"];
   #timer: Timer | undefined;
   #isClosed = false;
-  #notifications = 0;
+  #notificationDepth = 0;
 
   constructor({ onEnd, saved = "[]" }: LeasesOptions, ports: LeasesPorts) {
     const { clock = new RealClock(), random = new RealRandom(), logger = consoleErrorLogger() } = ports;
@@ -90,10 +90,10 @@ class LocalLeases implements Leases {
 
   leaseOf(key: string): LeaseHandle | undefined {
     checkType(key, "key", "string");
-    const id = this.#owners.get(key);
+    const id = this.#leaseIdByKey.get(key);
     const handle = this.get(id ?? 0n);
     // The lookup may have ended an overdue lease, whose `onEnd` can attach the key to another.
-    return this.#owners.get(key) === id ? handle : this.leaseOf(key);
+    return this.#leaseIdByKey.get(key) === id ? handle : this.leaseOf(key);
   }
 
   list(): LeaseHandle[] {
@@ -149,7 +149,7 @@ class LocalLeases implements Leases {
       },
       detach: (key) => {
         this.#lessor.detach(id, [encodeKey(key)]);
-        if (this.#owners.get(key) === id) this.#owners.delete(key);
+        if (this.#leaseIdByKey.get(key) === id) this.#leaseIdByKey.delete(key);
       },
       keys: () => (this.#isLive(id) ? this.#keysOf(id) : []),
       revoke: () => {
@@ -172,10 +172,10 @@ class LocalLeases implements Leases {
 
   #attach(id: LeaseId, key: string): void {
     const keys = [encodeKey(key)];
-    const owner = this.#owners.get(key);
+    const owner = this.#leaseIdByKey.get(key);
     if (owner !== undefined) this.#lessor.detach(owner, keys);
     this.#lessor.attach(id, keys);
-    this.#owners.set(key, id);
+    this.#leaseIdByKey.set(key, id);
   }
 
   #keysOf(id: LeaseId): string[] {
@@ -193,7 +193,7 @@ class LocalLeases implements Leases {
    * Inside `onEnd`, expiry is left to the timer. Otherwise a lookup there would recurse once for each overdue lease.
    */
   #expireNow(id: LeaseId): void {
-    if (this.#notifications === 0) this.#end(id, "expired");
+    if (this.#notificationDepth === 0) this.#end(id, "expired");
   }
 
   #end(id: LeaseId, reason: EndedLease["reason"]): void {
@@ -202,7 +202,7 @@ class LocalLeases implements Leases {
     const keys = this.#keysOf(id);
     this.#lessor.revoke(id);
     this.#live.delete(id);
-    for (const key of keys) this.#owners.delete(key);
+    for (const key of keys) this.#leaseIdByKey.delete(key);
     this.#schedule();
     const notify = async (): Promise<void> => {
       lease.ended.abort(notFoundError(id));
@@ -212,11 +212,11 @@ class LocalLeases implements Leases {
     const isExpired = reason === "expired";
     const links = lease.grantSpan === undefined ? [] : [{ context: lease.grantSpan }];
     const attributes = { "lease.id": id.toString(16), "lease.keys": keys.length };
-    this.#notifications++;
+    this.#notificationDepth++;
     this.#spans
       .run(isExpired ? "lease.expire" : "lease.revoke", notify, { root: isExpired, links, attributes })
       .catch((error) => this.#ports.logger.error("onEnd of a lease failed", { ...attributes, error }));
-    this.#notifications--;
+    this.#notificationDepth--;
   }
 
   #schedule(): void {

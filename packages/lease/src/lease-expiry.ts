@@ -221,10 +221,10 @@ export class LeaseExpiry {
     this.#applyWaits.push({ index: this.#log.commitIndex(), sinceMs: this.#clock.monotonicMs(), done });
   }
 
-  #endApplyWaits(isOver: (wait: ApplyWait) => boolean, isApplied: boolean): void {
-    const over = this.#applyWaits.filter(isOver);
-    this.#applyWaits = this.#applyWaits.filter((wait) => !isOver(wait));
-    for (const { done } of over) done(isApplied && this.canServe);
+  #endApplyWaits(shouldEnd: (wait: ApplyWait) => boolean, isApplied: boolean): void {
+    const ended = this.#applyWaits.filter(shouldEnd);
+    this.#applyWaits = this.#applyWaits.filter((wait) => !shouldEnd(wait));
+    for (const { done } of ended) done(isApplied && this.canServe);
   }
 
   #renewConfirmed(id: LeaseId, done: RenewalCallback): void {
@@ -281,7 +281,7 @@ export class LeaseExpiry {
   #scan(): void {
     this.#scheduleScan();
     this.#inFlight.prune(this.#log.applied().index);
-    this.#refuseTimedOut();
+    this.#rejectTimedOut();
     this.#recoverDroppedProposals();
     if (!this.#lessor.hasWork(this.#clock.monotonicMs())) return;
     // A leader that cannot confirm its leadership rejects renewals, so it must not expire leases either.
@@ -290,7 +290,7 @@ export class LeaseExpiry {
     });
   }
 
-  #refuseTimedOut(): void {
+  #rejectTimedOut(): void {
     const nowMs = this.#clock.monotonicMs();
     this.#endApplyWaits(({ sinceMs }) => nowMs - sinceMs >= applyWaitMs, false);
     for (const { requests } of [...this.#waiting.values()]) {

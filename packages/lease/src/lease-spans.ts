@@ -73,8 +73,8 @@ export class LeaseSpans {
       context,
       forward: (primary) =>
         this.#requestSpan(this.#start("lease.forward", context, id, { "raft.leader": primary.toString(16) }), id),
-      end: ({ ttlSeconds, fault } = {}) => {
-        const code = fault ?? (ttlSeconds === 0 ? "lease/not-found" : undefined);
+      end: ({ ttlSeconds, fault: errorType } = {}) => {
+        const code = errorType ?? (ttlSeconds === 0 ? "lease/not-found" : undefined);
         span.setAttributes({ "lease.ttl": ttlSeconds, "error.type": code }).end();
       },
     };

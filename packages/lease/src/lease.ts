@@ -1,9 +1,9 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
 import type { AttachedKeys } from "./attached-keys.js";
 import type { LeaseRecord } from "./lease-record.js";
-import type { Appointment } from "./schedule.js";
+import type { DeadlineItem } from "./deadline-heap.js";
 
-type LeaseAppointment = Appointment & { readonly lease: Lease };
+type LeaseDeadlineItem = DeadlineItem & { readonly lease: Lease };
 
 /** One lease in the table. The fields after `keys` are used only on the primary, and are not replicated. */
 export class Lease {
@@ -21,9 +21,9 @@ export class Lease {
   /** The least remaining time in those checkpoints. */
   leastInFlightSeconds = 0;
   /** The longest time between two renewals on this primary. */
-  longestSilenceMs = 0;
-  readonly expiry: LeaseAppointment = { lease: this, dueMs: 0, slot: undefined };
-  readonly checkpoint: LeaseAppointment = { lease: this, dueMs: 0, slot: undefined };
+  longestRenewalGapMs = 0;
+  readonly expiry: LeaseDeadlineItem = { lease: this, dueMs: 0, heapIndex: undefined };
+  readonly checkpoint: LeaseDeadlineItem = { lease: this, dueMs: 0, heapIndex: undefined };
 
   constructor(record: LeaseRecord) {
     this.id = record.id;

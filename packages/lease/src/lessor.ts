@@ -17,10 +17,10 @@ import { listInOrder } from "./list-order.js";
 import { LeaseError } from "./lease-error.js";
 import type { LeaseEvent } from "./lease-event.js";
 import type { LeaseCheckpoint, LeaseRecord } from "./lease-record.js";
-import { LeaseTime } from "./lease-time.js";
+import { PausableClock } from "./pausable-clock.js";
 import { defaultLessorOptions, type LessorOptions } from "./lessor-options.js";
-import { Schedule } from "./schedule.js";
-import { spreadDeadlines } from "./spread.js";
+import { DeadlineHeap } from "./deadline-heap.js";
+import { spreadDeadlines } from "./spread-deadlines.js";
 
 /** The result of a keep-alive. */
 export type Renewal =
@@ -66,11 +66,11 @@ export class Lessor {
   readonly #options: LessorOptions;
   readonly #observe: ((event: LeaseEvent) => void) | undefined;
   readonly #leases = new Map<LeaseId, Lease>();
-  readonly #deadlines = new Schedule<Lease["expiry"]>();
-  readonly #checkpoints = new Schedule<Lease["checkpoint"]>();
-  readonly #time: LeaseTime;
+  readonly #deadlines = new DeadlineHeap<Lease["expiry"]>();
+  readonly #checkpoints = new DeadlineHeap<Lease["checkpoint"]>();
+  readonly #time: PausableClock;
   #isPrimary = false;
-  #nextLookMs = 0;
+  #nextScanMs = 0;
 
   /** @param ports `observe` receives each event synchronously and in order. Without it, no events are allocated. */
   constructor(options: Partial<LessorOptions> = {}, ports: { observe?: (event: LeaseEvent) => void } = {}) {
@@ -78,7 +78,7 @@ export class Lessor {
     for (const name of Object.keys(defaultLessorOptions) as (keyof LessorOptions)[])
       checkNumber(this.#options[name], `options.${name}`);
     this.#observe = ports.observe;
-    this.#time = new LeaseTime(options.gapMaxMs ?? Number.POSITIVE_INFINITY);
+    this.#time = new PausableClock(options.gapMaxMs ?? Number.POSITIVE_INFINITY);
   }
 
   get size(): number {
@@ -99,10 +99,10 @@ export class Lessor {
    * For apply: true if an entry that was proposed at the applied index `seen` cannot refer to the current lease with
    * this ID, because there is none or it was granted later.
    */
-  isStale(id: LeaseId, seen: LogIndex): boolean {
+  isStale(id: LeaseId, appliedIndex: LogIndex): boolean {
     checkId(id);
     const lease = this.#leases.get(id);
-    return lease === undefined || lease.grantedAt > seen;
+    return lease === undefined || lease.grantedAt > appliedIndex;
   }
 
   /**
@@ -197,7 +197,7 @@ export class Lessor {
     if (lease === undefined) return { kind: "not-found" };
     const atMs = this.#time.at(nowMs);
     if (lease.deadlineMs <= atMs) return { kind: "pending" };
-    lease.longestSilenceMs = Math.max(lease.longestSilenceMs, atMs + lease.ttlSeconds * 1000 - lease.deadlineMs);
+    lease.longestRenewalGapMs = Math.max(lease.longestRenewalGapMs, atMs + lease.ttlSeconds * 1000 - lease.deadlineMs);
     // Never move the deadline earlier: the one set by `promote` covers renewals that the previous leader acknowledged.
     this.#setDeadline(lease, Math.max(lease.deadlineMs, atMs + lease.ttlSeconds * 1000));
     this.#observe?.({ kind: "renewed", id, ttlSeconds: lease.ttlSeconds });
@@ -262,7 +262,7 @@ export class Lessor {
       checkId(id);
       checkNumber(ttlSeconds, "ttlSeconds", anyNumber);
     }
-    this.#leave();
+    this.#clearPrimaryState();
     this.#leases.clear();
     for (const record of restored) this.#leases.set(record.id, new Lease(record));
   }
@@ -281,16 +281,16 @@ export class Lessor {
   promote(nowMs: number, extendMs: number): void {
     checkTime(nowMs);
     checkNumber(extendMs, "extendMs");
-    this.#leave();
+    this.#clearPrimaryState();
     this.#isPrimary = true;
-    this.#nextLookMs = nowMs;
+    this.#nextScanMs = nowMs;
     const atMs = this.#time.at(nowMs);
     const leases = [...this.#leases.values()].sort(byId);
     for (const lease of leases) lease.deadlineMs = deadlineOf(lease, atMs + extendMs);
-    const { spreadFrom, spreadPerSecond } = this.#options;
-    const delayed = leases.length >= spreadFrom ? spreadDeadlines(leases, spreadPerSecond) : 0;
+    const { spreadFrom: spreadLeasesMin, spreadPerSecond } = this.#options;
+    const delayedCount = leases.length >= spreadLeasesMin ? spreadDeadlines(leases, spreadPerSecond) : 0;
     for (const lease of leases) this.#setDeadline(lease, lease.deadlineMs);
-    this.#observe?.({ kind: "promoted", leaseCount: leases.length, delayed });
+    this.#observe?.({ kind: "promoted", leaseCount: leases.length, delayed: delayedCount });
   }
 
   /**
@@ -299,7 +299,7 @@ export class Lessor {
    */
   demote(): void {
     if (!this.#isPrimary) return;
-    this.#leave();
+    this.#clearPrimaryState();
     this.#observe?.({ kind: "demoted" });
   }
 
@@ -309,13 +309,13 @@ export class Lessor {
    */
   suspend(nowMs: number): void {
     checkTime(nowMs);
-    this.#time.set(nowMs, { isSuspended: true });
+    this.#time.setSuspended(nowMs, { isSuspended: true });
   }
 
   /** Every lease continues with the time that it had left at `suspend`. */
   resume(nowMs: number): void {
     checkTime(nowMs);
-    this.#time.set(nowMs, { isSuspended: false });
+    this.#time.setSuspended(nowMs, { isSuspended: false });
   }
 
   /** Lowers the option `gapMaxMs`, for a caller that knows how often it passes the time. */
@@ -345,8 +345,8 @@ export class Lessor {
    */
   tick(nowMs: number): LeaseWork {
     checkTime(nowMs);
-    if (!this.#isPrimary || this.#time.isSuspended || nowMs < this.#nextLookMs) return noWork;
-    this.#nextLookMs = nowMs + this.#options.lookIntervalMs;
+    if (!this.#isPrimary || this.#time.isSuspended || nowMs < this.#nextScanMs) return noWork;
+    this.#nextScanMs = nowMs + this.#options.lookIntervalMs;
     return this.takeWork(nowMs);
   }
 
@@ -395,7 +395,7 @@ export class Lessor {
     const isClear = remainingTtlSeconds === undefined || remainingTtlSeconds <= 0;
     lease.remainingTtlSeconds = isClear ? undefined : Math.min(remainingTtlSeconds, lease.ttlSeconds);
     if (!isClear && lease.checkpointsInFlight > 0) lease.checkpointsInFlight -= 1;
-    if (this.#isPrimary) this.#planCheckpoint(lease);
+    if (this.#isPrimary) this.#scheduleCheckpoint(lease);
     this.#observe?.({ kind: "checkpointed", id, remainingTtlSeconds: lease.remainingTtlSeconds });
     return recordOf(lease);
   }
@@ -411,11 +411,11 @@ export class Lessor {
 
   #takeExpired(nowMs: number): LeaseId[] {
     const expired: LeaseId[] = [];
-    let again = 0;
+    let retryCount = 0;
     while (expired.length < this.#options.expiredPerLookMax) {
       const next = this.#deadlines.first();
       if (next === undefined || next.dueMs > nowMs) break;
-      if (next.lease.isRevokeProposed) again += 1;
+      if (next.lease.isRevokeProposed) retryCount += 1;
       next.lease.isRevokeProposed = true;
       this.#checkpoints.remove(next.lease.checkpoint);
       this.#deadlines.set(next, nowMs + this.#options.retryMs);
@@ -423,7 +423,7 @@ export class Lessor {
     }
     if (expired.length === 0) return expired;
     expired.sort((a, b) => (a < b ? -1 : 1));
-    this.#observe?.({ kind: "expired", ids: expired, again });
+    this.#observe?.({ kind: "expired", ids: expired, again: retryCount });
     return expired;
   }
 
@@ -455,21 +455,21 @@ export class Lessor {
   #setDeadline(lease: Lease, deadlineMs: number): void {
     lease.deadlineMs = deadlineMs;
     this.#deadlines.set(lease.expiry, deadlineMs);
-    this.#planCheckpoint(lease);
+    this.#scheduleCheckpoint(lease);
   }
 
   /**
    * Schedules a checkpoint for when a restart would extend the lease by a whole interval. Regular renewals keep
    * postponing it.
    */
-  #planCheckpoint(lease: Lease): void {
+  #scheduleCheckpoint(lease: Lease): void {
     const intervalMs = checkpointIntervalMs(lease, this.#leases.size, this.#options);
     const restartMs = secondsLeft(lease) * 1000;
     if (restartMs <= intervalMs || lease.isRevokeProposed) this.#checkpoints.remove(lease.checkpoint);
     else this.#checkpoints.set(lease.checkpoint, lease.deadlineMs - restartMs + intervalMs);
   }
 
-  #leave(): void {
+  #clearPrimaryState(): void {
     this.#isPrimary = false;
     this.#deadlines.clear();
     this.#checkpoints.clear();

@@ -10,7 +10,7 @@ const id = leaseId(1);
 const lease = { id: leaseId(2), ttlSeconds: 1, grantedAt: entry(1) };
 const work = { expired: [], checkpoints: [], term: 1 as never, appliedIndex: entry(1) };
 
-const refusal = (name: string) =>
+const rejection = (name: string) =>
   expect.objectContaining({ code: "argument/invalid", message: expect.stringContaining(`${name} must be`) });
 
 const takeId = [
@@ -29,11 +29,11 @@ const takeTime = [
 ] as const;
 
 it.each(takeId)("Lessor.%s refuses an ID that is not a bigint", (method) => {
-  expect(() => buildPrimary()[method](bad, bad)).toThrow(refusal("a lease ID"));
+  expect(() => buildPrimary()[method](bad, bad)).toThrow(rejection("a lease ID"));
 });
 
 it.each(takeTime)("Lessor.%s refuses a time that is not a number", (method) => {
-  expect(() => new Lessor()[method](bad, bad)).toThrow(refusal("nowMs"));
+  expect(() => new Lessor()[method](bad, bad)).toThrow(rejection("nowMs"));
 });
 
 it.each<[string, (lessor: Lessor) => unknown]>([
@@ -59,7 +59,7 @@ it.each<[string, (lessor: Lessor) => unknown]>([
 ])("Lessor names %s when it is invalid, and changes nothing (%#)", (name, call) => {
   const lessor = buildPrimary();
   const record = grant(lessor, 1);
-  expect(() => call(lessor)).toThrow(refusal(name));
+  expect(() => call(lessor)).toThrow(rejection(name));
   expect(lessor.records()).toEqual([record]);
 });
 
@@ -80,7 +80,7 @@ it.each<[string, (expiry: LeaseExpiry) => unknown]>([
 ])("LeaseExpiry names %s when it is invalid, also on a follower (%#)", (name, call) => {
   const { expiry } = new ScriptedLeader();
   expiry.follow();
-  expect(() => call(expiry)).toThrow(refusal(name));
+  expect(() => call(expiry)).toThrow(rejection(name));
 });
 
 const restore = (saved: unknown) => createLeases({ saved: JSON.stringify(saved) }, { clock });
@@ -98,5 +98,5 @@ it.each<[string, () => unknown]>([
   ['"ttl"', () => restore([]).grant({ ttl: 1 } as never)],
   ["key", () => restore([]).leaseOf(bad)],
 ])("createLeases names %s when it is invalid (%#)", (name, call) => {
-  expect(call).toThrow(refusal(name));
+  expect(call).toThrow(rejection(name));
 });

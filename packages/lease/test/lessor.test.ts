@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { type LeaseEvent, LeaseError, type LeaseFault, Lessor } from "../src/index.js";
 import { buildPrimary, bytes, entry, grant, grantMany, leaseId, texts } from "./build.js";
 
-function refusalOf(run: () => unknown): LeaseFault {
+function rejectionOf(run: () => unknown): LeaseFault {
   try {
     run();
   } catch (error) {
@@ -51,14 +51,14 @@ describe("grant", () => {
   it("refuses a TTL above the limit, also for an id that is taken", () => {
     const lessor = buildPrimary();
     grant(lessor, 1);
-    const fault = refusalOf(() => grant(lessor, 1, { ttl: 9_000_000_001 }));
+    const fault = rejectionOf(() => grant(lessor, 1, { ttl: 9_000_000_001 }));
     expect(fault).toEqual({ code: "lease/ttl-too-large", ttlSeconds: 9_000_000_001, maxTtlSeconds: 9_000_000_000 });
   });
 
   it("refuses an id that is taken, and takes it again after a revoke", () => {
     const lessor = buildPrimary();
     grant(lessor, -5);
-    expect(refusalOf(() => grant(lessor, -5))).toEqual({ code: "lease/exists", id: -5n });
+    expect(rejectionOf(() => grant(lessor, -5))).toEqual({ code: "lease/exists", id: -5n });
     lessor.revoke(leaseId(-5));
     expect(grant(lessor, -5, { ttl: 7 }).ttlSeconds).toBe(7);
   });
@@ -96,7 +96,7 @@ describe("keys", () => {
 
   it("cannot be attached to a lease that is not there; detaching from it does nothing", () => {
     const lessor = buildPrimary();
-    expect(refusalOf(() => lessor.attach(leaseId(3), [bytes("a")]))).toEqual({ code: "lease/not-found", id: 3n });
+    expect(rejectionOf(() => lessor.attach(leaseId(3), [bytes("a")]))).toEqual({ code: "lease/not-found", id: 3n });
     lessor.detach(leaseId(3), [bytes("a")]);
   });
 
@@ -112,7 +112,7 @@ describe("keys", () => {
 
 describe("revoke", () => {
   it("refuses an unknown lease", () => {
-    expect(refusalOf(() => buildPrimary().revoke(leaseId(9)))).toEqual({ code: "lease/not-found", id: 9n });
+    expect(rejectionOf(() => buildPrimary().revoke(leaseId(9)))).toEqual({ code: "lease/not-found", id: 9n });
   });
 
   it("keeps a lease from being named as expired", () => {
@@ -157,8 +157,8 @@ describe("renew", () => {
   it("is for the primary only, and so is the time to live", () => {
     const lessor = new Lessor();
     grant(lessor, 1);
-    expect(refusalOf(() => lessor.renew(leaseId(1), 0))).toEqual({ code: "lease/not-primary" });
-    expect(refusalOf(() => lessor.timeToLive(leaseId(1), 0))).toEqual({ code: "lease/not-primary" });
+    expect(rejectionOf(() => lessor.renew(leaseId(1), 0))).toEqual({ code: "lease/not-primary" });
+    expect(rejectionOf(() => lessor.timeToLive(leaseId(1), 0))).toEqual({ code: "lease/not-primary" });
   });
 });
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { LeaseError, Lessor } from "../src/index.js";
-import { Schedule } from "../src/schedule.js";
+import { DeadlineHeap } from "../src/deadline-heap.js";
 import { bytes, entry, leaseId, texts } from "./build.js";
 
 type Command =
@@ -171,8 +171,8 @@ describe("Schedule", () => {
     const step = fc.record({ item: fc.nat(20), dueMs: fc.option(fc.nat(50), { nil: undefined }) });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-        const items = Array.from({ length: 21 }, () => ({ dueMs: 0, slot: undefined as number | undefined }));
-        const schedule = new Schedule<(typeof items)[number]>();
+        const items = Array.from({ length: 21 }, () => ({ dueMs: 0, heapIndex: undefined as number | undefined }));
+        const schedule = new DeadlineHeap<(typeof items)[number]>();
         const model = new Map<number, number>();
         for (const { item, dueMs } of steps) {
           const target = items[item] as (typeof items)[number];
@@ -184,7 +184,7 @@ describe("Schedule", () => {
           expect(schedule.first()?.dueMs).toBe(model.size === 0 ? undefined : Math.min(...model.values()));
         }
         schedule.clear();
-        expect(items.every(({ slot }) => slot === undefined)).toBe(true);
+        expect(items.every(({ heapIndex }) => heapIndex === undefined)).toBe(true);
       }),
     );
   });

@@ -13,7 +13,7 @@ export type ToJsonOptions = Readonly<{
 }>;
 
 type Fields = Readonly<Record<string, unknown>>;
-type Chosen = Readonly<{ kind: string; value: unknown }>;
+type OneofValue = Readonly<{ kind: string; value: unknown }>;
 
 /**
  * A message as JSON, by the standard mapping: 64-bit integers as decimal strings, bytes as base64 with padding, enums by name
@@ -47,16 +47,16 @@ export function fromJson(name: string, json: JsonValue): unknown {
 }
 
 function messageFromJson(name: string, json: JsonValue, path: string, depth: number): object {
-  if (depth > depthMaxDefault) throw refused(path, "nested too deep");
-  if (typeof json !== "object" || json === null || Array.isArray(json)) throw refused(path, "not an object");
+  if (depth > depthMaxDefault) throw jsonError(path, "nested too deep");
+  if (typeof json !== "object" || json === null || Array.isArray(json)) throw jsonError(path, "not an object");
   const fields = fieldsOf(name);
   const message: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(json)) {
     const field = fields.find((one) => one.name === key) ?? fields.find((one) => one.jsonName === key);
-    if (field === undefined) throw refused(`${path}.${key}`, `no such field in ${name}`);
+    if (field === undefined) throw jsonError(`${path}.${key}`, `no such field in ${name}`);
     if (value === null) continue;
     const property = field.oneof === undefined ? field.jsonName : camelCase(field.oneof);
-    if (Object.hasOwn(message, property)) throw refused(`${path}.${key}`, "given twice");
+    if (Object.hasOwn(message, property)) throw jsonError(`${path}.${key}`, "given twice");
     const read = fieldFromJson(field, value, `${path}.${key}`, depth);
     message[property] = field.oneof === undefined ? read : { kind: field.jsonName, value: read };
   }
@@ -65,7 +65,7 @@ function messageFromJson(name: string, json: JsonValue, path: string, depth: num
 
 function fieldFromJson(field: FieldDescriptor, json: JsonValue, path: string, depth: number): unknown {
   if (field.label !== "repeated") return valueFromJson(field, json, path, depth);
-  if (!Array.isArray(json)) throw refused(path, "not a list");
+  if (!Array.isArray(json)) throw jsonError(path, "not a list");
   return json.map((one, index) => valueFromJson(field, one, `${path}[${index}]`, depth));
 }
 
@@ -81,15 +81,15 @@ function valueFromJson(field: FieldDescriptor, json: JsonValue, path: string, de
   if (field.kind === "message") return messageFromJson(field.type, json, path, depth + 1);
   if (field.kind === "enum" && typeof json === "string") {
     const value = enums.get(field.type)?.values.find((one) => one.name === json);
-    if (value === undefined) throw refused(path, `no such value in ${field.type}`);
+    if (value === undefined) throw jsonError(path, `no such value in ${field.type}`);
     return value.number;
   }
   switch (field.kind === "enum" ? "int32" : field.type) {
     case "bool":
-      if (typeof json !== "boolean") throw refused(path, "not a boolean");
+      if (typeof json !== "boolean") throw jsonError(path, "not a boolean");
       return json;
     case "string":
-      if (typeof json !== "string") throw refused(path, "not a string");
+      if (typeof json !== "string") throw jsonError(path, "not a string");
       return json;
     case "bytes":
       return fromBase64(json, path);
@@ -104,12 +104,12 @@ function valueFromJson(field: FieldDescriptor, json: JsonValue, path: string, de
   }
 }
 
-function integer(json: JsonValue, path: string, least: bigint, most: bigint): bigint {
+function integer(json: JsonValue, path: string, min: bigint, max: bigint): bigint {
   const isExact =
     typeof json === "number" ? Number.isSafeInteger(json) : typeof json === "string" && /^-?\d+$/.test(json);
-  if (!isExact) throw refused(path, "not an integer");
+  if (!isExact) throw jsonError(path, "not an integer");
   const value = BigInt(json as number | string);
-  if (value < least || value > most) throw refused(path, "out of range");
+  if (value < min || value > max) throw jsonError(path, "out of range");
   return value;
 }
 
@@ -122,7 +122,7 @@ function fieldsOf(name: string): readonly FieldDescriptor[] {
 
 function fieldOf(field: FieldDescriptor, message: Fields): unknown {
   if (field.oneof === undefined) return message[field.jsonName];
-  const chosen = message[camelCase(field.oneof)] as Chosen | undefined;
+  const chosen = message[camelCase(field.oneof)] as OneofValue | undefined;
   return chosen?.kind === field.jsonName ? chosen.value : undefined;
 }
 
@@ -151,11 +151,11 @@ function toBase64(bytes: Uint8Array): string {
 function fromBase64(json: JsonValue, path: string): Uint8Array {
   // The pattern is narrower than atob, which also takes white space and missing padding.
   if (typeof json !== "string" || json.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(json)) {
-    throw refused(path, "not base64");
+    throw jsonError(path, "not base64");
   }
   return Uint8Array.from(atob(json), (character) => character.charCodeAt(0));
 }
 
-function refused(path: string, reason: string): ProtoError {
+function jsonError(path: string, reason: string): ProtoError {
   return new ProtoError({ code: "proto/json", path, reason });
 }

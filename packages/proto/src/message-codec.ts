@@ -38,13 +38,13 @@ type Parts<T> = Readonly<{
 }>;
 
 /** A chunk that grew beyond this is not kept for the next message. */
-const keptBytesMax = 1_048_576;
+const reusedWriterBytesMax = 1_048_576;
 const poolChunkBytes = 16_384;
 
 // Reusable instances. Each is removed from its variable while in use, so a reentrant call (from a getter of the
 // message) creates its own, and an exception discards the instance.
 let idleWriter: Writer | undefined;
-let idlePool: Writer | undefined;
+let idlePooledWriter: Writer | undefined;
 let idleReader: Reader | undefined;
 
 /** Builds a codec from the generated functions. */
@@ -60,16 +60,16 @@ export function makeCodec<T extends object>(parts: Parts<T>): MessageCodec<T> {
       write(message, writer);
       const bytes = writer.finish();
       writer.reset();
-      if (writer.capacity <= keptBytesMax) idleWriter = writer;
+      if (writer.capacity <= reusedWriterBytesMax) idleWriter = writer;
       return bytes;
     },
     encodePooled(message) {
-      const writer = idlePool ?? new Writer({ chunkBytes: poolChunkBytes });
-      idlePool = undefined;
+      const writer = idlePooledWriter ?? new Writer({ chunkBytes: poolChunkBytes });
+      idlePooledWriter = undefined;
       write(message, writer);
       // A chunk that has grown is not reused, so that a small result never keeps an oversized chunk alive.
       if (writer.capacity !== poolChunkBytes) return writer.finish();
-      idlePool = writer;
+      idlePooledWriter = writer;
       return writer.take();
     },
     decode(bytes, start = 0, end = bytes.length, messagesMax = anyNumberOfMessages, depth = depthMax) {

@@ -200,15 +200,15 @@ export class Writer {
   }
 
   private close(mark: number): number {
-    const room = mark & 7;
-    const at = this.from + (mark - room) / 8;
-    const length = this.pos - at - room;
+    const reservedBytes = mark & 7;
+    const at = this.from + (mark - reservedBytes) / 8;
+    const length = this.pos - at - reservedBytes;
     const size = length < 0x80 ? 1 : length < 0x4000 ? 2 : length < 0x20_0000 ? 3 : length < 0x1000_0000 ? 4 : 5;
-    if (size !== room) {
+    if (size !== reservedBytes) {
       this.reserve(4);
       // The chunk may have moved, and with it where this message begins.
-      const moved = this.from + (mark - room) / 8;
-      this.buffer.copyWithin(moved + size, moved + room, moved + room + length);
+      const moved = this.from + (mark - reservedBytes) / 8;
+      this.buffer.copyWithin(moved + size, moved + reservedBytes, moved + reservedBytes + length);
       this.pos = moved;
     } else {
       this.pos = at;

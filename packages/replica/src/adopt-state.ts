@@ -4,7 +4,7 @@ import type { Context } from "./context.js";
 import type { Driver } from "./driver.js";
 import { ReplicaError } from "./replica-error.js";
 import type { Requests } from "./requests.js";
-import { currentMembers, votersIn } from "./roster.js";
+import { currentMembers, votersIn } from "./member-list.js";
 
 type Parts = Readonly<{ context: Context; driver: Driver; requests: Requests }>;
 type Signal = AbortSignal | undefined;
@@ -16,7 +16,7 @@ type Signal = AbortSignal | undefined;
 export async function adoptState(parts: Parts, name: string, signal: Signal): Promise<void> {
   const { driver } = parts;
   const payload = jsonCodec.encode(await findSource(driver, name, signal));
-  const submission = { payload, isAdoption: true, isRosterChange: false, trace: undefined };
+  const submission = { payload, isAdoption: true, isMembershipChange: false, trace: undefined };
   const adoption = await driver.propose<Adoption | undefined>(submission, signal);
   try {
     while (adoption !== undefined && driver.applier.adoption === adoption) {
@@ -44,10 +44,12 @@ export async function adoptState(parts: Parts, name: string, signal: Signal): Pr
 async function findSource(driver: Driver, name: string, signal: Signal): Promise<AdoptionSource> {
   const members = await driver.read(() => currentMembers(driver.applier.roster), signal);
   if (!members.some((member) => member.name === name)) throw failed(`"${name}" is not a member`);
-  const asked = await Promise.all(members.map(async (one) => ({ ...one, report: await driver.peers.ask(one.name) })));
+  const membersWithReports = await Promise.all(
+    members.map(async (one) => ({ ...one, report: await driver.peers.requestReport(one.name) })),
+  );
   let source: AdoptionSource | undefined;
   let voters = 0;
-  for (const { id, role, report, ...member } of asked) {
+  for (const { id, role, report, ...member } of membersWithReports) {
     if (typeof report === "string" || report.id !== id || report.cluster === undefined) continue;
     if (member.name === name) source = { id, name, epoch: report.epoch };
     if (role === "voter") voters++;

@@ -12,10 +12,10 @@ import { StateSummarizer, type StateSummary } from "./state-summary.js";
  */
 export type AdoptionSource = Readonly<{ id: string; name: string; epoch: number }>;
 
-type End = Readonly<{ kind: "finish"; summary: StateSummary } | { kind: "cancel"; reason: string }>;
-type Step = Readonly<{ kind: "chunk" }> | End;
+type FinalStep = Readonly<{ kind: "finish"; summary: StateSummary } | { kind: "cancel"; reason: string }>;
+type Step = Readonly<{ kind: "chunk" }> | FinalStep;
 /** A step counts only in the adoption that began at `index`, after exactly `position` chunks, so it can be resent. */
-type PlacedStep = Step & Readonly<{ index: number; position: number }>;
+type PositionedStep = Step & Readonly<{ index: number; position: number }>;
 
 const chunkBytes = mebibyte;
 const firstRetryTicks = electionTicks / 2;
@@ -30,7 +30,7 @@ const stallTicksMin = 5 * electionTicks;
 export class Adoption {
   readonly source: AdoptionSource;
   /** Set when the last entry has been applied. */
-  end: End | undefined;
+  end: FinalStep | undefined;
   readonly #context: Context;
   readonly #index: number;
   readonly #propose: (data: Uint8Array) => void;
@@ -58,10 +58,10 @@ export class Adoption {
   }
 
   apply(payload: Uint8Array): void {
-    const headEnd = payload.indexOf(0);
-    const step = jsonCodec.decode(payload.subarray(0, headEnd)) as PlacedStep;
+    const headerEnd = payload.indexOf(0);
+    const step = jsonCodec.decode(payload.subarray(0, headerEnd)) as PositionedStep;
     if (step.index !== this.#index || step.position !== this.#chunks.length) return;
-    if (step.kind === "chunk") this.#chunks.push(payload.subarray(headEnd + 1));
+    if (step.kind === "chunk") this.#chunks.push(payload.subarray(headerEnd + 1));
     else this.end = step;
     this.#idleTicks = 0;
     this.#unconfirmed?.resolve();
@@ -140,14 +140,18 @@ export class Adoption {
     });
   }
 
-  #cancellation(problem: string): End {
+  #cancellation(problem: string): FinalStep {
     return { kind: "cancel", reason: `"${this.source.name}" ${problem}` };
   }
 
   /** The payload is the step as JSON, a zero byte and the chunk. */
   #encode(step: Step, chunk: Uint8Array = new Uint8Array()): Uint8Array {
-    const head = jsonCodec.encode({ ...step, index: this.#index, position: this.#chunks.length } satisfies PlacedStep);
-    const payload = Buffer.concat([head, Uint8Array.of(0), chunk]);
+    const header = jsonCodec.encode({
+      ...step,
+      index: this.#index,
+      position: this.#chunks.length,
+    } satisfies PositionedStep);
+    const payload = Buffer.concat([header, Uint8Array.of(0), chunk]);
     return encodeProposal({
       isAdoption: true,
       proposer: 0,

@@ -6,28 +6,28 @@ import { Adoption, type AdoptionSource } from "./adoption.js";
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
 import { electionTicks, mebibyte } from "./options.js";
-import { agreement, Outcomes } from "./outcomes.js";
-import type { SnapshotTurn } from "./snapshot-turn.js";
-import { nextTurn } from "./ports.js";
+import { digestsAgree, OutcomeHasher } from "./outcomes.js";
+import type { SnapshotMutex } from "./snapshot-mutex.js";
+import { nextIteration } from "./ports.js";
 import { decodeProposal, type Proposal } from "./proposal-codec.js";
 import type { Proposals } from "./proposals.js";
 import { ReplicaError } from "./replica-error.js";
-import { changeRoster, type MemberRecord, type Roster, type RosterChange } from "./roster.js";
+import { changeMemberList, type MemberRecord, type MemberList, type MemberListChange } from "./member-list.js";
 import { restoreSnapshot, takeSnapshot } from "./snapshots.js";
-import type { SnapshotHead, StoredSnapshot } from "./storage.js";
+import type { SnapshotHeader, StoredSnapshot } from "./storage.js";
 
 export type ApplierHost = Readonly<{
-  proposals: Pick<Proposals, "applied" | "covered" | "resend">;
+  proposals: Pick<Proposals, "applied" | "coveredBySnapshot" | "resend">;
   /** Proposes a step of an `Adoption`. The proposal can be lost. */
   propose(data: Uint8Array): void;
   /** Serializes snapshots among the members. Without it, no snapshots are taken. */
-  turn: SnapshotTurn | undefined;
+  turn: SnapshotMutex | undefined;
   /** Entries up to here were committed before this start. */
   replayIndex: number;
   /** @param change absent when a snapshot has replaced the member list. */
-  rosterChanged(change?: MemberChange): void;
+  membersChanged(change?: MemberChange): void;
   /** `applied` has moved, and the machine can be read. */
-  advanced(): void;
+  appliedAdvanced(): void;
   snapshotTaken(snapshot: StoredSnapshot): void;
 }>;
 
@@ -46,8 +46,8 @@ const overdueBytes = 64 * mebibyte;
  * The only caller of the user's state machine. It applies entries, takes snapshots and restores them, one at a time.
  */
 export class Applier {
-  roster: Roster = [];
-  readonly outcomes: Outcomes;
+  roster: MemberList = [];
+  readonly outcomes: OutcomeHasher;
   adoption: Adoption | undefined;
   applied: EntryId = { index: 0 as LogIndex, term: 0 as Term };
   /** The size of the committed entries that wait to be applied. */
@@ -74,7 +74,7 @@ export class Applier {
   constructor(context: Context, host: ApplierHost) {
     this.#context = context;
     this.#host = host;
-    this.outcomes = new Outcomes(context.settings.machine.comparisonMethod);
+    this.outcomes = new OutcomeHasher(context.settings.machine.comparisonMethod);
     this.#id = String(context.storage.id);
   }
 
@@ -137,7 +137,7 @@ export class Applier {
           this.#syncedChange = next;
         } else {
           this.#applySlice();
-          if (this.#queue.length > 0) await nextTurn(ports);
+          if (this.#queue.length > 0) await nextIteration(ports);
         }
       }
     } catch (error) {
@@ -162,13 +162,13 @@ export class Applier {
       if (clock.monotonicMs() >= endMs || this.adoption?.end !== undefined) break;
     }
     this.#queue.splice(0, count);
-    if (!this.isRestoring) this.#host.advanced();
+    if (!this.isRestoring) this.#host.appliedAdvanced();
   }
 
   #checkReplay(index: number): void {
     const { storage, warn } = this.#context;
     if (index !== storage.digest?.index) return;
-    if (agreement(storage.digest, this.outcomes.at(index)) !== false) return;
+    if (digestsAgree(storage.digest, this.outcomes.at(index)) !== false) return;
     const problem = `the commands up to index ${index} had other outcomes before the restart`;
     const causes = "the snapshot lacks a part of the state, or machine.apply has changed or is not deterministic";
     warn(new ReplicaError("replica/restore-differs", `${problem}: ${causes}`));
@@ -195,10 +195,10 @@ export class Applier {
     if (epoch < record.epoch || sequence <= last || previous > last) return;
     record.epoch = epoch;
     record.sequence = sequence;
-    const isOwn = this.#isOwnRun(record);
+    const isOwn = this.#isOwnIncarnation(record);
     if (proposal.isAdoption) this.#beginAdoption(entry, proposal, isOwn);
     else if (entry.kind === "normal") this.#applyCommand(entry, proposal, isOwn);
-    else this.#applyRosterChange(entry, proposal, isOwn);
+    else this.#applyMembershipChange(entry, proposal, isOwn);
   }
 
   #applyCommand({ index }: Entry, { payload, sequence, trace: parent }: Proposal, isOwn: boolean): void {
@@ -228,16 +228,16 @@ export class Applier {
     if (isOwn) this.#host.proposals.applied(sequence, result, error);
   }
 
-  #applyRosterChange({ index }: Entry, { payload, sequence }: Proposal, isOwn: boolean): void {
-    const requested = jsonCodec.decode(payload) as RosterChange;
-    const change = changeRoster(this.roster, requested);
+  #applyMembershipChange({ index }: Entry, { payload, sequence }: Proposal, isOwn: boolean): void {
+    const requested = jsonCodec.decode(payload) as MemberListChange;
+    const change = changeMemberList(this.roster, requested);
     if ("resetsOutcomes" in requested && typeof change !== "string") {
       this.outcomes.reset(index);
       if (requested.keepsDifference !== true) this.outcomes.resolvedAt = index;
     }
-    const refusal = typeof change === "string" ? new ReplicaError("replica/membership-refused", change) : undefined;
-    if (isOwn) this.#host.proposals.applied(sequence, undefined, refusal);
-    if (typeof change !== "string") this.#host.rosterChanged(change);
+    const rejection = typeof change === "string" ? new ReplicaError("replica/membership-refused", change) : undefined;
+    if (isOwn) this.#host.proposals.applied(sequence, undefined, rejection);
+    if (typeof change !== "string") this.#host.membersChanged(change);
   }
 
   #beginAdoption({ index }: Entry, { payload, sequence }: Proposal, isOwn: boolean): void {
@@ -260,7 +260,7 @@ export class Applier {
     await adoption.stop();
     if (adoption.end?.kind !== "finish") return this.#leaveAdoption();
     await this.#saving;
-    const snapshot = { ...this.#head(), summary: adoption.end.summary, file: await adoption.writeFile() };
+    const snapshot = { ...this.#snapshotHeader(), summary: adoption.end.summary, file: await adoption.writeFile() };
     if (this.#toRestore !== undefined || this.#stopping.signal.aborted)
       return this.#context.storage.files.remove(snapshot.file.name);
     this.#isSnapshotRequested = false;
@@ -277,7 +277,7 @@ export class Applier {
    * Whether the record belongs to this member's current incarnation, so that its `sequence` counts this process's
    * proposals.
    */
-  #isOwnRun(record: MemberRecord): boolean {
+  #isOwnIncarnation(record: MemberRecord): boolean {
     const { storage, settings } = this.#context;
     if (record.id !== this.#id) return false;
     if (record.epoch <= storage.epoch) return record.epoch === storage.epoch;
@@ -293,7 +293,7 @@ export class Applier {
     // A newer snapshot may have replaced this one and its file.
     if (this.#toRestore !== undefined || this.#stopping.signal.aborted) return;
     this.roster = structuredClone(snapshot.roster);
-    this.#host.rosterChanged();
+    this.#host.membersChanged();
     this.isRestoring = true;
     await restoreSnapshot(this.#context, snapshot, this.#stopping.signal);
     this.isRestoring = false;
@@ -302,9 +302,9 @@ export class Applier {
     this.outcomes.reset(snapshot.index, snapshot.outcomes);
     this.#checkReplay(snapshot.index);
     this.#bytesSinceSnapshot = 0;
-    const own = this.roster.find((record) => this.#isOwnRun(record));
-    if (own !== undefined) this.#host.proposals.covered(own.sequence);
-    this.#host.advanced();
+    const own = this.roster.find((record) => this.#isOwnIncarnation(record));
+    if (own !== undefined) this.#host.proposals.coveredBySnapshot(own.sequence);
+    this.#host.appliedAdvanced();
   }
 
   #isSnapshotDue(): boolean {
@@ -334,7 +334,7 @@ export class Applier {
     this.#isCapturing = false;
   }
 
-  #head(): SnapshotHead {
+  #snapshotHeader(): SnapshotHeader {
     const { index, term } = this.applied;
     const { cluster } = this.#context.storage.snapshot as StoredSnapshot;
     return { index, term, cluster, roster: structuredClone(this.roster), outcomes: this.outcomes.save() };
@@ -343,20 +343,20 @@ export class Applier {
   async #save(captured: () => void): Promise<void> {
     const { storage, settings, ports, warn } = this.#context;
     const { signal } = this.#stopping;
-    const head = this.#head();
+    const header = this.#snapshotHeader();
     const coveredBytes = this.#bytesSinceSnapshot;
     let snapshot: StoredSnapshot;
     try {
-      snapshot = await takeSnapshot(this.#context, head, { signal, captured });
+      snapshot = await takeSnapshot(this.#context, header, { signal, captured });
     } catch (cause) {
       if (signal.aborted) return;
       this.#snapshotRetryMs = ports.clock.monotonicMs() + snapshotRetryTicks * settings.tickMs;
       warn(new ReplicaError("replica/snapshot-failed", "cannot take a snapshot, so the log keeps growing", { cause }));
       return;
     }
-    this.#isSnapshotRequested = head.index < this.#adoptionIndex;
+    this.#isSnapshotRequested = header.index < this.#adoptionIndex;
     this.#bytesSinceSnapshot -= coveredBytes;
-    const isOutdated = head.index < (storage.snapshot as StoredSnapshot).index;
+    const isOutdated = header.index < (storage.snapshot as StoredSnapshot).index;
     if (signal.aborted || isOutdated) storage.files.remove(snapshot.file.name);
     else this.#host.snapshotTaken(snapshot);
   }

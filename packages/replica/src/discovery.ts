@@ -4,15 +4,15 @@ import type { Driver } from "./driver.js";
 import { electionTicks } from "./options.js";
 import type { PeerReport } from "./peers.js";
 import { ReplicaError } from "./replica-error.js";
-import { currentMembers, type MemberRecord, type Roster, votersIn } from "./roster.js";
+import { currentMembers, type MemberRecord, type MemberList, votersIn } from "./member-list.js";
 import { takeSnapshot } from "./snapshots.js";
 
 type Reports = ReadonlyMap<string, PeerReport>;
 
 /** The polling interval of a member without a leader. A member without data polls at every tick. */
-const surveyTicks = electionTicks / 2;
+const pollTicks = electionTicks / 2;
 /** The polling interval for processes that are in the `members` option but not in this cluster. */
-const outsiderTicks = 3 * electionTicks;
+const unknownPeerPollTicks = 3 * electionTicks;
 
 /**
  * Polls the other processes while this one has no data or no leader. Their reports let it bootstrap the cluster, learn
@@ -25,10 +25,10 @@ export class Discovery {
   readonly #id: string;
   readonly #stopping = new AbortController();
   /** The peers that were already reported as belonging to another cluster. */
-  readonly #foreign = new Set<string>();
+  readonly #reportedForeignPeers = new Set<string>();
   #ticks = 0;
   #problems: string[] = [];
-  #isAsking = false;
+  #isPolling = false;
   #hasWarned = false;
   #creating: Promise<void> | undefined;
 
@@ -55,10 +55,10 @@ export class Discovery {
   tick(): void {
     const { leaderlessTicks, applier } = this.#driver;
     const isMember = this.#context.storage.snapshot !== undefined && !this.#isRemovedIn(applier.roster);
-    if (isMember && leaderlessTicks < surveyTicks) this.#problems = [];
-    else if (!this.#isAsking && (!isMember || leaderlessTicks % surveyTicks === 0)) this.#startSurvey();
-    if (isMember && ++this.#ticks % outsiderTicks === 0) {
-      for (const [name] of this.#driver.peers.outsiders) this.#checkOutsider(name).catch(this.#context.fail);
+    if (isMember && leaderlessTicks < pollTicks) this.#problems = [];
+    else if (!this.#isPolling && (!isMember || leaderlessTicks % pollTicks === 0)) this.#startPoll();
+    if (isMember && ++this.#ticks % unknownPeerPollTicks === 0) {
+      for (const [name] of this.#driver.peers.unknownPeers) this.#checkUnknownPeer(name).catch(this.#context.fail);
     }
   }
 
@@ -67,31 +67,31 @@ export class Discovery {
     await this.#creating?.catch(() => {});
   }
 
-  #startSurvey(): void {
-    this.#isAsking = true;
-    this.#survey()
+  #startPoll(): void {
+    this.#isPolling = true;
+    this.#pollPeers()
       .catch(this.#context.fail)
       .finally(() => {
-        this.#isAsking = false;
+        this.#isPolling = false;
       });
   }
 
-  async #survey(): Promise<void> {
+  async #pollPeers(): Promise<void> {
     const { settings, storage } = this.#context;
     const { peers, applier } = this.#driver;
     const members = currentMembers(applier.roster).map(({ name }) => name);
     const names = members.length > 0 ? members : [...settings.addresses.keys()].sort();
-    const answers = await Promise.all(names.map(async (name) => [name, await peers.ask(name)] as const));
+    const responses = await Promise.all(names.map(async (name) => [name, await peers.requestReport(name)] as const));
     if (this.#stopping.signal.aborted) return;
     const reports = new Map<string, PeerReport>();
     this.#problems = [];
-    for (const [name, answer] of answers) {
-      if (typeof answer === "string") this.#problems.push(answer);
-      else reports.set(name, answer);
+    for (const [name, response] of responses) {
+      if (typeof response === "string") this.#problems.push(response);
+      else reports.set(name, response);
     }
     if (storage.snapshot !== undefined) return this.#checkMembership(reports, storage.snapshot.cluster);
     const withData = [...reports.values()].filter(({ cluster }) => cluster !== undefined);
-    if (withData.length > 0) return this.#explainWait(latestRoster(withData));
+    if (withData.length > 0) return this.#explainWait(latestMemberList(withData));
     for (const [name, { configured }] of reports) {
       if (JSON.stringify(configured) !== JSON.stringify(names)) this.#problems.push(`"${name}" lists other members`);
     }
@@ -108,12 +108,12 @@ export class Discovery {
       const address = this.#context.settings.addresses.get(name) as string;
       return { id, name, address, role: "voter", epoch: 0, sequence: 0 };
     });
-    const head = { index: 1 as LogIndex, term: 1 as Term, cluster: this.#id, roster };
-    this.#driver.createCluster(await takeSnapshot(this.#context, head, { signal: this.#stopping.signal }));
+    const header = { index: 1 as LogIndex, term: 1 as Term, cluster: this.#id, roster };
+    this.#driver.createCluster(await takeSnapshot(this.#context, header, { signal: this.#stopping.signal }));
   }
 
   /** Explains why this process, which has no data, has not been able to join the existing cluster. */
-  #explainWait(roster: Roster): void {
+  #explainWait(roster: MemberList): void {
     const { name, directory } = this.#context.settings;
     const record = currentMembers(roster).find((member) => member.name === name);
     if (this.#isRemovedIn(roster)) this.#problems = [`it was removed; empty ${directory} before it is added again`];
@@ -135,27 +135,27 @@ export class Discovery {
     }
     const informed = [...reports.values()].filter((one) => one.cluster === cluster && this.#isRemovedIn(one.roster));
     if (informed.length === 0) return;
-    const voters = votersIn(latestRoster(informed));
+    const voters = votersIn(latestMemberList(informed));
     const informedVoters = voters.filter(({ id }) => informed.some((report) => report.id === id));
     this.#removed(2 * informedVoters.length > voters.length && !node.isLeader);
   }
 
   /** Members that were first started without each other have created separate clusters, which never merge. */
-  async #checkOutsider(name: string): Promise<void> {
+  async #checkUnknownPeer(name: string): Promise<void> {
     const { settings, storage, warn } = this.#context;
-    const report = await this.#driver.peers.ask(name);
-    if (typeof report === "string" || this.#stopping.signal.aborted || this.#foreign.has(name)) return;
+    const report = await this.#driver.peers.requestReport(name);
+    if (typeof report === "string" || this.#stopping.signal.aborted || this.#reportedForeignPeers.has(name)) return;
     if (report.cluster === undefined || report.cluster === storage.snapshot?.cluster) return;
-    this.#foreign.add(name);
+    this.#reportedForeignPeers.add(name);
     const problem = `"${name}" belongs to another cluster than ${settings.directory}, and shares no commands with it`;
     warn(new ReplicaError("replica/other-cluster", `${problem}; empty one side's directories, and call addMember`));
   }
 
-  #isRemovedIn(roster: Roster): boolean {
+  #isRemovedIn(roster: MemberList): boolean {
     return roster.some(({ id, role }) => id === this.#id && role === "removed");
   }
 }
 
-function latestRoster(reports: readonly PeerReport[]): Roster {
+function latestMemberList(reports: readonly PeerReport[]): MemberList {
   return reports.reduce((latest, report) => (report.applied > latest.applied ? report : latest)).roster;
 }

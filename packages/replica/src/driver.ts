@@ -19,16 +19,16 @@ import { isVoter, membersOf } from "@quorate/raft/internal";
 import { Applier } from "./applier.js";
 import type { Context } from "./context.js";
 import { electionTicks, mebibyte } from "./options.js";
-import { type Difference, resolvedAtOf } from "./outcomes.js";
+import { type Divergence, resolvedAtOf } from "./outcomes.js";
 import { Peers } from "./peers.js";
 import { traceOf } from "./proposal-codec.js";
 import { Proposals, type Submission } from "./proposals.js";
 import { Reads } from "./reads.js";
 import { ReplicaError } from "./replica-error.js";
 import type { Requests } from "./requests.js";
-import { confStateOf, currentMembers, idOf, peerOf } from "./roster.js";
-import { SnapshotTurn } from "./snapshot-turn.js";
-import { decodeSnapshot, type Restart, type StoredSnapshot, toRaftSnapshot } from "./storage.js";
+import { confStateOf, currentMembers, idOf, peerOf } from "./member-list.js";
+import { SnapshotMutex } from "./snapshot-mutex.js";
+import { decodeSnapshot, type RestartState, type StoredSnapshot, toRaftSnapshot } from "./storage.js";
 
 /** A member with this many unapplied committed bytes drops further appends. The leader resends them. */
 const backlogBytesMax = 32 * mebibyte;
@@ -49,7 +49,7 @@ export class Driver {
   readonly #requests: Requests;
   readonly #proposals: Proposals;
   readonly #reads: Reads;
-  readonly #turn: SnapshotTurn;
+  readonly #snapshotMutex: SnapshotMutex;
   readonly #context: Context;
   readonly #changed: () => void;
   readonly #log: MemoryLog;
@@ -61,18 +61,18 @@ export class Driver {
   #role: RoleKind = "follower";
   #term: Term;
   /** For so many ticks this member campaigns without waiting for its election timeout. */
-  #eagerTicks = 0;
+  #fastCampaignTicks = 0;
   #ticks = 0;
   #unfinishedWrites = 0;
   /** Ticks for which writes have been waiting, and none has finished. */
   #stalledTicks = 0;
   /** Attempts to transfer the current leadership. */
-  #handOvers = 0;
+  #transferAttempts = 0;
   #isScheduled = false;
   #isStopped = false;
 
   /** @param changed called when the leader or the member list may have changed. */
-  constructor(context: Context, parts: { restart: Restart; requests: Requests; changed: () => void }) {
+  constructor(context: Context, parts: { restart: RestartState; requests: Requests; changed: () => void }) {
     const { storage, ports } = context;
     const { hardState, entries } = parts.restart;
     const { id, snapshot } = storage;
@@ -98,23 +98,23 @@ export class Driver {
     this.#proposals = new Proposals(parts.requests, storage);
     this.#reads = new Reads(parts.requests, storage.epoch);
     const replayIndex = hardState?.commit ?? 0;
-    this.#turn = new SnapshotTurn(context, {
-      askMembers: () => this.peers.askMembers(),
+    this.#snapshotMutex = new SnapshotMutex(context, {
+      requestMemberReports: () => this.peers.requestMemberReports(),
       granted: () => this.applier.tick(),
     });
     this.applier = new Applier(context, {
-      turn: this.#turn,
+      turn: this.#snapshotMutex,
       proposals: this.#proposals,
       replayIndex,
       propose: (data) => this.#step({ kind: "propose-batch", proposals: [{ data }] }),
-      rosterChanged: (change) => {
+      membersChanged: (change) => {
         if (change)
           this.#step({ kind: "conf-change-applied", change: { version: 1, change, context: new Uint8Array() } });
         this.#proposer = this.applier.roster.findIndex((record) => idOf(record) === id);
         this.peers.connect();
         this.#changed();
       },
-      advanced: () => {
+      appliedAdvanced: () => {
         this.#step({ kind: "applied", index: this.applier.applied.index });
         this.#serveReads();
         this.isReplayed = this.applier.applied.index >= replayIndex;
@@ -134,7 +134,7 @@ export class Driver {
       connectionRefused: (peer) => {
         if (!this.#isLeader(peer)) return;
         this.#step({ kind: "forget-leader" });
-        this.#eagerTicks = electionTicks;
+        this.#fastCampaignTicks = electionTicks;
       },
       roster: () => this.applier.roster,
       state: (digestIndex) => {
@@ -146,14 +146,14 @@ export class Driver {
           digest: outcomes.at(digestIndex),
           epoch: storage.epoch,
           difference: this.difference,
-          turn: this.#turn.request,
+          turn: this.#snapshotMutex.request,
         };
       },
     });
   }
 
   /** A divergence between members that the operator has not resolved yet. */
-  get difference(): Difference | undefined {
+  get difference(): Divergence | undefined {
     return this.isReplayed ? this.applier.outcomes.unresolved(this.#context.storage.difference) : undefined;
   }
 
@@ -193,31 +193,36 @@ export class Driver {
 
   /** Creates the cluster. Its first snapshot is installed as if a leader had sent it. */
   createCluster(snapshot: StoredSnapshot): void {
-    const nobody = 1n as MemberId;
-    this.#install(nobody, (this.node.term + 1) as Term, snapshot);
-    if (this.node.leader === nobody) this.#step({ kind: "forget-leader" });
-    this.#eagerTicks = electionTicks;
+    const placeholderLeader = 1n as MemberId;
+    this.#install(placeholderLeader, (this.node.term + 1) as Term, snapshot);
+    if (this.node.leader === placeholderLeader) this.#step({ kind: "forget-leader" });
+    this.#fastCampaignTicks = electionTicks;
   }
 
   tick(): void {
     this.#step({ kind: "tick" });
     const { node } = this;
     this.leaderlessTicks = node.isLeader ? 0 : this.leaderlessTicks + 1;
-    if (node.leader !== undefined) this.#eagerTicks = 0;
+    if (node.leader !== undefined) this.#fastCampaignTicks = 0;
     // Campaign with probability 1/2, so that members that lost their leader at the same moment do not split the vote.
-    const isEager = this.#eagerTicks-- > 0 && this.#context.ports.random.integer(0, 1) === 1;
-    if ((isEager || node.confState.voters.length === 1) && node.leader === undefined && this.#role !== "candidate") {
+    const campaignsEarly = this.#fastCampaignTicks-- > 0 && this.#context.ports.random.integer(0, 1) === 1;
+    if (
+      (campaignsEarly || node.confState.voters.length === 1) &&
+      node.leader === undefined &&
+      this.#role !== "candidate"
+    ) {
       if (isVoter(node.confState, node.id)) this.#step({ kind: "campaign" });
     }
     if (this.#unfinishedWrites > 0) this.#stalledTicks++;
-    const isUnfit = !isVoter(node.confState, node.id) || this.#stalledTicks >= stallTicks || this.#isBackedUp();
-    if (node.isLeader && isUnfit) this.#handOver();
-    else this.#handOvers = 0;
+    const shouldStepDown =
+      !isVoter(node.confState, node.id) || this.#stalledTicks >= stallTicks || this.#hasApplyBacklog();
+    if (node.isLeader && shouldStepDown) this.#transferLeadership();
+    else this.#transferAttempts = 0;
     // While the applier is paused, a lack of progress does not mean that proposals were lost.
     if (!this.applier.isPaused) this.#proposals.tick();
     this.applier.adoption?.tick(node.isLeader);
     this.#reads.tick();
-    this.#turn.tick();
+    this.#snapshotMutex.tick();
     if (++this.#ticks % digestTicks === 0) this.saveDigest();
     this.applier.tick();
   }
@@ -318,7 +323,7 @@ export class Driver {
       });
       if (persist.snapshot !== undefined) this.applier.install(decodeSnapshot(persist.snapshot));
     }
-    for (const state of ready.readStates) this.#reads.answer(state);
+    for (const state of ready.readStates) this.#reads.handleReadState(state);
     this.applier.push(ready.committed);
     this.#serveReads();
   }
@@ -389,7 +394,7 @@ export class Driver {
   }
 
   /** A leader limits the entries that it has not applied, so a long snapshot would hold up all members. */
-  #isBackedUp(): boolean {
+  #hasApplyBacklog(): boolean {
     return this.applier.isPaused && this.applier.queuedBytes >= backlogBytesMax;
   }
 
@@ -397,17 +402,17 @@ export class Driver {
    * Transfers leadership away from a removed, stalled or paused leader. It tries the other voters one after another,
    * longest log first, because any of them may be down or too busy to campaign.
    */
-  #handOver(): void {
+  #transferLeadership(): void {
     const { transferee, progress } = this.node.status();
     if (transferee !== undefined) return;
     // Only a voter that has stored more than a stalled leader is known to have a working disk.
     const stored = progress.find(({ member }) => member === this.node.id)?.match ?? -1;
     const voters = progress
-      .filter((one) => !one.isLearner && one.member !== this.node.id && (one.match > stored || this.#isBackedUp()))
+      .filter((one) => !one.isLearner && one.member !== this.node.id && (one.match > stored || this.#hasApplyBacklog()))
       .sort((a, b) => b.match - a.match);
-    const next = voters[this.#handOvers % voters.length];
+    const next = voters[this.#transferAttempts % voters.length];
     if (next === undefined) return;
-    this.#handOvers++;
+    this.#transferAttempts++;
     this.#step({ kind: "transfer", to: next.member });
   }
 }

@@ -6,4 +6,4 @@ export type { ReplicaPorts } from "./ports.js";
 export { recoverReplica } from "./recover-replica.js";
 export type { Member, MemberStatus, Replica, ReplicaEvents, ReplicaStatus } from "./replica.js";
 export { type Outcome, ReplicaError, type ReplicaErrorCode, type ReplicaFault } from "./replica-error.js";
-export { peerIdOf } from "./roster.js";
+export { peerIdOf } from "./member-list.js";

@@ -3,7 +3,7 @@ import type { Driver } from "./driver.js";
 import { electionTicks } from "./options.js";
 import { ReplicaError } from "./replica-error.js";
 import type { Request, Requests } from "./requests.js";
-import { idOf, votersIn } from "./roster.js";
+import { idOf, votersIn } from "./member-list.js";
 
 /**
  * The pause between attempts. A failed attempt blocks commands for an election timeout, so they need time to proceed.
@@ -13,7 +13,7 @@ const retryTicks = 3 * electionTicks;
 type Transfer = { readonly request: Request; readonly to: string | undefined; waitTicks: number };
 
 /** Implements `Replica.transferLeadership`. */
-export class Leadership {
+export class LeadershipTransfers {
   readonly #context: Context;
   readonly #driver: Driver;
   readonly #requests: Requests;
@@ -64,7 +64,7 @@ export class Leadership {
     const { commit } = node.status();
     await new Promise<void>((resolve) => ports.clock.after(settings.tickMs, resolve));
     if (!this.#requests.isOpen(request)) return;
-    const report = await peers.ask(name);
+    const report = await peers.requestReport(name);
     if (!this.#requests.isOpen(request) || transfer.waitTicks > 0) return;
     if (typeof report === "string") request.problem = report;
     else if (report.id !== id || report.applied < commit) request.problem = `"${name}" has not caught up`;

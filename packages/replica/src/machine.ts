@@ -57,7 +57,7 @@ export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: C
   check(typeof given?.apply === "function" && typeof given === "object", "machine must be an object with apply");
   check(!isAsyncFunction(given.apply), mustBeSynchronous);
   check(["undefined", "function"].includes(typeof given.comparedValue), "machine.comparedValue must be a function");
-  const machine = "snapshotStream" in given ? given : streamOfOne(given);
+  const machine = "snapshotStream" in given ? given : asStreamingMachine(given);
   check(
     typeof machine.snapshotStream === "function" && typeof machine.restoreStream === "function",
     "machine.snapshotStream and machine.restoreStream must both be functions",
@@ -109,7 +109,9 @@ export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: C
   };
 }
 
-function streamOfOne(machine: ValueMachine<unknown, unknown, unknown>): StreamingMachine<unknown, unknown, unknown> {
+function asStreamingMachine(
+  machine: ValueMachine<unknown, unknown, unknown>,
+): StreamingMachine<unknown, unknown, unknown> {
   check(
     typeof machine.snapshot === "function" && typeof machine.restore === "function",
     "machine must have the functions snapshot and restore, or snapshotStream and restoreStream",

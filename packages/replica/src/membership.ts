@@ -4,7 +4,7 @@ import type { Driver } from "./driver.js";
 import type { PeerReport } from "./peers.js";
 import { ReplicaError } from "./replica-error.js";
 import type { Requests } from "./requests.js";
-import { currentMembers, type MemberRecord, type RosterChange, votersIn } from "./roster.js";
+import { currentMembers, type MemberRecord, type MemberListChange, votersIn } from "./member-list.js";
 
 type Signal = AbortSignal | undefined;
 
@@ -29,17 +29,17 @@ export class Membership {
   async add(name: string, address: string, signal: Signal): Promise<void> {
     const existing = await this.#find(name, signal);
     if (existing !== undefined && existing.address !== address) {
-      throw refused(`"${name}" is already a member at ${existing.address}; remove it first`);
+      throw membershipRejected(`"${name}" is already a member at ${existing.address}; remove it first`);
     }
-    await this.#driver.peers.withCandidate(name, address, async () => {
-      const { id, cluster } = await this.#reach(name, signal);
+    await this.#driver.peers.withJoiningPeer(name, address, async () => {
+      const { id, cluster } = await this.#pollUntilReachable(name, signal);
       if (existing === undefined && cluster !== undefined) {
-        throw refused(
+        throw membershipRejected(
           `"${name}" already has data; start it with an empty directory, and list the others in its members`,
         );
       }
       if (existing !== undefined && existing.id !== id) {
-        throw refused(`"${name}" is already a member with other data; remove it first`);
+        throw membershipRejected(`"${name}" is already a member with other data; remove it first`);
       }
       if (existing?.role === "voter") return;
       if (existing === undefined) await this.#change({ kind: "add", id, name, address }, signal);
@@ -56,16 +56,16 @@ export class Membership {
 
   async remove(name: string, signal: Signal): Promise<void> {
     const record = await this.#find(name, signal);
-    if (record === undefined) throw refused(`"${name}" is not a member`);
+    if (record === undefined) throw membershipRejected(`"${name}" is not a member`);
     const remaining = votersIn(this.#driver.applier.roster).filter(({ id }) => id !== record.id);
     if (record.role === "voter" && remaining.length > 0) {
       const isUp = async ({ name, id }: MemberRecord): Promise<boolean> => {
-        const report = await this.#driver.peers.ask(name);
+        const report = await this.#driver.peers.requestReport(name);
         return typeof report !== "string" && report.id === id;
       };
       const up = (await Promise.all(remaining.map(isUp))).filter(Boolean).length;
       if (2 * up <= remaining.length) {
-        throw refused(`without "${name}", only ${up} of ${remaining.length} voters would be reachable`);
+        throw membershipRejected(`without "${name}", only ${up} of ${remaining.length} voters would be reachable`);
       }
     }
     try {
@@ -83,11 +83,15 @@ export class Membership {
     return this.#driver.read(query, signal);
   }
 
-  async #change(change: RosterChange, signal: Signal): Promise<void> {
-    await this.#driver.propose({ payload: jsonCodec.encode(change), isRosterChange: true, trace: undefined }, signal);
+  async #change(change: MemberListChange, signal: Signal): Promise<void> {
+    await this.#driver.propose(
+      { payload: jsonCodec.encode(change), isMembershipChange: true, trace: undefined },
+      signal,
+    );
     // If this member caught up from a snapshot, it never saw the entry's result, so check the member list.
     const role = this.#driver.applier.roster.find(({ id }) => id === change.id)?.role ?? "removed";
-    if ((role === "removed") !== (change.kind === "remove")) throw refused("another membership change came first");
+    if ((role === "removed") !== (change.kind === "remove"))
+      throw membershipRejected("another membership change came first");
   }
 
   /** Waits until the learner has applied what this member had applied one poll earlier. */
@@ -96,21 +100,22 @@ export class Membership {
     const { clock } = this.#context.ports;
     for (const endMs = clock.monotonicMs() + catchUpMs; clock.monotonicMs() < endMs; ) {
       const target = applier.applied.index;
-      const report = await this.#reach(name, signal);
-      if (report.id !== id) throw refused(`"${name}" has lost its data; remove it, and add it again`);
+      const report = await this.#pollUntilReachable(name, signal);
+      if (report.id !== id) throw membershipRejected(`"${name}" has lost its data; remove it, and add it again`);
       if (report.applied >= target) return;
-      if (!currentMembers(applier.roster).some((record) => record.id === id)) throw refused(`"${name}" was removed`);
+      if (!currentMembers(applier.roster).some((record) => record.id === id))
+        throw membershipRejected(`"${name}" was removed`);
     }
     throw new ReplicaError("replica/timeout", "it has not caught up within an hour");
   }
 
   /** Requests the process's report at every tick, until it responds or the request ends. */
-  #reach(name: string, signal: Signal): Promise<PeerReport> {
+  #pollUntilReachable(name: string, signal: Signal): Promise<PeerReport> {
     const { ports, settings } = this.#context;
     return this.#requests.open(0, signal, (request) => {
       const poll = (): void => {
         const timer = ports.clock.after(settings.tickMs, async () => {
-          const report = await this.#driver.peers.ask(name);
+          const report = await this.#driver.peers.requestReport(name);
           if (typeof report !== "string") return this.#requests.resolve(request, report);
           request.problem = report;
           if (this.#requests.isOpen(request)) poll();
@@ -122,6 +127,6 @@ export class Membership {
   }
 }
 
-function refused(message: string): ReplicaError {
+function membershipRejected(message: string): ReplicaError {
   return new ReplicaError("replica/membership-refused", message);
 }

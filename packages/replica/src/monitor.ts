@@ -1,10 +1,10 @@
-import type { Comparison } from "./comparison.js";
+import type { DivergenceDetector } from "./divergence-detector.js";
 import type { Context } from "./context.js";
 import type { Driver } from "./driver.js";
 import { electionTicks } from "./options.js";
 import { digestsKept } from "./outcomes.js";
 import type { MemberStatus, ReplicaStatus } from "./replica.js";
-import { currentMembers, idOf } from "./roster.js";
+import { currentMembers, idOf } from "./member-list.js";
 
 const pollTicks = electionTicks / 2;
 
@@ -12,7 +12,7 @@ const pollTicks = electionTicks / 2;
 export class Monitor {
   readonly #context: Context;
   readonly #driver: Driver;
-  readonly #comparison: Comparison;
+  readonly #divergenceDetector: DivergenceDetector;
   /** The applied index that each member has last reported, by ID. */
   readonly #applied = new Map<string, number>();
   /** The lag of each member that answered the latest poll, by ID. */
@@ -21,10 +21,10 @@ export class Monitor {
   #ticks = 0;
   #isPolling = false;
 
-  constructor(context: Context, driver: Driver, comparison: Comparison) {
+  constructor(context: Context, driver: Driver, divergenceDetector: DivergenceDetector) {
     this.#context = context;
     this.#driver = driver;
-    this.#comparison = comparison;
+    this.#divergenceDetector = divergenceDetector;
   }
 
   tick(): void {
@@ -46,7 +46,7 @@ export class Monitor {
         appliedIndex,
         matchIndex: progress.find(({ member }) => member === idOf({ id }))?.match,
         lag: this.#lags.get(id) ?? committed - (appliedIndex ?? 0),
-        agrees: isSelf || this.#comparison.agrees(id),
+        agrees: isSelf || this.#divergenceDetector.agrees(id),
       };
     });
     const voterRole = role === "leader" || role === "follower" ? role : "candidate";
@@ -72,11 +72,11 @@ export class Monitor {
     const own = applier.outcomes.at(index);
     this.#appliedAtLastPoll = applier.applied.index;
     this.#isPolling = true;
-    const reports = await peers.askMembers(index);
+    const reports = await peers.requestMemberReports(index);
     this.#isPolling = false;
     const committed = Math.max(commit, ...reports.map(({ applied }) => applied));
     this.#lags = new Map(reports.map(({ id, applied }) => [id, committed - applied]));
     for (const { id, applied } of reports) this.#applied.set(id, applied);
-    if (this.#driver.isReplayed) this.#comparison.compare(own, reports);
+    if (this.#driver.isReplayed) this.#divergenceDetector.compare(own, reports);
   }
 }

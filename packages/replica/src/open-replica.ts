@@ -1,11 +1,11 @@
 import { checkNodeVersion } from "@quorate/common";
-import { type ReplicaOptions, type Settings, settingsOf } from "./options.js";
+import { type ReplicaOptions, type Settings, resolveSettings } from "./options.js";
 import { type ReplicaPorts, withDefaults } from "./ports.js";
 import type { Replica } from "./replica.js";
 import { ReplicaError } from "./replica-error.js";
 import { RunningReplica } from "./running-replica.js";
 import type { Context } from "./context.js";
-import { type Restart, Storage } from "./storage.js";
+import { type RestartState, Storage } from "./storage.js";
 import { listen, lock, SnapshotDisk } from "./system.js";
 import { type Operation, traceCall } from "./tracing.js";
 
@@ -28,7 +28,7 @@ export function openReplica<Command, Result, State>(
 
 type Resources = Readonly<{
   parts: Omit<Context, "warn" | "fail">;
-  restart: Restart;
+  restart: RestartState;
   release(): Promise<void>;
   /** Sets the handler for a failure of the log. */
   onFatal(handler: (error: Error) => void): void;
@@ -42,7 +42,7 @@ export async function withResources<Value>(
   use: (resources: Resources) => Promise<Value>,
 ): Promise<Value> {
   checkNodeVersion("@quorate/replica");
-  const settings = settingsOf(options);
+  const settings = resolveSettings(options);
   const system = withDefaults(ports);
   return traceCall(system.tracer, { operation, member: settings.name }, () => openResources(settings, system, use));
 }

@@ -5,7 +5,7 @@ import { type HostPort, splitHostPort, withCode } from "@quorate/common/internal
 import { type Codec, guardCodec } from "./codec.js";
 import { adaptMachine, type Machine, type RecordMachine } from "./machine.js";
 import { check, ReplicaError } from "./replica-error.js";
-import { peerIdOf } from "./roster.js";
+import { peerIdOf } from "./member-list.js";
 
 export type ReplicaOptions<Command, Result, State> = Readonly<{
   /** Where this member keeps its log and snapshots. It is created if it is missing. */
@@ -56,17 +56,17 @@ export type Settings = Readonly<{
 export const electionTicks = 10;
 export const mebibyte = 1024 * 1024;
 
-const numbers = {
-  electionTimeoutMs: { min: 10, standard: 1000 },
-  requestTimeoutMs: { min: 1, standard: 10_000 },
-  snapshotAfterBytes: { min: 1, standard: 8 * mebibyte },
-  pendingBytesMax: { min: 1024, standard: 64 * mebibyte },
+const numericOptions = {
+  electionTimeoutMs: { min: 10, defaultValue: 1000 },
+  requestTimeoutMs: { min: 1, defaultValue: 10_000 },
+  snapshotAfterBytes: { min: 1, defaultValue: 8 * mebibyte },
+  pendingBytesMax: { min: 1024, defaultValue: 64 * mebibyte },
 };
 const optionNames = ["directory", "name", "members", "machine", "codec", "snapshotCodec", "listen", "tls"];
 
 /** @throws ReplicaError "replica/invalid-argument". */
-export function settingsOf(options: ReplicaOptions<unknown, unknown, unknown>): Settings {
-  checkKeys("options", options, [...optionNames, ...Object.keys(numbers)]);
+export function resolveSettings(options: ReplicaOptions<unknown, unknown, unknown>): Settings {
+  checkKeys("options", options, [...optionNames, ...Object.keys(numericOptions)]);
   const { directory, name, members } = options;
   check(typeof directory === "string" && directory !== "", "directory must be a path");
   checkName(name);
@@ -80,9 +80,9 @@ export function settingsOf(options: ReplicaOptions<unknown, unknown, unknown>): 
   check(addresses.has(name), `members must include this member, "${name}"`);
   check(new Set(addresses.values()).size === addresses.size, "two members have the same address");
   check(new Set([...addresses.keys()].map(peerIdOf)).size === addresses.size, "two names have the same hash");
-  const number = (key: keyof typeof numbers): number => {
-    const { min, standard } = numbers[key];
-    const value = options[key] ?? standard;
+  const number = (key: keyof typeof numericOptions): number => {
+    const { min, defaultValue } = numericOptions[key];
+    const value = options[key] ?? defaultValue;
     check(Number.isSafeInteger(value) && value >= min, `${key} must be an integer of at least ${min}`);
     return value;
   };

@@ -26,7 +26,7 @@ export type SavedOutcomes = Hashes & Readonly<{ debt: number; resolvedAt?: numbe
 export type RecordedDigest = OutcomeDigest & Readonly<{ isDiverged?: boolean }>;
 
 /** A divergence that was detected at `index`. All members store and propagate it until a later entry resolves it. */
-export type Difference = Readonly<{ index: number; description: string }>;
+export type Divergence = Readonly<{ index: number; description: string }>;
 
 /** The digest is known for this many of the latest entries. */
 export const digestsKept = 65_536;
@@ -35,10 +35,10 @@ const partsMax = 100;
 /**
  * Limits the cost of listing the properties of very large results: `perCommand` on average, with a burst of `debtMax`.
  */
-const listing = { perCommand: 10, debtMax: 100_000 };
+const listingBudget = { perCommand: 10, debtMax: 100_000 };
 
 /** The running hash of what `apply` has returned, and of where it has thrown. */
-export class Outcomes {
+export class OutcomeHasher {
   /** The index of the latest `adoptState` or `resetComparison`. */
   resolvedAt = 0;
   readonly #ownMethod: number;
@@ -78,13 +78,13 @@ export class Outcomes {
     return { ...hashes, debt: this.#debt, resolvedAt: this.resolvedAt, isDiverged: false };
   }
 
-  unresolved(difference: Difference | undefined): Difference | undefined {
+  unresolved(difference: Divergence | undefined): Divergence | undefined {
     return difference !== undefined && difference.index >= this.resolvedAt ? difference : undefined;
   }
 
   returned(result: unknown): void {
-    this.#debt = Math.max(0, this.#debt - listing.perCommand);
-    if (typeof result === "object" && result !== null && this.#debt > listing.debtMax) {
+    this.#debt = Math.max(0, this.#debt - listingBudget.perCommand);
+    if (typeof result === "object" && result !== null && this.#debt > listingBudget.debtMax) {
       this.#hash = mix(this.#hash, 1);
       return;
     }
@@ -125,7 +125,7 @@ export function resolvedAtOf(saved: SavedOutcomes | undefined): number {
 }
 
 /** Whether two digests for the same index agree. Undefined if they cannot be compared. */
-export function agreement(one: OutcomeDigest, other: OutcomeDigest | undefined): boolean | undefined {
+export function digestsAgree(one: OutcomeDigest, other: OutcomeDigest | undefined): boolean | undefined {
   if (one.since !== other?.since) return undefined;
   if (areKnownToDiffer(one.throws, other.throws)) return false;
   if (one.method === null || other.method === null || areKnownToDiffer(one.method, other.method)) return undefined;

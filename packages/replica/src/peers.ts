@@ -5,9 +5,9 @@ import { MessageEncoder } from "@quorate/raft/internal";
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
 import { electionTicks } from "./options.js";
-import type { Difference, OutcomeDigest } from "./outcomes.js";
+import type { Divergence, OutcomeDigest } from "./outcomes.js";
 import { messageOf, ReplicaError } from "./replica-error.js";
-import { currentMembers, peerIdOf, peerOf, type Roster } from "./roster.js";
+import { currentMembers, peerIdOf, peerOf, type MemberList } from "./member-list.js";
 import type { SnapshotReader, SnapshotWriter } from "./snapshot-files.js";
 import { decodeSnapshot, type StoredSnapshot } from "./storage.js";
 
@@ -15,7 +15,7 @@ import { decodeSnapshot, type StoredSnapshot } from "./storage.js";
  * A pending request for the `SnapshotTurn`. The member with the lowest `last` snapshot index goes first. `isClaimed` is
  * its intent flag.
  */
-export type TurnRequest = Readonly<{ last: number; isClaimed: boolean }>;
+export type SnapshotMutexRequest = Readonly<{ last: number; isClaimed: boolean }>;
 
 /**
  * The status that a process returns to any peer, member or not. It is sent as JSON, so the property names are fixed.
@@ -28,16 +28,16 @@ export type PeerReport = Readonly<{
   configured: readonly string[];
   applied: number;
   /** The member list. */
-  roster: Roster;
+  roster: MemberList;
   /** The end of its log. */
   last: EntryId;
   /** Its outcome digest at the requested index, if it has one. */
   digest?: OutcomeDigest | undefined;
   /** Present while it waits to take a snapshot, or takes one. */
-  turn?: TurnRequest | undefined;
+  turn?: SnapshotMutexRequest | undefined;
   /** Identifies its incarnation. */
   epoch: number;
-  difference?: Difference | undefined;
+  difference?: Divergence | undefined;
   isRecovering?: boolean;
 }>;
 
@@ -49,7 +49,7 @@ export type PeerHost = Readonly<{
   snapshot(from: MemberId, term: Term, snapshot: StoredSnapshot): void;
   linkLost(peer: MemberId): void;
   connectionRefused(peer: MemberId): void;
-  roster(): Roster;
+  roster(): MemberList;
   state(digestIndex: number): Omit<PeerReport, "id" | "cluster" | "configured">;
 }>;
 
@@ -57,9 +57,9 @@ export type PeerHost = Readonly<{
 export type SnapshotResult = "delivered" | "failed" | "unreadable";
 
 /** A frame begins with the IDs of the cluster (0 while the sender has none), the sender and the receiver. */
-const headBytes = 24;
+const headerBytes = 24;
 /** A report request contains the index of the wanted digest. */
-const questionBytes = 6;
+const reportRequestBytes = 6;
 
 /**
  * Sends and receives Raft messages and snapshots. The network addresses a process by its name, whereas frames carry
@@ -70,29 +70,29 @@ export class Peers {
   readonly #host: PeerHost;
   readonly #encoder = new MessageEncoder();
   /** Addresses of processes that `addMember` is talking to. */
-  readonly #candidates = new Map<string, string>();
+  readonly #joiningPeers = new Map<string, string>();
 
   constructor(context: Context, host: PeerHost) {
     this.#context = context;
     this.#host = host;
     context.ports.network.receive({
-      message: (_, frame) => {
-        const envelope = this.#decode(frame);
+      message: (_, payload) => {
+        const envelope = this.#decode(payload);
         if (envelope !== undefined && envelope.message.kind !== "snapshot")
           host.message(envelope.from, envelope.message);
       },
       snapshot: (_, header) => this.#receiveSnapshot(header),
       linkLost: host.linkLost,
       connectionRefused: host.connectionRefused,
-      answer: async (_, question) => {
-        const digestIndex = Buffer.from(question).readUIntBE(0, questionBytes);
+      answer: async (_, request) => {
+        const digestIndex = Buffer.from(request).readUIntBE(0, reportRequestBytes);
         return jsonCodec.encode(this.#report(digestIndex));
       },
     });
   }
 
   /** The entries of the `members` option whose names this member has never seen in its cluster. */
-  get outsiders(): (readonly [name: string, address: string])[] {
+  get unknownPeers(): (readonly [name: string, address: string])[] {
     const roster = this.#host.roster();
     return [...this.#context.settings.addresses].filter(([name]) => !roster.some((record) => record.name === name));
   }
@@ -102,7 +102,7 @@ export class Peers {
     const { settings, ports } = this.#context;
     const members = currentMembers(this.#host.roster()).map(({ name, address }) => [name, address] as const);
     const peers: PeerAddress[] = [];
-    for (const [name, address] of new Map([...this.outsiders, ...this.#candidates, ...members])) {
+    for (const [name, address] of new Map([...this.unknownPeers, ...this.#joiningPeers, ...members])) {
       if (name === settings.name) continue;
       // A member that has moved is found at its configured address.
       const addresses = new Set([address, settings.addresses.get(name) ?? address]);
@@ -113,40 +113,41 @@ export class Peers {
   }
 
   /** Keeps a link to a process that is not a member yet, for as long as `work` takes. */
-  async withCandidate(name: string, address: string, work: () => Promise<void>): Promise<void> {
-    if (this.#candidates.has(name)) throw new ReplicaError("replica/membership-refused", `"${name}" is being added`);
-    this.#candidates.set(name, address);
+  async withJoiningPeer(name: string, address: string, work: () => Promise<void>): Promise<void> {
+    if (this.#joiningPeers.has(name)) throw new ReplicaError("replica/membership-refused", `"${name}" is being added`);
+    this.#joiningPeers.set(name, address);
     try {
       this.connect();
       await work();
     } finally {
-      this.#candidates.delete(name);
+      this.#joiningPeers.delete(name);
       this.connect();
     }
   }
 
   /** Requests a process's status report. @returns the report, or a message that says why there is none. */
-  async ask(name: string, digestIndex = 0): Promise<PeerReport | string> {
+  async requestReport(name: string, digestIndex = 0): Promise<PeerReport | string> {
     const { settings, ports } = this.#context;
     if (name === settings.name) return this.#report(digestIndex);
-    const question = Buffer.alloc(questionBytes);
-    question.writeUIntBE(digestIndex, 0, questionBytes);
+    const request = Buffer.alloc(reportRequestBytes);
+    request.writeUIntBE(digestIndex, 0, reportRequestBytes);
     const timeoutMs = electionTicks * settings.tickMs;
     try {
-      return jsonCodec.decode(await ports.network.ask(peerIdOf(name), question, { timeoutMs })) as PeerReport;
+      return jsonCodec.decode(await ports.network.ask(peerIdOf(name), request, { timeoutMs })) as PeerReport;
     } catch (error) {
-      const fault = error instanceof PeerError ? error.fault : undefined;
-      const reason = fault === undefined ? messageOf(error) : "reason" in fault ? fault.reason : "no answer";
+      const errorDetail = error instanceof PeerError ? error.fault : undefined;
+      const reason =
+        errorDetail === undefined ? messageOf(error) : "reason" in errorDetail ? errorDetail.reason : "no answer";
       return `cannot reach "${name}" (${reason})`;
     }
   }
 
   /** @returns the reports of the other members that answer and have this cluster's data. */
-  async askMembers(digestIndex = 0): Promise<readonly MemberReport[]> {
+  async requestMemberReports(digestIndex = 0): Promise<readonly MemberReport[]> {
     const { settings, storage } = this.#context;
     const others = currentMembers(this.#host.roster()).filter(({ name }) => name !== settings.name);
     const reports = others.map(async ({ id, name }) => {
-      const report = await this.ask(name, digestIndex);
+      const report = await this.requestReport(name, digestIndex);
       const isMember = typeof report !== "string" && report.id === id && report.cluster === storage.snapshot?.cluster;
       return isMember ? [{ ...report, name }] : [];
     });
@@ -223,11 +224,11 @@ export class Peers {
   }
 
   #encode({ from, to, message }: Envelope): Uint8Array[] {
-    const head = Buffer.allocUnsafe(headBytes);
-    head.writeBigUInt64BE(this.#cluster(), 0);
-    head.writeBigUInt64BE(from, 8);
-    head.writeBigUInt64BE(to, 16);
-    return [head, ...this.#encoder.encodeParts(message)];
+    const header = Buffer.allocUnsafe(headerBytes);
+    header.writeBigUInt64BE(this.#cluster(), 0);
+    header.writeBigUInt64BE(from, 8);
+    header.writeBigUInt64BE(to, 16);
+    return [header, ...this.#encoder.encodeParts(message)];
   }
 
   /** @returns undefined when the frame is malformed, or is for another member or cluster. */
@@ -238,7 +239,7 @@ export class Peers {
       const [theirs, ours] = [bytes.readBigUInt64BE(0), this.#cluster()];
       if (theirs !== ours && theirs !== 0n && ours !== 0n) return undefined;
       if (bytes.readBigUInt64BE(16) !== this.#context.storage.id) return undefined;
-      return { from: bytes.readBigUInt64BE(8) as MemberId, message: decodeMessage(bytes.subarray(headBytes)) };
+      return { from: bytes.readBigUInt64BE(8) as MemberId, message: decodeMessage(bytes.subarray(headerBytes)) };
     } catch {
       return undefined;
     }

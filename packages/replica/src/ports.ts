@@ -55,6 +55,6 @@ export function withDefaults(ports: Partial<ReplicaPorts>): ReplicaPorts {
   };
 }
 
-export function nextTurn(ports: Pick<Ports, "turn">): Promise<void> {
+export function nextIteration(ports: Pick<Ports, "turn">): Promise<void> {
   return new Promise((resolve) => ports.turn(resolve));
 }

@@ -18,24 +18,24 @@ export type Proposal = Readonly<{
   payload: Uint8Array;
 }>;
 
-const headBytes = 23;
-const spanIdAt = headBytes + 16;
-const tracedHeadBytes = spanIdAt + 8;
-const isTraced = 1;
+const headerBytes = 23;
+const spanIdAt = headerBytes + 16;
+const tracedHeaderBytes = spanIdAt + 8;
+const tracedFlag = 1;
 /** Set in the proposer field, so that older versions stop at an adoption entry instead of applying it as a command. */
 const adoptionBit = 2 ** 31;
 
 export function encodeProposal(proposal: Proposal): Uint8Array {
   const { isAdoption, proposer, epoch, sequence, previous, trace, payload } = proposal;
-  const payloadAt = trace === undefined ? headBytes : tracedHeadBytes;
+  const payloadAt = trace === undefined ? headerBytes : tracedHeaderBytes;
   const bytes = Buffer.allocUnsafe(payloadAt + payload.length);
-  bytes[0] = trace === undefined ? 0 : isTraced;
+  bytes[0] = trace === undefined ? 0 : tracedFlag;
   bytes.writeUInt32BE(isAdoption ? proposer + adoptionBit : proposer, 1);
   bytes.writeUIntBE(epoch, 5, 6);
   bytes.writeUIntBE(sequence, 11, 6);
   bytes.writeUIntBE(previous, 17, 6);
   if (trace !== undefined)
-    bytes.fill(0, headBytes, payloadAt).write(trace.traceId + trace.spanId, headBytes, 24, "hex");
+    bytes.fill(0, headerBytes, payloadAt).write(trace.traceId + trace.spanId, headerBytes, 24, "hex");
   bytes.set(payload, payloadAt);
   return bytes;
 }
@@ -43,10 +43,10 @@ export function encodeProposal(proposal: Proposal): Uint8Array {
 export function decodeProposal(data: Uint8Array): Proposal {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.length);
   const trace =
-    bytes[0] === isTraced
+    bytes[0] === tracedFlag
       ? {
-          traceId: bytes.toString("hex", headBytes, spanIdAt),
-          spanId: bytes.toString("hex", spanIdAt, tracedHeadBytes),
+          traceId: bytes.toString("hex", headerBytes, spanIdAt),
+          spanId: bytes.toString("hex", spanIdAt, tracedHeaderBytes),
           traceFlags: TraceFlags.SAMPLED,
           isRemote: true,
         }
@@ -58,11 +58,11 @@ export function decodeProposal(data: Uint8Array): Proposal {
     sequence: bytes.readUIntBE(11, 6),
     previous: bytes.readUIntBE(17, 6),
     trace,
-    payload: bytes.subarray(trace === undefined ? headBytes : tracedHeadBytes),
+    payload: bytes.subarray(trace === undefined ? headerBytes : tracedHeaderBytes),
   };
 }
 
 /** The span of a sampled command. */
 export function traceOf({ kind, data }: ProposedEntry): SpanContext | undefined {
-  return kind === "normal" && data[0] === isTraced ? decodeProposal(data).trace : undefined;
+  return kind === "normal" && data[0] === tracedFlag ? decodeProposal(data).trace : undefined;
 }

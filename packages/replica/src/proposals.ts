@@ -8,7 +8,7 @@ import type { Request, Requests } from "./requests.js";
 /** A command, membership change or adoption that the user wants to commit. */
 export type Submission = Readonly<{
   payload: Uint8Array;
-  isRosterChange: boolean;
+  isMembershipChange: boolean;
   isAdoption?: boolean | undefined;
   trace: SpanContext | undefined;
 }>;
@@ -26,7 +26,7 @@ const lastRetryTicks = 4 * electionTicks;
  */
 export class Proposals {
   readonly #requests: Requests;
-  readonly #author: Readonly<{ id: MemberId; epoch: number }>;
+  readonly #proposer: Readonly<{ id: MemberId; epoch: number }>;
   readonly #pending = new Map<number, Pending>();
   #unsent = new Set<Pending>();
   #lastSequence = 0;
@@ -35,13 +35,13 @@ export class Proposals {
   #idleTicks = 0;
   #retryTicks = firstRetryTicks;
 
-  constructor(requests: Requests, author: Readonly<{ id: MemberId; epoch: number }>) {
+  constructor(requests: Requests, proposer: Readonly<{ id: MemberId; epoch: number }>) {
     this.#requests = requests;
-    this.#author = author;
+    this.#proposer = proposer;
   }
 
-  add(request: Request, { payload, isRosterChange, isAdoption, trace }: Submission): void {
-    const pending = { payload, isRosterChange, isAdoption, trace, request, sequence: ++this.#lastSequence };
+  add(request: Request, { payload, isMembershipChange, isAdoption, trace }: Submission): void {
+    const pending = { payload, isMembershipChange, isAdoption, trace, request, sequence: ++this.#lastSequence };
     this.#pending.set(pending.sequence, pending);
     this.#unsent.add(pending);
     request.onEnd = () => {
@@ -53,7 +53,7 @@ export class Proposals {
 
   /** Passes unsent proposals to Raft. @param proposer this member's position in the member list. */
   send(proposer: number, step: (input: RaftInput) => void): void {
-    const { id, epoch } = this.#author;
+    const { id, epoch } = this.#proposer;
     let proposals: { data: Uint8Array }[] = [];
     for (const pending of this.#unsent) {
       if (this.#sentBytes >= windowBytes) break;
@@ -63,7 +63,7 @@ export class Proposals {
       this.#lastSent = sequence;
       this.#sentBytes += request.bytes;
       request.isSent = true;
-      if (!pending.isRosterChange) {
+      if (!pending.isMembershipChange) {
         proposals.push({ data });
         continue;
       }
@@ -106,12 +106,12 @@ export class Proposals {
   /**
    * Completes the proposals up to `last`, which a restored snapshot includes. They apply in order, so none was skipped.
    */
-  covered(last: number): void {
-    for (const { sequence, request, isRosterChange, isAdoption } of this.#pending.values()) {
+  coveredBySnapshot(last: number): void {
+    for (const { sequence, request, isMembershipChange, isAdoption } of this.#pending.values()) {
       if (sequence > last) return;
       const message = "the command was applied, but this member caught up from a snapshot and never saw its result";
       // The caller of a membership change finds its result in the member list.
-      if (isRosterChange || isAdoption) this.#requests.resolve(request, undefined);
+      if (isMembershipChange || isAdoption) this.#requests.resolve(request, undefined);
       else this.#requests.reject(request, new ReplicaError("replica/result-lost", message, { outcome: "applied" }));
     }
   }

@@ -19,9 +19,9 @@ const retryTicks = 3;
 export class Reads {
   readonly #requests: Requests;
   readonly #epoch: number;
-  readonly #unanswered = new Set<Read>();
+  readonly #awaitingIndex = new Set<Read>();
   /** These have an index, and wait until it is applied. */
-  readonly #answered = new Set<Read>();
+  readonly #awaitingApply = new Set<Read>();
   #round = 0;
   #idleTicks = 0;
   #isRoundDue = false;
@@ -33,19 +33,20 @@ export class Reads {
 
   add(request: Request, query: () => unknown, trace: SpanContext | undefined): void {
     const read: Read = { request, query, trace, round: this.#round + 1, index: undefined };
-    this.#unanswered.add(read);
+    this.#awaitingIndex.add(read);
     this.#isRoundDue = true;
-    request.onEnd = () => this.#unanswered.delete(read) || this.#answered.delete(read);
+    request.onEnd = () => this.#awaitingIndex.delete(read) || this.#awaitingApply.delete(read);
   }
 
   /** The next ReadIndex request, if one is due, with the spans of the reads that are new in it. */
   takeRound(): { context: Uint8Array; traces: readonly SpanContext[] } | undefined {
-    if (!this.#isRoundDue || this.#unanswered.size === 0) return undefined;
+    if (!this.#isRoundDue || this.#awaitingIndex.size === 0) return undefined;
     this.#isRoundDue = false;
     this.#idleTicks = 0;
     const round = ++this.#round;
     const traces: SpanContext[] = [];
-    for (const read of this.#unanswered) if (read.trace !== undefined && read.round === round) traces.push(read.trace);
+    for (const read of this.#awaitingIndex)
+      if (read.trace !== undefined && read.round === round) traces.push(read.trace);
     // The epoch keeps a late response to an earlier incarnation from being accepted.
     return { context: Buffer.from(`${this.#epoch} ${round}`), traces };
   }
@@ -58,20 +59,20 @@ export class Reads {
     if (++this.#idleTicks >= retryTicks) this.retry();
   }
 
-  answer({ context, index }: ReadState): void {
+  handleReadState({ context, index }: ReadState): void {
     const [epoch, round = 0] = Buffer.from(context).toString().split(" ").map(Number);
     if (epoch !== this.#epoch) return;
-    for (const read of this.#unanswered) {
+    for (const read of this.#awaitingIndex) {
       if (read.round > round) return;
       read.index = index;
-      this.#unanswered.delete(read);
-      this.#answered.add(read);
+      this.#awaitingIndex.delete(read);
+      this.#awaitingApply.add(read);
     }
   }
 
   /** Runs the reads that the state as of `applied` satisfies. */
   serve(applied: LogIndex): void {
-    for (const { request, query, index } of this.#answered) {
+    for (const { request, query, index } of this.#awaitingApply) {
       if ((index as LogIndex) > applied) return;
       try {
         this.#requests.resolve(request, query());

@@ -7,9 +7,9 @@ import { electionTicks, type ReplicaOptions } from "./options.js";
 import { type MemberReport, Peers } from "./peers.js";
 import type { ReplicaPorts } from "./ports.js";
 import { check, ReplicaError } from "./replica-error.js";
-import { currentMembers, drawMemberId, type Roster, votersIn } from "./roster.js";
+import { currentMembers, randomMemberId, type MemberList, votersIn } from "./member-list.js";
 import { takeSnapshot } from "./snapshots.js";
-import { type Restart, toRaftSnapshot } from "./storage.js";
+import { type RestartState, toRaftSnapshot } from "./storage.js";
 
 const ignore = (): void => {};
 /** A recovery skips this many indexes, which is more than the lost members can plausibly have used. */
@@ -35,7 +35,7 @@ export function recoverReplica<Command, Result, State>(
   });
 }
 
-async function recover(context: Context, { hardState, entries }: Restart): Promise<void> {
+async function recover(context: Context, { hardState, entries }: RestartState): Promise<void> {
   const { settings, storage, ports } = context;
   const { name, directory, addresses } = settings;
   check(storage.snapshot !== undefined, `${directory} has no data to recover`);
@@ -43,13 +43,13 @@ async function recover(context: Context, { hardState, entries }: Restart): Promi
   const last = { index: end.index, term: end.term };
   const replayed = Promise.withResolvers<void>();
   const applier: Applier = new Applier(context, {
-    proposals: { applied: ignore, covered: ignore, resend: ignore },
+    proposals: { applied: ignore, coveredBySnapshot: ignore, resend: ignore },
     propose: ignore,
     turn: undefined,
     replayIndex: last.index,
-    rosterChanged: ignore,
+    membersChanged: ignore,
     snapshotTaken: ignore,
-    advanced: () => applier.applied.index === last.index && replayed.resolve(),
+    appliedAdvanced: () => applier.applied.index === last.index && replayed.resolve(),
   });
   applier.install(storage.snapshot);
   // Entries beyond the commit index count too: the leader may have acknowledged them.
@@ -61,16 +61,18 @@ async function recover(context: Context, { hardState, entries }: Restart): Promi
   const index = (last.index + indexGap) as LogIndex;
   const term = (Math.max(last.term, hardState?.term ?? 0) + 1) as Term;
   const address = addresses.get(name) as string;
-  const roster: Roster = [{ id: String(storage.id), name, address, role: "voter", epoch: storage.epoch, sequence: 0 }];
+  const roster: MemberList = [
+    { id: String(storage.id), name, address, role: "voter", epoch: storage.epoch, sequence: 0 },
+  ];
   // With a new cluster ID, former members that come back cannot exchange entries or votes with this one.
-  const head = {
+  const header = {
     index,
     term,
-    cluster: String(drawMemberId(name, ports.random)),
+    cluster: String(randomMemberId(name, ports.random)),
     roster,
     outcomes: applier.outcomes.save(),
   };
-  const snapshot = toRaftSnapshot(await takeSnapshot(context, head, { signal: new AbortController().signal }));
+  const snapshot = toRaftSnapshot(await takeSnapshot(context, header, { signal: new AbortController().signal }));
   const request = { snapshot, entries: [], hardState: { term, vote: undefined, commit: index }, mustSync: true };
   await new Promise<void>((resolve) => storage.persist(request, [], resolve));
   ports.logger.warn(
@@ -80,7 +82,7 @@ async function recover(context: Context, { hardState, entries }: Restart): Promi
 }
 
 /** Rejects a recovery that would split a working cluster, or lose commands that another member has. */
-async function checkSurvivors(context: Context, roster: Roster, last: EntryId): Promise<void> {
+async function checkSurvivors(context: Context, roster: MemberList, last: EntryId): Promise<void> {
   const { settings, storage, ports } = context;
   const peers = new Peers(context, {
     message: ignore,
@@ -101,24 +103,24 @@ async function checkSurvivors(context: Context, roster: Roster, last: EntryId): 
   const names = new Set([...currentMembers(roster).map(({ name }) => name), ...settings.addresses.keys()]);
   names.delete(settings.name);
   const reports = new Map<string, MemberReport>();
-  const ask = async (name: string): Promise<void> => {
-    const report = await peers.ask(name);
+  const requestReport = async (name: string): Promise<void> => {
+    const report = await peers.requestReport(name);
     if (typeof report !== "string") reports.set(name, { ...report, name });
   };
   // Poll throughout the wait, because a survivor is unreachable between its own recovery and its start.
-  const questions: Promise<void>[] = [];
+  const requests: Promise<void>[] = [];
   for (let tick = 0; tick < electionTicks; tick++) {
     await new Promise<void>((resolve) => ports.clock.after(settings.tickMs, resolve));
-    questions.push(...[...names].map(ask));
+    requests.push(...[...names].map(requestReport));
   }
-  await Promise.all(questions);
-  const problem = findObjection(context, { roster, last }, [...reports.values()]);
+  await Promise.all(requests);
+  const problem = findRejectionReason(context, { roster, last }, [...reports.values()]);
   if (problem !== undefined) throw new ReplicaError("replica/membership-refused", problem);
 }
 
-function findObjection(
+function findRejectionReason(
   { settings, storage }: Context,
-  { roster, last }: { roster: Roster; last: EntryId },
+  { roster, last }: { roster: MemberList; last: EntryId },
   reports: readonly MemberReport[],
 ): string | undefined {
   const ownId = String(storage.id);
@@ -136,8 +138,8 @@ function findObjection(
   if (survivors.length > 0 && 2 * alive.length > voters.length)
     return `${alive.length} of ${voters.length} voters have their data, so the cluster needs no recovery`;
   for (const { name, isRecovering, last: theirs } of survivors) {
-    const lead = theirs.term - last.term || theirs.index - last.index;
-    if (lead > 0) return `"${name}" has a newer log; recover that member instead`;
+    const logDifference = theirs.term - last.term || theirs.index - last.index;
+    if (logDifference > 0) return `"${name}" has a newer log; recover that member instead`;
     if (isRecovering) return `"${name}" is being recovered too; recover only one member`;
   }
   return undefined;

@@ -30,7 +30,7 @@ export class Requests {
   /** One listener for each signal, however many requests share it. */
   readonly #bySignal = new Map<AbortSignal, Set<Request>>();
   #bytes = 0;
-  #refusal: ReplicaError | undefined;
+  #stopReason: ReplicaError | undefined;
 
   constructor(settings: Settings, clock: Clock) {
     this.#settings = settings;
@@ -46,7 +46,7 @@ export class Requests {
     return new Promise<unknown>((resolve, reject) => {
       const { pendingBytesMax, requestTimeoutMs } = this.#settings;
       const bytes = payloadBytes + overheadBytes;
-      if (this.#refusal !== undefined) throw new ReplicaError(this.#refusal.code, this.#refusal.message);
+      if (this.#stopReason !== undefined) throw new ReplicaError(this.#stopReason.code, this.#stopReason.message);
       if (signal?.aborted) throw new ReplicaError("replica/aborted", aborted, { cause: signal.reason });
       if (this.#bytes > 0 && this.#bytes + bytes > pendingBytesMax) {
         const message = `${this.#open.size} unfinished requests leave no room within pendingBytesMax (${pendingBytesMax})`;
@@ -85,7 +85,7 @@ export class Requests {
 
   /** Ends all requests and refuses further ones. The first reason stays. */
   stop(reason: ReplicaError): void {
-    this.#refusal ??= reason;
+    this.#stopReason ??= reason;
     for (const request of this.#open) this.#abandon(request, reason.code, reason.message);
   }
 

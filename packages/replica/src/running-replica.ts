@@ -6,16 +6,16 @@ import { adoptState } from "./adopt-state.js";
 import type { Context } from "./context.js";
 import { Discovery } from "./discovery.js";
 import { Driver } from "./driver.js";
-import { Comparison } from "./comparison.js";
-import { Leadership } from "./leadership.js";
+import { DivergenceDetector } from "./divergence-detector.js";
+import { LeadershipTransfers } from "./leadership.js";
 import { Monitor } from "./monitor.js";
 import { Membership } from "./membership.js";
 import { checkName, mebibyte, parseAddress, type RequestOptions, signalOf } from "./options.js";
 import type { Member, Replica, ReplicaEvents, ReplicaStatus } from "./replica.js";
 import { check, ReplicaError } from "./replica-error.js";
 import { Requests } from "./requests.js";
-import { currentMembers, idOf } from "./roster.js";
-import type { Restart } from "./storage.js";
+import { currentMembers, idOf } from "./member-list.js";
+import type { RestartState } from "./storage.js";
 import { type Operation, traceCall } from "./tracing.js";
 
 const commandBytesMax = 16 * mebibyte;
@@ -31,29 +31,29 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
   readonly #driver: Driver;
   readonly #discovery: Discovery;
   readonly #membership: Membership;
-  readonly #leadership: Leadership;
-  readonly #comparison: Comparison;
+  readonly #leadership: LeadershipTransfers;
+  readonly #divergenceDetector: DivergenceDetector;
   readonly #monitor: Monitor;
   /** The latest event of each kind, until the caller of `openReplica` has had a chance to listen. */
-  #held: Map<string, () => void> | undefined = new Map();
+  #heldEvents: Map<string, () => void> | undefined = new Map();
   #starting: PromiseWithResolvers<void> | undefined;
   #ticker: Timer | undefined;
   #closing: Promise<void> | undefined;
 
   /** @param release frees the port and the directory. */
-  constructor(parts: Omit<Context, "warn" | "fail">, restart: Restart, release: () => Promise<void>) {
+  constructor(parts: Omit<Context, "warn" | "fail">, restart: RestartState, release: () => Promise<void>) {
     super();
     const context: Context = { ...parts, warn: (error) => this.#warn(error), fail: (cause) => this.fail(cause) };
     this.name = parts.settings.name;
     this.#context = context;
     this.#release = release;
     this.#requests = new Requests(parts.settings, parts.ports.clock);
-    this.#driver = new Driver(context, { restart, requests: this.#requests, changed: () => this.#noteChanges() });
+    this.#driver = new Driver(context, { restart, requests: this.#requests, changed: () => this.#emitChanges() });
     this.#discovery = new Discovery(context, this.#driver, (mayStop) => this.#removed(mayStop));
     this.#membership = new Membership(context, this.#driver, this.#requests);
-    this.#leadership = new Leadership(context, this.#driver, this.#requests);
-    this.#comparison = new Comparison(context, this.#driver);
-    this.#monitor = new Monitor(context, this.#driver, this.#comparison);
+    this.#leadership = new LeadershipTransfers(context, this.#driver, this.#requests);
+    this.#divergenceDetector = new DivergenceDetector(context, this.#driver);
+    this.#monitor = new Monitor(context, this.#driver, this.#divergenceDetector);
   }
 
   get isLeader(): boolean {
@@ -67,7 +67,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
     void this.#driver.start().then(() => {
       if (this.#closing !== undefined) return;
       this.#starting = undefined;
-      this.#comparison.report();
+      this.#divergenceDetector.report();
       starting.resolve();
       this.#context.ports.turn(() => this.#releaseEvents());
     });
@@ -85,7 +85,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
     }
     if (payload.length > commandBytesMax) check(false, `the command has ${payload.length} bytes; the limit is 16 MiB`);
     return this.#traced("replica.propose", (trace) =>
-      this.#driver.propose({ payload, isRosterChange: false, trace }, signal),
+      this.#driver.propose({ payload, isMembershipChange: false, trace }, signal),
     );
   }
 
@@ -123,7 +123,9 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
 
   async resetComparison(options?: RequestOptions): Promise<void> {
     const signal = signalOf(options);
-    await this.#traced("replica.reset-comparison", () => this.#comparison.reset({ signal, keepsDifference: false }));
+    await this.#traced("replica.reset-comparison", () =>
+      this.#divergenceDetector.reset({ signal, keepsDifference: false }),
+    );
   }
 
   async adoptState(name: string, options?: RequestOptions): Promise<void> {
@@ -185,17 +187,17 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
   }
 
   /** Listeners run in microtasks, so that one that throws or calls back finds the replica in a consistent state. */
-  #announce(kind: string, emit: () => void): void {
-    if (this.#held === undefined) queueMicrotask(emit);
-    else this.#held.set(kind, emit);
+  #queueEvent(kind: string, emit: () => void): void {
+    if (this.#heldEvents === undefined) queueMicrotask(emit);
+    else this.#heldEvents.set(kind, emit);
   }
 
   #releaseEvents(): void {
-    for (const emit of this.#held?.values() ?? []) queueMicrotask(emit);
-    this.#held = undefined;
+    for (const emit of this.#heldEvents?.values() ?? []) queueMicrotask(emit);
+    this.#heldEvents = undefined;
   }
 
-  #noteChanges(): void {
+  #emitChanges(): void {
     if (this.#closing !== undefined) return;
     const { node, applier } = this.#driver;
     const members = (currentMembers(applier.roster) as Member[])
@@ -203,7 +205,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
       .sort((a, b) => (a.name < b.name ? -1 : 1));
     if (!isDeepStrictEqual(members, this.members)) {
       this.members = members;
-      this.#announce("members", () => this.emit("members", members));
+      this.#queueEvent("members", () => this.emit("members", members));
     }
     this.#setLeader(applier.roster.find((record) => idOf(record) === node.leader)?.name);
   }
@@ -211,13 +213,13 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
   #setLeader(leader: string | undefined): void {
     if (leader === this.leader) return;
     this.leader = leader;
-    this.#announce("leader", () => this.emit("leader", leader));
+    this.#queueEvent("leader", () => this.emit("leader", leader));
   }
 
   #warn(error: ReplicaError): void {
     if (this.#closing !== undefined) return;
     this.#context.ports.logger.warn("replica needs attention", { error: error.message });
-    this.#announce(error.message, () => this.emit("warning", error) || process.emitWarning(error));
+    this.#queueEvent(error.message, () => this.emit("warning", error) || process.emitWarning(error));
   }
 
   #traced<Value>(name: Operation, work: (trace: SpanContext | undefined) => Promise<Value>): Promise<Value> {

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import type { DiskFile } from "@quorate/common";
-import { nextTurn, type Ports } from "./ports.js";
+import { nextIteration, type Ports } from "./ports.js";
 import { ReplicaError } from "./replica-error.js";
 
 /** A synced file of records, each preceded by its length in four bytes. */
@@ -80,7 +80,7 @@ export class SnapshotWriter {
     this.#partsBytes += bytes.length;
     if (this.#partsBytes < chunkBytes) return undefined;
     this.#flush();
-    return nextTurn(this.#ports);
+    return nextIteration(this.#ports);
   }
 
   async finish(): Promise<SnapshotFile> {
@@ -123,7 +123,7 @@ export class SnapshotReader {
     this.#path = path;
     this.#expected = expected;
     this.#ports = ports;
-    if (!ports.disk.exists(path)) throw this.#damaged("is missing");
+    if (!ports.disk.exists(path)) throw this.#corrupt("is missing");
     this.#file = ports.disk.open(path, "read");
   }
 
@@ -135,7 +135,7 @@ export class SnapshotReader {
       checksum = crc32(chunk, checksum);
       yield chunk;
     }
-    if (checksum !== this.#expected.checksum) throw this.#damaged("has a wrong checksum");
+    if (checksum !== this.#expected.checksum) throw this.#corrupt("has a wrong checksum");
   }
 
   /** The records, which can be trusted once `chunks` has been read to its end. */
@@ -163,12 +163,12 @@ export class SnapshotReader {
   async #read(position: number, wanted: number): Promise<Buffer> {
     const length = Math.min(wanted, this.#expected.sizeBytes - position);
     const bytes = this.#file.read(position, length);
-    if (bytes.length < length) throw this.#damaged("is truncated");
-    await nextTurn(this.#ports);
+    if (bytes.length < length) throw this.#corrupt("is truncated");
+    await nextIteration(this.#ports);
     return Buffer.from(bytes.buffer, bytes.byteOffset, length);
   }
 
-  #damaged(problem: string): ReplicaError {
+  #corrupt(problem: string): ReplicaError {
     return new ReplicaError("replica/data-lost", `the snapshot ${this.#path} ${problem}; replace this member`);
   }
 }

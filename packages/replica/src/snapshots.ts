@@ -2,12 +2,12 @@ import { SpanStatusCode } from "@opentelemetry/api";
 import type { Context } from "./context.js";
 import { messageOf, ReplicaError } from "./replica-error.js";
 import { describeDifference, StateSummarizer } from "./state-summary.js";
-import type { SnapshotHead, StoredSnapshot } from "./storage.js";
+import type { SnapshotHeader, StoredSnapshot } from "./storage.js";
 
 /** Writes the machine's state to a new, synced file. @param captured called when commands may be applied again. */
 export function takeSnapshot(
   context: Context,
-  head: SnapshotHead,
+  header: SnapshotHeader,
   { signal, captured }: { signal: AbortSignal; captured?: () => void },
 ): Promise<StoredSnapshot> {
   const { machine } = context.settings;
@@ -21,7 +21,7 @@ export function takeSnapshot(
         signal.throwIfAborted();
       }
       captured?.();
-      return { ...head, summary: summarizer.summary, file: await writer.finish() };
+      return { ...header, summary: summarizer.summary, file: await writer.finish() };
     } catch (error) {
       writer.discard();
       throw error;

@@ -12,34 +12,34 @@ import {
 import { openWal, type Recovered, type Wal, type WalPorts } from "@quorate/wal";
 import { jsonCodec } from "./codec.js";
 import type { Settings } from "./options.js";
-import type { Difference, RecordedDigest, SavedOutcomes } from "./outcomes.js";
+import type { Divergence, RecordedDigest, SavedOutcomes } from "./outcomes.js";
 import type { StateSummary } from "./state-summary.js";
 import type { Ports } from "./ports.js";
 import { check, ReplicaError } from "./replica-error.js";
-import { confStateOf, drawMemberId, idOf, type Roster } from "./roster.js";
+import { confStateOf, randomMemberId, idOf, type MemberList } from "./member-list.js";
 import { type SnapshotFile, SnapshotFiles } from "./snapshot-files.js";
 
 /**
  * A snapshot's metadata, stored as JSON. `cluster` is the ID chosen at bootstrap or recovery, and `roster` the member
  * list.
  */
-export type SnapshotHead = Readonly<{
+export type SnapshotHeader = Readonly<{
   index: LogIndex;
   term: Term;
   cluster: string;
-  roster: Roster;
+  roster: MemberList;
   /** Absent in the first snapshot of a cluster, and in those of version 0.2. */
   outcomes?: SavedOutcomes;
 }>;
 
 /** The log's snapshot record, and the `data` of Raft's snapshots. */
-export type StoredSnapshot = SnapshotHead &
+export type StoredSnapshot = SnapshotHeader &
   Readonly<{
     file: SnapshotFile;
     /** Absent in snapshots of version 0.2. */
     summary?: StateSummary;
     /** Added when the snapshot is recorded or sent, because a divergence can be detected after it was taken. */
-    difference?: Difference | undefined;
+    difference?: Divergence | undefined;
   }>;
 
 type Identity = Readonly<{ format: string; name: string; id: string }>;
@@ -57,7 +57,7 @@ export function decodeSnapshot({ data }: Pick<Snapshot, "data">): StoredSnapshot
 }
 
 /** What Raft needs from the log at a start. */
-export type Restart = Readonly<{ hardState: HardState | undefined; entries: readonly Entry[] }>;
+export type RestartState = Readonly<{ hardState: HardState | undefined; entries: readonly Entry[] }>;
 
 /** A member's directory: its identity, its write-ahead log and its latest snapshot. */
 export class Storage {
@@ -70,7 +70,7 @@ export class Storage {
   /** The latest persisted outcome digest. Replaying the same entries after a restart must reproduce it. */
   digest: RecordedDigest | undefined;
   /** The latest known divergence between members. It may have been resolved. */
-  difference: Difference | undefined;
+  difference: Divergence | undefined;
   readonly #wal: Wal;
   readonly #syncs = new Set<() => void>();
   #isClosed = false;
@@ -80,7 +80,7 @@ export class Storage {
     settings: Settings,
     ports: Ports & Pick<WalPorts, "fatal">,
     thread: boolean,
-  ): Promise<{ storage: Storage; restart: Restart }> {
+  ): Promise<{ storage: Storage; restart: RestartState }> {
     const { directory, name } = settings;
     const { disk, random } = ports;
     const files = new SnapshotFiles(`${directory}/snapshots`, ports);
@@ -88,7 +88,7 @@ export class Storage {
     if (!hasLog && files.list().length > 0) {
       throw new ReplicaError("replica/data-lost", `${directory} has a snapshot but no log; replace this member`);
     }
-    const metadata = jsonCodec.encode({ format, name, id: String(drawMemberId(name, random)) } satisfies Identity);
+    const metadata = jsonCodec.encode({ format, name, id: String(randomMemberId(name, random)) } satisfies Identity);
     const segmentBytesMax = Math.min(Math.max(settings.snapshotAfterBytes, 16_384), 64_000_000);
     const options = { directory: `${directory}/wal`, thread, metadata, segmentBytesMax, segmentsKept: 1, lock: false };
     const { wal, recovered } = await openWal(options, ports);
@@ -129,30 +129,30 @@ export class Storage {
 
   persist(request: Omit<PersistRequest, "done">, links: readonly SpanContext[], done: () => void): void {
     const { snapshot, entries, hardState, mustSync } = request;
-    const retire = snapshot && this.#replaceSnapshot(decodeSnapshot(snapshot));
+    const deleteOldSnapshot = snapshot && this.#replaceSnapshot(decodeSnapshot(snapshot));
     const batch = {
-      reset: snapshot && { index: snapshot.index, data: this.#record() },
+      reset: snapshot && { index: snapshot.index, data: this.#encodeSnapshotRecord() },
       entries: entries.map((entry) => ({ index: entry.index, data: encodeEntry(entry) })),
       state: hardState && this.#encodeState(hardState),
       mustSync: mustSync || snapshot !== undefined,
       links: links.length > 0 ? links : undefined,
     };
     this.#wal.append(batch, () => {
-      retire?.();
+      deleteOldSnapshot?.();
       done();
     });
   }
 
   /** Records a snapshot of this member's own state. */
   save(snapshot: StoredSnapshot): void {
-    const retire = this.#replaceSnapshot(snapshot);
-    this.#wal.saveSnapshot({ index: snapshot.index, data: this.#record() }, retire);
+    const deleteOldSnapshot = this.#replaceSnapshot(snapshot);
+    this.#wal.saveSnapshot({ index: snapshot.index, data: this.#encodeSnapshotRecord() }, deleteOldSnapshot);
   }
 
-  saveDifference(difference: Difference): void {
+  saveDifference(difference: Divergence): void {
     if (this.snapshot === undefined || this.#isClosed) return;
     this.difference = difference;
-    this.#wal.saveSnapshot({ index: this.snapshot.index, data: this.#record(this.digest) }, () => {});
+    this.#wal.saveSnapshot({ index: this.snapshot.index, data: this.#encodeSnapshotRecord(this.digest) }, () => {});
   }
 
   /** Repeats the snapshot's record with the digest added, which version 0.2 can still read. */
@@ -160,7 +160,7 @@ export class Storage {
     const { snapshot } = this;
     if (snapshot === undefined || digest.index <= Math.max(snapshot.index, this.digest?.index ?? 0)) return;
     this.digest = digest;
-    this.#wal.saveSnapshot({ index: snapshot.index, data: this.#record(digest) }, () => {});
+    this.#wal.saveSnapshot({ index: snapshot.index, data: this.#encodeSnapshotRecord(digest) }, () => {});
   }
 
   /** Resolves when everything written so far is durable, or the storage is closed. */
@@ -181,7 +181,7 @@ export class Storage {
     return this.#wal.close();
   }
 
-  #record(digest?: RecordedDigest): Uint8Array {
+  #encodeSnapshotRecord(digest?: RecordedDigest): Uint8Array {
     return jsonCodec.encode({ ...this.snapshot, digest, difference: this.difference });
   }
 
@@ -204,7 +204,7 @@ export class Storage {
   }
 }
 
-function differenceIn(snapshot: StoredSnapshot, digest?: RecordedDigest): Difference | undefined {
+function differenceIn(snapshot: StoredSnapshot, digest?: RecordedDigest): Divergence | undefined {
   const { index } = digest ?? snapshot;
   const isMarked = (digest ?? snapshot.outcomes)?.isDiverged === true;
   if (!isMarked || index <= (snapshot.difference?.index ?? 0)) return snapshot.difference;

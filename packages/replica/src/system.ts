@@ -13,7 +13,7 @@ import { RealDisk, RealDiskFile } from "@quorate/wal/internal";
 import type { Settings } from "./options.js";
 import type { ReplicaPorts } from "./ports.js";
 import { ReplicaError } from "./replica-error.js";
-import { peerIdOf } from "./roster.js";
+import { peerIdOf } from "./member-list.js";
 
 /** The handshake values of all replicas, distinct from any Quorate server's. The real cluster ID is in each frame. */
 const protocol = { cluster: 0x7265706c696361n as ClusterId, version: { server: "1.0.0", minCluster: "1.0.0" } };

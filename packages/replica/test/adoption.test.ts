@@ -1,4 +1,4 @@
-import { calmNetwork } from "@quorate/testkit/internal";
+import { reliableNetwork } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 import { fill, fillPastSnapshots, type ListWorld, listMachine, readList, startLists } from "./support/list-world.js";
 import { addressOf } from "./support/world.js";
@@ -100,7 +100,7 @@ describe("adoptState", () => {
     const [leader, follower] = await world.roles();
     behavior.restoreMs = 11_000;
     // The caller's read is still under way when the last entry arrives.
-    world.cluster.network.setFaults({ ...calmNetwork, delayMsMin: 100, delayMsMax: 100 });
+    world.cluster.network.setFaults({ ...reliableNetwork, delayMsMin: 100, delayMsMax: 100 });
     await world.run(world.get(follower).replica.adoptState(leader));
     await expectAdopted(world, leader, 5);
   });

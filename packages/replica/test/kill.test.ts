@@ -5,7 +5,7 @@ import { checkHistory, SimulatedRandom } from "@quorate/testkit";
 import type { Operation } from "@quorate/testkit/internal";
 import { until } from "@quorate/tests-harness";
 import { expect, it, onTestFinished } from "vitest";
-import type { Answer, Call } from "./support/kill-member.js";
+import type { Response, Call } from "./support/kill-member.js";
 import { loopbackMembers, temporaryDirectory } from "./support/real.js";
 
 const script = fileURLToPath(new URL("support/kill-member.ts", import.meta.url));
@@ -19,7 +19,7 @@ it(`loses and repeats nothing when real processes get SIGKILL (SEED=${seed})`, a
   const names = Object.keys(members);
   const children = new Set<ChildProcess>();
   const running = new Map<string, ChildProcess>();
-  const waiting = new Map<number, { child: ChildProcess; resolve: (answer?: Answer) => void }>();
+  const waiting = new Map<number, { child: ChildProcess; resolve: (response?: Response) => void }>();
   const ownExits: string[] = [];
   let leader = "a";
   let moment = 0;
@@ -45,9 +45,9 @@ it(`loses and repeats nothing when real processes get SIGKILL (SEED=${seed})`, a
       for (const call of waiting.values()) if (call.child === child) call.resolve();
     });
     await Promise.race([once(child, "message"), once(child, "close")]);
-    child.on("message", (answer: Answer) => {
-      if (answer.isLeader) leader = name;
-      waiting.get(answer.id)?.resolve(answer);
+    child.on("message", (response: Response) => {
+      if (response.isLeader) leader = name;
+      waiting.get(response.id)?.resolve(response);
     });
     expect(ownExits).toEqual([]);
     running.set(name, child);
@@ -61,14 +61,14 @@ it(`loses and repeats nothing when real processes get SIGKILL (SEED=${seed})`, a
     await closed;
   }
 
-  async function call(name: string, kind: Call["kind"], id = ++moment): Promise<Answer | undefined> {
+  async function call(name: string, kind: Call["kind"], id = ++moment): Promise<Response | undefined> {
     const child = running.get(name) as ChildProcess;
-    const answer = await new Promise<Answer | undefined>((resolve) => {
+    const response = await new Promise<Response | undefined>((resolve) => {
       waiting.set(id, { child, resolve });
       child.send({ id, kind } satisfies Call);
     });
     waiting.delete(id);
-    return answer;
+    return response;
   }
 
   // For the checker, appending the nth item is the put that makes revision n, and reading the length sees that revision.
@@ -81,12 +81,12 @@ it(`loses and repeats nothing when real processes get SIGKILL (SEED=${seed})`, a
       if (isOver || running.size === 0) continue;
       const id = ++moment;
       const isAppend = random.chance(0.7);
-      const answer = await call(random.pick([...running.keys()]), isAppend ? "append" : "length", id);
+      const response = await call(random.pick([...running.keys()]), isAppend ? "append" : "length", id);
       const result = isAppend ? ({ kind: "put" } as const) : ({ kind: "range", keys: [] } as const);
       const outcome: Operation["outcome"] =
-        answer?.value !== undefined
-          ? { kind: "done", endedAt: ++moment, revision: answer.value as number, result }
-          : { kind: answer?.outcome === "not-applied" ? "refused" : "unknown" };
+        response?.value !== undefined
+          ? { kind: "done", endedAt: ++moment, revision: response.value as number, result }
+          : { kind: response?.outcome === "not-applied" ? "refused" : "unknown" };
       operations.push({ id, beganAt: id, request: isAppend ? putOf(id) : { kind: "range", key: "absent" }, outcome });
       if (isAppend && outcome.kind === "done") acknowledged++;
     }

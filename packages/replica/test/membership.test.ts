@@ -207,14 +207,14 @@ describe("membership", () => {
     world.names = [];
     await world.start("alone");
     world.crash("c");
-    const refusals = [
+    const rejections = [
       [() => replica.removeMember("b"), /only 1 of 2 voters/],
       [() => replica.removeMember("z"), /not a member/],
       [() => replica.addMember("b", "elsewhere:1"), /already a member at b:7000/],
       [() => add(world, "a", "alone"), /already has data/],
       [() => add(world, "a", "absent"), /timed out.*cannot reach "absent"/],
     ] as const;
-    for (const [call, message] of refusals) {
+    for (const [call, message] of rejections) {
       expect(await world.failure(call())).toMatchObject({
         outcome: "not-applied",
         message: expect.stringMatching(message),

@@ -2,7 +2,10 @@ import { describe, expect, it } from "vitest";
 import { createLists, fill, listMachine, readList, startLists } from "./support/list-world.js";
 import { addressOf } from "./support/world.js";
 
-const refusal = (message: RegExp) => ({ code: "replica/membership-refused", message: expect.stringMatching(message) });
+const rejection = (message: RegExp) => ({
+  code: "replica/membership-refused",
+  message: expect.stringMatching(message),
+});
 
 it("gives apply the log index, which is the same everywhere and after a restart", async () => {
   await using world = await startLists((state) => ({
@@ -115,7 +118,7 @@ describe("transferLeadership", () => {
   it("refuses what cannot succeed", async () => {
     await using world = await startLists(undefined, ["a"]);
     const { replica } = world.get("a");
-    expect(await world.failure(replica.transferLeadership("b"))).toMatchObject(refusal(/not a voter/));
+    expect(await world.failure(replica.transferLeadership("b"))).toMatchObject(rejection(/not a voter/));
   });
 
   it("has nothing to do for the only voter, so that one procedure rolls out any cluster", async () => {
@@ -165,7 +168,7 @@ describe("recoverReplica", () => {
     await using world = await startLists();
     world.crash("a");
     world.wipe("b");
-    await expect(world.recover("a")).rejects.toMatchObject(refusal(/2 of 3 voters/));
+    await expect(world.recover("a")).rejects.toMatchObject(rejection(/2 of 3 voters/));
     await expect(world.recover("b")).rejects.toThrow(/no data to recover/);
     await world.start("a");
     await fill(world, "a", 1);
@@ -177,7 +180,7 @@ describe("recoverReplica", () => {
     world.crash("a");
     await fill(world, "b", 2);
     for (const name of ["c", "d", "e"]) world.wipe(name);
-    await expect(world.recover("a")).rejects.toMatchObject(refusal(/"b" has a newer log/));
+    await expect(world.recover("a")).rejects.toMatchObject(rejection(/"b" has a newer log/));
   });
 
   it("refuses beside a recovered survivor, and beside a member that has joined it", async () => {
@@ -185,11 +188,11 @@ describe("recoverReplica", () => {
     for (const name of ["a", "b"]) world.crash(name);
     for (const name of ["c", "d", "e"]) world.wipe(name);
     await world.recover("a");
-    await expect(world.recover("b")).rejects.toMatchObject(refusal(/"a" .* already recovered/));
+    await expect(world.recover("b")).rejects.toMatchObject(rejection(/"a" .* already recovered/));
     await world.start("c");
     await world.run(world.get("a").replica.addMember("c", addressOf("c")));
     world.crash("a");
-    await expect(world.recover("b")).rejects.toMatchObject(refusal(/"c" .* already recovered/));
+    await expect(world.recover("b")).rejects.toMatchObject(rejection(/"c" .* already recovered/));
     // A member of the former cluster does not prevent a recovery of the new one.
     await world.start("b");
     world.crash("c");

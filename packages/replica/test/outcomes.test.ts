@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { digestsKept, Outcomes } from "../src/outcomes.js";
+import { digestsKept, OutcomeHasher } from "../src/outcomes.js";
 
 function hashOf(...results: unknown[]): number {
-  const outcomes = new Outcomes();
+  const outcomes = new OutcomeHasher();
   for (const result of results) outcomes.returned(result);
   return outcomes.save().hash;
 }
@@ -44,7 +44,7 @@ describe("Outcomes", () => {
     });
     const expected = hashOf(...Array(1000).fill(state));
     expect(listings).toBe((100_000 + 1000 * 10) / 5000);
-    const [before, after] = [new Outcomes(), new Outcomes()];
+    const [before, after] = [new OutcomeHasher(), new OutcomeHasher()];
     for (let n = 0; n < 300; n++) before.returned(state);
     after.reset(300, before.save());
     for (let n = 0; n < 700; n++) after.returned(state);
@@ -57,7 +57,7 @@ describe("Outcomes", () => {
   });
 
   it("has digests only for the latest entries", () => {
-    const outcomes = new Outcomes();
+    const outcomes = new OutcomeHasher();
     for (let index = 1; index <= digestsKept + 1; index++) {
       outcomes.returned(index);
       outcomes.advance(index);

@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
-import { calmNetwork } from "@quorate/testkit/internal";
+import { reliableNetwork } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 import { createLists, fill, fillPastSnapshots, listMachine, readList, startLists } from "./support/list-world.js";
 
@@ -102,7 +102,7 @@ describe("a command", () => {
   it("from before a restart does not answer one from after it", async () => {
     await using world = await startLists();
     const [, follower] = await world.roles();
-    world.cluster.network.setFaults({ ...calmNetwork, delayMsMin: 300, delayMsMax: 300 });
+    world.cluster.network.setFaults({ ...reliableNetwork, delayMsMin: 300, delayMsMax: 300 });
     void world.get(follower).replica.propose("old");
     await world.cluster.advance(1);
     world.crash(follower);

@@ -21,7 +21,7 @@ function streaming(state: List, snapshotStream: () => Iterable<string> | AsyncIt
   return { apply: listMachine(state).apply, snapshotStream, restoreStream };
 }
 
-function damageSnapshot(world: ListWorld, name: string): void {
+function corruptionSnapshot(world: ListWorld, name: string): void {
   const disk = diskOf(world, name);
   disk.open(`/data/snapshots/${disk.list("/data/snapshots")[0]}`, "write").write(5, [Buffer.from("?")]);
 }
@@ -105,7 +105,7 @@ describe("snapshots", () => {
     await using world = await startLists(() => ({ options: often }));
     await fill(world, "a", 10);
     world.crash("c");
-    damageSnapshot(world, "c");
+    corruptionSnapshot(world, "c");
     await expect(world.start("c")).rejects.toMatchObject({
       code: "replica/data-lost",
       message: expect.stringContaining("wrong checksum"),
@@ -118,7 +118,7 @@ describe("snapshots", () => {
     world.crash(follower);
     await fillPastSnapshots(world, leader, 20);
     await world.cluster.advance(5000);
-    damageSnapshot(world, leader);
+    corruptionSnapshot(world, leader);
     await world.start(follower);
     expect(await readList(world, follower)).toHaveLength(20);
     expect(world.get(follower).state.restores).toBe(2);

@@ -38,7 +38,7 @@ export class GaugeCell {
 }
 
 /** A histogram's observations as plain data. The bucket `counts` are not cumulative. */
-export type Observed = Readonly<{ counts: Float64Array; sum: number; count: number }>;
+export type HistogramData = Readonly<{ counts: Float64Array; sum: number; count: number }>;
 
 /** One series of a histogram. */
 export class HistogramCell {
@@ -75,7 +75,7 @@ export class HistogramCell {
   }
 
   /** Returns the observations and resets the histogram. */
-  take(): Observed {
+  take(): HistogramData {
     const observed = { counts: this.#counts.slice(), sum: this.#sum, count: this.#count };
     this.#counts.fill(0);
     this.#sum = 0;
@@ -84,7 +84,7 @@ export class HistogramCell {
   }
 
   /** Adds what a histogram with the same bounds has observed. */
-  addAll({ counts, sum, count }: Observed): void {
+  addAll({ counts, sum, count }: HistogramData): void {
     for (let i = 0; i < counts.length; i++) this.#counts[i] = (this.#counts[i] as number) + (counts[i] as number);
     this.#sum += sum;
     this.#count += count;

@@ -14,15 +14,15 @@ const defaultPort = 4317;
 export function prepareCollectorUrl(address: string, environment: Record<string, string | undefined>): string {
   const parsed = parseServerAddress(address.trim(), defaultPort);
   if (typeof parsed === "string") return `http://${address}`; // The exporter may still make sense of it.
-  const { place, isTls } = parsed;
-  if ("path" in place) return `unix://${resolve(place.path)}`;
-  const proxy = proxyFor(place, "https", environment);
+  const { place: target, isTls } = parsed;
+  if ("path" in target) return `unix://${resolve(target.path)}`;
+  const proxy = proxyFor(target, "https", environment);
   // The library matches the end of a host with each entry. ".invalid" matches none, and keeps it from reading `no_proxy`.
   const direct = environment.no_grpc_proxy || ".invalid";
-  environment.no_grpc_proxy = proxy === undefined ? `${direct},${place.host}` : direct;
+  environment.no_grpc_proxy = proxy === undefined ? `${direct},${target.host}` : direct;
   if (proxy !== undefined) {
     const user = proxy.credentials?.split(":").map(encodeURIComponent).join(":").concat("@") ?? "";
     environment.grpc_proxy = `http://${user}${joinHostPort(proxy.host, proxy.port)}`;
   }
-  return `${isTls === true ? "https" : "http"}://${authorityOf(place)}`;
+  return `${isTls === true ? "https" : "http"}://${authorityOf(target)}`;
 }

@@ -1,4 +1,4 @@
-import { CounterCell, type GaugeCell, HistogramCell, type Observed } from "./cells.js";
+import { CounterCell, type GaugeCell, HistogramCell, type HistogramData } from "./cells.js";
 import type { Family } from "./family.js";
 
 type AnyFamily = Family<CounterCell | GaugeCell | HistogramCell>;
@@ -7,7 +7,7 @@ type AnyFamily = Family<CounterCell | GaugeCell | HistogramCell>;
 export type Counts = readonly Readonly<{
   family: string;
   labelValues: readonly string[];
-  counted: number | Observed;
+  counted: number | HistogramData;
 }>[];
 
 /**
@@ -17,8 +17,8 @@ export function countsOf(families: Iterable<AnyFamily>): Counts {
   return [...families].flatMap((family) =>
     family.series().flatMap(({ labelValues, cell }) => {
       const counted = cell instanceof CounterCell || cell instanceof HistogramCell ? cell.take() : 0;
-      const isNothing = (typeof counted === "number" ? counted : counted.count) === 0;
-      return isNothing ? [] : [{ family: family.name, labelValues, counted }];
+      const isZero = (typeof counted === "number" ? counted : counted.count) === 0;
+      return isZero ? [] : [{ family: family.name, labelValues, counted }];
     }),
   );
 }

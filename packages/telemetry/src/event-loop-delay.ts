@@ -1,16 +1,16 @@
 import type { Registry } from "prom-client";
 
 /** prom-client's default interval for sampling the event loop. The interval is included in the lag that it reports. */
-const usualLookMs = 10;
+const defaultResolutionMs = 10;
 
 /** The interval used here. Each sample wakes the process, and at 10 ms that was half of an idle member's work. */
-export const eventLoopLookMs = 100;
+export const eventLoopResolutionMs = 100;
 
 /**
  * Subtracts the extra interval from the reported lag, so that dashboards and alerts made for the default still apply.
  */
-export function tellUsualDelays(registry: Registry): void {
-  const surplusSeconds = (eventLoopLookMs - usualLookMs) / 1000;
+export function normalizeEventLoopLag(registry: Registry): void {
+  const surplusSeconds = (eventLoopResolutionMs - defaultResolutionMs) / 1000;
   for (const name of ["min", "max", "mean", "p50", "p90", "p99"]) {
     const gauge = registry.getSingleMetric(`nodejs_eventloop_lag_${name}_seconds`) as unknown as SettableGauge;
     const set = gauge.set.bind(gauge);

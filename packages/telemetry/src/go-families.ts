@@ -2,9 +2,9 @@ import { PerformanceObserver } from "node:perf_hooks";
 import { type Registry, Summary } from "prom-client";
 import type { CounterCell, GaugeCell, HistogramCell } from "./cells.js";
 import { Family } from "./family.js";
-import { type RuntimeFacts, readRuntimeFacts } from "./runtime-facts.js";
+import { type RuntimeStats, readRuntimeStats } from "./runtime-stats.js";
 
-type Entry = Readonly<{ type: "counter" | "gauge"; help: string; value: (facts: RuntimeFacts) => number }>;
+type Entry = Readonly<{ type: "counter" | "gauge"; help: string; value: (stats: RuntimeStats) => number }>;
 
 const gauge = (help: string, value: Entry["value"]): Entry => ({ type: "gauge", help, value });
 const counter = (help: string, value: Entry["value"]): Entry => ({ type: "counter", help, value });
@@ -24,29 +24,29 @@ const unlimited = 2 ** 64;
 const entries: Readonly<Record<string, Entry>> = {
   go_goroutines: gauge(
     "What keeps the event loop busy: open sockets, timers, requests to the system. Node.js has no goroutines.",
-    (facts) => facts.activeResources,
+    (stats) => stats.activeResources,
   ),
-  go_threads: gauge("Threads of the process.", (facts) => facts.threads),
-  go_sched_gomaxprocs_threads: gauge("Processors that the process may use.", (facts) => facts.processors),
+  go_threads: gauge("Threads of the process.", (stats) => stats.threads),
+  go_sched_gomaxprocs_threads: gauge("Processors that the process may use.", (stats) => stats.processors),
   go_gc_gogc_percent: noCounterpart("gauge", "the target of the garbage collector in percent"),
-  go_gc_gomemlimit_bytes: gauge("Largest size of V8's heap in bytes.", (facts) => facts.heapLimit),
+  go_gc_gomemlimit_bytes: gauge("Largest size of V8's heap in bytes.", (stats) => stats.heapLimit),
   go_memstats_alloc_bytes: gauge(
     "Bytes in use: V8's heap and what lies outside of it.",
-    (facts) => facts.heapUsed + facts.external,
+    (stats) => stats.heapUsed + stats.external,
   ),
   go_memstats_alloc_bytes_total: noCounterpart("counter", "the sum of all allocations"),
   go_memstats_buck_hash_sys_bytes: noCounterpart("gauge", "the table of the memory profiler"),
   go_memstats_frees_total: noCounterpart("counter", "the number of objects freed"),
   go_memstats_gc_sys_bytes: noCounterpart("gauge", "the memory of the garbage collector itself"),
-  go_memstats_heap_alloc_bytes: gauge("Bytes of V8's heap that are in use.", (facts) => facts.heapUsed),
+  go_memstats_heap_alloc_bytes: gauge("Bytes of V8's heap that are in use.", (stats) => stats.heapUsed),
   go_memstats_heap_idle_bytes: gauge(
     "Bytes of V8's heap that wait to be used.",
-    (facts) => facts.heapTotal - facts.heapUsed,
+    (stats) => stats.heapTotal - stats.heapUsed,
   ),
-  go_memstats_heap_inuse_bytes: gauge("Bytes of V8's heap that are in use.", (facts) => facts.heapUsed),
+  go_memstats_heap_inuse_bytes: gauge("Bytes of V8's heap that are in use.", (stats) => stats.heapUsed),
   go_memstats_heap_objects: noCounterpart("gauge", "the number of objects"),
   go_memstats_heap_released_bytes: noCounterpart("gauge", "memory kept for the heap and given back"),
-  go_memstats_heap_sys_bytes: gauge("Size of V8's heap in bytes.", (facts) => facts.heapTotal),
+  go_memstats_heap_sys_bytes: gauge("Size of V8's heap in bytes.", (stats) => stats.heapTotal),
   go_memstats_lookups_total: noCounterpart("counter", "the number of pointers looked up"),
   go_memstats_mallocs_total: noCounterpart("counter", "the number of objects allocated"),
   go_memstats_mcache_inuse_bytes: noCounterpart("gauge", "the allocator's cache"),
@@ -55,21 +55,21 @@ const entries: Readonly<Record<string, Entry>> = {
   go_memstats_mspan_sys_bytes: noCounterpart("gauge", "the allocator's table of spans"),
   go_memstats_next_gc_bytes: gauge(
     "Largest size of V8's heap in bytes: V8 does not tell when it will collect next.",
-    (facts) => facts.heapLimit,
+    (stats) => stats.heapLimit,
   ),
-  go_memstats_other_sys_bytes: gauge("Bytes in use outside of V8's heap.", (facts) => facts.external),
-  go_memstats_stack_inuse_bytes: gauge("Stack of the main thread in bytes.", (facts) => facts.stack),
-  go_memstats_stack_sys_bytes: gauge("Stack of the main thread in bytes.", (facts) => facts.stack),
-  go_memstats_sys_bytes: gauge("Resident memory of the process in bytes.", (facts) => facts.resident),
+  go_memstats_other_sys_bytes: gauge("Bytes in use outside of V8's heap.", (stats) => stats.external),
+  go_memstats_stack_inuse_bytes: gauge("Stack of the main thread in bytes.", (stats) => stats.stack),
+  go_memstats_stack_sys_bytes: gauge("Stack of the main thread in bytes.", (stats) => stats.stack),
+  go_memstats_sys_bytes: gauge("Resident memory of the process in bytes.", (stats) => stats.resident),
   process_virtual_memory_max_bytes: gauge(
     "Maximum amount of virtual memory available in bytes.",
-    (facts) => facts.addressSpaceMax ?? unlimited,
+    (stats) => stats.addressSpaceMax ?? unlimited,
   ),
   process_network_receive_bytes_total: counter(
     "Number of bytes received over the network.",
-    (facts) => facts.networkIn,
+    (stats) => stats.networkIn,
   ),
-  process_network_transmit_bytes_total: counter("Number of bytes sent over the network.", (facts) => facts.networkOut),
+  process_network_transmit_bytes_total: counter("Number of bytes sent over the network.", (stats) => stats.networkOut),
 };
 
 /** Go's GC summary covers its last 256 collections. This one covers the last ten minutes. */
@@ -103,12 +103,12 @@ export class GoFamilies {
 
   /** Refreshes all values from the process. */
   collect(): void {
-    const facts = readRuntimeFacts();
+    const stats = readRuntimeStats();
     for (const [name, family] of this.#families) {
       const { type, value } = entries[name] as Entry;
       const cell = family.with();
-      if (type === "gauge") (cell as GaugeCell).set(value(facts));
-      else cell.add(Math.max(0, value(facts) - cell.value));
+      if (type === "gauge") (cell as GaugeCell).set(value(stats));
+      else cell.add(Math.max(0, value(stats) - cell.value));
     }
   }
 

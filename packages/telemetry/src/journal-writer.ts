@@ -1,5 +1,5 @@
 import { journalEntry, type LineFacts } from "./journal-entry.js";
-import { SteadyWriter } from "./steady-writer.js";
+import { BestEffortWriter } from "./best-effort-writer.js";
 
 /** A connection to the systemd journal. It is injected, because Node cannot open Unix datagram sockets. */
 export interface JournalSocket {
@@ -12,7 +12,7 @@ export interface JournalSocket {
   close(): void;
 }
 
-type StandardError = Pick<SteadyWriter, "write" | "takeLostLines" | "close">;
+type StandardError = Pick<BestEffortWriter, "write" | "takeLostLines" | "close">;
 type Waiting = Readonly<{ line: string; entry: Uint8Array }>;
 
 /** Bytes that may wait for a journal that does not keep up. */
@@ -38,15 +38,15 @@ export class JournalWriter {
   constructor(
     socket: JournalSocket,
     identifier: string,
-    stderr: StandardError = new SteadyWriter(2, { isOwn: false }),
+    stderr: StandardError = new BestEffortWriter(2, { ownsDescriptor: false }),
   ) {
     this.#socket = socket;
     this.#identifier = identifier;
     this.#stderr = stderr;
   }
 
-  write(line: string, facts: LineFacts = { level: "info", caller: "" }): void {
-    const entry = journalEntry(line, facts, this.#identifier);
+  write(line: string, metadata: LineFacts = { level: "info", caller: "" }): void {
+    const entry = journalEntry(line, metadata, this.#identifier);
     if (this.#waitingBytes + entry.length > waitingBytesMax) return this.#stderr.write(line);
     this.#waiting.push({ line, entry });
     this.#waitingBytes += entry.length;

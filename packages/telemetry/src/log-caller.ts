@@ -1,12 +1,12 @@
 import { fileURLToPath } from "node:url";
 
 const stackDepth = 24;
-const frame = /^\s*at (?:(?:async )?(.*?) \()?(?:(file:\/\/[^)]+|[^()\s]+)):(\d+):\d+\)?$/;
+const framePattern = /^\s*at (?:(?:async )?(.*?) \()?(?:(file:\/\/[^)]+|[^()\s]+)):(\d+):\d+\)?$/;
 
 /** Where a log line comes from. */
 export type LogCaller = Readonly<{
   /** `<package directory>/<file>:<line>`, or empty if it is unknown. */
-  place: string;
+  location: string;
   /** The stack in Go's format, with a function line and a location line per frame. Empty unless `withStack` is set. */
   stack: string;
 }>;
@@ -15,16 +15,16 @@ export type LogCaller = Readonly<{
  * Finds the source location of a log call from the stack.
  * @param below the logging function. Its frame, and those of the functions that it called, are omitted.
  */
-export function callerOf(below: (...values: never[]) => void, options: { withStack: boolean }): LogCaller {
+export function callerOf(loggingFunction: (...values: never[]) => void, options: { withStack: boolean }): LogCaller {
   const limit = Error.stackTraceLimit;
   Error.stackTraceLimit = options.withStack ? stackDepth : 1;
   const holder: { stack?: string } = {};
-  Error.captureStackTrace(holder, below);
+  Error.captureStackTrace(holder, loggingFunction);
   Error.stackTraceLimit = limit;
   const frames = (holder.stack ?? "").split("\n").slice(1).map(parseFrame);
   const first = frames.find((one) => one !== undefined);
   return {
-    place: first === undefined ? "" : `${shortPath(first.path)}:${first.line}`,
+    location: first === undefined ? "" : `${shortPath(first.path)}:${first.line}`,
     stack: options.withStack ? frames.map(stackText).filter(Boolean).join("\n") : "",
   };
 }
@@ -32,10 +32,14 @@ export function callerOf(below: (...values: never[]) => void, options: { withSta
 type Frame = Readonly<{ name: string; path: string; line: string }>;
 
 function parseFrame(text: string): Frame | undefined {
-  const found = frame.exec(text);
+  const found = framePattern.exec(text);
   if (found === null) return undefined;
-  const [, name = "", place = "", line = ""] = found;
-  return { name: name === "" ? "main" : name, path: place.startsWith("file://") ? fileURLToPath(place) : place, line };
+  const [, name = "", location = "", line = ""] = found;
+  return {
+    name: name === "" ? "main" : name,
+    path: location.startsWith("file://") ? fileURLToPath(location) : location,
+    line,
+  };
 }
 
 function stackText(one: Frame | undefined): string {

@@ -4,22 +4,22 @@ import type { LineFacts } from "./journal-entry.js";
 import { type JournalSocket, JournalWriter } from "./journal-writer.js";
 import { openLogFile } from "./log-file.js";
 import { type LogRotation, RotatingFile } from "./rotating-file.js";
-import { SteadyWriter } from "./steady-writer.js";
+import { BestEffortWriter } from "./best-effort-writer.js";
 
 /** Describes a log output that cannot be opened. */
-export type LogOutputFault =
+export type LogOutputErrorDetail =
   | { code: "telemetry/log-sink"; path: string; reason: string }
   | { code: "telemetry/log-output"; output: string; reason: string };
 
 /** A log cannot be opened. */
-export class LogOutputError extends CodedError<LogOutputFault> {}
+export class LogOutputError extends CodedError<LogOutputErrorDetail> {}
 
 /**
  * A destination for complete log lines. Unless `isDeferred` is in effect, each line is written before `write` returns,
  * so that the last lines before an exit are not lost. A line that cannot be written is dropped without an error.
  */
 export interface LogOutput {
-  write(line: string, facts?: LineFacts): void;
+  write(line: string, metadata?: LineFacts): void;
   /** How many lines were lost since the last call, once lines can be written again. */
   takeLostLines?(): number;
   close(): void;
@@ -48,16 +48,16 @@ export function openLogOutputs(
 ): LogOutput {
   if (outputs.includes("/dev/null")) return { write: () => {}, close: () => {} };
   const open = (output: string): Sink => {
-    if (output === "stderr") return new SteadyWriter(2, { isOwn: false, isDeferred });
-    if (output === "stdout") return new SteadyWriter(1, { isOwn: false, isDeferred });
+    if (output === "stderr") return new BestEffortWriter(2, { ownsDescriptor: false, isDeferred });
+    if (output === "stdout") return new BestEffortWriter(1, { ownsDescriptor: false, isDeferred });
     if (output === "systemd/journal") return openJournal(journal);
     return openFile(output, rotation, { clock, isDeferred });
   };
   const names = new Set(outputs.map((output) => (output === "default" ? "stderr" : output)));
   const sinks = [...names].map(open);
   return {
-    write: (line, facts) => {
-      for (const sink of sinks) sink.write(line, facts);
+    write: (line, metadata) => {
+      for (const sink of sinks) sink.write(line, metadata);
     },
     takeLostLines: () => sinks.reduce((lost, sink) => lost + sink.takeLostLines(), 0),
     close: () => {
@@ -90,7 +90,7 @@ function openFile(
 ): Sink {
   try {
     if (rotation !== undefined) return new RotatingFile(path, rotation, ports);
-    return new SteadyWriter(openLogFile(path), { isOwn: true, isDeferred: ports.isDeferred });
+    return new BestEffortWriter(openLogFile(path), { ownsDescriptor: true, isDeferred: ports.isDeferred });
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
     throw new LogOutputError({ code: "telemetry/log-sink", path, reason }, { cause: error });

@@ -31,7 +31,7 @@ export interface AppLogger extends Logger {
    */
   write(level: LogLevel, message: string, fields?: LogFields | (() => LogFields)): void;
   /** Writes a line that a logger of another thread has made with the same options. */
-  relay(line: string, facts: LineFacts | undefined): void;
+  relay(line: string, metadata: LineFacts | undefined): void;
   /** The same outputs, with `logger: name` on each line. */
   named(name: string): AppLogger;
   /** Closes the files. Nothing may be logged afterwards. */
@@ -58,9 +58,9 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
   const output = "write" in outputs ? outputs : openLogOutputs(outputs, options.rotation, { ...ports, clock });
   const isOwn = !("write" in outputs);
   /** The metadata of the line being written. pino calls `stream.write` synchronously, so one variable suffices. */
-  let facts: LineFacts | undefined;
-  const shown = options.format === "console" ? consoleLine : (line: string) => line;
-  const stream = { write: (line: string) => output.write(shown(hideUrlPasswords(line)), facts) };
+  let metadata: LineFacts | undefined;
+  const formatLine = options.format === "console" ? consoleLine : (line: string) => line;
+  const stream = { write: (line: string) => output.write(formatLine(hideUrlPasswords(line)), metadata) };
   const values = Object.fromEntries(logLevels.map((level, index) => [level, (index + 1) * 10]));
   const lines = pino(
     {
@@ -76,38 +76,38 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
   );
   const sampler = new LogSampler();
   const threshold = logLevels.indexOf(options.level);
-  const say = (
+  const log = (
     level: LogLevel,
     name: string | undefined,
-    entry: (...values: never[]) => void,
+    loggingFunction: (...values: never[]) => void,
     message: string,
     fields: LogFields | (() => LogFields) | undefined,
   ): void => {
     const rank = logLevels.indexOf(level);
     if (rank < threshold) return;
     if (rank < logLevels.indexOf("panic") && !sampler.admits(level, message, clock.wallMs())) return;
-    const caller = callerOf(entry, { withStack: rank >= logLevels.indexOf("error") });
-    facts = { level, caller: caller.place };
+    const caller = callerOf(loggingFunction, { withStack: rank >= logLevels.indexOf("error") });
+    metadata = { level, caller: caller.location };
     lines[level as "info"]({
       ...(name === undefined ? {} : { logger: name }),
-      caller: caller.place,
+      caller: caller.location,
       msg: message,
       ...(fields === undefined ? {} : plainFields(typeof fields === "function" ? fields() : fields)),
       ...(caller.stack === "" ? {} : { stacktrace: caller.stack }),
     });
     const lost = output.takeLostLines?.() ?? 0;
-    if (lost > 0) say("warn", undefined, entry, "lines of the log could not be written", { lines: lost });
+    if (lost > 0) log("warn", undefined, loggingFunction, "lines of the log could not be written", { lines: lost });
   };
   const named = (name: string | undefined): AppLogger => {
     const logger: AppLogger = {
-      debug: (message, fields) => say("debug", name, logger.debug, message, fields),
-      info: (message, fields) => say("info", name, logger.info, message, fields),
-      warn: (message, fields) => say("warn", name, logger.warn, message, fields),
-      error: (message, fields) => say("error", name, logger.error, message, fields),
-      panic: (message, fields) => say("panic", name, logger.panic, message, fields),
-      fatal: (message, fields) => say("fatal", name, logger.fatal, message, fields),
-      write: (level, message, fields) => say(level, name, logger.write, message, fields),
-      relay: (line, lineFacts) => output.write(line, lineFacts),
+      debug: (message, fields) => log("debug", name, logger.debug, message, fields),
+      info: (message, fields) => log("info", name, logger.info, message, fields),
+      warn: (message, fields) => log("warn", name, logger.warn, message, fields),
+      error: (message, fields) => log("error", name, logger.error, message, fields),
+      panic: (message, fields) => log("panic", name, logger.panic, message, fields),
+      fatal: (message, fields) => log("fatal", name, logger.fatal, message, fields),
+      write: (level, message, fields) => log(level, name, logger.write, message, fields),
+      relay: (line, lineMetadata) => output.write(line, lineMetadata),
       named: (child) => named(name === undefined ? child : `${name}.${child}`),
       close: () => {
         if (isOwn) output.close();
@@ -130,13 +130,13 @@ function plainFields(fields: LogFields): LogFields {
   return plain;
 }
 
-const leading = ["ts", "level", "logger", "caller", "msg"];
+const columnKeys = ["ts", "level", "logger", "caller", "msg"];
 
 /** Converts a JSON line to the `console` format: tab-separated standard columns, the fields as an object, the stack. */
 function consoleLine(line: string): string {
   const record = parseJsonText(line) as Readonly<Record<string, unknown>>;
-  const columns = leading.filter((key) => record[key] !== undefined).map((key) => String(record[key]));
-  const fields = Object.entries(record).filter(([key]) => !leading.includes(key) && key !== "stacktrace");
+  const columns = columnKeys.filter((key) => record[key] !== undefined).map((key) => String(record[key]));
+  const fields = Object.entries(record).filter(([key]) => !columnKeys.includes(key) && key !== "stacktrace");
   if (fields.length > 0) {
     columns.push(`{${fields.map(([key, value]) => `${JSON.stringify(key)}: ${JSON.stringify(value)}`).join(", ")}}`);
   }

@@ -46,7 +46,9 @@ const checkpointFamilies = [
 type Cell = CounterCell | GaugeCell | HistogramCell;
 
 /** Used when a histogram names no buckets: one millisecond to about eight seconds. */
-const usualBuckets = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1.024, 2.048, 4.096, 8.192];
+const defaultBuckets = [
+  0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1.024, 2.048, 4.096, 8.192,
+];
 const noLabels: MetricLabels = {};
 
 /**
@@ -59,7 +61,7 @@ export function createMeter(metrics: Metrics, names: Readonly<Record<string, Etc
   const known: Readonly<Record<string, EtcdFamilyName>> = { ...etcdFamilyOf, ...names };
   const cellFor = (definition: MetricDefinition, type: FamilyType): ((labels: MetricLabels | undefined) => Cell) => {
     const name = known[definition.name];
-    if (name === undefined || !fits(name, type, definition)) return ownCells(metrics, definition, type);
+    if (name === undefined || !isCompatible(name, type, definition)) return ownCells(metrics, definition, type);
     const family = metrics.etcd[name];
     if (!("with" in family)) return () => family;
     const { labels } = etcdFamilies[name];
@@ -97,9 +99,9 @@ function factorOf(name: EtcdFamilyName | undefined, { unit }: MetricDefinition):
 /**
  * The labels must match. A counter may feed an etcd gauge (such as bytes written), but a histogram only a histogram.
  */
-function fits(name: EtcdFamilyName, type: FamilyType, { labels = [] }: MetricDefinition): boolean {
+function isCompatible(name: EtcdFamilyName, type: FamilyType, { labels = [] }: MetricDefinition): boolean {
   const spec: { readonly type: FamilyType; readonly labels: readonly string[] } = etcdFamilies[name];
-  const isSame = spec.labels.length === labels.length && spec.labels.every((label, place) => label === labels[place]);
+  const isSame = spec.labels.length === labels.length && spec.labels.every((label, index) => label === labels[index]);
   return isSame && (spec.type === "histogram") === (type === "histogram");
 }
 
@@ -114,7 +116,7 @@ function ownCells(
     type,
     help: definition.description,
     labels: labelNames,
-    ...(type === "histogram" ? { buckets: definition.buckets ?? usualBuckets } : {}),
+    ...(type === "histogram" ? { buckets: definition.buckets ?? defaultBuckets } : {}),
   });
   if (labelNames.length === 0) {
     const cell = family.with();

@@ -7,14 +7,14 @@ import {
 } from "prom-client";
 import type { CounterCell, GaugeCell } from "./cells.js";
 import { addCounts, type Counts, countsOf } from "./counts.js";
-import { eventLoopLookMs, tellUsualDelays } from "./event-loop-delay.js";
+import { eventLoopResolutionMs, normalizeEventLoopLag } from "./event-loop-delay.js";
 import { etcdFamilies } from "./etcd-families.js";
 import { type AnyFamily, expositionContentType, familyText } from "./exposition.js";
 import { type CellOf, Family, type FamilySpec, type FamilyType } from "./family.js";
 import { readFileDescriptors } from "./file-descriptors.js";
 import { GoFamilies } from "./go-families.js";
 import { type GrpcMethod, GrpcMetrics } from "./grpc-metrics.js";
-import { type Exemplar, openMetricsHead, openMetricsText } from "./open-metrics.js";
+import { type Exemplar, openMetricsHeader, openMetricsText } from "./open-metrics.js";
 
 type Strings<Labels extends readonly string[]> = { -readonly [Index in keyof Labels]: string };
 
@@ -111,8 +111,8 @@ export function createMetrics(options: MetricsOptions): Metrics {
   };
   collectors.push(() => collectFileDescriptors(etcd));
   if (options.hasProcessMetrics === true) {
-    collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: eventLoopLookMs });
-    tellUsualDelays(registry);
+    collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: eventLoopResolutionMs });
+    normalizeEventLoopLag(registry);
     const go = new GoFamilies(`node-${process.version}`, registry);
     for (const family of go.families) addStandard(family);
     collectors.push(() => go.collect());
@@ -186,7 +186,7 @@ async function libraryTexts(
     const text = `${(await registry.getSingleMetricAsString(metric.name)).trimEnd()}\n`;
     texts.set(
       metric.name,
-      openMetricsNames ? openMetricsHead(metric, openMetricsNames) + text.replaceAll(/^#.*\n/gm, "") : text,
+      openMetricsNames ? openMetricsHeader(metric, openMetricsNames) + text.replaceAll(/^#.*\n/gm, "") : text,
     );
   }
   return texts;
@@ -200,11 +200,11 @@ function countBusyTime(own: Metrics["own"]): () => void {
     help,
     labels: [],
   }) as Family<CounterCell>;
-  let toldMs = 0;
+  let reportedMs = 0;
   return () => {
     const { active } = performance.eventLoopUtilization();
-    family.with().add((active - toldMs) / 1000);
-    toldMs = active;
+    family.with().add((active - reportedMs) / 1000);
+    reportedMs = active;
   };
 }
 

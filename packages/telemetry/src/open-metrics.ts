@@ -37,14 +37,14 @@ export function openMetricsText(family: AnyFamily, exemplars: readonly Exemplar[
       ? ""
       : ` # {${found.isRequestId === true ? "request_id" : "trace_id"}="${found.traceId}"} ${found.value} ${(found.atMs / 1000).toFixed(3)}`;
   });
-  return samples && openMetricsHead(family, names) + samples;
+  return samples && openMetricsHeader(family, names) + samples;
 }
 
 /**
  * OpenMetrics names a counter without the `_total` of its samples. A counter gets the type `unknown` if it lacks that ending,
  * or if the shorter name is among the `names` of all families.
  */
-export function openMetricsHead(
+export function openMetricsHeader(
   { name, type, help }: Readonly<{ name: string; type: unknown; help: string }>,
   names: ReadonlySet<string>,
 ): string {

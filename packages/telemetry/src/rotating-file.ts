@@ -6,7 +6,7 @@ import { createGzip } from "node:zlib";
 import { inheritOwnerInBackground } from "@quorate/common/internal";
 import type { LineFacts } from "./journal-entry.js";
 import { createLogFileInBackground, logFileMode, openLogFile } from "./log-file.js";
-import { SteadyWriter } from "./steady-writer.js";
+import { BestEffortWriter } from "./best-effort-writer.js";
 
 /** The size at which a log file is rotated, and the retention of rotated files. */
 export type LogRotation = Readonly<{
@@ -34,9 +34,9 @@ export class RotatingFile {
   readonly #clock: { wallMs(): number };
   readonly #isDeferred: (() => boolean) | undefined;
   #isRotating = false;
-  #writer: SteadyWriter;
+  #writer: BestEffortWriter;
   #bytes: number;
-  #tidying: Promise<void> = Promise.resolve();
+  #cleanup: Promise<void> = Promise.resolve();
 
   /** @throws the system's error when the file cannot be opened. */
   constructor(path: string, rotation: LogRotation, { clock, isDeferred }: RotatingPorts) {
@@ -46,14 +46,14 @@ export class RotatingFile {
     this.#clock = clock;
     const descriptor = openLogFile(path);
     this.#bytes = fstatSync(descriptor).size;
-    this.#writer = new SteadyWriter(descriptor, { isOwn: true, isDeferred });
+    this.#writer = new BestEffortWriter(descriptor, { ownsDescriptor: true, isDeferred });
   }
 
-  write(line: string, facts?: LineFacts): void {
+  write(line: string, metadata?: LineFacts): void {
     const bytes = Buffer.byteLength(line);
     if (this.#bytes > 0 && this.#bytes + bytes > this.#rotation.bytesMax) this.#rotate();
     this.#bytes += bytes;
-    this.#writer.write(line, facts);
+    this.#writer.write(line, metadata);
   }
 
   takeLostLines(): number {
@@ -65,8 +65,8 @@ export class RotatingFile {
   }
 
   /** Resolves when the pending rotation, deletion and compression of files have finished. */
-  get tidied(): Promise<void> {
-    return this.#tidying;
+  get cleanupDone(): Promise<void> {
+    return this.#cleanup;
   }
 
   #rotate(): void {
@@ -74,37 +74,40 @@ export class RotatingFile {
     this.#bytes = 0; // Reset even if rotation fails, so that the next attempt follows after another `bytesMax`.
     if (this.#isDeferred?.() === true) {
       this.#isRotating = true;
-      this.#tidying = this.#tidying.then(() => this.#rotateDeferred()).catch(() => {});
+      this.#cleanup = this.#cleanup.then(() => this.#rotateDeferred()).catch(() => {});
       return;
     }
     try {
-      const rotated = this.#freeName();
+      const rotated = this.#unusedName();
       renameSync(this.#path, rotated);
-      const next = new SteadyWriter(openLogFile(this.#path, rotated), { isOwn: true, isDeferred: this.#isDeferred });
+      const next = new BestEffortWriter(openLogFile(this.#path, rotated), {
+        ownsDescriptor: true,
+        isDeferred: this.#isDeferred,
+      });
       this.#writer.close();
       this.#writer = next;
     } catch {
       return; // Keep writing to the open descriptor, even if its file was renamed.
     }
-    this.#tidying = this.#tidying.then(() => this.#tidy()).catch(() => {});
+    this.#cleanup = this.#cleanup.then(() => this.#cleanUp()).catch(() => {});
   }
 
   /** Lines go to the old file until the new one is open. */
   async #rotateDeferred(): Promise<void> {
     const old = this.#writer;
     try {
-      const rotated = this.#freeName();
+      const rotated = this.#unusedName();
       await rename(this.#path, rotated);
       const descriptor = await createLogFileInBackground(this.#path, rotated);
-      this.#writer = new SteadyWriter(descriptor, { isOwn: true, isDeferred: this.#isDeferred });
+      this.#writer = new BestEffortWriter(descriptor, { ownsDescriptor: true, isDeferred: this.#isDeferred });
     } finally {
       this.#isRotating = false;
     }
     await old.closeDeferred();
-    await this.#tidy();
+    await this.#cleanUp();
   }
 
-  #freeName(): string {
+  #unusedName(): string {
     const extension = extname(this.#path);
     const stem = this.#path.slice(0, this.#path.length - extension.length);
     for (let atMs = this.#clock.wallMs(); ; atMs++) {
@@ -118,14 +121,14 @@ export class RotatingFile {
     return new Date(wallMs - shiftMs).toISOString().slice(0, -1).replaceAll(":", "-");
   }
 
-  async #tidy(): Promise<void> {
+  async #cleanUp(): Promise<void> {
     const { filesMax, daysMax, isCompressed } = this.#rotation;
     const directory = dirname(this.#path);
     const oldest = daysMax === 0 ? "" : this.#stamp(this.#clock.wallMs() - daysMax * dayMs);
     for (const [index, { name, stamp }] of oldFiles(await readdir(directory), basename(this.#path)).entries()) {
       const path = join(directory, name);
       if ((filesMax > 0 && index >= filesMax) || stamp < oldest) await rm(path, { force: true });
-      else if (isCompressed && !name.endsWith(".gz")) await pack(path);
+      else if (isCompressed && !name.endsWith(".gz")) await compress(path);
     }
   }
 }
@@ -145,7 +148,7 @@ function oldFiles(names: readonly string[], current: string): readonly { name: s
 }
 
 /** Compresses to a temporary file and renames it, so that a `.gz` file is complete even if the process exits midway. */
-async function pack(path: string): Promise<void> {
+async function compress(path: string): Promise<void> {
   const unfinished = `${path}.gz.tmp`;
   await pipeline(createReadStream(path), createGzip(), createWriteStream(unfinished, { mode: logFileMode }));
   await inheritOwnerInBackground(unfinished, path);

@@ -18,8 +18,8 @@ import {
 import type { Logger } from "@quorate/common";
 
 const million = 1_000_000;
-const chosenKey = createContextKey("quorate: this request was chosen as the root of a trace");
-const chosen = ROOT_CONTEXT.setValue(chosenKey, true);
+const sampledRootKey = createContextKey("quorate: this request was chosen as the root of a trace");
+const sampledRootContext = ROOT_CONTEXT.setValue(sampledRootKey, true);
 const always = new AlwaysOnSampler();
 
 /**
@@ -45,7 +45,7 @@ export class TraceSampler implements Sampler {
 
   /** `SamplingTracer.sample`. One random number costs far less than the trace id that the SDK decides by. */
   sample(parent: SpanContext | undefined): Context | undefined {
-    if (parent === undefined) return this.#ratio > 0 && Math.random() < this.#ratio ? chosen : undefined;
+    if (parent === undefined) return this.#ratio > 0 && Math.random() < this.#ratio ? sampledRootContext : undefined;
     const isPossible = this.#isParentBased ? isSampled(parent) : this.#ratio > 0;
     return isPossible ? trace.setSpanContext(ROOT_CONTEXT, parent) : undefined;
   }
@@ -56,7 +56,7 @@ export class TraceSampler implements Sampler {
     const isRare = (name === "raft.election" || name === "core.repair") && (this.#isParentBased || this.#ratio > 0);
     // A lease renewal is a trace of its own, but follows the sampling decision of the stream that it links to.
     const isKeptRenewal = name === "core.keep-alive" && links.some((link) => isSampled(link.context));
-    if (isRare || isKeptRenewal || context.getValue(chosenKey) === true) return always.shouldSample();
+    if (isRare || isKeptRenewal || context.getValue(sampledRootKey) === true) return always.shouldSample();
     return (kind === SpanKind.SERVER && !this.#isParentBased ? this.#byRatio : this.#byParent).shouldSample(...span);
   }
 

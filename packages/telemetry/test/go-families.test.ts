@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { createMetrics } from "../src/index.js";
-import { readNetwork } from "../src/runtime-facts.js";
+import { readNetwork } from "../src/runtime-stats.js";
 import { readExposition } from "./exposition-reader.js";
 
 /** What Prometheus's clients for Go 1.19 to 1.25 show of the runtime and the process. */

@@ -39,7 +39,7 @@ it.each([false, true])(
     const file = new RotatingFile(join(directory, "etcd.log"), rotation, ports);
     file.write("first\n");
     file.write("second\n");
-    await file.tidied;
+    await file.cleanupDone;
     file.close();
     expect(owners()).toEqual([owner, owner]);
   },

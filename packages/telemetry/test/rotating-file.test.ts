@@ -48,7 +48,7 @@ describe("RotatingFile", () => {
     const lines = Array.from({ length: 200 }, (_, at) => `line ${at}\n`);
     for (const [at, line] of lines.entries()) {
       file.write(line);
-      if (at % 50 === 49) await file.tidied;
+      if (at % 50 === 49) await file.cleanupDone;
     }
     await expect.poll(all, { timeout: 20_000 }).toBe(lines.join(""));
     expect(readdirSync(directory).length).toBe(5);
@@ -76,7 +76,7 @@ describe("RotatingFile", () => {
       clock.nowMs += 24 * 3600 * 1000;
     }
     file.close();
-    await file.tidied;
+    await file.cleanupDone;
     expect(readdirSync(directory).sort()).toEqual([
       "etcd-2026-01-05T03-04-05.678.log.gz",
       "etcd-2026-01-06T03-04-05.678.log.gz",

@@ -16,13 +16,13 @@ export function clockConformance(name: string, make: () => ClockUnderTest): void
     it("rings once, no earlier than asked and not within the call", async () => {
       const { clock, advance } = make();
       const startMs = clock.monotonicMs();
-      const rungMs: number[] = [];
-      clock.after(5, () => rungMs.push(clock.monotonicMs()));
-      clock.after(0, () => rungMs.push(clock.monotonicMs()));
-      expect(rungMs).toEqual([]);
+      const firedMs: number[] = [];
+      clock.after(5, () => firedMs.push(clock.monotonicMs()));
+      clock.after(0, () => firedMs.push(clock.monotonicMs()));
+      expect(firedMs).toEqual([]);
       await advance(50);
-      expect(rungMs.length).toBe(2);
-      expect(rungMs[1]).toBeGreaterThanOrEqual(startMs + 5);
+      expect(firedMs.length).toBe(2);
+      expect(firedMs[1]).toBeGreaterThanOrEqual(startMs + 5);
     });
 
     it("rings timers in the order of their times", async () => {
@@ -36,35 +36,35 @@ export function clockConformance(name: string, make: () => ClockUnderTest): void
 
     it("does not ring what was cancelled, and cancels without complaint what has rung", async () => {
       const { clock, advance } = make();
-      let rings = 0;
+      let fireCount = 0;
       const timer = clock.after(1, () => {
-        rings += 1;
+        fireCount += 1;
       });
       clock
         .after(1, () => {
-          rings += 100;
+          fireCount += 100;
         })
         .cancel();
       await advance(30);
       timer.cancel();
       timer.cancel();
-      expect(rings).toBe(1);
+      expect(fireCount).toBe(1);
     });
 
     it("rings timers that a timer has set", async () => {
       const { clock, advance } = make();
-      let rings = 0;
-      clock.after(1, () => clock.after(1, () => (rings += 1)));
+      let fireCount = 0;
+      clock.after(1, () => clock.after(1, () => (fireCount += 1)));
       // On a busy machine, the first wait may end in the same event loop iteration in which the first timer fires.
       await advance(20);
       await advance(20);
-      expect(rings).toBe(1);
+      expect(fireCount).toBe(1);
     });
 
     it("never goes back", async () => {
       const { clock, advance } = make();
       let lastMs = clock.monotonicMs();
-      for (let turn = 0; turn < 5; turn++) {
+      for (let round = 0; round < 5; round++) {
         await advance(1);
         expect(clock.monotonicMs()).toBeGreaterThanOrEqual(lastMs);
         lastMs = clock.monotonicMs();
@@ -80,7 +80,7 @@ export function randomConformance(name: string, make: () => Random): void {
     it("draws whole numbers, both bounds included", () => {
       const random = make();
       const drawn = new Set<number>();
-      for (let turn = 0; turn < 1000; turn++) drawn.add(random.integer(3, 6));
+      for (let round = 0; round < 1000; round++) drawn.add(random.integer(3, 6));
       expect([...drawn].sort()).toEqual([3, 4, 5, 6]);
       expect(random.integer(7, 7)).toBe(7);
     });

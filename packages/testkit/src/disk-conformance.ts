@@ -14,13 +14,13 @@ export type DiskUnderTest = Readonly<{
  */
 export function diskConformance(name: string, make: () => DiskUnderTest): void {
   describe(`Disk, ${name}`, () => {
-    names(make);
-    contents(make);
+    testDirectoryOperations(make);
+    testFileContents(make);
     sync(make);
   });
 }
 
-function names(make: () => DiskUnderTest): void {
+function testDirectoryOperations(make: () => DiskUnderTest): void {
   it("lists names sorted, and refuses a directory that is not there", () => {
     const { disk, directory } = make();
     for (const name of ["b", "a", "c"]) disk.open(`${directory}/${name}`, "create").close();
@@ -80,7 +80,7 @@ function names(make: () => DiskUnderTest): void {
   });
 }
 
-function contents(make: () => DiskUnderTest): void {
+function testFileContents(make: () => DiskUnderTest): void {
   it("writes chunks one after the other, and reads fewer bytes at the end", () => {
     const { disk, directory } = make();
     const file = disk.open(`${directory}/file`, "create");
@@ -130,12 +130,12 @@ function sync(make: () => DiskUnderTest): void {
     const { disk, directory, settle } = make();
     const file = disk.open(`${directory}/file`, "create");
     file.write(0, [new Uint8Array([5])]);
-    let answer: Error | undefined | "none" = "none";
+    let syncResult: Error | undefined | "none" = "none";
     file.sync((failure) => {
-      answer = failure;
+      syncResult = failure;
     });
     await settle?.();
-    expect(answer).toBeUndefined();
+    expect(syncResult).toBeUndefined();
     expect(readAll(disk, `${directory}/file`)).toEqual([5]);
     file.close();
   });
@@ -149,12 +149,12 @@ function sync(make: () => DiskUnderTest): void {
     reader.close();
     reader.close();
     expect(codeOf(() => reader.size())).toBe("EBADF");
-    let answer: Error | undefined;
+    let syncResult: Error | undefined;
     reader.sync((failure) => {
-      answer = failure;
+      syncResult = failure;
     });
     await settle?.();
-    expect(answer).toMatchObject({ code: "EBADF" });
+    expect(syncResult).toMatchObject({ code: "EBADF" });
   });
 }
 

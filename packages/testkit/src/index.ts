@@ -13,7 +13,7 @@ export {
   type SimulatedProcess,
 } from "./simulated-cluster.js";
 export { type DiskOperation, SimulatedDisk, type SimulatedDiskOptions } from "./simulated-disk.js";
-export type { ClockFaults } from "./simulated-life.js";
+export type { ClockFaults } from "./simulated-incarnation.js";
 export type { LinkFault } from "./simulated-link.js";
 export { SimulatedMachine } from "./simulated-machine.js";
 export { type ArrivalGate, type NetworkFaults, SimulatedNetwork } from "./simulated-network.js";

@@ -8,12 +8,12 @@ export type {
   KeySpan,
   KeyState,
   Operation,
-  Sighting,
+  RevisionObservation,
 } from "./linearizability/history.js";
 export { KeySpace } from "./linearizability/key-space.js";
 export { runReadmeExamples } from "./run-readme-example.js";
-export { answer } from "./run-scripts.js";
+export { executeScript } from "./run-scripts.js";
 export { settled } from "./simulated-clock.js";
 export { PowerLoss, systemError } from "./simulated-disk.js";
-export { SimulatedLife, trueClock } from "./simulated-life.js";
-export { calmNetwork } from "./simulated-network.js";
+export { SimulatedIncarnation, accurateClock } from "./simulated-incarnation.js";
+export { reliableNetwork } from "./simulated-network.js";

@@ -7,10 +7,10 @@ export type PeerNetworksUnderTest = Readonly<{
   /** The networks of members 1 and 2, which are connected peers. */
   networks: readonly [PeerNetwork, PeerNetwork];
   /** Lets time pass until the condition holds. */
-  until: (isSo: () => boolean) => Promise<void>;
+  until: (condition: () => boolean) => Promise<void>;
 }>;
 
-const [one, two, nobody] = [1n, 2n, 99n] as [MemberId, MemberId, MemberId];
+const [one, two, unknownMember] = [1n, 2n, 99n] as [MemberId, MemberId, MemberId];
 const header = new Uint8Array([7, 7]);
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (value: Uint8Array): string => new TextDecoder().decode(value);
@@ -23,15 +23,15 @@ function collect(changes: Partial<PeerReceiver> = {}): PeerReceiver & { readonly
     message: (from, frame) => void messages.push(`${from} ${text(frame)}`),
     linkLost: () => {},
     snapshot: () => undefined,
-    answer: (from, question) => Promise.resolve(bytes(`${from} asked ${text(question)}`)),
+    answer: (from, request) => Promise.resolve(bytes(`${from} asked ${text(request)}`)),
     ...changes,
   };
 }
 
 /** A snapshot to send, and the events of its transfer in order. */
-type Course = { readonly events: string[]; readonly source: SnapshotSource };
+type TransferRecord = { readonly events: string[]; readonly source: SnapshotSource };
 
-function snapshotOf(contents: Uint8Array): Course {
+function snapshotOf(contents: Uint8Array): TransferRecord {
   const events: string[] = [];
   const source: SnapshotSource = {
     header,
@@ -45,34 +45,34 @@ function snapshotOf(contents: Uint8Array): Course {
   return { events, source };
 }
 
-function sinkOf(course: Course, received: Uint8Array[], receivedBytes: number): SnapshotSink {
+function sinkOf(transfer: TransferRecord, received: Uint8Array[], receivedBytes: number): SnapshotSink {
   return {
     receivedBytes,
     write: async (chunk) => void received.push(chunk),
-    finish: async () => void course.events.push("finished"),
-    abort: () => void course.events.push("aborted"),
+    finish: async () => void transfer.events.push("finished"),
+    abort: () => void transfer.events.push("aborted"),
   };
 }
 
-type Make = () => Promise<PeerNetworksUnderTest>;
+type MakeNetworks = () => Promise<PeerNetworksUnderTest>;
 
 /**
  * Tests the contract of `PeerNetwork`, which the real and the simulated one must both meet. `make` is called for each
  * test.
  */
-export function peerNetworkConformance(name: string, make: Make): void {
+export function peerNetworkConformance(name: string, make: MakeNetworks): void {
   describe(`PeerNetwork, ${name}`, () => {
-    carriesMessages(make);
-    carriesSnapshots(make);
+    testMessages(make);
+    testSnapshots(make);
   });
 }
 
-function carriesMessages(make: Make): void {
+function testMessages(make: MakeNetworks): void {
   describe("messages and questions", () => {
     it("carries messages in their order, whole, and says who sent them", async () => {
       const { networks, until } = await make();
       const receivers = [collect(), collect()] as const;
-      for (const place of [0, 1] as const) networks[place].receive(receivers[place]);
+      for (const index of [0, 1] as const) networks[index].receive(receivers[index]);
       for (let count = 0; count < 50; count++) {
         expect(networks[0].send(two, [bytes("m"), new Uint8Array(0), bytes(String(count))])).toBe(true);
       }
@@ -87,7 +87,7 @@ function carriesMessages(make: Make): void {
       const { networks } = await make();
       const [network] = networks;
       expect(network.status(two)?.isConnected).toBe(true);
-      expect([network.status(nobody), network.send(nobody, [bytes("x")])]).toEqual([undefined, false]);
+      expect([network.status(unknownMember), network.send(unknownMember, [bytes("x")])]).toEqual([undefined, false]);
       network.setPeers([]);
       expect(network.status(two)).toBeUndefined();
     });
@@ -96,32 +96,34 @@ function carriesMessages(make: Make): void {
       const { networks, until } = await make();
       networks[1].receive(
         collect({
-          answer: (from, question) => {
-            if (text(question) === "no") return Promise.reject(withCode("testkit/refused", new Error("not here")));
-            if (text(question) === "wait") return new Promise(() => {});
-            return Promise.resolve(bytes(`${from} asked ${text(question)}`));
+          answer: (from, request) => {
+            if (text(request) === "no") return Promise.reject(withCode("testkit/refused", new Error("not here")));
+            if (text(request) === "wait") return new Promise(() => {});
+            return Promise.resolve(bytes(`${from} asked ${text(request)}`));
           },
         }),
       );
       const outcomes = new Map<string, unknown>();
-      for (const question of ["why", "no", "wait"]) {
-        const asked = networks[0].ask(two, bytes(question), { timeoutMs: question === "wait" ? 30 : 60_000 });
+      for (const request of ["why", "no", "wait"]) {
+        const asked = networks[0].ask(two, bytes(request), { timeoutMs: request === "wait" ? 30 : 60_000 });
         asked.then(
-          (answer) => outcomes.set(question, text(answer)),
-          (error: { fault: unknown }) => outcomes.set(question, error.fault),
+          (response) => outcomes.set(request, text(response)),
+          (error: { fault: unknown }) => outcomes.set(request, error.fault),
         );
       }
-      networks[0].ask(nobody, bytes("?"), { timeoutMs: 1000 }).catch((error) => outcomes.set("nobody", error.fault));
+      networks[0]
+        .ask(unknownMember, bytes("?"), { timeoutMs: 1000 })
+        .catch((error) => outcomes.set("nobody", error.fault));
       await until(() => outcomes.size === 4);
       expect(outcomes.get("why")).toBe("1 asked why");
       expect(outcomes.get("no")).toMatchObject({ code: "peer/refused", member: two, reason: "not here" });
       expect(outcomes.get("wait")).toMatchObject({ code: "peer/timeout", member: two });
-      expect(outcomes.get("nobody")).toMatchObject({ code: "peer/unknown", member: nobody });
+      expect(outcomes.get("nobody")).toMatchObject({ code: "peer/unknown", member: unknownMember });
     });
   });
 }
 
-function carriesSnapshots(make: Make): void {
+function testSnapshots(make: MakeNetworks): void {
   describe("snapshots", () => {
     for (const [title, receivedBytes] of [
       ["from its start", 0],
@@ -129,26 +131,26 @@ function carriesSnapshots(make: Make): void {
     ] as const) {
       it(`carries a snapshot ${title}`, async () => {
         const { networks, until } = await make();
-        const contents = new Uint8Array(1000).map((_, place) => place & 255);
-        const course = snapshotOf(contents);
+        const contents = new Uint8Array(1000).map((_, index) => index & 255);
+        const transfer = snapshotOf(contents);
         const received = [contents.slice(0, receivedBytes)];
         networks[1].receive(
           collect({
             snapshot: (from, given, sizeBytes) => {
               expect([from, [...given], sizeBytes]).toEqual([one, [...header], 1000]);
-              return sinkOf(course, received, receivedBytes);
+              return sinkOf(transfer, received, receivedBytes);
             },
           }),
         );
         let isDelivered: boolean | undefined;
-        networks[0].sendSnapshot(two, course.source, (outcome) => {
+        networks[0].sendSnapshot(two, transfer.source, (outcome) => {
           expect(isDelivered).toBeUndefined(); // once
           isDelivered = outcome;
         });
         expect(isDelivered).toBeUndefined();
         await until(() => isDelivered !== undefined);
         expect(isDelivered).toBe(true);
-        expect(course.events).toEqual([`read from ${receivedBytes}`, "finished", "closed"]);
+        expect(transfer.events).toEqual([`read from ${receivedBytes}`, "finished", "closed"]);
         expect(received.flatMap((chunk) => [...chunk])).toEqual([...contents]);
       });
     }
@@ -157,17 +159,17 @@ function carriesSnapshots(make: Make): void {
       const { networks, until } = await make();
       networks[1].receive(collect());
       const outcomes: (readonly [MemberId, boolean, number])[] = [];
-      for (const to of [two, nobody]) {
-        const course = snapshotOf(new Uint8Array(10));
-        networks[0].sendSnapshot(to, course.source, (isDelivered) => {
-          outcomes.push([to, isDelivered, course.events.filter((event) => event === "closed").length]);
+      for (const to of [two, unknownMember]) {
+        const transfer = snapshotOf(new Uint8Array(10));
+        networks[0].sendSnapshot(to, transfer.source, (isDelivered) => {
+          outcomes.push([to, isDelivered, transfer.events.filter((event) => event === "closed").length]);
         });
       }
       expect(outcomes).toEqual([]);
       await until(() => outcomes.length === 2);
       expect([...outcomes].sort()).toEqual([
         [two, false, 1],
-        [nobody, false, 1],
+        [unknownMember, false, 1],
       ]);
     });
   });

@@ -11,7 +11,7 @@ export interface ScriptRunner {
 }
 
 /** One block of a script: `# comment` lines, commands, `----`, the expected output, and an empty line. */
-type Block = { comments: string[]; commands: string[]; answers: string[] };
+type Block = { comments: string[]; commands: string[]; outputs: string[] };
 
 /**
  * Defines one test for each `*.txt` file in a directory. It executes the commands in order, and compares their output
@@ -25,24 +25,24 @@ export function runScripts(directory: string, start: (script: string) => ScriptR
     it(`script ${name}`, async () => {
       const path = `${directory}/${name}`;
       const text = readFileSync(path, "utf8");
-      const answered = await answer(text, await start(name));
-      if (process.env.UPDATE === "1") writeFileSync(path, answered);
-      else expect(answered).toBe(format(parse(text)));
+      const actual = await executeScript(text, await start(name));
+      if (process.env.UPDATE === "1") writeFileSync(path, actual);
+      else expect(actual).toBe(format(parse(text)));
     });
   }
 }
 
 /** Executes a script. @returns its text with the actual output in place of the expected one. */
-export async function answer(text: string, runner: ScriptRunner): Promise<string> {
+export async function executeScript(text: string, runner: ScriptRunner): Promise<string> {
   const blocks = parse(text);
   try {
     for (const block of blocks) {
-      block.answers = [];
+      block.outputs = [];
       for (const command of block.commands) {
         const lines = (await runner.execute(command)).split("\n");
         if (lines.length > 1 && lines.includes(""))
           throw withCode("testkit/bad-script", new Error(`the answer to "${command}" has an empty line`));
-        block.answers.push(...lines.filter((line) => line !== ""));
+        block.outputs.push(...lines.filter((line) => line !== ""));
       }
     }
   } finally {
@@ -55,19 +55,20 @@ function parse(text: string): Block[] {
   const blocks: Block[] = [];
   for (const paragraph of text.split(/\n{2,}/)) {
     const lines = paragraph.split("\n").filter((line) => line !== "");
-    const rule = lines.indexOf("----");
-    const head = rule === -1 ? lines : lines.slice(0, rule);
-    const comments = head.filter((line) => line.startsWith("#"));
-    const commands = head.filter((line) => !line.startsWith("#"));
-    if (head.length > 0) blocks.push({ comments, commands, answers: rule === -1 ? [] : lines.slice(rule + 1) });
+    const separator = lines.indexOf("----");
+    const inputLines = separator === -1 ? lines : lines.slice(0, separator);
+    const comments = inputLines.filter((line) => line.startsWith("#"));
+    const commands = inputLines.filter((line) => !line.startsWith("#"));
+    if (inputLines.length > 0)
+      blocks.push({ comments, commands, outputs: separator === -1 ? [] : lines.slice(separator + 1) });
   }
   return blocks;
 }
 
 function format(blocks: readonly Block[]): string {
-  const paragraphs = blocks.map(({ comments, commands, answers }) => {
-    const rule = commands.length === 0 ? [] : ["----"];
-    return [...comments, ...commands, ...rule, ...answers].join("\n");
+  const paragraphs = blocks.map(({ comments, commands, outputs }) => {
+    const separator = commands.length === 0 ? [] : ["----"];
+    return [...comments, ...commands, ...separator, ...outputs].join("\n");
   });
   return `${paragraphs.join("\n\n")}\n`;
 }

@@ -1,6 +1,6 @@
 import { assert, type Clock, type Timer } from "@quorate/common";
 
-type Waiting = { dueMs: number; order: number; run: () => void; isCancelled: boolean };
+type PendingTimer = { dueMs: number; order: number; run: () => void; isCancelled: boolean };
 
 /**
  * A clock that advances only on request. Timers fire in the order of their due times, and in the order of creation for
@@ -11,7 +11,7 @@ export class SimulatedClock implements Clock {
   #wallMs: number;
   #order = 0;
   /** A binary min-heap. A cancelled timer is removed only when it reaches the top. */
-  readonly #waiting: Waiting[] = [];
+  readonly #timers: PendingTimer[] = [];
   #cancelled = 0;
 
   /** @param options `wallMs` is what the wall clock shows at first; default 2026-01-01. */
@@ -29,7 +29,7 @@ export class SimulatedClock implements Clock {
 
   after(delayMs: number, run: () => void): Timer {
     const dueMs = this.#nowMs + Math.max(0, delayMs);
-    const waiting: Waiting = { dueMs, order: this.#order++, run, isCancelled: false };
+    const waiting: PendingTimer = { dueMs, order: this.#order++, run, isCancelled: false };
     this.#push(waiting);
     return {
       cancel: () => {
@@ -42,7 +42,7 @@ export class SimulatedClock implements Clock {
 
   /** The number of pending timers. */
   get timerCount(): number {
-    return this.#waiting.length - this.#cancelled;
+    return this.#timers.length - this.#cancelled;
   }
 
   /** Moves the wall clock forward, or back for a negative number. The monotonic clock is not affected. */
@@ -56,7 +56,7 @@ export class SimulatedClock implements Clock {
     const untilMs = this.#nowMs + byMs;
     await settled();
     for (let next = this.#earliest(); next !== undefined && next.dueMs <= untilMs; next = this.#earliest()) {
-      await this.#ring(next);
+      await this.#fire(next);
     }
     this.#nowMs = untilMs;
   }
@@ -66,7 +66,7 @@ export class SimulatedClock implements Clock {
     await settled();
     const next = this.#earliest();
     if (next === undefined) return false;
-    await this.#ring(next);
+    await this.#fire(next);
     return true;
   }
 
@@ -74,13 +74,13 @@ export class SimulatedClock implements Clock {
    * Fires timers until `isOver` returns true.
    * @throws AssertionError if that takes more than `stepsMax` timers, or no timer is left.
    */
-  async runUntil(isOver: () => boolean, options: { stepsMax?: number } = {}): Promise<void> {
+  async runUntil(isDone: () => boolean, options: { stepsMax?: number } = {}): Promise<void> {
     const stepsMax = options.stepsMax ?? 100_000;
     await settled();
-    for (let steps = 0; !isOver(); steps++) {
+    for (let steps = 0; !isDone(); steps++) {
       assert(steps < stepsMax, `the run is over within ${stepsMax} timers`);
-      const hasRung = await this.step();
-      assert(hasRung || isOver(), "there is a timer left that can end the run");
+      const hasFired = await this.step();
+      assert(hasFired || isDone(), "there is a timer left that can end the run");
     }
   }
 
@@ -97,8 +97,8 @@ export class SimulatedClock implements Clock {
     };
   }
 
-  #earliest(): Waiting | undefined {
-    for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
+  #earliest(): PendingTimer | undefined {
+    for (let first = this.#timers[0]; first !== undefined; first = this.#timers[0]) {
       if (!first.isCancelled) return first;
       this.#removeFirst();
       this.#cancelled -= 1;
@@ -107,7 +107,7 @@ export class SimulatedClock implements Clock {
   }
 
   /** @param waiting the timer at the top of the heap. */
-  async #ring(waiting: Waiting): Promise<void> {
+  async #fire(waiting: PendingTimer): Promise<void> {
     this.#removeFirst();
     // This makes a later `cancel` a no-op.
     waiting.isCancelled = true;
@@ -116,37 +116,37 @@ export class SimulatedClock implements Clock {
     await settled();
   }
 
-  #push(waiting: Waiting): void {
-    const heap = this.#waiting;
+  #push(waiting: PendingTimer): void {
+    const heap = this.#timers;
     let at = heap.push(waiting) - 1;
     while (at > 0) {
       const parent = (at - 1) >> 1;
-      if (!isEarlier(waiting, heap[parent] as Waiting)) break;
-      heap[at] = heap[parent] as Waiting;
+      if (!isEarlier(waiting, heap[parent] as PendingTimer)) break;
+      heap[at] = heap[parent] as PendingTimer;
       at = parent;
     }
     heap[at] = waiting;
   }
 
   #removeFirst(): void {
-    const heap = this.#waiting;
-    const last = heap.pop() as Waiting;
+    const heap = this.#timers;
+    const last = heap.pop() as PendingTimer;
     if (heap.length === 0) return;
     let at = 0;
     for (;;) {
       let child = 2 * at + 1;
       if (child >= heap.length) break;
       const right = child + 1;
-      if (right < heap.length && isEarlier(heap[right] as Waiting, heap[child] as Waiting)) child = right;
-      if (!isEarlier(heap[child] as Waiting, last)) break;
-      heap[at] = heap[child] as Waiting;
+      if (right < heap.length && isEarlier(heap[right] as PendingTimer, heap[child] as PendingTimer)) child = right;
+      if (!isEarlier(heap[child] as PendingTimer, last)) break;
+      heap[at] = heap[child] as PendingTimer;
       at = child;
     }
     heap[at] = last;
   }
 }
 
-function isEarlier(a: Waiting, b: Waiting): boolean {
+function isEarlier(a: PendingTimer, b: PendingTimer): boolean {
   return a.dueMs < b.dueMs || (a.dueMs === b.dueMs && a.order < b.order);
 }
 

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { assert, type Clock, type MemberId, type PeerNetwork } from "@quorate/common";
 import { SimulatedClock } from "./simulated-clock.js";
 import type { SimulatedDisk } from "./simulated-disk.js";
-import { type ClockFaults, SimulatedLife, trueClock } from "./simulated-life.js";
-import { type DatabaseMark, SimulatedMachine } from "./simulated-machine.js";
-import { calmNetwork, type NetworkFaults, SimulatedNetwork } from "./simulated-network.js";
+import { type ClockFaults, SimulatedIncarnation, accurateClock } from "./simulated-incarnation.js";
+import { type DatabaseProgress, SimulatedMachine } from "./simulated-machine.js";
+import { reliableNetwork, type NetworkFaults, SimulatedNetwork } from "./simulated-network.js";
 import { SimulatedRandom } from "./simulated-random.js";
 
 /** The simulated environment of one incarnation of a member's process. */
@@ -35,7 +35,7 @@ export interface SimulatedProcess {
   /** Closes the real files of a crashed process. Anything that it still writes is lost. */
   abandon(): Promise<void>;
   /** The database's flushed and durable indexes, or undefined if there is no database. */
-  databaseMark(): DatabaseMark | undefined;
+  databaseMark(): DatabaseProgress | undefined;
 }
 
 export type SimulatedClusterOptions<Process extends SimulatedProcess> = Readonly<{
@@ -70,13 +70,13 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   /** The IDs that processes have taken with `connectAs`, by their machines. */
   readonly #aliases = new Map<MemberId, MemberId>();
   /** The unexpected fatal errors that members have reported. */
-  readonly #fatal: Error[] = [];
+  readonly #fatalErrors: Error[] = [];
 
   constructor(options: SimulatedClusterOptions<Process>) {
     this.#options = options;
     this.random = new SimulatedRandom(options.seed);
     const ports = { clock: this.clock, random: this.random.fork() };
-    this.network = new SimulatedNetwork(options.network ?? calmNetwork, ports);
+    this.network = new SimulatedNetwork(options.network ?? reliableNetwork, ports);
   }
 
   /** Machines, running or not, in the order in which they were added. */
@@ -92,7 +92,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   /** Adds a machine, without starting a process on it. */
   add(member: MemberId): SimulatedMachine {
     assert(!this.#machines.has(member), "a machine is added once");
-    const options = { member, root: this.#root, onDark: () => this.#darken(member) };
+    const options = { member, root: this.#root, onDark: () => this.#handlePowerLoss(member) };
     const machine = new SimulatedMachine(options, { clock: this.clock, random: this.random.fork() });
     this.#machines.set(member, machine);
     return machine;
@@ -125,38 +125,41 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     assert(machine.life === undefined && !machine.disk.isDark, "a machine has power and runs one process");
     const { random } = machine;
     const startMs = random.integer(0, 1_000_000);
-    const life = new SimulatedLife(this.clock, { clockFaults: options.clockFaults ?? trueClock, startMs });
-    machine.life = life;
+    const incarnation = new SimulatedIncarnation(this.clock, {
+      clockFaults: options.clockFaults ?? accurateClock,
+      startMs,
+    });
+    machine.life = incarnation;
     const world: MemberWorld = {
       member,
-      clock: life.clock,
+      clock: incarnation.clock,
       random: random.fork(),
       disk: machine.disk,
-      network: this.network.join(member, (run) => life.enter(run)),
+      network: this.network.join(member, (run) => incarnation.enter(run)),
       connectAs: (alias) => {
-        assert(!life.isOver, "a process that connects is running");
+        assert(!incarnation.isOver, "a process that connects is running");
         this.#aliases.set(member, alias);
-        return this.network.join(alias, (run) => life.enter(run));
+        return this.network.join(alias, (run) => incarnation.enter(run));
       },
       directory: machine.directory,
-      scheduleWrite: (run, fail) => (life.isOver ? run() : machine.databaseDisk.schedule(run, fail)),
-      turn: (run) => void life.clock.after(0, run),
+      scheduleWrite: (run, fail) => (incarnation.isOver ? run() : machine.databaseDisk.schedule(run, fail)),
+      turn: (run) => void incarnation.clock.after(0, run),
       fatal: (error) => {
-        if (life.isOver) return;
-        if (this.#options.onFatal?.(member, error) === true) this.#die(member, "process");
-        else this.#fatal.push(error);
+        if (incarnation.isOver) return;
+        if (this.#options.onFatal?.(member, error) === true) this.#crashFromWithin(member, "process");
+        else this.#fatalErrors.push(error);
       },
     };
     try {
       const process = await this.#options.createMember(world);
-      if (life.isOver) {
+      if (incarnation.isOver) {
         this.#abandon(machine, process);
         return false;
       }
       this.#processes.set(member, process);
       return true;
     } catch (error) {
-      if (life.isOver) return false;
+      if (incarnation.isOver) return false;
       this.#end(machine);
       throw error;
     }
@@ -165,9 +168,9 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   /** Stops a process gracefully. The caller must advance the clock meanwhile. @returns false if it crashed first. */
   async stop(member: MemberId): Promise<boolean> {
     const machine = this.machine(member);
-    const { life } = machine;
+    const { life: incarnation } = machine;
     await this.get(member).stop();
-    if (life === undefined || life.isOver) return false;
+    if (incarnation === undefined || incarnation.isOver) return false;
     this.#end(machine);
     machine.stopped();
     return true;
@@ -194,8 +197,8 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
 
   /** Saves a copy of the database files, to which a later power loss may revert. */
   noteDatabase(member: MemberId): void {
-    const mark = this.#processes.get(member)?.databaseMark();
-    if (mark !== undefined) this.machine(member).note(mark);
+    const progress = this.#processes.get(member)?.databaseMark();
+    if (progress !== undefined) this.machine(member).note(progress);
   }
 
   pause(member: MemberId): void {
@@ -224,10 +227,10 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
    * no process is running.
    */
   enter(member: MemberId, run: (process: Process) => void): boolean {
-    const life = this.#machines.get(member)?.life;
+    const incarnation = this.#machines.get(member)?.life;
     const process = this.#processes.get(member);
-    if (life === undefined || process === undefined || life.isOver) return false;
-    life.enter(() => run(process));
+    if (incarnation === undefined || process === undefined || incarnation.isOver) return false;
+    incarnation.enter(() => run(process));
     return true;
   }
 
@@ -249,13 +252,13 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
   }
 
   /** Fires one timer after another until the condition holds. @throws AssertionError after `limitMs` (a minute). */
-  async until(isSo: () => boolean, limitMs = 60_000): Promise<void> {
+  async until(condition: () => boolean, limitMs = 60_000): Promise<void> {
     const endMs = this.clock.monotonicMs() + limitMs;
     await this.clock.advance(0);
-    while (!isSo()) {
+    while (!condition()) {
       this.mustBeSound();
-      const hasRung = await this.clock.step();
-      assert(hasRung || isSo(), "there is a timer left that can make it so");
+      const hasFired = await this.clock.step();
+      assert(hasFired || condition(), "there is a timer left that can make it so");
       assert(this.clock.monotonicMs() <= endMs, "it is so in time");
     }
     this.mustBeSound();
@@ -263,7 +266,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
 
   /** @throws the first fatal error of a member, if any. */
   mustBeSound(): void {
-    const [first] = this.#fatal;
+    const [first] = this.#fatalErrors;
     if (first !== undefined) throw first;
   }
 
@@ -285,12 +288,12 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
    * Called inside the disk operation at which the power fails. Code of the process that still runs has no further
    * effect.
    */
-  #darken(member: MemberId): void {
-    this.#die(member, "power", () => this.#options.onDark?.(member));
+  #handlePowerLoss(member: MemberId): void {
+    this.#crashFromWithin(member, "power", () => this.#options.onDark?.(member));
   }
 
   /** Crashes a process while its own code is on the stack, so the disk crash and cleanup are deferred to a timer. */
-  #die(member: MemberId, by: "process" | "power", done: () => void = () => {}): void {
+  #crashFromWithin(member: MemberId, by: "process" | "power", done: () => void = () => {}): void {
     const machine = this.machine(member);
     const process = this.#processes.get(member);
     this.#end(machine, by);

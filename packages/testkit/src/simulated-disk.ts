@@ -1,6 +1,6 @@
 import { assert, type Clock, type Disk, type DiskFile } from "@quorate/common";
 import { withCode } from "@quorate/common/internal";
-import { type DirectoryNode, FileNode, type Node, NameTree } from "./simulated-files.js";
+import { type DirectoryNode, FileNode, type Node, DirectoryTree } from "./simulated-files.js";
 import type { SimulatedRandom } from "./simulated-random.js";
 
 /** A disk operation at which an error or a power loss can be injected. */
@@ -39,17 +39,17 @@ export class SimulatedDisk implements Disk {
   readonly #options: SimulatedDiskOptions;
   readonly #clock: Clock;
   readonly #random: SimulatedRandom;
-  readonly #names = new NameTree();
+  readonly #names = new DirectoryTree();
   #operations = 0;
   #writtenBytes = 0;
-  #life = 0;
+  #incarnation = 0;
   #losesPowerAt: number | undefined;
-  #isDark = false;
+  #isPoweredOff = false;
   /** The completions of syncs that wait for `resume`. Undefined while the disk is not stalled. */
   #stalled: (() => void)[] | undefined;
   /** While true, creating, writing and allocating fail with ENOSPC, as when another program has taken all free space. */
   isFull = false;
-  #judge: (operation: DiskOperation) => string | undefined = () => undefined;
+  #injectError: (operation: DiskOperation) => string | undefined = () => undefined;
 
   constructor(options: SimulatedDiskOptions, ports: { clock: Clock; random: SimulatedRandom }) {
     this.#options = options;
@@ -72,8 +72,8 @@ export class SimulatedDisk implements Disk {
    * failed sync marks its pages as clean. Reads still return them, but no later sync writes them, and `crash` loses
    * them.
    */
-  failWhen(judge: (operation: DiskOperation) => string | undefined): void {
-    this.#judge = judge;
+  failWhen(injectError: (operation: DiskOperation) => string | undefined): void {
+    this.#injectError = injectError;
   }
 
   /**
@@ -98,13 +98,13 @@ export class SimulatedDisk implements Disk {
 
   /** True between the loss of power and `crash`. */
   get isDark(): boolean {
-    return this.#isDark;
+    return this.#isPoweredOff;
   }
 
   /** Simulates a power loss and a reboot. Unsynced changes are kept, lost or torn, and open files become invalid. */
   crash(): void {
-    this.#life += 1;
-    this.#isDark = false;
+    this.#incarnation += 1;
+    this.#isPoweredOff = false;
     this.#losesPowerAt = undefined;
     this.#names.crash(this.#random);
   }
@@ -114,8 +114,8 @@ export class SimulatedDisk implements Disk {
    * Open files become invalid.
    */
   killProcess(): void {
-    this.#life += 1;
-    this.#isDark = false;
+    this.#incarnation += 1;
+    this.#isPoweredOff = false;
     this.#losesPowerAt = undefined;
     this.#names.evict(this.#random);
   }
@@ -183,11 +183,11 @@ export class SimulatedDisk implements Disk {
   }
 
   #openFile(node: FileNode, path: string, mode: "create" | "read" | "write"): DiskFile {
-    const life = this.#life;
+    const incarnation = this.#incarnation;
     let isOpen = true;
     const check = (): void => {
       this.#checkPower();
-      if (!isOpen || life !== this.#life) throw systemError("EBADF", path);
+      if (!isOpen || incarnation !== this.#incarnation) throw systemError("EBADF", path);
     };
     const change = (kind: DiskOperation["kind"], run: () => void): void => {
       check();
@@ -220,8 +220,8 @@ export class SimulatedDisk implements Disk {
       truncate: (bytes) => change("truncate", () => node.truncate(bytes)),
       sync: (done) => {
         // A process that has ended gets no callbacks.
-        if (life !== this.#life || this.#isDark) return;
-        if (isOpen) this.#sync(node, path, life, done);
+        if (incarnation !== this.#incarnation || this.#isPoweredOff) return;
+        if (isOpen) this.#sync(node, path, incarnation, done);
         else this.#clock.after(0, () => done(systemError("EBADF", path)));
       },
       close: () => {
@@ -230,7 +230,7 @@ export class SimulatedDisk implements Disk {
     };
   }
 
-  #sync(node: FileNode, path: string, life: number, done: (failure: Error | undefined) => void): void {
+  #sync(node: FileNode, path: string, incarnation: number, done: (failure: Error | undefined) => void): void {
     let failure: Error | undefined;
     try {
       this.#perform("sync", path, () => {});
@@ -242,7 +242,7 @@ export class SimulatedDisk implements Disk {
     const covered = node.changes;
     const { failedSyncs } = node;
     const complete = (): void => {
-      if (life !== this.#life || this.#isDark) return;
+      if (incarnation !== this.#incarnation || this.#isPoweredOff) return;
       if (this.#stalled !== undefined) return void this.#stalled.push(complete);
       // Another sync that failed meanwhile has left these changes unwritten as well.
       if (failure === undefined && node.failedSyncs !== failedSyncs) failure = systemError("EIO", path);
@@ -261,11 +261,11 @@ export class SimulatedDisk implements Disk {
     if (this.#losesPowerAt !== undefined && this.#operations >= this.#losesPowerAt) {
       // In half of the cases the last operation still reaches the page cache, where the crash may tear it.
       if (this.#random.chance(0.5) && kind !== "sync" && kind !== "syncDirectory") run();
-      this.#isDark = true;
+      this.#isPoweredOff = true;
       this.#options.onDark?.();
       throw new PowerLoss(`power lost at operation ${this.#operations}: ${kind} ${path}`);
     }
-    const code = this.#judge(operation);
+    const code = this.#injectError(operation);
     if (code !== undefined) throw systemError(code, path);
     if (this.isFull && (kind === "create" || kind === "write" || kind === "allocate"))
       throw systemError("ENOSPC", path);
@@ -273,7 +273,7 @@ export class SimulatedDisk implements Disk {
   }
 
   #checkPower(): void {
-    if (this.#isDark) throw new PowerLoss("no power");
+    if (this.#isPoweredOff) throw new PowerLoss("no power");
   }
 
   #reserve(node: FileNode, end: number, path: string): void {

@@ -13,7 +13,7 @@ type Change =
   | { kind: "truncate"; size: number };
 
 /** A growable byte array. */
-class Image {
+class GrowableBytes {
   #bytes: Uint8Array = new Uint8Array(0);
   size = 0;
 
@@ -55,17 +55,17 @@ class Image {
 /** A file: its cached contents, its durable contents, and the unsynced changes. */
 export class FileNode {
   readonly kind = "file";
-  readonly #seen = new Image();
-  readonly #durable = new Image();
+  readonly #cached = new GrowableBytes();
+  readonly #durable = new GrowableBytes();
   #pending: Change[] = [];
   /** The number of changes that are no longer pending, because they were synced or lost. */
   #settled = 0;
   /** Pages that a failed sync has marked as clean. Reads return their new contents, but no later sync writes them. */
-  readonly #forgotten = new Set<number>();
+  readonly #unwrittenCleanPages = new Set<number>();
   #failedSyncs = 0;
 
   get size(): number {
-    return this.#seen.size;
+    return this.#cached.size;
   }
 
   /** Counts the changes made so far. */
@@ -79,11 +79,11 @@ export class FileNode {
   }
 
   bytes(): Uint8Array {
-    return this.#seen.view().slice();
+    return this.#cached.view().slice();
   }
 
   read(position: number, length: number): Uint8Array {
-    return this.#seen.view().slice(position, position + length);
+    return this.#cached.view().slice(position, position + length);
   }
 
   write(position: number, bytes: Uint8Array): void {
@@ -117,7 +117,7 @@ export class FileNode {
     for (const change of failed) {
       if (change.kind !== "write") this.#durable.apply(change, { keepsPage: true });
       else for (const part of sectorParts(change)) if (random.chance(reachesDisk)) this.#durable.apply(part);
-      for (const page of pagesOf(change)) this.#forgotten.add(page);
+      for (const page of pagesOf(change)) this.#unwrittenCleanPages.add(page);
     }
     // What was written meanwhile has made its pages dirty again.
     for (const change of [...this.#pending]) this.#dirty(change);
@@ -125,62 +125,62 @@ export class FileNode {
 
   /** Simulates memory pressure: randomly evicts pages of failed syncs, which then revert to their durable contents. */
   evict(random: SimulatedRandom): void {
-    if (this.#forgotten.size === 0) return;
+    if (this.#unwrittenCleanPages.size === 0) return;
     const chance = random.pick([0, 0, 0.5, 1]);
-    for (const page of [...this.#forgotten]) {
+    for (const page of [...this.#unwrittenCleanPages]) {
       const position = page * pageBytes;
-      if (!random.chance(chance) || position >= this.#seen.size) continue;
-      const bytes = new Uint8Array(Math.min(pageBytes, this.#seen.size - position));
+      if (!random.chance(chance) || position >= this.#cached.size) continue;
+      const bytes = new Uint8Array(Math.min(pageBytes, this.#cached.size - position));
       bytes.set(this.#durable.view().subarray(position, position + bytes.length));
-      this.#seen.apply({ kind: "write", position, bytes });
-      this.#forgotten.delete(page);
+      this.#cached.apply({ kind: "write", position, bytes });
+      this.#unwrittenCleanPages.delete(page);
     }
   }
 
   replace(bytes: Uint8Array): void {
-    this.#forget();
+    this.#dropPending();
     this.#durable.set(bytes);
-    this.#seen.set(bytes);
+    this.#cached.set(bytes);
   }
 
   /** Keeps, loses or tears each unsynced change. */
   crash(random: SimulatedRandom): void {
-    const mood = random.pick(["mixed", "all", "none"] as const);
+    const crashMode = random.pick(["mixed", "all", "none"] as const);
     for (const change of this.#pending) {
-      const chance = mood === "all" ? 1 : mood === "none" ? 0 : 0.6;
+      const chance = crashMode === "all" ? 1 : crashMode === "none" ? 0 : 0.6;
       if (change.kind !== "write") {
         if (random.chance(chance)) this.#durable.apply(change);
         continue;
       }
       for (const part of sectorParts(change)) {
         if (!random.chance(chance)) continue;
-        const isTorn = mood === "mixed" && random.chance(0.3);
+        const isTorn = crashMode === "mixed" && random.chance(0.3);
         const kept = isTorn ? random.integer(0, part.bytes.length) : part.bytes.length;
         if (kept > 0) this.#durable.apply({ ...part, bytes: part.bytes.subarray(0, kept) });
       }
     }
-    this.#forget();
-    this.#seen.set(this.#durable.view());
+    this.#dropPending();
+    this.#cached.set(this.#durable.view());
   }
 
-  #forget(): void {
+  #dropPending(): void {
     this.#settled += this.#pending.length;
     this.#pending = [];
-    this.#forgotten.clear();
+    this.#unwrittenCleanPages.clear();
   }
 
   #change(change: Change): void {
-    this.#seen.apply(change);
+    this.#cached.apply(change);
     this.#pending.push(change);
     this.#dirty(change);
   }
 
   /** A write dirties its whole page, so the next sync also writes bytes of that page that a failed sync had dropped. */
   #dirty(change: Change): void {
-    for (const page of this.#forgotten.size === 0 ? [] : pagesOf(change)) {
-      if (!this.#forgotten.delete(page)) continue;
+    for (const page of this.#unwrittenCleanPages.size === 0 ? [] : pagesOf(change)) {
+      if (!this.#unwrittenCleanPages.delete(page)) continue;
       const position = page * pageBytes;
-      const bytes = this.#seen.view().slice(position, position + pageBytes);
+      const bytes = this.#cached.view().slice(position, position + pageBytes);
       if (bytes.length > 0) this.#pending.push({ kind: "write", position, bytes });
     }
   }
@@ -212,14 +212,14 @@ export class DirectoryNode {
 }
 
 export type Node = FileNode | DirectoryNode;
-type Place = Readonly<{ directory: DirectoryNode; name: string }>;
+type DirectoryEntryRef = Readonly<{ directory: DirectoryNode; name: string }>;
 type NameChange =
-  | { kind: "link"; to: Place; node: Node }
-  | { kind: "unlink"; from: Place }
-  | { kind: "rename"; from: Place; to: Place; node: Node };
+  | { kind: "link"; to: DirectoryEntryRef; node: Node }
+  | { kind: "unlink"; from: DirectoryEntryRef }
+  | { kind: "rename"; from: DirectoryEntryRef; to: DirectoryEntryRef; node: Node };
 
 /** The directory tree of a disk, with its unsynced changes. */
-export class NameTree {
+export class DirectoryTree {
   readonly #root = new DirectoryNode();
   #pending: NameChange[] = [];
 
@@ -254,7 +254,7 @@ export class NameTree {
     this.#change({ kind: "unlink", from: { directory, name } });
   }
 
-  rename(from: Place, to: Place, node: Node): void {
+  rename(from: DirectoryEntryRef, to: DirectoryEntryRef, node: Node): void {
     this.#change({ kind: "rename", from, to, node });
   }
 
@@ -264,7 +264,7 @@ export class NameTree {
       const touches =
         (change.kind !== "link" && change.from.directory === directory) ||
         (change.kind !== "unlink" && change.to.directory === directory);
-      if (touches) applyName(change, "durable");
+      if (touches) applyNameChange(change, "durable");
       return !touches;
     });
   }
@@ -290,7 +290,7 @@ export class NameTree {
 
   /** Keeps or loses each unsynced directory change, and then crashes every file. */
   crash(random: SimulatedRandom): void {
-    for (const change of this.#pending) if (random.chance(0.5)) applyName(change, "durable");
+    for (const change of this.#pending) if (random.chance(0.5)) applyNameChange(change, "durable");
     this.#pending = [];
     const seen = new Set<Node>();
     const visit = (node: Node): void => {
@@ -308,12 +308,12 @@ export class NameTree {
   }
 
   #change(change: NameChange): void {
-    applyName(change, "entries");
+    applyNameChange(change, "entries");
     this.#pending.push(change);
   }
 }
 
-function applyName(change: NameChange, which: "entries" | "durable"): void {
+function applyNameChange(change: NameChange, which: "entries" | "durable"): void {
   if (change.kind !== "link") change.from.directory[which].delete(change.from.name);
   if (change.kind !== "unlink") change.to.directory[which].set(change.to.name, change.node);
 }

@@ -26,13 +26,13 @@ const packetBytes = 1500;
 const backlogBytes = 256 * 1024;
 
 type Frame = Readonly<{ bytes: number; dueMs: number; stallMs: number; arrive: () => void }>;
-type Lane = { frames: Frame[]; bytes: number; timer: Timer | undefined };
+type Channel = { frames: Frame[]; bytes: number; timer: Timer | undefined };
 type Ports = Readonly<{ clock: Clock; random: SimulatedRandom; timedOut: () => void }>;
 
 /** One direction of a link: two connections, each of which delivers in order or not at all. */
 export class SimulatedLink {
   readonly #ports: Ports;
-  readonly #lanes: Record<MessageUrgency, Lane> = {
+  readonly #channels: Record<MessageUrgency, Channel> = {
     ordered: { frames: [], bytes: 0, timer: undefined },
     urgent: { frames: [], bytes: 0, timer: undefined },
   };
@@ -62,33 +62,33 @@ export class SimulatedLink {
 
   /** Carries a chunk of a snapshot, which has a connection of its own. */
   sendChunk({ bytes, delayMs }: Readonly<{ bytes: number; delayMs: number }>, arrive: () => void): void {
-    this.#ports.clock.after(delayMs + (this.#current().delayMs ?? 0) + this.#drawStallMs(), () =>
+    this.#ports.clock.after(delayMs + (this.#current().delayMs ?? 0) + this.#randomStallMs(), () =>
       this.#pace({ timer: undefined }, bytes, arrive),
     );
   }
 
-  laneOf(urgency: MessageUrgency | "separate"): MessageUrgency {
+  channelOf(urgency: MessageUrgency | "separate"): MessageUrgency {
     if (urgency === "separate") return "urgent";
-    return this.#fault.hasUrgentLane === true || this.#lanes.ordered.bytes > backlogBytes ? urgency : "ordered";
+    return this.#fault.hasUrgentLane === true || this.#channels.ordered.bytes > backlogBytes ? urgency : "ordered";
   }
 
   /** @param frame `delayMs` is its travel time on a healthy link. @returns false while the link is down. */
-  send(frame: Readonly<{ lane: MessageUrgency; bytes: number; delayMs: number }>, arrive: () => void): boolean {
+  send(frame: Readonly<{ channel: MessageUrgency; bytes: number; delayMs: number }>, arrive: () => void): boolean {
     if (this.isDown) return false;
     const { bytes } = frame;
-    const lane = this.#lanes[frame.lane];
+    const channel = this.#channels[frame.channel];
     const dueMs = this.#ports.clock.monotonicMs() + frame.delayMs + (this.#current().delayMs ?? 0);
-    lane.bytes += bytes;
-    if (lane.frames.push({ bytes, dueMs, stallMs: this.#drawStallMs(), arrive }) === 1) this.#awaitFirst(lane);
+    channel.bytes += bytes;
+    if (channel.frames.push({ bytes, dueMs, stallMs: this.#randomStallMs(), arrive }) === 1) this.#awaitFirst(channel);
     return true;
   }
 
   /** Closes both connections, and loses what they hold. */
   reset(): void {
-    for (const lane of Object.values(this.#lanes)) {
-      lane.timer?.cancel();
-      lane.frames = [];
-      lane.bytes = 0;
+    for (const channel of Object.values(this.#channels)) {
+      channel.timer?.cancel();
+      channel.frames = [];
+      channel.bytes = 0;
     }
   }
 
@@ -99,7 +99,7 @@ export class SimulatedLink {
     return phaseMs < flap.faultyMs ? this.#fault : {};
   }
 
-  #drawStallMs(): number {
+  #randomStallMs(): number {
     const { lossChance = 0 } = this.#current();
     let stallMs = 0;
     while (stallMs < connectionTimeoutMs && this.#ports.random.chance(lossChance)) stallMs = 2 * stallMs + retransmitMs;
@@ -107,38 +107,38 @@ export class SimulatedLink {
   }
 
   /** Goes packet by packet, so that a backlog passes as soon as the limit ends. */
-  #pace(lane: Pick<Lane, "timer">, bytes: number, done: () => void): void {
+  #pace(channel: Pick<Channel, "timer">, bytes: number, done: () => void): void {
     const { bytesPerSecond } = this.#current();
     if (bytesPerSecond === undefined || bytes <= 0) return done();
     const packetMs = (1000 * Math.min(bytes, packetBytes)) / bytesPerSecond;
-    lane.timer = this.#ports.clock.after(packetMs, () => this.#pace(lane, bytes - packetBytes, done));
+    channel.timer = this.#ports.clock.after(packetMs, () => this.#pace(channel, bytes - packetBytes, done));
   }
 
-  #awaitFirst(lane: Lane): void {
+  #awaitFirst(channel: Channel): void {
     const { clock } = this.#ports;
-    const [first] = lane.frames;
+    const [first] = channel.frames;
     if (first === undefined) return;
-    lane.timer = clock.after(first.dueMs - clock.monotonicMs(), () => this.#attempt(lane, first, 0));
+    channel.timer = clock.after(first.dueMs - clock.monotonicMs(), () => this.#attempt(channel, first, 0));
   }
 
-  #attempt(lane: Lane, frame: Frame, stalledMs: number): void {
+  #attempt(channel: Channel, frame: Frame, stalledMs: number): void {
     const { clock } = this.#ports;
     const nextMs = Math.min(2 * stalledMs + retransmitMs, connectionTimeoutMs);
-    const retry = (): void => this.#attempt(lane, frame, nextMs);
+    const retry = (): void => this.#attempt(channel, frame, nextMs);
     if (stalledMs >= connectionTimeoutMs) {
       this.reset();
       this.#hasTimedOut = true;
       this.#ports.timedOut();
     } else if (this.blocks(frame.bytes)) {
-      lane.timer = clock.after(nextMs - stalledMs, retry);
+      channel.timer = clock.after(nextMs - stalledMs, retry);
     } else if (stalledMs < frame.stallMs && this.#current().lossChance !== undefined) {
       // Its retransmissions began while it waited for earlier frames.
-      lane.timer = clock.after(frame.dueMs + nextMs - clock.monotonicMs(), retry);
+      channel.timer = clock.after(frame.dueMs + nextMs - clock.monotonicMs(), retry);
     } else {
-      this.#pace(lane, frame.bytes, () => {
-        lane.frames.shift();
-        lane.bytes -= frame.bytes;
-        this.#awaitFirst(lane);
+      this.#pace(channel, frame.bytes, () => {
+        channel.frames.shift();
+        channel.bytes -= frame.bytes;
+        this.#awaitFirst(channel);
         frame.arrive();
       });
     }

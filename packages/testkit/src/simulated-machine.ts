@@ -3,13 +3,13 @@ import { join } from "node:path";
 import type { Clock, MemberId } from "@quorate/common";
 import { SimulatedDatabaseDisk } from "./simulated-database-disk.js";
 import { SimulatedDisk } from "./simulated-disk.js";
-import type { SimulatedLife } from "./simulated-life.js";
+import type { SimulatedIncarnation } from "./simulated-incarnation.js";
 import type { SimulatedRandom } from "./simulated-random.js";
 
 /** The log indexes up to which a database has written its file, and up to which it has reported that as durable. */
-export type DatabaseMark = Readonly<{ flushed: number; durable: number }>;
+export type DatabaseProgress = Readonly<{ flushed: number; durable: number }>;
 
-type Note = Readonly<{ directory: string; flushed: number }>;
+type DatabaseCopy = Readonly<{ directory: string; flushed: number }>;
 
 const databaseFiles = ["db", "db-wal"];
 
@@ -25,15 +25,15 @@ export class SimulatedMachine {
   readonly random: SimulatedRandom;
   /** The database directory of the current or the next process. */
   directory: string;
-  life: SimulatedLife | undefined;
+  life: SimulatedIncarnation | undefined;
   /** The range from which the duration of each sync is drawn uniformly. */
   syncMs: Readonly<{ min: number; max: number }> = { min: 0, max: 0 };
   readonly #root: string;
-  readonly #onDark: () => void;
+  readonly #onPowerLoss: () => void;
   readonly #ports: { clock: Clock };
   #directories = 0;
-  #left: string[] = [];
-  #notes: Note[] = [];
+  #abandonedDirectories: string[] = [];
+  #copies: DatabaseCopy[] = [];
   #durable = 0;
 
   constructor(
@@ -43,35 +43,35 @@ export class SimulatedMachine {
     this.member = options.member;
     this.random = ports.random;
     this.#root = options.root;
-    this.#onDark = options.onDark;
+    this.#onPowerLoss = options.onDark;
     this.#ports = ports;
     this.directory = this.#newDirectory();
     this.disk = this.#newDisk();
   }
 
   /** Saves a copy of the database files, to which a power loss may revert. Call it when no write is in progress. */
-  note(mark: DatabaseMark): void {
-    this.#durable = Math.max(this.#durable, mark.durable);
+  note(progress: DatabaseProgress): void {
+    this.#durable = Math.max(this.#durable, progress.durable);
     const directory = this.#newDirectory();
     copyFiles(this.directory, directory, (name) => databaseFiles.includes(name));
-    this.#notes.push({ directory, flushed: mark.flushed });
-    this.#dropNotes((note) => note.flushed < this.#durable);
+    this.#copies.push({ directory, flushed: progress.flushed });
+    this.#dropCopies((copy) => copy.flushed < this.#durable);
   }
 
   /**
    * Prepares the database files that the next process will find. Call it at the moment of the crash.
    * @param mark the database's progress, or undefined if it was not open.
    */
-  loseDatabase(kind: "process" | "power", mark: DatabaseMark | undefined): void {
-    this.#durable = Math.max(this.#durable, mark?.durable ?? 0);
-    const possible = kind === "power" ? this.#notes.filter(({ flushed }) => flushed >= this.#durable) : [];
+  loseDatabase(kind: "process" | "power", progress: DatabaseProgress | undefined): void {
+    this.#durable = Math.max(this.#durable, progress?.durable ?? 0);
+    const possible = kind === "power" ? this.#copies.filter(({ flushed }) => flushed >= this.#durable) : [];
     const chosen = this.random.pick([undefined, ...possible]);
     const directory = this.#newDirectory();
     copyFiles(this.directory, directory, (name) => chosen === undefined || !databaseFiles.includes(name));
     if (chosen !== undefined) copyFiles(chosen.directory, directory, () => true);
-    this.#left.push(this.directory);
+    this.#abandonedDirectories.push(this.directory);
     this.directory = directory;
-    if (kind === "power") this.#dropNotes(() => true);
+    if (kind === "power") this.#dropCopies(() => true);
   }
 
   /** Applies the effects of a crash to the simulated disk. */
@@ -82,12 +82,12 @@ export class SimulatedMachine {
 
   /** Deletes the database directories of crashed processes. */
   sweep(): void {
-    for (const directory of this.#left.splice(0)) rmSync(directory, { recursive: true, force: true });
+    for (const directory of this.#abandonedDirectories.splice(0)) rmSync(directory, { recursive: true, force: true });
   }
 
   /** Records a graceful stop. The database is durable, so a later power loss cannot revert it. */
   stopped(): void {
-    this.#dropNotes(() => true);
+    this.#dropCopies(() => true);
     this.disk.killProcess();
   }
 
@@ -96,25 +96,28 @@ export class SimulatedMachine {
     this.disk = this.#newDisk();
     this.directory = this.#newDirectory();
     this.#durable = 0;
-    this.#dropNotes(() => true);
+    this.#dropCopies(() => true);
   }
 
   #newDisk(): SimulatedDisk {
     const { clock } = this.#ports;
     // Disk callbacks go to the current process. The disk itself drops those of a process that has ended.
-    const gated: Clock = {
+    const processClock: Clock = {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs(),
       after: (delayMs, run) => clock.after(delayMs, () => this.life?.enter(run)),
     };
     const random = this.random.fork();
     const syncMs = (): number => this.syncMs.min + random.fraction() * (this.syncMs.max - this.syncMs.min);
-    return new SimulatedDisk({ syncMs, onDark: this.#onDark }, { clock: gated, random: this.random.fork() });
+    return new SimulatedDisk(
+      { syncMs, onDark: this.#onPowerLoss },
+      { clock: processClock, random: this.random.fork() },
+    );
   }
 
-  #dropNotes(isDropped: (note: Note) => boolean): void {
-    for (const note of this.#notes) if (isDropped(note)) rmSync(note.directory, { recursive: true, force: true });
-    this.#notes = this.#notes.filter((note) => !isDropped(note));
+  #dropCopies(isDropped: (copy: DatabaseCopy) => boolean): void {
+    for (const copy of this.#copies) if (isDropped(copy)) rmSync(copy.directory, { recursive: true, force: true });
+    this.#copies = this.#copies.filter((copy) => !isDropped(copy));
   }
 
   #newDirectory(): string {

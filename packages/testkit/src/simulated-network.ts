@@ -12,7 +12,7 @@ import {
 import { messageOf } from "@quorate/common/internal";
 import { type LinkFault, SimulatedLink } from "./simulated-link.js";
 import type { SimulatedRandom } from "./simulated-random.js";
-import { type SnapshotRoute, SnapshotTravel } from "./snapshot-travel.js";
+import { type SnapshotRoute, SimulatedSnapshotTransfer } from "./simulated-snapshot-transfer.js";
 
 /** The faults of the whole network. Chances are probabilities from 0 to 1. */
 export type NetworkFaults = Readonly<{
@@ -29,7 +29,7 @@ export type NetworkFaults = Readonly<{
 }>;
 
 /** A network that loses nothing and delivers every frame after one millisecond. */
-export const calmNetwork: NetworkFaults = { dropChance: 0, repeatChance: 0, delayMsMin: 1, delayMsMax: 1 };
+export const reliableNetwork: NetworkFaults = { dropChance: 0, repeatChance: 0, delayMsMin: 1, delayMsMax: 1 };
 
 /** Delivers an event to a member: runs it now, or queues it while the member is paused. */
 export type ArrivalGate = (run: () => void) => void;
@@ -37,9 +37,9 @@ export type ArrivalGate = (run: () => void) => void;
 /** The times at which a refused connection is reported, counted from the first attempt to reconnect. */
 const refusalReportsMs = [0, 25, 100, 300];
 
-type End = {
+type Endpoint = {
   readonly member: MemberId;
-  readonly gate: ArrivalGate;
+  readonly deliveryHook: ArrivalGate;
   receiver: PeerReceiver | undefined;
   peers: ReadonlySet<MemberId>;
   /**
@@ -53,7 +53,7 @@ type End = {
 export class SimulatedNetwork {
   readonly #clock: Clock;
   readonly #random: SimulatedRandom;
-  readonly #ends = new Map<MemberId, End>();
+  readonly #endpoints = new Map<MemberId, Endpoint>();
   readonly #groups = new Map<MemberId, number>();
   readonly #cut = new Set<string>();
   readonly #closedPorts = new Set<MemberId>();
@@ -78,30 +78,37 @@ export class SimulatedNetwork {
    * Returns a member's view of the network. A restarted member joins again, which disconnects its previous incarnation.
    * A member can send only to its configured peers, and to members that have sent to it.
    */
-  join(member: MemberId, gate: ArrivalGate = (run) => run()): PeerNetwork {
+  join(member: MemberId, deliveryHook: ArrivalGate = (run) => run()): PeerNetwork {
     this.leave(member);
-    const end: End = { member, gate, receiver: undefined, peers: new Set(), callers: new Set(), isGone: false };
-    this.#ends.set(member, end);
+    const endpoint: Endpoint = {
+      member,
+      deliveryHook,
+      receiver: undefined,
+      peers: new Set(),
+      callers: new Set(),
+      isGone: false,
+    };
+    this.#endpoints.set(member, endpoint);
     return {
       setPeers: (peers: readonly PeerAddress[]) => {
-        end.peers = new Set(peers.map((peer) => peer.member));
+        endpoint.peers = new Set(peers.map((peer) => peer.member));
       },
-      send: (to, parts, urgency = "ordered") => this.#send(end, to, parts, urgency),
-      sendSeparately: (to, parts) => this.#send(end, to, parts, "separate"),
-      sendSnapshot: (to, snapshot, done) => this.#sendSnapshot(end, to, snapshot, done),
-      ask: (to, question, { timeoutMs }) => this.#ask(end, { to, question, timeoutMs }),
+      send: (to, parts, urgency = "ordered") => this.#send(endpoint, to, parts, urgency),
+      sendSeparately: (to, parts) => this.#send(endpoint, to, parts, "separate"),
+      sendSnapshot: (to, snapshot, done) => this.#sendSnapshot(endpoint, to, snapshot, done),
+      ask: (to, request, { timeoutMs }) => this.#request(endpoint, { to, request, timeoutMs }),
       // A simulated link has no connection that could be replaced.
       suspect: () => {},
       // A rejection of the request is a response too.
       passesSmallPackets: (to, timeoutMs) =>
-        this.#ask(end, { to, question: Uint8Array.of(0), timeoutMs }).then(
+        this.#request(endpoint, { to, request: Uint8Array.of(0), timeoutMs }).then(
           () => true,
           (error: unknown) => error instanceof PeerError && error.fault.code === "peer/refused",
         ),
       receive: (next) => {
-        end.receiver = next;
+        endpoint.receiver = next;
       },
-      status: (to) => (end.peers.has(to) ? this.#status(member, to) : undefined),
+      status: (to) => (endpoint.peers.has(to) ? this.#status(member, to) : undefined),
     };
   }
 
@@ -110,15 +117,15 @@ export class SimulatedNetwork {
    * @param isRefusing true if its machine still runs and refuses connections.
    */
   leave(member: MemberId, { isRefusing = false }: { isRefusing?: boolean } = {}): void {
-    const end = this.#ends.get(member);
-    if (end === undefined) return;
-    end.isGone = true;
-    this.#ends.delete(member);
+    const endpoint = this.#endpoints.get(member);
+    if (endpoint === undefined) return;
+    endpoint.isGone = true;
+    this.#endpoints.delete(member);
     for (const links of this.#links.values()) links.get(member)?.reset();
     this.#reportLosses((_, to) => to === member);
     if (!isRefusing) return;
-    for (const peer of this.#ends.keys()) {
-      this.#reportRefusals(peer, member, () => !this.#ends.has(member) && !this.isCut(member, peer));
+    for (const peer of this.#endpoints.keys()) {
+      this.#reportRefusals(peer, member, () => !this.#endpoints.has(member) && !this.isCut(member, peer));
     }
   }
 
@@ -152,7 +159,7 @@ export class SimulatedNetwork {
     this.#groups.clear();
     for (const [number, group] of groups.entries()) for (const member of group) this.#groups.set(member, number + 1);
     const wasTogether = (a: MemberId, b: MemberId): boolean => (before.get(a) ?? 0) === (before.get(b) ?? 0);
-    this.#reportLosses((from, to) => wasTogether(from, to) && this.#isApart(from, to));
+    this.#reportLosses((from, to) => wasTogether(from, to) && this.#isPartitioned(from, to));
   }
 
   /** Cuts one direction only. */
@@ -187,28 +194,28 @@ export class SimulatedNetwork {
   isCut(from: MemberId, to: MemberId): boolean {
     const isUnconnected = this.#closedPorts.has(from) && this.#closedPorts.has(to);
     if (this.#link(from, to)?.isDown === true) return true;
-    return isUnconnected || this.#isApart(from, to) || this.#cut.has(`${from}>${to}`);
+    return isUnconnected || this.#isPartitioned(from, to) || this.#cut.has(`${from}>${to}`);
   }
 
   #link(from: MemberId, to: MemberId): SimulatedLink | undefined {
     return this.#links.get(from)?.get(to);
   }
 
-  #send(end: End, to: MemberId, parts: readonly Uint8Array[], urgency: MessageUrgency | "separate"): boolean {
-    if (end.isGone || !(end.peers.has(to) || end.callers.has(to))) return false;
+  #send(endpoint: Endpoint, to: MemberId, parts: readonly Uint8Array[], urgency: MessageUrgency | "separate"): boolean {
+    if (endpoint.isGone || !(endpoint.peers.has(to) || endpoint.callers.has(to))) return false;
     this.#sent += 1;
     const frame = Buffer.concat(parts);
-    const link = this.#link(end.member, to);
+    const link = this.#link(endpoint.member, to);
     if (link !== undefined) {
-      const sent = { lane: link.laneOf(urgency), bytes: frame.length, delayMs: this.#delayMs() };
-      return link.send(sent, () => this.#deliver(end.member, to, frame));
+      const sent = { channel: link.channelOf(urgency), bytes: frame.length, delayMs: this.#delayMs() };
+      return link.send(sent, () => this.#deliver(endpoint.member, to, frame));
     }
     const { dropChance, repeatChance } = this.#faults;
     const isDropped = this.#random.chance(dropChance);
     const copies = this.#random.chance(repeatChance) ? 2 : 1;
     for (let copy = 0; copy < copies; copy++) {
       const delayMs = this.#delayMs();
-      if (!isDropped) this.#clock.after(delayMs, () => this.#deliver(end.member, to, frame));
+      if (!isDropped) this.#clock.after(delayMs, () => this.#deliver(endpoint.member, to, frame));
     }
     return true;
   }
@@ -221,72 +228,77 @@ export class SimulatedNetwork {
 
   #deliver(from: MemberId, to: MemberId, frame: Uint8Array): void {
     // Check at delivery, so that frames that were in flight when the link broke are lost too.
-    const end = this.#ends.get(to);
-    if (this.isCut(from, to) || end === undefined) return;
-    end.gate(() => {
-      if (end.isGone) return;
+    const endpoint = this.#endpoints.get(to);
+    if (this.isCut(from, to) || endpoint === undefined) return;
+    endpoint.deliveryHook(() => {
+      if (endpoint.isGone) return;
       this.#delivered += 1;
-      end.callers.add(from);
+      endpoint.callers.add(from);
       // A frame is valid only during the call. Overwrite it afterwards, to expose receivers that keep it.
-      const lent = new Uint8Array(frame);
-      end.receiver?.message(from, lent);
-      lent.fill(0xee);
+      const borrowed = new Uint8Array(frame);
+      endpoint.receiver?.message(from, borrowed);
+      borrowed.fill(0xee);
     });
   }
 
   /** Notifies the senders on all broken links, after a network delay. */
   #reportLosses(isBroken: (from: MemberId, to: MemberId) => boolean): void {
-    for (const end of this.#ends.values()) {
-      for (const peer of end.peers) {
-        if (!isBroken(end.member, peer)) continue;
-        this.#clock.after(this.#delayMs(), () => this.#tell(end, () => end.receiver?.linkLost(peer)));
+    for (const endpoint of this.#endpoints.values()) {
+      for (const peer of endpoint.peers) {
+        if (!isBroken(endpoint.member, peer)) continue;
+        this.#clock.after(this.#delayMs(), () => this.#runAt(endpoint, () => endpoint.receiver?.linkLost(peer)));
       }
     }
   }
 
   #reportRefusals(at: MemberId, peer: MemberId, isRefusing: () => boolean): void {
-    const end = this.#ends.get(at);
-    if (end === undefined || !end.peers.has(peer)) return;
+    const endpoint = this.#endpoints.get(at);
+    if (endpoint === undefined || !endpoint.peers.has(peer)) return;
     const firstMs = this.#delayMs() + this.#delayMs();
     for (const laterMs of refusalReportsMs) {
       this.#clock.after(firstMs + laterMs, () => {
-        if (isRefusing()) this.#tell(end, () => end.receiver?.connectionRefused?.(peer));
+        if (isRefusing()) this.#runAt(endpoint, () => endpoint.receiver?.connectionRefused?.(peer));
       });
     }
   }
 
-  #tell(end: End, run: () => void): void {
-    end.gate(() => {
-      if (!end.isGone) run();
+  #runAt(endpoint: Endpoint, run: () => void): void {
+    endpoint.deliveryHook(() => {
+      if (!endpoint.isGone) run();
     });
   }
 
-  #sendSnapshot(end: End, to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void {
-    const link = (): SimulatedLink | undefined => this.#link(end.member, to);
+  #sendSnapshot(
+    endpoint: Endpoint,
+    to: MemberId,
+    snapshot: SnapshotSource,
+    done: (isDelivered: boolean) => void,
+  ): void {
+    const link = (): SimulatedLink | undefined => this.#link(endpoint.member, to);
     const route: SnapshotRoute = {
-      isOpen: () => !end.isGone && !this.isCut(end.member, to) && link()?.blocks(snapshot.sizeBytes) !== true,
+      isOpen: () => !endpoint.isGone && !this.isCut(endpoint.member, to) && link()?.blocks(snapshot.sizeBytes) !== true,
       breaks: () => this.#random.chance(this.#faults.breakChance ?? 0),
-      travel: (run, bytes = 0) => {
+      afterTransit: (run, bytes = 0) => {
         const impaired = link();
         if (impaired === undefined) this.#clock.after(this.#delayMs(), run);
         else impaired.sendChunk({ bytes, delayMs: this.#delayMs() }, run);
       },
-      atSender: (run) => this.#tell(end, run),
+      atSender: (run) => this.#runAt(endpoint, run),
       receiver: () => {
-        const receiving = this.#ends.get(to);
+        const receiving = this.#endpoints.get(to);
         if (receiving === undefined) return undefined;
         return {
           isGone: () => receiving.isGone,
-          run: (run) => this.#tell(receiving, run),
-          begin: (header, sizeBytes) => receiving.receiver?.snapshot(end.member, header, sizeBytes),
+          run: (run) => this.#runAt(receiving, run),
+          begin: (header, sizeBytes) => receiving.receiver?.snapshot(endpoint.member, header, sizeBytes),
         };
       },
       delivered: () => {
         this.#snapshots += 1;
       },
     };
-    if (end.peers.has(to)) {
-      new SnapshotTravel(snapshot, route, done).start();
+    if (endpoint.peers.has(to)) {
+      new SimulatedSnapshotTransfer(snapshot, route, done).start();
       return;
     }
     this.#clock.after(0, () => {
@@ -295,36 +307,36 @@ export class SimulatedNetwork {
     });
   }
 
-  #ask(
-    end: End,
-    { to, question, timeoutMs }: { to: MemberId; question: Uint8Array; timeoutMs: number },
+  #request(
+    endpoint: Endpoint,
+    { to, request, timeoutMs }: { to: MemberId; request: Uint8Array; timeoutMs: number },
   ): Promise<Uint8Array> {
-    if (!(end.peers.has(to) || end.callers.has(to)))
+    if (!(endpoint.peers.has(to) || endpoint.callers.has(to)))
       return Promise.reject(new PeerError({ code: "peer/unknown", member: to }));
     return new Promise((resolve, reject) => {
-      const fail = (error: PeerError): void => this.#tell(end, () => reject(error));
+      const fail = (error: PeerError): void => this.#runAt(endpoint, () => reject(error));
       const timer = this.#clock.after(timeoutMs, () => fail(new PeerError({ code: "peer/timeout", member: to })));
-      const answered = (bytes: number, run: () => void): void => {
-        this.#carry(this.#link(to, end.member), bytes, () => {
-          if (this.isCut(to, end.member)) return;
+      const respond = (bytes: number, run: () => void): void => {
+        this.#transmit(this.#link(to, endpoint.member), bytes, () => {
+          if (this.isCut(to, endpoint.member)) return;
           timer.cancel();
-          this.#tell(end, run);
+          this.#runAt(endpoint, run);
         });
       };
-      this.#carry(this.#link(end.member, to), question.length, () => {
-        const asked = this.#ends.get(to);
-        if (asked?.receiver === undefined || this.isCut(end.member, to)) {
+      this.#transmit(this.#link(endpoint.member, to), request.length, () => {
+        const target = this.#endpoints.get(to);
+        if (target?.receiver === undefined || this.isCut(endpoint.member, to)) {
           timer.cancel();
           fail(new PeerError({ code: "peer/unreachable", member: to, reason: "no link" }));
           return;
         }
-        const { receiver } = asked;
-        this.#tell(asked, () => {
-          receiver.answer(end.member, question).then(
-            (answer) => answered(answer.length, () => resolve(answer)),
+        const { receiver } = target;
+        this.#runAt(target, () => {
+          receiver.answer(endpoint.member, request).then(
+            (response) => respond(response.length, () => resolve(response)),
             (error: unknown) => {
               const reason = messageOf(error);
-              answered(reason.length, () => reject(new PeerError({ code: "peer/refused", member: to, reason })));
+              respond(reason.length, () => reject(new PeerError({ code: "peer/refused", member: to, reason })));
             },
           );
         });
@@ -333,18 +345,18 @@ export class SimulatedNetwork {
   }
 
   /** Transmits a request or its response. `run` must check whether the link is cut. */
-  #carry(link: SimulatedLink | undefined, bytes: number, run: () => void): void {
+  #transmit(link: SimulatedLink | undefined, bytes: number, run: () => void): void {
     const isLost = this.#random.chance(this.#faults.dropChance);
     const delayMs = this.#delayMs();
-    if (link?.send({ lane: "urgent", bytes, delayMs }, run) === true) return;
+    if (link?.send({ channel: "urgent", bytes, delayMs }, run) === true) return;
     if (!isLost) this.#clock.after(delayMs, run);
   }
 
   #status(from: MemberId, to: MemberId): PeerStatus {
-    const isReachable = this.#ends.has(to) && !this.isCut(from, to) && !this.isCut(to, from);
+    const isReachable = this.#endpoints.has(to) && !this.isCut(from, to) && !this.isCut(to, from);
     const isConnected = isReachable && !this.#closedPorts.has(to);
     const isInbound = isReachable && !this.#closedPorts.has(from);
-    const receiver = isConnected || isInbound ? this.#ends.get(to)?.receiver : undefined;
+    const receiver = isConnected || isInbound ? this.#endpoints.get(to)?.receiver : undefined;
     return {
       isConnected,
       activeSinceMs: isConnected ? 0 : undefined,
@@ -355,7 +367,7 @@ export class SimulatedNetwork {
     };
   }
 
-  #isApart(from: MemberId, to: MemberId): boolean {
+  #isPartitioned(from: MemberId, to: MemberId): boolean {
     return (this.#groups.get(from) ?? 0) !== (this.#groups.get(to) ?? 0);
   }
 }

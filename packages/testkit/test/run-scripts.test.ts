@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { runScripts, type ScriptRunner } from "../src/index.js";
-import { answer } from "../src/run-scripts.js";
+import { executeScript } from "../src/run-scripts.js";
 
 function counter(): ScriptRunner {
   let sum = 0;
@@ -27,7 +27,7 @@ describe("runScripts", () => {
 describe("answer", () => {
   it("writes the answers it got, keeps comments, and tidies the rest", async () => {
     const text = "# why\nadd 1\n----\nwrong\n\n\n# only words\n\nadd 1\n";
-    expect(await answer(text, counter())).toBe("# why\nadd 1\n----\n1\n\n# only words\n\nadd 1\n----\n2\n");
+    expect(await executeScript(text, counter())).toBe("# why\nadd 1\n----\n1\n\n# only words\n\nadd 1\n----\n2\n");
   });
 
   it("refuses an answer that could not be read back, and closes the runner", async () => {
@@ -36,7 +36,7 @@ describe("answer", () => {
       isClosed = true;
     };
     const runner: ScriptRunner = { ...counter(), close };
-    await expect(answer("gap", runner)).rejects.toThrow("empty line");
+    await expect(executeScript("gap", runner)).rejects.toThrow("empty line");
     expect(isClosed).toBe(true);
   });
 });

@@ -25,10 +25,10 @@ class Counter implements SimulatedProcess {
     this.count = disk.open("/count", "read").size();
     network.setPeers([{ member: member === a ? b : a, urls: [] }]);
     network.receive({
-      message: (_, frame) => this.heard.push(frame[0] as number),
+      message: (_, payload) => this.heard.push(payload[0] as number),
       linkLost: () => {},
       snapshot: () => undefined,
-      answer: (_, question) => Promise.resolve(question),
+      answer: (_, request) => Promise.resolve(request),
     });
     this.#tick();
   }

@@ -1,7 +1,7 @@
 import { type MemberId, PeerError, type PeerNetwork, type SnapshotSource } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { type NetworkFaults, SimulatedClock, SimulatedNetwork, SimulatedRandom } from "../src/index.js";
-import { calmNetwork } from "../src/simulated-network.js";
+import { reliableNetwork } from "../src/simulated-network.js";
 
 const [a, b] = [1n, 2n] as [MemberId, MemberId];
 
@@ -19,7 +19,7 @@ type World = {
 };
 
 /** Two members: the first asks and sends, the second answers with what it was asked, or fails when that is nothing. */
-function build(faults: NetworkFaults = calmNetwork): World {
+function build(faults: NetworkFaults = reliableNetwork): World {
   const clock = new SimulatedClock();
   const network = new SimulatedNetwork(faults, { clock, random: new SimulatedRandom(3) });
   const got: number[] = [];
@@ -31,10 +31,10 @@ function build(faults: NetworkFaults = calmNetwork): World {
     message: () => {},
     linkLost: (member) => lost.push(member),
     snapshot: () => undefined,
-    answer: (_, question) => Promise.resolve(question),
+    answer: (_, request) => Promise.resolve(request),
   });
   network.join(b).receive({
-    message: (_, frame) => got.push(frame[0] as number),
+    message: (_, payload) => got.push(payload[0] as number),
     linkLost: () => {},
     snapshot: (_, header) => {
       if (header.length === 0) return undefined;
@@ -46,9 +46,9 @@ function build(faults: NetworkFaults = calmNetwork): World {
         abort: () => void sink.aborted++,
       };
     },
-    answer: async (_, question) => {
-      if (question.length === 0) throw new Error("nothing asked");
-      return question;
+    answer: async (_, request) => {
+      if (request.length === 0) throw new Error("nothing asked");
+      return request;
     },
   });
   return { clock, network, port, got, lost, sink };
@@ -124,7 +124,7 @@ describe("SimulatedNetwork", () => {
     const other = network.join(b);
     const heard: number[] = [];
     const silent = { linkLost: () => {}, snapshot: () => undefined, answer: () => Promise.reject(new Error("no")) };
-    port.receive({ ...silent, message: (_, frame) => heard.push(frame[0] as number) });
+    port.receive({ ...silent, message: (_, payload) => heard.push(payload[0] as number) });
     expect(other.send(a, [new Uint8Array([1])])).toBe(false);
     port.send(b, [new Uint8Array([2])]);
     await clock.advance(2);
@@ -156,7 +156,7 @@ describe("SimulatedNetwork", () => {
   });
 
   it("holds frames up for a long time", async () => {
-    const { clock, port, got } = build({ ...calmNetwork, lateChance: 0.5, lateMs: 1000 });
+    const { clock, port, got } = build({ ...reliableNetwork, lateChance: 0.5, lateMs: 1000 });
     for (let turn = 0; turn < 50; turn++) port.send(b, [new Uint8Array([turn])]);
     await clock.advance(1);
     expect(got.length).toBeLessThan(40);
@@ -167,10 +167,10 @@ describe("SimulatedNetwork", () => {
   it("carries a question and its answer, or says why not", async () => {
     const { clock, network, port } = build();
     const outcomes: string[] = [];
-    const ask = async (question: number[], timeoutMs: number): Promise<void> => {
-      const asked = port.ask(b, new Uint8Array(question), { timeoutMs });
+    const ask = async (request: number[], timeoutMs: number): Promise<void> => {
+      const asked = port.ask(b, new Uint8Array(request), { timeoutMs });
       asked.then(
-        (answer) => outcomes.push(`answer ${answer}`),
+        (response) => outcomes.push(`answer ${response}`),
         (error: unknown) => outcomes.push((error as PeerError).fault.code),
       );
       await clock.advance(20);
@@ -189,7 +189,7 @@ describe("SimulatedNetwork", () => {
   it("carries a snapshot, and goes on where a broken stream ended", async () => {
     const outcomes = new Set<string>();
     for (let seed = 0; seed < 20; seed++) {
-      const { clock, network, port, sink } = build({ ...calmNetwork, breakChance: 0.15 });
+      const { clock, network, port, sink } = build({ ...reliableNetwork, breakChance: 0.15 });
       for (let draw = 0; draw < seed; draw++) port.send(b, []);
       const snapshot = buildSnapshot();
       const told: boolean[] = [];

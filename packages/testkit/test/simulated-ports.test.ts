@@ -124,12 +124,12 @@ describe("SimulatedDisk", () => {
       const file = disk.open("/file", "create");
       disk.syncDirectory("/");
       const sync = async (): Promise<Error | undefined> => {
-        let answer: Error | undefined;
+        let response: Error | undefined;
         file.sync((failure) => {
-          answer = failure;
+          response = failure;
         });
         await clock.advance(1);
-        return answer;
+        return response;
       };
       file.write(0, [new Uint8Array(100).fill(1)]);
       disk.failWhen(({ kind }) => (kind === "sync" ? "EIO" : undefined));

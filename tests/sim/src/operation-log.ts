@@ -1,9 +1,9 @@
-import type { KeyRequest, Operation, Sighting } from "@quorate/testkit/internal";
+import type { KeyRequest, Operation, RevisionObservation } from "@quorate/testkit/internal";
 
 /** Everything that clients did to keys and saw of them, for the checker. */
 export class OperationLog {
   readonly operations: Operation[] = [];
-  readonly sightings: Sighting[] = [];
+  readonly sightings: RevisionObservation[] = [];
   readonly #open = new Map<number, Omit<Operation, "outcome">>();
   readonly #place: () => number;
   #ids = 0;

@@ -3,7 +3,7 @@ import type { MemberId } from "@quorate/common";
 import type { MvccPorts } from "@quorate/mvcc";
 import { isCorruptionError } from "@quorate/mvcc/internal";
 import { type MemberWorld, type NetworkFaults, SimulatedCluster, SimulatedRandom } from "@quorate/testkit";
-import { calmNetwork } from "@quorate/testkit/internal";
+import { reliableNetwork } from "@quorate/testkit/internal";
 import type { MemberOptions, MemberRecord, OpenPorts } from "@quorate/server";
 import type { Status } from "@quorate/transport";
 import { LargeCounters } from "./aging/large-counters.js";
@@ -137,7 +137,7 @@ export class SimWorld {
 
   /** The network when nothing troubles it. */
   get goodNetwork(): NetworkFaults {
-    return { ...calmNetwork, delayMsMax: this.setting.delayMsMax };
+    return { ...reliableNetwork, delayMsMax: this.setting.delayMsMax };
   }
 
   /** A machine for a member that the cluster has taken in. `known` are all members as that answer told them. */

@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { calmNetwork } from "@quorate/testkit/internal";
+import { reliableNetwork } from "@quorate/testkit/internal";
 import { expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
 import { newConnection } from "../support/fake-call.js";
@@ -31,11 +31,11 @@ it.each([
 ])("goes on within two heartbeats when the network has lost the write that fills %s", async (_, bytesMax) => {
   const { harness, follower, flood } = await start(bytesMax);
   const { cluster } = harness;
-  cluster.network.setFaults({ ...calmNetwork, dropChance: 1 });
+  cluster.network.setFaults({ ...reliableNetwork, dropChance: 1 });
   flood(3); // A connection's first few writes may pass the window.
   const lost = harness.begin(follower, "KV/Put", { key: "large", value: "x".repeat(1_000_000) });
   await cluster.advance(5);
-  cluster.network.setFaults(calmNetwork);
+  cluster.network.setFaults(reliableNetwork);
   const calls = flood(10);
   expect(harness.member(follower).core.load().queuedWrites).toBe(10);
   await cluster.advance(300);

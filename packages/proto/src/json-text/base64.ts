@@ -9,9 +9,9 @@ const nodeBuffer = (globalThis as { Buffer?: NodeBuffer }).Buffer;
 
 const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 /** Marks the entries of a decoding table that are not in the alphabet. */
-const notALetter = 255;
+const invalidCharacter = 255;
 function decodeTable(alphabet: string): Uint8Array {
-  const table = new Uint8Array(256).fill(notALetter);
+  const table = new Uint8Array(256).fill(invalidCharacter);
   for (let value = 0; value < 64; value++) table[alphabet.charCodeAt(value)] = value;
   return table;
 }
@@ -33,14 +33,14 @@ export function encodeBase64(bytes: Uint8Array): string {
  */
 export function decodeBase64(text: string): Uint8Array | undefined {
   if (text === "") return emptyBytes;
-  return (nodeBuffer === undefined ? undefined : decodePlain(text, nodeBuffer)) ?? decodeAny(text);
+  return (nodeBuffer === undefined ? undefined : decodeWithBuffer(text, nodeBuffer)) ?? decodeLenient(text);
 }
 
 /**
  * The fast path for padded, standard base64, at a third of the cost. Node skips invalid characters, so a result of the
  * expected length proves that the input was valid.
  */
-function decodePlain(text: string, buffer: NodeBuffer): Uint8Array | undefined {
+function decodeWithBuffer(text: string, buffer: NodeBuffer): Uint8Array | undefined {
   if (text.length % 4 !== 0 || text.includes("-") || text.includes("_")) return undefined;
   const padding = text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0;
   const bytes = buffer.from(text, "base64");
@@ -49,7 +49,7 @@ function decodePlain(text: string, buffer: NodeBuffer): Uint8Array | undefined {
 }
 
 /** The slow path, which decodes every accepted form character by character. */
-export function decodeAny(text: string): Uint8Array | undefined {
+export function decodeLenient(text: string): Uint8Array | undefined {
   const table = text.includes("-") || text.includes("_") ? urlTable : standardTable;
   const bytes = new Uint8Array((text.length * 3) >>> 2);
   let to = 0;
@@ -58,8 +58,8 @@ export function decodeAny(text: string): Uint8Array | undefined {
   let at = 0;
   for (; at < text.length; at++) {
     const code = text.charCodeAt(at);
-    const value = code < 256 ? table[code]! : notALetter;
-    if (value === notALetter) {
+    const value = code < 256 ? table[code]! : invalidCharacter;
+    if (value === invalidCharacter) {
       if (code === 10 || code === 13) continue;
       break;
     }

@@ -29,7 +29,7 @@ export class JsonCursor {
   readonly text: string;
   pos = 0;
   /** The names of the enclosing fields, outermost first, for error messages. */
-  readonly trail: string[] = [];
+  readonly fieldPath: string[] = [];
   depth = 0;
   /** How many more messages may be read. */
   messagesLeft = 0;
@@ -60,7 +60,7 @@ export class JsonCursor {
   }
 
   /** Takes `true`, `false` or `null` if that word is the next thing. */
-  takeWord(word: string): boolean {
+  takeLiteral(word: string): boolean {
     if (!this.text.startsWith(word, this.pos)) return false;
     this.pos += word.length;
     return true;
@@ -84,13 +84,13 @@ export class JsonCursor {
       plainText.test(text);
       end = plainText.lastIndex;
     }
-    if (text.charCodeAt(end) !== quote) return this.strangeString(from);
+    if (text.charCodeAt(end) !== quote) return this.slowPathString(from);
     this.pos = end + 1;
     return text.slice(from, end);
   }
 
   /** Reads a string with escapes or surrogate pairs. A lone surrogate is an error. */
-  private strangeString(from: number): string {
+  private slowPathString(from: number): string {
     const { text } = this;
     let parts = "";
     let begin = from;
@@ -116,9 +116,9 @@ export class JsonCursor {
       begin = at + 1;
     }
     this.pos = at + 1;
-    const whole = parts + text.slice(begin, at);
-    if (!whole.isWellFormed()) throw this.wrong("text with half a character");
-    return whole;
+    const decoded = parts + text.slice(begin, at);
+    if (!decoded.isWellFormed()) throw this.invalid("text with half a character");
+    return decoded;
   }
 
   /** Takes a number as it is written, or undefined when none is next. */
@@ -140,7 +140,7 @@ export class JsonCursor {
       const code = this.next();
       if (code === 0x7b || code === 0x5b) {
         this.pos++;
-        if (closers.length + this.depth >= nestingMax) throw this.wrong("nested too deep");
+        if (closers.length + this.depth >= nestingMax) throw this.invalid("nested too deep");
         const closer = code + 2; // "{" and "}", "[" and "]" are two apart
         if (!this.takeIf(closer)) {
           closers.push(closer);
@@ -163,19 +163,28 @@ export class JsonCursor {
 
   private skipScalar(code: number): void {
     if (code === quote) this.string();
-    else if (!this.takeWord("true") && !this.takeWord("false") && !this.takeWord("null") && this.number() === undefined)
+    else if (
+      !this.takeLiteral("true") &&
+      !this.takeLiteral("false") &&
+      !this.takeLiteral("null") &&
+      this.number() === undefined
+    )
       throw this.unexpected("a value expected");
   }
 
   /** Creates the error for invalid JSON syntax at the cursor. */
   unexpected(reason: string): ProtoError {
     const at = this.pos >= this.text.length ? "at the end" : `at character ${this.pos + 1}`;
-    return this.wrong(`${reason} ${at}`);
+    return this.invalid(`${reason} ${at}`);
   }
 
   /** Creates an error with the path of the current field. */
-  wrong(reason: string): ProtoError {
-    return new ProtoError({ code: "proto/json", path: ["$", ...this.trail.slice(0, this.depth)].join("."), reason });
+  invalid(reason: string): ProtoError {
+    return new ProtoError({
+      code: "proto/json",
+      path: ["$", ...this.fieldPath.slice(0, this.depth)].join("."),
+      reason,
+    });
   }
 }
 

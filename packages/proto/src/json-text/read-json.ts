@@ -13,9 +13,9 @@ const objectEnd = 0x7d;
 /** Duplicate fields are detected with a bit set of two numbers, each with this many bits. */
 const bitsPerNumber = 31;
 
-const int64Least = -(2n ** 63n);
-const int64Most = 2n ** 63n - 1n;
-const uint64Most = 2n ** 64n - 1n;
+const int64Min = -(2n ** 63n);
+const int64Max = 2n ** 63n - 1n;
+const uint64Max = 2n ** 64n - 1n;
 
 /** Parses the first value of `text` as a message, and ignores the rest. @throws ProtoError "proto/json" */
 export function readJson(plan: MessagePlan, text: string, messagesMax = anyNumberOfMessages): object {
@@ -25,8 +25,8 @@ export function readJson(plan: MessagePlan, text: string, messagesMax = anyNumbe
 }
 
 function readMessage(cursor: JsonCursor, plan: MessagePlan): object {
-  if (cursor.depth >= depthMaxDefault) throw cursor.wrong("nested too deep");
-  if (--cursor.messagesLeft < 0) throw cursor.wrong(tooManyMessages);
+  if (cursor.depth >= depthMaxDefault) throw cursor.invalid("nested too deep");
+  if (--cursor.messagesLeft < 0) throw cursor.invalid(tooManyMessages);
   cursor.expect("{");
   const message = plan.codec.create() as Fields;
   if (cursor.takeIf(objectEnd)) return message;
@@ -38,7 +38,7 @@ function readMessage(cursor: JsonCursor, plan: MessagePlan): object {
     if (cursor.next() !== quote) throw cursor.unexpected("a name expected");
     const name = cursor.string();
     cursor.depth = level + 1;
-    cursor.trail[level] = name;
+    cursor.fieldPath[level] = name;
     cursor.expect(":");
     const field = plan.byName.get(name);
     if (field === undefined) {
@@ -47,7 +47,7 @@ function readMessage(cursor: JsonCursor, plan: MessagePlan): object {
     }
     const isHigh = field.index >= bitsPerNumber;
     const bit = 1 << (field.index % bitsPerNumber);
-    if (((isHigh ? seenHigh : seen) & bit) !== 0) throw cursor.wrong("given twice");
+    if (((isHigh ? seenHigh : seen) & bit) !== 0) throw cursor.invalid("given twice");
     if (isHigh) seenHigh |= bit;
     else seen |= bit;
     readField(cursor, field, message);
@@ -59,13 +59,13 @@ function readMessage(cursor: JsonCursor, plan: MessagePlan): object {
 
 function readField(cursor: JsonCursor, field: FieldPlan, message: Fields): void {
   const code = cursor.next();
-  if (code === 0x6e && cursor.takeWord("null")) return;
+  if (code === 0x6e && cursor.takeLiteral("null")) return;
   if (field.isRepeated) {
     message[field.property] = readList(cursor, field);
     return;
   }
   const { oneof } = field;
-  if (oneof !== undefined && message[oneof] !== undefined) throw cursor.wrong("another of its oneof is given");
+  if (oneof !== undefined && message[oneof] !== undefined) throw cursor.invalid("another of its oneof is given");
   const value = readValue(cursor, field);
   if (value === undefined) return;
   if (oneof === undefined) message[field.property] = value;
@@ -73,15 +73,15 @@ function readField(cursor: JsonCursor, field: FieldPlan, message: Fields): void 
 }
 
 function readList(cursor: JsonCursor, field: FieldPlan): unknown[] {
-  if (cursor.next() !== 0x5b) throw cursor.wrong("not a list");
+  if (cursor.next() !== 0x5b) throw cursor.invalid("not a list");
   cursor.pos++;
   const values: unknown[] = [];
   if (cursor.takeIf(listEnd)) return values;
   const level = cursor.depth - 1;
-  const name = cursor.trail[level] as string;
+  const name = cursor.fieldPath[level] as string;
   let index = 0;
   do {
-    if (field.type === "message") cursor.trail[level] = `${name}[${index++}]`;
+    if (field.type === "message") cursor.fieldPath[level] = `${name}[${index++}]`;
     const value = readValue(cursor, field);
     if (value !== undefined) values.push(value);
   } while (cursor.takeIf(comma));
@@ -94,27 +94,27 @@ function readValue(cursor: JsonCursor, field: FieldPlan): unknown {
   const code = cursor.next();
   switch (field.type) {
     case "message":
-      if (code !== 0x7b) throw cursor.wrong("not an object");
+      if (code !== 0x7b) throw cursor.invalid("not an object");
       return readMessage(cursor, field.message());
     case "bytes": {
       const bytes = code === quote ? decodeBase64(cursor.string()) : undefined;
-      if (bytes === undefined) throw cursor.wrong("not base64");
+      if (bytes === undefined) throw cursor.invalid("not base64");
       return bytes;
     }
     case "string":
-      if (code !== quote) throw cursor.wrong("not a string");
+      if (code !== quote) throw cursor.invalid("not a string");
       return cursor.string();
     case "bool":
-      if (cursor.takeWord("true")) return true;
-      if (cursor.takeWord("false")) return false;
-      throw cursor.wrong("neither true nor false");
+      if (cursor.takeLiteral("true")) return true;
+      if (cursor.takeLiteral("false")) return false;
+      throw cursor.invalid("neither true nor false");
     case "enum":
       if (code === quote) return field.numbers.get(cursor.string());
       return Number(readInteger(cursor, -(2n ** 31n), 2n ** 31n - 1n));
     case "int64":
-      return readInteger(cursor, int64Least, int64Most);
+      return readInteger(cursor, int64Min, int64Max);
     case "uint64":
-      return readInteger(cursor, 0n, uint64Most);
+      return readInteger(cursor, 0n, uint64Max);
     case "uint32":
       return Number(readInteger(cursor, 0n, 2n ** 32n - 1n));
     default:
@@ -123,12 +123,12 @@ function readValue(cursor: JsonCursor, field: FieldPlan): unknown {
 }
 
 /** A number, or a string that holds one. */
-function readInteger(cursor: JsonCursor, least: bigint, most: bigint): bigint {
+function readInteger(cursor: JsonCursor, min: bigint, max: bigint): bigint {
   const text = cursor.next() === quote ? numberIn(cursor.string()) : cursor.number();
-  if (text === undefined) throw cursor.wrong("not an integer");
+  if (text === undefined) throw cursor.invalid("not an integer");
   const value = exactInteger(text);
-  if (value === undefined) throw cursor.wrong("not a whole number in range");
-  if (value < least || value > most) throw cursor.wrong("out of range");
+  if (value === undefined) throw cursor.invalid("not a whole number in range");
+  if (value < min || value > max) throw cursor.invalid("out of range");
   return value;
 }
 
@@ -144,9 +144,9 @@ function numberIn(text: string): string | undefined {
  */
 function exactInteger(text: string): bigint | undefined {
   if (text.length <= 15 && /^-?[0-9]+$/.test(text)) return BigInt(Number(text));
-  const [, sign = "", whole = "", fraction = "", exponent = "0"] =
+  const [, sign = "", integerPart = "", fraction = "", exponent = "0"] =
     /^(-?)([0-9]+)(?:\.([0-9]+))?(?:[eE]([+-]?[0-9]+))?$/.exec(text) ?? [];
-  const digits = (whole + fraction).replace(/^0+/, "");
+  const digits = (integerPart + fraction).replace(/^0+/, "");
   if (digits === "") return 0n;
   const significant = digits.replace(/0+$/, "");
   const zeros = digits.length - significant.length - fraction.length + Number(exponent);

@@ -2,7 +2,7 @@ import { encodeBase64 } from "./base64.js";
 import type { FieldPlan, MessagePlan } from "./json-plan.js";
 
 type Fields = Readonly<Record<string, unknown>>;
-type Chosen = Readonly<{ kind: string; value: unknown }>;
+type OneofValue = Readonly<{ kind: string; value: unknown }>;
 
 /** Writes a message as JSON. Concatenation is fastest in V8, which flattens the string only once, when it is read. */
 export function writeJson(plan: MessagePlan, message: object): string {
@@ -20,7 +20,7 @@ export function writeJson(plan: MessagePlan, message: object): string {
 
 function fieldOf(field: FieldPlan, message: Fields): unknown {
   if (field.oneof === undefined) return message[field.property];
-  const chosen = message[field.oneof] as Chosen | undefined;
+  const chosen = message[field.oneof] as OneofValue | undefined;
   return chosen?.kind === field.property ? chosen.value : undefined;
 }
 

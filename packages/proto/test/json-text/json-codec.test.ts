@@ -10,7 +10,7 @@ import {
   toJson,
   type TxnRequest,
 } from "../../src/index.js";
-import { decodeAny, decodeBase64 } from "../../src/json-text/base64.js";
+import { decodeLenient, decodeBase64 } from "../../src/json-text/base64.js";
 import { messageArbitrary } from "../message-arbitrary.js";
 
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value);
@@ -78,7 +78,7 @@ describe("parse", () => {
     fc.assert(
       fc.property(fc.uint8Array(), fc.constantFrom("base64", "base64url"), (value, encoding) => {
         const written = Buffer.from(value).toString(encoding);
-        expect(decodeAny(written)).toEqual(value);
+        expect(decodeLenient(written)).toEqual(value);
         expect(decodeBase64(written)).toEqual(value);
       }),
     );

@@ -28,11 +28,11 @@ function isJson(text: string): boolean {
 }
 
 /** What JSON is made of, so that broken texts are nearly right. */
-const piece = fc.constantFrom("{", "}", "[", "]", ",", ":", '"', "\\", "\\u12", "0", "-", ".", "e", "null", "tru", " ");
+const chunk = fc.constantFrom("{", "}", "[", "]", ",", ":", '"', "\\", "\\u12", "0", "-", ".", "e", "null", "tru", " ");
 
 describe("random texts", () => {
   it("refuses a broken text, or takes a part of it that is JSON", () => {
-    const broken = fc.tuple(messageArbitrary(name), fc.array(fc.tuple(fc.nat(), fc.nat(3), piece), { maxLength: 3 }));
+    const broken = fc.tuple(messageArbitrary(name), fc.array(fc.tuple(fc.nat(), fc.nat(3), chunk), { maxLength: 3 }));
     fc.assert(
       fc.property(broken, ([message, edits]) => {
         let json = JSON.stringify(toJson(name, message, { fieldNames: "proto" }));

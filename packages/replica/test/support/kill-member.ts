@@ -2,7 +2,7 @@
 import { openReplica, type ReplicaError } from "@quorate/replica";
 
 export type Call = { id: number; kind: "append" | "length" | "list" };
-export type Answer = { id: number; value?: unknown; outcome?: string; isLeader: boolean };
+export type Response = { id: number; value?: unknown; outcome?: string; isLeader: boolean };
 
 let list: number[] = [];
 const replica = await openReplica({
@@ -20,10 +20,10 @@ process.on("disconnect", () => process.exit());
 process.on("message", async ({ id, kind }: Call) => {
   const request =
     kind === "append" ? replica.propose(id) : replica.read(() => (kind === "list" ? [...list] : list.length));
-  const answer = await request.then(
+  const response = await request.then(
     (value) => ({ value }),
     ({ outcome }: ReplicaError) => ({ outcome }),
   );
-  process.send?.({ id, ...answer, isLeader: replica.isLeader } satisfies Answer);
+  process.send?.({ id, ...response, isLeader: replica.isLeader } satisfies Response);
 });
 process.send?.("open");

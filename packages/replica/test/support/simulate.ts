@@ -2,7 +2,7 @@
 import { assert, silentLogger } from "@quorate/common";
 import { checkHistory, type MemberWorld } from "@quorate/testkit";
 import {
-  calmNetwork,
+  reliableNetwork,
   type KeyEvent,
   type KeyRequest,
   KeySpace,
@@ -163,14 +163,14 @@ class Run {
       const query = () =>
         ({ revision: state.revision, result: { kind: "range", keys: state.space.range({ key }) } }) as const;
       if (isPut) this.proposers.set(value, replica);
-      const answer = isPut
+      const response = isPut
         ? replica
             .propose({ key, value, throws }, { signal: abort.signal })
             .then((revision) => ({ revision, result: { kind: "put" } }) as const)
         : this.hasStaleReads
           ? Promise.resolve(query())
           : replica.read(query, { signal: abort.signal });
-      answer.then(
+      response.then(
         (done) => {
           operation.outcome = { kind: "done", endedAt: ++this.moment, ...done };
           this.count(isPut ? "puts" : "reads");
@@ -259,7 +259,7 @@ class Run {
   heal(): void {
     const { cluster } = this.world;
     cluster.network.heal();
-    cluster.network.setFaults(calmNetwork);
+    cluster.network.setFaults(reliableNetwork);
     for (const name of this.world.names) {
       const id = this.world.id(name);
       cluster.wake(id);

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { AuthError, type AuthRecord, type AuthRevision } from "@quorate/auth";
-import { hashAtOnce, rootName } from "@quorate/auth/internal";
+import { hashPasswordSync, rootName } from "@quorate/auth/internal";
 import { type LogIndex, assert } from "@quorate/common";
 import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import {
@@ -161,7 +161,7 @@ function logIn(
   context: ApplyContext,
 ): AuthResult {
   const { auth, compatibility } = state;
-  if (context.isReplay || !(context.isAwaited || auth.sharesTokens)) return {};
+  if (context.isReplay || !(context.isAwaited || auth.replicatesLogins)) return {};
   const issue = (offset: number = compatibility.tokenIndexOffset) =>
     auth.login({
       user: request.name,
@@ -171,7 +171,7 @@ function logIn(
       index: (context.index - offset) as LogIndex,
     });
   // etcd releases differ in the number that ends a simple token, so both are valid here.
-  if (compatibility.isMigrating && auth.sharesTokens) issue(1 - compatibility.tokenIndexOffset);
+  if (compatibility.isMigrating && auth.replicatesLogins) issue(1 - compatibility.tokenIndexOffset);
   const token = (context.trace && state.authSpans?.issue(context.trace, () => issue())) ?? issue();
   return { payload: AuthenticateResponse.encode({ token }) };
 }
@@ -216,5 +216,5 @@ export function hashLoggedPassword(
   { index, term }: Pick<ApplyContext, "index" | "term">,
 ): string {
   const salt = createHash("sha256").update(`${index} ${term} ${name}`).digest().subarray(0, 16);
-  return hashAtOnce(password, salt);
+  return hashPasswordSync(password, salt);
 }

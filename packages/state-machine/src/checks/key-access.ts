@@ -105,7 +105,7 @@ export function checkLeaseKeysPermission(
     if (key === undefined) return undefined;
     const errorDetail = checkKeysPermission(auth, identity, access, [key]);
     if (errorDetail !== undefined) return errorDetail;
-    from = auth.firstRefusedKey(identity, access, key);
+    from = auth.firstDeniedKey(identity, access, key);
   }
   return undefined;
 }

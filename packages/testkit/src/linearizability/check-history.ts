@@ -1,9 +1,9 @@
 import type { History, HistoryFault, KeyEvent, HistoryRevision, HistoryRule, Operation } from "./history.js";
 import { hasWritten, isSameEvent, isSameList, isSameResult, KeySpace } from "./key-space.js";
 
-type Done = Operation & { outcome: Extract<Operation["outcome"], { kind: "done" }> };
+type CompletedOperation = Operation & { outcome: Extract<Operation["outcome"], { kind: "done" }> };
 
-const isDone = (operation: Operation): operation is Done => operation.outcome.kind === "done";
+const isDone = (operation: Operation): operation is CompletedOperation => operation.outcome.kind === "done";
 
 /**
  * Checks that a history is strictly serializable. In general that needs a search through all orders (Wing and Gong;
@@ -27,13 +27,13 @@ export function checkHistory(history: History): HistoryFault[] {
 class HistoryCheck {
   readonly #history: History;
   readonly #base: number;
-  readonly #faults: HistoryFault[] = [];
-  readonly #done: readonly Done[];
+  readonly #violations: HistoryFault[] = [];
+  readonly #done: readonly CompletedOperation[];
   readonly #unknown: Operation[];
   /** The operations that changed nothing, by the revision that they read. */
-  readonly #readers = new Map<number, Done[]>();
+  readonly #readers = new Map<number, CompletedOperation[]>();
   /** The operations that may have written, by the revision in their response. */
-  readonly #writers = new Map<number, Done[]>();
+  readonly #writers = new Map<number, CompletedOperation[]>();
   /** When each revision was first seen. */
   readonly #seenAt: number[];
   readonly #space = new KeySpace();
@@ -49,7 +49,7 @@ class HistoryCheck {
       if (isWriter !== false) addTo(this.#writers, revision, operation);
       if (isWriter === false) addTo(this.#readers, operation.revisionAsked ?? revision, operation);
     }
-    this.#seenAt = this.#findFirstSights();
+    this.#seenAt = this.#findFirstObservations();
   }
 
   run(): HistoryFault[] {
@@ -58,7 +58,7 @@ class HistoryCheck {
     for (const revision of this.#history.revisions) {
       if (revision.revision !== expected) this.#add("gap", revision.revision, undefined, `${expected} is missing`);
       expected = revision.revision + 1;
-      this.#checkMaker(revision);
+      this.#checkWriter(revision);
       for (const event of revision.events) this.#space.apply(event, revision.revision);
       this.#checkReaders(revision.revision);
     }
@@ -67,71 +67,77 @@ class HistoryCheck {
       for (const { id } of operations) this.#add("lost-write", revision, id, "the revision does not exist");
     }
     this.#checkRecency();
-    return this.#faults;
+    return this.#violations;
   }
 
-  #checkMaker(made: HistoryRevision): void {
-    const { revision } = made;
-    const claims: Done[] = [];
+  #checkWriter(recorded: HistoryRevision): void {
+    const { revision } = recorded;
+    const candidates: CompletedOperation[] = [];
     for (const operation of this.#writers.get(revision) ?? []) {
       const { events, result } = this.#space.evaluate(operation.request, revision);
-      const isMaker = isSameList(events, made.events, isSameEvent);
-      if (isMaker) {
-        claims.push(operation);
-        if (!isSameResult(result, operation.outcome.result)) this.#wrong(operation, result);
+      const hasSameEvents = isSameList(events, recorded.events, isSameEvent);
+      if (hasSameEvents) {
+        candidates.push(operation);
+        if (!isSameResult(result, operation.outcome.result)) this.#addWrongResult(operation, result);
       } else if (operation.request.kind === "revoke") {
         // The lease had no keys, so the revocation changed nothing and counts as a read of this revision.
         addTo(this.#readers, revision, operation);
       } else {
-        this.#add("lost-write", revision, operation.id, `it asked for ${show(events)}, there is ${show(made.events)}`);
+        this.#add(
+          "lost-write",
+          revision,
+          operation.id,
+          `it asked for ${show(events)}, there is ${show(recorded.events)}`,
+        );
       }
     }
-    const [maker, second] = this.#withoutIdleRevokes(claims, revision);
+    const [writer, second] = this.#withoutNoOpRevokes(candidates, revision);
     if (second !== undefined) {
-      this.#add("made-twice", revision, second.id, `also claimed by operation ${maker?.id}`);
+      this.#add("made-twice", revision, second.id, `also claimed by operation ${writer?.id}`);
     }
-    if (maker !== undefined) this.#checkNotEarly(maker, revision);
-    else this.#checkUnclaimed(made);
+    if (writer !== undefined) this.#checkNotEarly(writer, revision);
+    else this.#checkUnacknowledged(recorded);
   }
 
   /**
    * Revoking a lease without keys, or a second time, changes nothing. Keeps at most one revocation as the revision's
    * writer, and treats the others as reads.
    */
-  #withoutIdleRevokes(claims: readonly Done[], revision: number): Done[] {
-    const isRevoke = ({ request }: Done): boolean => request.kind === "revoke";
-    const firstBegun = claims.toSorted((a, b) => a.beganAt - b.beganAt);
-    const isInTime = ({ beganAt }: Done): boolean => beganAt < this.#firstSeen(revision);
-    const maker = firstBegun.find((claim) => !isRevoke(claim)) ?? firstBegun.find(isInTime);
-    for (const claim of claims) if (claim !== maker && isRevoke(claim)) addTo(this.#readers, revision, claim);
-    return firstBegun.filter((claim) => claim === maker || !isRevoke(claim));
+  #withoutNoOpRevokes(candidates: readonly CompletedOperation[], revision: number): CompletedOperation[] {
+    const isRevoke = ({ request }: CompletedOperation): boolean => request.kind === "revoke";
+    const firstBegun = candidates.toSorted((a, b) => a.beganAt - b.beganAt);
+    const isInTime = ({ beganAt }: CompletedOperation): boolean => beganAt < this.#firstSeen(revision);
+    const writer = firstBegun.find((candidate) => !isRevoke(candidate)) ?? firstBegun.find(isInTime);
+    for (const candidate of candidates)
+      if (candidate !== writer && isRevoke(candidate)) addTo(this.#readers, revision, candidate);
+    return firstBegun.filter((candidate) => candidate === writer || !isRevoke(candidate));
   }
 
   /**
    * Checks a revision that no acknowledged request wrote. A request with an unknown outcome or a lease expiry must
    * explain it.
    */
-  #checkUnclaimed(made: HistoryRevision): void {
-    const { revision } = made;
+  #checkUnacknowledged(recorded: HistoryRevision): void {
+    const { revision } = recorded;
     let early: Operation | undefined;
     for (const [at, operation] of this.#unknown.entries()) {
       const { events } = this.#space.evaluate(operation.request, revision);
-      if (events.length === 0 || !isSameList(events, made.events, isSameEvent)) continue;
+      if (events.length === 0 || !isSameList(events, recorded.events, isSameEvent)) continue;
       if (operation.beganAt >= this.#firstSeen(revision)) {
         early = operation;
         continue;
       }
       // A put is identified by its value and explains only one revision. Deletes are interchangeable, so they stay
       // candidates.
-      if (made.events.some((event) => event.kind === "put")) this.#unknown.splice(at, 1);
+      if (recorded.events.some((event) => event.kind === "put")) this.#unknown.splice(at, 1);
       return;
     }
-    if (this.#isEndOfLease(made)) return;
+    if (this.#isLeaseExpiry(recorded)) return;
     if (early !== undefined) this.#checkNotEarly(early, revision);
-    else this.#add("unexplained", revision, undefined, `nobody asked for ${show(made.events)}`);
+    else this.#add("unexplained", revision, undefined, `nobody asked for ${show(recorded.events)}`);
   }
 
-  #isEndOfLease({ events }: HistoryRevision): boolean {
+  #isLeaseExpiry({ events }: HistoryRevision): boolean {
     const [first] = events;
     const lease = first === undefined ? 0n : (this.#space.get(first.key)?.lease ?? 0n);
     if (lease === 0n) return false;
@@ -143,7 +149,7 @@ class HistoryCheck {
     for (const operation of this.#readers.get(revision) ?? []) {
       const { events, result } = this.#space.evaluate(operation.request, revision + 1);
       if (events.length > 0) this.#add("lost-write", revision, operation.id, `${show(events)} is not there`);
-      else if (!isSameResult(result, operation.outcome.result)) this.#wrong(operation, result);
+      else if (!isSameResult(result, operation.outcome.result)) this.#addWrongResult(operation, result);
     }
   }
 
@@ -151,14 +157,14 @@ class HistoryCheck {
   #checkRecency(): void {
     type Moment = Readonly<{ at: number; run: () => void }>;
     const moments: Moment[] = [];
-    const floors = new Map<number, number>();
+    const minRevisions = new Map<number, number>();
     let highest = this.#base;
     const see = (revision: number): void => {
       highest = Math.max(highest, revision);
     };
     for (const operation of this.#done) {
       const { endedAt, revision } = operation.outcome;
-      moments.push({ at: operation.beganAt, run: () => floors.set(operation.id, highest) });
+      moments.push({ at: operation.beganAt, run: () => minRevisions.set(operation.id, highest) });
       moments.push({ at: endedAt, run: () => see(revision) });
     }
     for (const { at, revision } of this.#history.sightings ?? []) moments.push({ at, run: () => see(revision) });
@@ -166,17 +172,17 @@ class HistoryCheck {
     for (const { run } of moments) run();
     for (const operation of this.#done) {
       if (operation.isSerializable === true) continue;
-      const floor = floors.get(operation.id) as number;
+      const minRevision = minRevisions.get(operation.id) as number;
       const { revision, result } = operation.outcome;
-      const isNew = hasWritten(result) === true ? revision > floor : revision >= floor;
-      if (!isNew) this.#add("stale", revision, operation.id, `revision ${floor} had been seen when it was asked`);
+      const isNew = hasWritten(result) === true ? revision > minRevision : revision >= minRevision;
+      if (!isNew) this.#add("stale", revision, operation.id, `revision ${minRevision} had been seen when it was asked`);
     }
   }
 
-  #checkNotEarly(maker: Operation, revision: number): void {
+  #checkNotEarly(writer: Operation, revision: number): void {
     const seenAt = this.#firstSeen(revision);
-    if (seenAt > maker.beganAt) return;
-    this.#add("early", revision, maker.id, `seen at ${seenAt}, asked for at ${maker.beganAt}`);
+    if (seenAt > writer.beganAt) return;
+    this.#add("early", revision, writer.id, `seen at ${seenAt}, asked for at ${writer.beganAt}`);
   }
 
   #firstSeen(revision: number): number {
@@ -184,32 +190,32 @@ class HistoryCheck {
   }
 
   /** @returns for each revision from the base on, the time at which a client first observed it or a later one. */
-  #findFirstSights(): number[] {
+  #findFirstObservations(): number[] {
     const count = this.#history.revisions.length + 1;
     const seenAt = new Array<number>(count).fill(Number.POSITIVE_INFINITY);
     const see = (revision: number, at: number): void => {
-      const place = Math.min(revision - this.#base, count - 1);
-      if (place >= 0) seenAt[place] = Math.min(seenAt[place] as number, at);
+      const position = Math.min(revision - this.#base, count - 1);
+      if (position >= 0) seenAt[position] = Math.min(seenAt[position] as number, at);
     };
     for (const { outcome } of this.#done) see(outcome.revision, outcome.endedAt);
     for (const { revision, at } of this.#history.sightings ?? []) see(revision, at);
-    for (let place = count - 2; place >= 0; place--) {
-      seenAt[place] = Math.min(seenAt[place] as number, seenAt[place + 1] as number);
+    for (let position = count - 2; position >= 0; position--) {
+      seenAt[position] = Math.min(seenAt[position] as number, seenAt[position + 1] as number);
     }
     return seenAt;
   }
 
-  #wrong(operation: Done, expected: unknown): void {
+  #addWrongResult(operation: CompletedOperation, expected: unknown): void {
     const { revision, result } = operation.outcome;
     this.#add("wrong-answer", revision, operation.id, `answered ${show(result)}, the state says ${show(expected)}`);
   }
 
   #add(rule: HistoryRule, revision: number, operation: number | undefined, text: string): void {
-    this.#faults.push({ rule, revision, operation, text });
+    this.#violations.push({ rule, revision, operation, text });
   }
 }
 
-function addTo(lists: Map<number, Done[]>, revision: number, operation: Done): void {
+function addTo(lists: Map<number, CompletedOperation[]>, revision: number, operation: CompletedOperation): void {
   const list = lists.get(revision);
   if (list === undefined) lists.set(revision, [operation]);
   else list.push(operation);

@@ -65,7 +65,7 @@ export type Operation = Readonly<{
 }>;
 
 /** A client observed at time `at` that the store had reached a revision, in a watch event or a response header. */
-export type Sighting = Readonly<{ revision: number; at: number }>;
+export type RevisionObservation = Readonly<{ revision: number; at: number }>;
 
 /** The clients' operations and observations, and the store's own record of its revisions. */
 export type History = Readonly<{
@@ -74,7 +74,7 @@ export type History = Readonly<{
   revisions: readonly HistoryRevision[];
   /** The revision of the empty store; 1 when absent. */
   base?: number;
-  sightings?: readonly Sighting[];
+  sightings?: readonly RevisionObservation[];
 }>;
 
 /** Why a history is not that of a strictly serializable store. */

@@ -88,13 +88,13 @@ export class KeySpace {
 
   #holds({ key, relation, target }: Guard): boolean {
     const found = this.#keys.get(key);
-    if (target.kind === "value") return found !== undefined && isSo(relation, found.value, target.value);
+    if (target.kind === "value") return found !== undefined && compare(relation, found.value, target.value);
     const numbers = { version: found?.version, create: found?.createRevision, mod: found?.modRevision };
-    return isSo(relation, numbers[target.kind] ?? 0, target.number);
+    return compare(relation, numbers[target.kind] ?? 0, target.number);
   }
 }
 
-function isSo<Value extends string | number>(relation: Guard["relation"], a: Value, b: Value): boolean {
+function compare<Value extends string | number>(relation: Guard["relation"], a: Value, b: Value): boolean {
   return relation === "equal" ? a === b : relation === "less" ? a < b : a > b;
 }
 

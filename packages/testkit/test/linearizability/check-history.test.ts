@@ -15,9 +15,9 @@ const keyState = (value: string, modRevision: number, version = 1) => ({
 });
 
 /** An operation that was answered. */
-function done(id: number, time: [number, number], request: KeyRequest, answer: [number, KeyResult]): Operation {
+function done(id: number, time: [number, number], request: KeyRequest, response: [number, KeyResult]): Operation {
   const [beganAt, endedAt] = time;
-  const [revision, result] = answer;
+  const [revision, result] = response;
   return { id, beganAt, request, outcome: { kind: "done", endedAt, revision, result } };
 }
 const putDone = (id: number, time: [number, number], request: KeyRequest, revision: number): Operation =>
@@ -119,17 +119,17 @@ describe("checkHistory", () => {
       success: [put("a", "2"), { kind: "range", key: "a" }],
       failure: [{ kind: "range", key: "a" }],
     };
-    const answer = (succeeded: boolean, keys: ReturnType<typeof keyState>[]): KeyResult => ({
+    const respond = (succeeded: boolean, keys: ReturnType<typeof keyState>[]): KeyResult => ({
       kind: "txn",
       succeeded,
       results: succeeded ? [{ kind: "put" }, { kind: "range", keys }] : [{ kind: "range", keys }],
     });
     const first = putDone(1, [1, 2], put("a", "1"), 2);
-    const swapped = done(2, [3, 4], request, [3, answer(true, [keyState("2", 3, 2)])]);
+    const swapped = done(2, [3, 4], request, [3, respond(true, [keyState("2", 3, 2)])]);
     expect(rulesOf({ operations: [first, swapped], revisions: twoPuts })).toEqual([]);
-    const wrong = done(2, [3, 4], request, [3, answer(true, [keyState("1", 2)])]);
+    const wrong = done(2, [3, 4], request, [3, respond(true, [keyState("1", 2)])]);
     expect(rulesOf({ operations: [first, wrong], revisions: twoPuts })).toEqual(["wrong-answer"]);
-    const failed = done(2, [3, 4], request, [2, answer(false, [keyState("1", 2)])]);
+    const failed = done(2, [3, 4], request, [2, respond(false, [keyState("1", 2)])]);
     expect(rulesOf({ operations: [first, failed], revisions: twoPuts.slice(0, 1) })).toEqual(["lost-write"]);
   });
 });
@@ -137,16 +137,16 @@ describe("checkHistory", () => {
 /** What makes a good history bad: each gives undefined where it finds nothing to spoil. */
 const spoilers: Readonly<Record<string, (history: History, random: SimulatedRandom) => History | undefined>> = {
   "a read with another value": (history, random) =>
-    spoilAnswer(history, random, (result) => {
+    spoilResponse(history, random, (result) => {
       if (result.kind !== "range" || result.keys.length === 0) return undefined;
       return { ...result, keys: result.keys.map((key, at) => (at === 0 ? { ...key, value: "other" } : key)) };
     }),
   "a read without one of its keys": (history, random) =>
-    spoilAnswer(history, random, (result) =>
+    spoilResponse(history, random, (result) =>
       result.kind === "range" && result.keys.length > 0 ? { ...result, keys: result.keys.slice(1) } : undefined,
     ),
   "a wrong count of deletions": (history, random) =>
-    spoilAnswer(history, random, (result) =>
+    spoilResponse(history, random, (result) =>
       result.kind === "delete" && result.deleted > 0 ? { ...result, deleted: result.deleted + 1 } : undefined,
     ),
   "a put that came twice": ({ operations, revisions }, random) => {
@@ -185,7 +185,7 @@ const spoilers: Readonly<Record<string, (history: History, random: SimulatedRand
   },
 };
 
-function spoilAnswer(
+function spoilResponse(
   { operations, revisions }: History,
   random: SimulatedRandom,
   spoil: (result: KeyResult) => KeyResult | undefined,

@@ -17,7 +17,7 @@ export function randomHistory(random: SimulatedRandom, steps = 120): History {
   const revisions: HistoryRevision[] = [];
   const operations: Operation[] = [];
   const open: Begun[] = [];
-  const answers = new Map<number, Operation["outcome"]>();
+  const responses = new Map<number, Operation["outcome"]>();
   const lost = new Set<number>();
   let revision = 1;
   let now = 0;
@@ -34,13 +34,13 @@ export function randomHistory(random: SimulatedRandom, steps = 120): History {
     const { events, result } = seen.evaluate(begun.request, revision + 1);
     make(events);
     begun.doneAt = now;
-    answers.set(begun.id, { kind: "done", endedAt: 0, revision: revision - back, result });
+    responses.set(begun.id, { kind: "done", endedAt: 0, revision: revision - back, result });
   };
   const end = (begun: Begun): void => {
     open.splice(open.indexOf(begun), 1);
-    const answer = answers.get(begun.id);
-    const isLost = answer === undefined || lost.has(begun.id);
-    const outcome = isLost ? { kind: "unknown" as const } : { ...answer, endedAt: now };
+    const response = responses.get(begun.id);
+    const isLost = response === undefined || lost.has(begun.id);
+    const outcome = isLost ? { kind: "unknown" as const } : { ...response, endedAt: now };
     const { id, beganAt, request, isSerializable } = begun;
     operations.push({ id, beganAt, request, isSerializable, outcome });
   };

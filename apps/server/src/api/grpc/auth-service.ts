@@ -1,4 +1,4 @@
-import { findPasswordFault } from "@quorate/auth/internal";
+import { findPasswordError } from "@quorate/auth/internal";
 import {
   AuthDisableRequest,
   AuthEnableRequest,
@@ -91,7 +91,7 @@ function isBase64(text: string): boolean {
 
 /** Passwords are hashed before anything goes into the log. As in etcd, their length is checked before the caller. */
 function setPassword(front: Front, call: UnaryCall, change: PasswordChange): void {
-  const fault = findPasswordFault(change.password ?? "");
+  const fault = findPasswordError(change.password ?? "");
   if (fault !== undefined) return front.fail(call, fault);
   front.link.send({
     kind: "set-password",

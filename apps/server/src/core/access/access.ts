@@ -71,7 +71,7 @@ export class Access {
   entryToAwait(caller: Caller, applied: LogIndex): LogIndex | undefined {
     const { auth, compatibility } = this.#state;
     if (caller.token === undefined || auth.identify(caller.token) !== undefined) return undefined;
-    const named = auth.entryOfToken(caller.token);
+    const named = auth.logIndexOfToken(caller.token);
     const index = named === undefined ? undefined : ((named + compatibility.tokenIndexOffset) as LogIndex);
     return index !== undefined && index > applied ? index : undefined;
   }

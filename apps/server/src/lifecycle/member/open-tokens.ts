@@ -78,7 +78,7 @@ function refreshed(
     }
   };
   return {
-    isShared: tokens.isShared,
+    isReplicated: tokens.isReplicated,
     isVerifyOnly: tokens.isVerifyOnly,
     issue: (login) => {
       refresh();
@@ -88,9 +88,9 @@ function refreshed(
       refresh();
       return tokens.identify(token);
     },
-    entryOf: () => undefined,
-    endUser: () => {},
-    endAll: () => {},
+    logIndexOf: () => undefined,
+    revokeUserTokens: () => {},
+    revokeAllTokens: () => {},
   };
 }
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { runScripts } from "@quorate/testkit";
-import { answer } from "@quorate/testkit/internal";
+import { executeScript } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 import { thresholds } from "../../../src/core/contract/thresholds.js";
 import { MachineRunner } from "./support/script-runner.js";
@@ -68,7 +68,7 @@ describe("a script fails without the threshold", () => {
     const original: unknown = Reflect.get(group, name);
     Reflect.set(group, name, value);
     try {
-      expect(await answer(text, new MachineRunner())).not.toBe(text);
+      expect(await executeScript(text, new MachineRunner())).not.toBe(text);
     } finally {
       Reflect.set(group, name, original);
     }

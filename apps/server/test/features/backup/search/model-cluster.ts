@@ -5,7 +5,7 @@ import { PutRequest } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import { EntryField, encodeEntry } from "@quorate/state-machine";
 import { SimulatedDisk, type SimulatedRandom } from "@quorate/testkit";
-import { SimulatedLife, trueClock } from "@quorate/testkit/internal";
+import { SimulatedIncarnation, accurateClock } from "@quorate/testkit/internal";
 import type { BackupOptions } from "../../../../src/features/backup/backup-context.js";
 import type { BackupSource } from "../../../../src/features/backup/backup-port.js";
 import { ContinuousBackup } from "../../../../src/features/backup/continuous-backup.js";
@@ -34,7 +34,7 @@ export type Data = Readonly<{
 
 type Member = {
   readonly id: MemberId;
-  readonly life: SimulatedLife;
+  readonly life: SimulatedIncarnation;
   readonly state: State;
   /** Its log begins here. */
   firstIndex: number;
@@ -143,7 +143,7 @@ export class ModelCluster {
   start(id: MemberId, isWiped = false): void {
     const { time, bucket, settings } = this.#world;
     const random = this.#world.random.fork();
-    const life = new SimulatedLife(time, { clockFaults: trueClock, startMs: random.integer(0, 1_000_000) });
+    const life = new SimulatedIncarnation(time, { clockFaults: accurateClock, startMs: random.integer(0, 1_000_000) });
     const { clock } = life;
     const firstIndex = isWiped ? this.state.index + 1 : 1;
     const member: Member = {

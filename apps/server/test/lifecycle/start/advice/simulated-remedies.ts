@@ -1,7 +1,7 @@
 // The remedies of `diagnose` for disks, networks, CPUs, backups and clients, in simulated time: most findings last a minute.
 import type { MemberId } from "@quorate/common";
 import { DiagnoseResponse } from "@quorate/proto";
-import { calmNetwork } from "@quorate/testkit/internal";
+import { reliableNetwork } from "@quorate/testkit/internal";
 import { DataGenerator, makeUndecodable } from "@quorate/tests-data";
 import { isModelWrite } from "@quorate/tests-harness";
 import { expect, onTestFinished, vi } from "vitest";
@@ -240,7 +240,7 @@ export const simulatedRemedies: Remedies = {
     const options = { tickMs: 100 };
     const site = await start({
       options,
-      network: { ...calmNetwork, delayMsMin: 75, delayMsMax: 75 },
+      network: { ...reliableNetwork, delayMsMin: 75, delayMsMax: 75 },
       ports: ({ network }) => {
         // The simulated network has no probes.
         const status = network.status.bind(network);

@@ -7,26 +7,26 @@ export interface SnapshotRoute {
   /** Randomly decides whether the stream breaks at this chunk, although the path is open. */
   breaks(): boolean;
   /** Runs a function after the network delay of a chunk of this size. */
-  travel(run: () => void, bytes?: number): void;
+  afterTransit(run: () => void, bytes?: number): void;
   atSender(run: () => void): void;
   /** The process that listens at the other end now, or undefined when there is none. */
-  receiver(): SnapshotArrival | undefined;
+  receiver(): SnapshotRecipient | undefined;
   delivered(): void;
 }
 
 /** One incarnation of the receiving process. Its chunks never reach a later incarnation. */
-export interface SnapshotArrival {
+export interface SnapshotRecipient {
   isGone(): boolean;
   run(run: () => void): void;
   begin(header: Uint8Array, sizeBytes: number): SnapshotSink | undefined;
 }
 
-type Attempt = Readonly<{ arrival: SnapshotArrival; sink: SnapshotSink; chunks: AsyncIterator<Uint8Array> }>;
+type Attempt = Readonly<{ recipient: SnapshotRecipient; sink: SnapshotSink; chunks: AsyncIterator<Uint8Array> }>;
 
 const attemptsMax = 3;
 
 /** Transfers one snapshot chunk by chunk. If the stream breaks, a new attempt resumes at the sink's `receivedBytes`. */
-export class SnapshotTravel {
+export class SimulatedSnapshotTransfer {
   readonly #snapshot: SnapshotSource;
   readonly #route: SnapshotRoute;
   readonly #done: (isDelivered: boolean) => void;
@@ -39,19 +39,19 @@ export class SnapshotTravel {
   }
 
   start(): void {
-    this.#route.travel(() => this.#attempt());
+    this.#route.afterTransit(() => this.#attempt());
   }
 
   #attempt(): void {
     this.#attempts += 1;
-    const arrival = this.#route.receiver();
-    if (arrival === undefined || !this.#route.isOpen()) return this.#broken();
+    const recipient = this.#route.receiver();
+    if (recipient === undefined || !this.#route.isOpen()) return this.#retryOrFail();
     const { header, sizeBytes } = this.#snapshot;
-    arrival.run(() => {
-      const sink = arrival.begin(header, sizeBytes);
+    recipient.run(() => {
+      const sink = recipient.begin(header, sizeBytes);
       if (sink === undefined) return this.#end(false);
       const chunks = this.#snapshot.chunks(sink.receivedBytes)[Symbol.asyncIterator]();
-      this.#next({ arrival, sink, chunks });
+      this.#next({ recipient, sink, chunks });
     });
   }
 
@@ -60,7 +60,7 @@ export class SnapshotTravel {
       attempt.chunks.next().then(
         (piece) => {
           const chunk = piece.done === true ? undefined : piece.value;
-          this.#route.travel(() => this.#arrive(attempt, chunk), chunk?.length);
+          this.#route.afterTransit(() => this.#arrive(attempt, chunk), chunk?.length);
         },
         () => this.#abort(attempt),
       );
@@ -68,34 +68,34 @@ export class SnapshotTravel {
   }
 
   #arrive(attempt: Attempt, chunk: Uint8Array | undefined): void {
-    const { arrival, sink } = attempt;
-    if (arrival.isGone() || !this.#route.isOpen() || this.#route.breaks()) return this.#abort(attempt);
-    arrival.run(() => {
+    const { recipient, sink } = attempt;
+    if (recipient.isGone() || !this.#route.isOpen() || this.#route.breaks()) return this.#abort(attempt);
+    recipient.run(() => {
       const work = chunk === undefined ? sink.finish() : sink.write(new Uint8Array(chunk));
       work.then(
         () => {
           if (chunk !== undefined) return this.#next(attempt);
           this.#route.delivered();
-          this.#route.travel(() => this.#end(this.#route.isOpen()));
+          this.#route.afterTransit(() => this.#end(this.#route.isOpen()));
         },
         () => this.#abort(attempt),
       );
     });
   }
 
-  #abort({ arrival, sink, chunks }: Attempt): void {
+  #abort({ recipient, sink, chunks }: Attempt): void {
     void chunks.return?.();
-    arrival.run(() => sink.abort());
-    this.#broken();
+    recipient.run(() => sink.abort());
+    this.#retryOrFail();
   }
 
-  #broken(): void {
+  #retryOrFail(): void {
     if (this.#attempts >= attemptsMax) return this.#end(false);
-    this.#route.travel(() => this.#attempt());
+    this.#route.afterTransit(() => this.#attempt());
   }
 
   #end(isDelivered: boolean): void {
-    this.#route.travel(() => {
+    this.#route.afterTransit(() => {
       this.#route.atSender(() => {
         this.#snapshot.close();
         this.#done(isDelivered);

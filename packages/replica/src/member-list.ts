@@ -18,9 +18,9 @@ export type MemberRecord = {
  * The replicated member list, stored as `roster`. Records are never deleted, so entries name their proposer by
  * position.
  */
-export type Roster = MemberRecord[];
+export type MemberList = MemberRecord[];
 
-export type RosterChange = Readonly<
+export type MemberListChange = Readonly<
   | { kind: "add"; id: string; name: string; address: string; resetsOutcomes?: true; keepsDifference?: boolean }
   | { kind: "promote" | "remove"; id: string }
 >;
@@ -30,7 +30,7 @@ export function peerIdOf(name: string): MemberId {
   return BigInt(createHash("sha256").update(name).digest().readUInt32BE() || 1) as MemberId;
 }
 
-export function drawMemberId(name: string, random: Pick<Random, "integer">): MemberId {
+export function randomMemberId(name: string, random: Pick<Random, "integer">): MemberId {
   return ((peerIdOf(name) << 32n) | BigInt(random.integer(0, 0xffffffff))) as MemberId;
 }
 
@@ -43,21 +43,21 @@ export function idOf({ id }: Pick<MemberRecord, "id">): MemberId {
   return BigInt(id) as MemberId;
 }
 
-export function currentMembers(roster: Roster): Roster {
+export function currentMembers(roster: MemberList): MemberList {
   return roster.filter(({ role }) => role !== "removed");
 }
 
-export function votersIn(roster: Roster): Roster {
+export function votersIn(roster: MemberList): MemberList {
   return roster.filter(({ role }) => role === "voter");
 }
 
-export function confStateOf(roster: Roster): ConfState {
+export function confStateOf(roster: MemberList): ConfState {
   const learners = roster.filter(({ role }) => role === "learner");
   return { ...emptyConfState, voters: ascending(votersIn(roster).map(idOf)), learners: ascending(learners.map(idOf)) };
 }
 
 /** Applies a committed change. @returns the change to pass to Raft, or the reason for rejecting it. */
-export function changeRoster(roster: Roster, change: RosterChange): MemberChange | string {
+export function changeMemberList(roster: MemberList, change: MemberListChange): MemberChange | string {
   const member = idOf(change);
   const record = roster.find(({ id }) => id === change.id);
   if (change.kind === "remove") {
@@ -70,8 +70,8 @@ export function changeRoster(roster: Roster, change: RosterChange): MemberChange
   if (change.kind === "add") {
     if (record !== undefined) return { kind: "update", member };
     const { id, name, address } = change;
-    const rival = currentMembers(roster).find((one) => peerOf(idOf(one)) === peerOf(member));
-    if (rival !== undefined) return `the name "${name}" conflicts with the member "${rival.name}"`;
+    const conflicting = currentMembers(roster).find((one) => peerOf(idOf(one)) === peerOf(member));
+    if (conflicting !== undefined) return `the name "${name}" conflicts with the member "${conflicting.name}"`;
     roster.push({ id, name, address, role: "learner", epoch: 0, sequence: 0 });
     return { kind: "add-learner", member };
   }

@@ -1,6 +1,6 @@
 import type { Context } from "./context.js";
 import { electionTicks } from "./options.js";
-import type { MemberReport, TurnRequest } from "./peers.js";
+import type { MemberReport, SnapshotMutexRequest } from "./peers.js";
 
 /** After this long a member stops waiting for another, whose snapshot may never end. */
 const waitTicksMax = 600 * electionTicks;
@@ -11,18 +11,18 @@ const waitTicksMax = 600 * electionTicks;
  * while a member with higher priority is waiting. Unreachable members are ignored, since only availability is at stake.
  * @see Lamport, The Mutual Exclusion Problem, part II: the one-bit algorithm.
  */
-export class SnapshotTurn {
-  request: TurnRequest | undefined;
+export class SnapshotMutex {
+  request: SnapshotMutexRequest | undefined;
   readonly #context: Context;
-  readonly #askMembers: () => Promise<readonly MemberReport[]>;
+  readonly #requestMemberReports: () => Promise<readonly MemberReport[]>;
   readonly #granted: () => void;
   #isGranted = false;
-  #isAsking = false;
+  #isPolling = false;
   #waitedTicks = 0;
 
-  constructor(context: Context, host: { askMembers(): Promise<readonly MemberReport[]>; granted(): void }) {
+  constructor(context: Context, host: { requestMemberReports(): Promise<readonly MemberReport[]>; granted(): void }) {
     this.#context = context;
-    this.#askMembers = host.askMembers;
+    this.#requestMemberReports = host.requestMemberReports;
     this.#granted = host.granted;
   }
 
@@ -30,7 +30,7 @@ export class SnapshotTurn {
   acquire(): boolean {
     if (this.request === undefined) {
       this.request = { last: this.#context.storage.snapshot?.index ?? 0, isClaimed: true };
-      this.#ask().catch(this.#context.fail);
+      this.#poll().catch(this.#context.fail);
     }
     return this.#isGranted || this.#waitedTicks >= waitTicksMax;
   }
@@ -43,22 +43,22 @@ export class SnapshotTurn {
 
   tick(): void {
     if (this.request !== undefined) this.#waitedTicks++;
-    this.#ask().catch(this.#context.fail);
+    this.#poll().catch(this.#context.fail);
   }
 
-  async #ask(): Promise<void> {
+  async #poll(): Promise<void> {
     const own = this.request;
-    if (own === undefined || this.#isGranted || this.#isAsking) return;
-    this.#isAsking = true;
-    const reports = await this.#askMembers();
-    this.#isAsking = false;
+    if (own === undefined || this.#isGranted || this.#isPolling) return;
+    this.#isPolling = true;
+    const reports = await this.#requestMemberReports();
+    this.#isPolling = false;
     if (this.request !== own) return;
     const { name: ownName } = this.#context.settings;
-    const rivals = reports.flatMap(({ name, turn }) => (turn === undefined ? [] : [{ name, ...turn }]));
-    const isFirst = rivals.every(({ name, last }) => (own.last === last ? ownName < name : own.last < last));
+    const contenders = reports.flatMap(({ name, turn }) => (turn === undefined ? [] : [{ name, ...turn }]));
+    const isFirst = contenders.every(({ name, last }) => (own.last === last ? ownName < name : own.last < last));
     this.request = { last: own.last, isClaimed: isFirst };
-    if (!isFirst || rivals.some(({ isClaimed }) => isClaimed)) return;
-    if (!own.isClaimed) return this.#ask();
+    if (!isFirst || contenders.some(({ isClaimed }) => isClaimed)) return;
+    if (!own.isClaimed) return this.#poll();
     this.#isGranted = true;
     this.#granted();
   }

@@ -6,13 +6,13 @@
  */
 export function spreadDeadlines(leases: { deadlineMs: number }[], perSecond: number): number {
   leases.sort((a, b) => a.deadlineMs - b.deadlineMs);
-  let delayed = 0;
+  let delayedCount = 0;
   for (let i = perSecond; i < leases.length; i++) {
     const lease = leases[i] as { deadlineMs: number };
     const earliest = (leases[i - perSecond] as { deadlineMs: number }).deadlineMs + 1000;
     if (lease.deadlineMs >= earliest) continue;
     lease.deadlineMs = earliest;
-    delayed += 1;
+    delayedCount += 1;
   }
-  return delayed;
+  return delayedCount;
 }

@@ -8,36 +8,36 @@ export type ClockFaults = Readonly<{
   wallSkewMs: number;
 }>;
 
-export const trueClock: ClockFaults = { rate: 1, wallSkewMs: 0 };
+export const accurateClock: ClockFaults = { rate: 1, wallSkewMs: 0 };
 
 /**
  * One incarnation of a member's process. All timers, disk callbacks and messages reach the process through `enter`,
  * which queues them while it is paused and drops them once it has ended.
  */
-export class SimulatedLife {
+export class SimulatedIncarnation {
   readonly clock: Clock;
   /** Handles an exception that the process throws. Returns false if it should fail the simulation. */
   onUncaught: (error: unknown) => boolean = () => false;
   readonly #base: Clock;
   #faults: ClockFaults;
   #waiting: (() => void)[] | undefined;
-  #isOver = false;
+  #hasEnded = false;
 
   /** @param startMs the initial value of the process's monotonic clock. */
   constructor(base: Clock, options: { clockFaults: ClockFaults; startMs: number }) {
     this.#base = base;
     this.#faults = options.clockFaults;
-    const bornMs = base.monotonicMs();
+    const createdMs = base.monotonicMs();
     const { startMs } = options;
     this.clock = {
-      monotonicMs: () => startMs + (base.monotonicMs() - bornMs) * this.#faults.rate,
+      monotonicMs: () => startMs + (base.monotonicMs() - createdMs) * this.#faults.rate,
       wallMs: () => Math.round(base.wallMs() + this.#faults.wallSkewMs),
       after: (delayMs, run) => this.#after(delayMs, run),
     };
   }
 
   get isOver(): boolean {
-    return this.#isOver;
+    return this.#hasEnded;
   }
 
   get isPaused(): boolean {
@@ -51,7 +51,7 @@ export class SimulatedLife {
 
   /** Runs a function in the process. It is queued during a pause, and dropped if the process has ended. */
   enter(run: () => void): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     try {
       if (this.#waiting === undefined) run();
       else this.#waiting.push(run);
@@ -62,7 +62,7 @@ export class SimulatedLife {
 
   /** Pauses the process, like SIGSTOP. The rest of the simulation continues. */
   pause(): void {
-    if (!this.#isOver) this.#waiting ??= [];
+    if (!this.#hasEnded) this.#waiting ??= [];
   }
 
   /** Resumes the process, and delivers the queued events in order. */
@@ -73,7 +73,7 @@ export class SimulatedLife {
   }
 
   end(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     this.#waiting = undefined;
   }
 

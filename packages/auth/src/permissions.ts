@@ -3,7 +3,7 @@ import { KeySet } from "./key-set.js";
 import { Access, type Role, rootName, type User } from "./records.js";
 
 /** The union of the permissions of all roles of one user. */
-export class Rights {
+export class Permissions {
   /** True if the user has the root role, which allows everything. */
   readonly isRoot: boolean;
   readonly read: KeySet;

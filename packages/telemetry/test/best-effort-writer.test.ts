@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { openLogOutputs } from "../src/log-output.js";
 import { createLogger } from "../src/logger.js";
-import { SteadyWriter } from "../src/steady-writer.js";
+import { BestEffortWriter } from "../src/best-effort-writer.js";
 
 /** Both ends of a pipe that only this test uses. */
 function openPipe(): { reader: number; writer: number } {
@@ -20,7 +20,7 @@ function openPipe(): { reader: number; writer: number } {
 describe("SteadyWriter", () => {
   it("does not wait for a reader that stands still, and goes on when it reads again", () => {
     const { reader, writer } = openPipe();
-    const output = new SteadyWriter(writer, { isOwn: false });
+    const output = new BestEffortWriter(writer, { ownsDescriptor: false });
     const line = `${"x".repeat(9999)}\n`;
     for (let count = 0; count < 300; count++) output.write(line);
     const read: string[] = [];
@@ -41,13 +41,13 @@ describe("SteadyWriter", () => {
 
   it("loses what nobody takes: a pipe without a reader, a closed descriptor", () => {
     const { reader, writer } = openPipe();
-    const output = new SteadyWriter(writer, { isOwn: false });
+    const output = new BestEffortWriter(writer, { ownsDescriptor: false });
     closeSync(reader);
     output.write("into the void\n");
     expect(output.takeLostLines()).toBe(0);
     output.close();
     closeSync(writer);
-    new SteadyWriter(9999, { isOwn: false }).write("x\n");
+    new BestEffortWriter(9999, { ownsDescriptor: false }).write("x\n");
   });
 
   // Linux alone has a device that is always full.

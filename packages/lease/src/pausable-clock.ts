@@ -2,9 +2,9 @@
  * The clock by which leases age: the caller's monotonic time, minus the periods in which no lease could be renewed. It
  * never runs faster than the caller's clock, so it never expires a lease early.
  */
-export class LeaseTime {
+export class PausableClock {
   #gapMaxMs: number;
-  #seenMs = Number.POSITIVE_INFINITY;
+  #lastCallMs = Number.POSITIVE_INFINITY;
   #skippedMs = 0;
   #isSuspended = false;
 
@@ -23,14 +23,14 @@ export class LeaseTime {
 
   /** Converts the caller's current time to lease time. */
   at(nowMs: number): number {
-    const gapMs = nowMs - this.#seenMs;
+    const gapMs = nowMs - this.#lastCallMs;
     if (gapMs > 0 && (this.#isSuspended || gapMs > this.#gapMaxMs)) this.#skippedMs += gapMs;
-    this.#seenMs = nowMs;
+    this.#lastCallMs = nowMs;
     return nowMs - this.#skippedMs;
   }
 
   /** Stops the time, or lets it run again. */
-  set(nowMs: number, { isSuspended }: { isSuspended: boolean }): void {
+  setSuspended(nowMs: number, { isSuspended }: { isSuspended: boolean }): void {
     this.at(nowMs);
     this.#isSuspended = isSuspended;
   }

@@ -15,9 +15,9 @@ const newline = Buffer.from("\n");
  * reader has exited or stopped. `write` never throws and never waits for a reader, because serving matters more than
  * logging. Lines that cannot be written are dropped and counted.
  */
-export class SteadyWriter {
+export class BestEffortWriter {
   readonly #descriptor: number;
-  readonly #isOwn: boolean;
+  readonly #ownsDescriptor: boolean;
   readonly #isDeferred: (() => boolean) | undefined;
   /** The front of `#waiting` is being written in the thread pool. */
   #isWriting = false;
@@ -27,20 +27,20 @@ export class SteadyWriter {
   /**
    * The state of the first queued line. After a partly written line was dropped, the next one needs a newline first.
    */
-  #front: "unwritten" | "begun" | "behind a torn line" = "unwritten";
-  #isRefused = false;
+  #firstLineState: "unwritten" | "begun" | "behind a torn line" = "unwritten";
+  #hasLastWriteFailed = false;
   #lostLines = 0;
   #retry: NodeJS.Timeout | undefined;
 
   /** @param options `isOwn`: `close` closes the descriptor. `isDeferred`: see `LogOutputPorts`. */
-  constructor(descriptor: number, options: { isOwn: boolean; isDeferred?: (() => boolean) | undefined }) {
+  constructor(descriptor: number, options: { ownsDescriptor: boolean; isDeferred?: (() => boolean) | undefined }) {
     this.#isDeferred = options.isDeferred !== undefined && isFile(descriptor) ? options.isDeferred : undefined;
-    const reopened = options.isOwn ? undefined : reopen(descriptor);
+    const reopened = options.ownsDescriptor ? undefined : reopenNonBlocking(descriptor);
     this.#descriptor = reopened ?? descriptor;
-    this.#isOwn = options.isOwn || reopened !== undefined;
+    this.#ownsDescriptor = options.ownsDescriptor || reopened !== undefined;
   }
 
-  write(line: string, facts?: LineFacts): void {
+  write(line: string, metadata?: LineFacts): void {
     const bytes = Buffer.from(line);
     if (this.#waitingBytes + bytes.length > waitingBytesMax) {
       this.#lostLines += 1;
@@ -49,13 +49,13 @@ export class SteadyWriter {
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
     // The process ends after such a line.
-    this.#flush({ isLast: facts?.level === "panic" || facts?.level === "fatal" });
+    this.#flush({ isLast: metadata?.level === "panic" || metadata?.level === "fatal" });
   }
 
   /** Returns the number of lines dropped since the last call, or 0 while a report of them would be dropped too. */
   takeLostLines(): number {
     // With deferred writes, one is always in progress when the logger calls this, so some backlog is normal.
-    if (this.#isRefused || this.#waitingBytes > (this.#isWriting ? waitingBytesMax / 2 : 0)) return 0;
+    if (this.#hasLastWriteFailed || this.#waitingBytes > (this.#isWriting ? waitingBytesMax / 2 : 0)) return 0;
     const lost = this.#lostLines;
     this.#lostLines = 0;
     return lost;
@@ -68,7 +68,7 @@ export class SteadyWriter {
     if (this.#isWriting) {
       Atomics.wait(pause, 0, 0, deferredWriteMs);
       this.#isWriting = false;
-      this.#take(this.#nextBytes().length);
+      this.#onWriteResult(this.#nextBytes().length);
     }
     this.#flush({ isLast: true });
     while (this.#waiting.length > 0 && performance.now() < endMs) {
@@ -76,7 +76,7 @@ export class SteadyWriter {
       this.#flush({ isLast: true });
     }
     clearTimeout(this.#retry);
-    if (this.#isOwn) closeSync(this.#descriptor);
+    if (this.#ownsDescriptor) closeSync(this.#descriptor);
   }
 
   /** Closes its own descriptor when everything is written, without blocking the thread. */
@@ -91,7 +91,7 @@ export class SteadyWriter {
     while (this.#waiting.length > 0) {
       const written = this.#tryWrite(this.#nextBytes());
       if (written === "later") return this.#retryLater();
-      this.#take(written);
+      this.#onWriteResult(written);
     }
     this.#whenDrained?.();
   }
@@ -103,34 +103,35 @@ export class SteadyWriter {
     write(this.#descriptor, this.#nextBytes(), (error, written) => {
       if (!this.#isWriting) return; // closed meanwhile
       this.#isWriting = false;
-      this.#take(error === null ? written : "refused");
+      this.#onWriteResult(error === null ? written : "refused");
       this.#flush();
     });
   }
 
   #nextBytes(): Buffer {
     const line = this.#waiting[0] as Buffer;
-    return this.#front === "behind a torn line" ? Buffer.concat([newline, line]) : line;
+    return this.#firstLineState === "behind a torn line" ? Buffer.concat([newline, line]) : line;
   }
 
   /** Updates the queue with the result of writing `#nextBytes`. */
-  #take(written: number | "refused"): void {
+  #onWriteResult(written: number | "refused"): void {
     const line = this.#waiting[0] as Buffer;
-    this.#isRefused = written === "refused";
+    this.#hasLastWriteFailed = written === "refused";
     if (written === "refused") {
       this.#drop(line.length);
       this.#lostLines += Math.max(1, line.filter((byte) => byte === newline[0]).length);
-      if (this.#front === "begun") this.#front = "behind a torn line";
+      if (this.#firstLineState === "begun") this.#firstLineState = "behind a torn line";
       return;
     }
-    const ofLine = this.#front === "behind a torn line" ? Math.max(0, written - newline.length) : written;
-    if (ofLine === line.length) {
+    const lineBytesWritten =
+      this.#firstLineState === "behind a torn line" ? Math.max(0, written - newline.length) : written;
+    if (lineBytesWritten === line.length) {
       this.#drop(line.length);
-      this.#front = "unwritten";
+      this.#firstLineState = "unwritten";
     } else {
-      this.#waiting[0] = line.subarray(ofLine);
-      this.#waitingBytes -= ofLine;
-      this.#front = "begun";
+      this.#waiting[0] = line.subarray(lineBytesWritten);
+      this.#waitingBytes -= lineBytesWritten;
+      this.#firstLineState = "begun";
     }
   }
 
@@ -168,7 +169,7 @@ function isFile(descriptor: number): boolean {
  * process that shares it.
  * @returns undefined where that is not possible, or makes no difference.
  */
-function reopen(descriptor: number): number | undefined {
+function reopenNonBlocking(descriptor: number): number | undefined {
   try {
     const found = fstatSync(descriptor);
     if (!found.isFIFO() && !found.isCharacterDevice()) return undefined;

@@ -4,7 +4,7 @@ import { getHeapStatistics } from "node:v8";
 import { readMemoryUsage } from "./memory-usage.js";
 
 /** A snapshot of the process's resource usage. Sizes are in bytes. A value that the system does not report is 0. */
-export type RuntimeFacts = Readonly<{
+export type RuntimeStats = Readonly<{
   heapUsed: number;
   heapTotal: number;
   heapLimit: number;
@@ -22,7 +22,7 @@ export type RuntimeFacts = Readonly<{
   networkOut: number;
 }>;
 
-export function readRuntimeFacts(): RuntimeFacts {
+export function readRuntimeStats(): RuntimeStats {
   const { heapUsed, heapTotal, external, rss } = readMemoryUsage();
   const status = readText("/proc/self/status");
   const [networkIn, networkOut] = readNetwork(readText("/proc/self/net/netstat"));

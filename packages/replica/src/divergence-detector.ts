@@ -1,21 +1,21 @@
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
 import type { Driver } from "./driver.js";
-import { agreement, type Difference, type OutcomeDigest } from "./outcomes.js";
+import { digestsAgree, type Divergence, type OutcomeDigest } from "./outcomes.js";
 import type { MemberReport } from "./peers.js";
 import { ReplicaError } from "./replica-error.js";
-import type { RosterChange } from "./roster.js";
+import type { MemberListChange } from "./member-list.js";
 
 /**
  * Detects a nondeterministic state machine by comparing this member's hash of command outcomes (see `Outcomes`) with
  * those of the other members. It reports a divergence, but never decides which member is right.
  */
-export class Comparison {
+export class DivergenceDetector {
   /** The latest comparison with each member, by ID. */
   readonly #results = new Map<string, { index: number; agrees: boolean | undefined; agreedUpTo: number }>();
   readonly #context: Context;
   readonly #driver: Driver;
-  #reported: Difference | undefined;
+  #reported: Divergence | undefined;
   #isAligning = false;
 
   constructor(context: Context, driver: Driver) {
@@ -35,7 +35,7 @@ export class Comparison {
     const known = [found, ...reports.map(({ difference }) => difference)].find((one) => outcomes.unresolved(one));
     if (known !== undefined && this.#driver.difference === undefined) this.#context.storage.saveDifference(known);
     this.report();
-    if (own?.since === outcomes.save().since) this.#align(own, reports);
+    if (own?.since === outcomes.save().since) this.#realignHashes(own, reports);
   }
 
   /** Emits a warning for an unresolved divergence, once per process. */
@@ -57,18 +57,21 @@ export class Comparison {
   }): Promise<void> {
     const { storage, settings } = this.#context;
     const member = { id: String(storage.id), name: settings.name, address: "" };
-    const change: RosterChange = { kind: "add", ...member, resetsOutcomes: true, keepsDifference };
-    await this.#driver.propose({ payload: jsonCodec.encode(change), isRosterChange: true, trace: undefined }, signal);
+    const change: MemberListChange = { kind: "add", ...member, resetsOutcomes: true, keepsDifference };
+    await this.#driver.propose(
+      { payload: jsonCodec.encode(change), isMembershipChange: true, trace: undefined },
+      signal,
+    );
   }
 
-  #findDifference(own: OutcomeDigest, reports: readonly MemberReport[]): Difference | undefined {
+  #findDifference(own: OutcomeDigest, reports: readonly MemberReport[]): Divergence | undefined {
     const { index, since } = own;
     const same = [this.#context.settings.name];
     const other: string[] = [];
     let agreed = index;
     for (const { id, name, digest } of reports) {
       if (digest === undefined) continue;
-      const agrees = agreement(own, digest);
+      const agrees = digestsAgree(own, digest);
       const agreedUpTo = agrees ? index : Math.max(since, this.#results.get(id)?.agreedUpTo ?? 0);
       this.#results.set(id, { index, agrees, agreedUpTo });
       if (agrees !== undefined) (agrees ? same : other).push(name);
@@ -76,18 +79,18 @@ export class Comparison {
       if (agrees === false) agreed = Math.min(agreed, agreedUpTo < index ? agreedUpTo : since);
     }
     if (other.length === 0) return undefined;
-    const sides = [same, other].map((names) => `"${names.sort().join('" and "')}"`).sort();
-    const where = `on ${sides.join(" than on ")}, between index ${agreed + 1} and ${index}`;
+    const groups = [same, other].map((names) => `"${names.sort().join('" and "')}"`).sort();
+    const where = `on ${groups.join(" than on ")}, between index ${agreed + 1} and ${index}`;
     return { index, description: `machine.apply had other outcomes ${where}` };
   }
 
   /**
    * Restarts the hashes if they cannot be compared, as after a snapshot of version 0.2 or a change of `comparedValue`.
    */
-  #align(own: OutcomeDigest, reports: readonly MemberReport[]): void {
-    const isApart = reports.some(({ digest }) => digest && (own.method === null || digest.since < own.since));
+  #realignHashes(own: OutcomeDigest, reports: readonly MemberReport[]): void {
+    const isIncomparable = reports.some(({ digest }) => digest && (own.method === null || digest.since < own.since));
     // Keep the hashes while a divergence is unresolved, because they show the operator which members agree.
-    if (!isApart || this.#isAligning || this.#driver.difference !== undefined) return;
+    if (!isIncomparable || this.#isAligning || this.#driver.difference !== undefined) return;
     this.#isAligning = true;
     // After a failure, the next comparison tries again.
     const done = (): void => {

@@ -109,7 +109,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     firstSeed: 71,
   },
   "expire-while-stalled": {
-    file: "/packages/lease/dist/lease-time.js",
+    file: "/packages/lease/dist/pausable-clock.js",
     from: "this.#isSuspended = isSuspended;",
     to: "",
     why: "a stalled leader refuses renewals, and then ends the leases",

@@ -21,7 +21,7 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "2660862ed2": "The same bytes are read from the file again.",
   // wal/shared-reports.ts: headBytes / Int32Array.BYTES_PER_ELEME… -> headBytes * Int32Array.BYTES_PER_ELEME…
   "19cea87d1a": "The view is longer, but only its first two words are used.",
-  // lease/schedule.ts: parent.dueMs > item.dueMs -> parent.dueMs >= item.dueMs
+  // lease/deadline-heap.ts: parent.dueMs > item.dueMs -> parent.dueMs >= item.dueMs
   "64a3be7b17": "An item that is due with its parent stays in its slot on either path.",
   // raft/change-configuration.ts: "configuration step" -> ""
   ad0072a86e: "It is the message of an assertion that cannot fail.",

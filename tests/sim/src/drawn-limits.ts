@@ -24,7 +24,7 @@ export function drawLimits(random: SimulatedRandom, setting: Setting): Partial<M
     rangeBytes: draw(),
     responseBytes: draw(),
     watchBytes: draw(),
-    pieceBytes: draw(),
+    chunkBytes: draw(),
     sortBytes: draw(),
     transactionBytes: draw(),
     watchRevisionBytes: draw(),

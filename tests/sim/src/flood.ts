@@ -87,11 +87,11 @@ export class Flood {
     for (let i = 0; i < burstSize; i++)
       send({ remoteAddress: "10.0.0.200", remotePort: 1 + (i % connections) }, () => served++);
     const queued = queueLength() - lengthBefore;
-    const { isLeader, term } = core.facts();
+    const { isLeader, term } = core.raftStatus();
     this.#world.note(`${member} is flooded with ${kind}s, and queues ${queued}`);
     send({ remoteAddress: connections === 1 ? "10.0.0.200" : "10.0.0.201", remotePort: 1000 }, () => {
       // The network may reorder what a follower forwards.
-      if (queued <= passersMax || (kind === "write" && (!isLeader || core.facts().term !== term))) return;
+      if (queued <= passersMax || (kind === "write" && (!isLeader || core.raftStatus().term !== term))) return;
       const passers = served - (burstSize - queued);
       if (passers <= passersMax) this.counts[`${kind}sPassed`]++;
       else

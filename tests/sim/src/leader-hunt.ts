@@ -42,7 +42,7 @@ export class LeaderHunt {
   }
 
   #follow(leader: MemberId): void {
-    const { term, commit } = this.#world.cluster.get(leader).member.core.facts();
+    const { term, commit } = this.#world.cluster.get(leader).member.core.raftStatus();
     if (term > (this.#prey?.term ?? 0)) {
       const { random } = this.#world;
       const afterMs = random.fraction() * random.pick([0.01, 0.1, 1]) * this.#action.withinMs;

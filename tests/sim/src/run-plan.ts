@@ -294,7 +294,7 @@ class Run {
     const world = this.#world;
     const hasNews = (): boolean => {
       const leader = world.leader();
-      const facts = leader === undefined ? undefined : world.cluster.get(leader).member.core.facts();
+      const facts = leader === undefined ? undefined : world.cluster.get(leader).member.core.raftStatus();
       return facts !== undefined && facts.applied === facts.commit && facts.commit > 0;
     };
     await within("no leader that has applied what is committed", hasNews);
@@ -396,7 +396,7 @@ class Run {
       .map((id) => {
         const process = this.#world.cluster.find(id);
         if (process === undefined) return `${id} is down`;
-        const { leader, term, commit, applied } = process.member.core.facts();
+        const { leader, term, commit, applied } = process.member.core.raftStatus();
         return `${id}: leader ${leader} term ${term} commit ${commit} applied ${applied}`;
       })
       .join("; ");

@@ -7,7 +7,7 @@ import {
   type MemberOptions,
   type OpenPorts,
   openMember,
-  silentObserver,
+  noopObserver,
 } from "@quorate/server";
 import { type Runtime, simulatedOptions } from "@quorate/server/internal";
 import type { MemberWorld, SimulatedProcess } from "@quorate/testkit";
@@ -112,7 +112,7 @@ export class SimMember implements SimulatedProcess {
         },
         meter: silentMeter,
         observe: {
-          ...silentObserver,
+          ...noopObserver,
           committed: (entries) => truth.committed(id, entries),
           applied: (entryField) => {
             field = entryField;
@@ -123,7 +123,7 @@ export class SimMember implements SimulatedProcess {
             changed({ revision, changes: parts.splice(0).slice(-changeCount) }),
           leaderChanged: ({ isLeader }) => {
             if (!isLeader || member === undefined) return;
-            const { term } = member.core.facts();
+            const { term } = member.core.raftStatus();
             truth.leads(id, term);
             trace.note(nowMs(), `${id} leads in term ${term}`);
           },
@@ -219,7 +219,7 @@ export function memberOptions(
     masksFaults: setting.masksFaults ?? true,
     catchUpEntries: setting.catchUpEntries,
     messageBytesMax: setting.messageBytesMax,
-    headBytesMax: setting.headBytesMax,
+    writeBufferBytesMax: setting.headBytesMax,
     ...(setting.hasMaintenance === true && {
       slowRequestMs: 300,
       maintenance: setting.hasCorruption ? undefined : maintenance,
@@ -254,7 +254,7 @@ const memberDefaults: Omit<MemberOptions, "databasePath"> = {
   segmentBytesMax: 16_384,
   slowApplyMs: 1_000_000,
   compactionBatchLimit: 5,
-  auth: { takesCertificateNames: true },
+  auth: { authenticatesByCertificate: true },
 };
 
 /** Notes each frame that arrives, so that the trace of a run is that of all its bytes, and turns away who has been removed. */

@@ -88,7 +88,7 @@ export class SimWorld {
       nowMs: () => this.nowMs(),
       turnedAway: (member: MemberId) =>
         void this.cluster.clock.after(1, () => {
-          if (this.isThere(member)) this.cluster.enter(member, (process) => process.member.core.cluster.wasRemoved());
+          if (this.isThere(member)) this.cluster.enter(member, (process) => process.member.core.removal.wasRemoved());
         }),
       removed: (member: MemberId) => void this.cluster.clock.after(0, () => this.dismiss(member)),
     };
@@ -185,7 +185,7 @@ export class SimWorld {
   leader(): MemberId | undefined {
     let leader: { id: MemberId; term: number } | undefined;
     for (const id of this.cluster.running) {
-      const { isLeader, term } = this.cluster.get(id).member.core.facts();
+      const { isLeader, term } = this.cluster.get(id).member.core.raftStatus();
       if (isLeader && (leader === undefined || term > leader.term)) leader = { id, term };
     }
     return leader?.id;

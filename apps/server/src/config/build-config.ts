@@ -67,7 +67,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     auth: {
       tokens: tokenPlan(settings),
       bcryptCost: bcryptCost(settings["bcrypt-cost"]),
-      takesCertificateNames: takesCertificateNames(settings),
+      authenticatesByCertificate: takesCertificateNames(settings),
     },
     log,
     metrics: metricsConfig(settings),
@@ -77,7 +77,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
       corruptCheckMs: settings["corrupt-check-time"],
       compactHashCheckMs: isGateOn("CompactHashCheck") ? settings["compact-hash-check-time"] : 0,
       downgradeCheckMs: settings["downgrade-check-time"],
-      leavesSlowDisk: settings["move-leader-from-slow-disk"],
+      transfersFromSlowDisk: settings["move-leader-from-slow-disk"],
     },
     integrity: { scrubIntervalMs: settings["scrub-interval"], isAutoRepairOn: settings["auto-repair"] },
     backup: backupSettings(settings),

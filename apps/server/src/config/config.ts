@@ -155,7 +155,7 @@ export type Config = Readonly<{
     tokens: TokenPlan;
     bcryptCost: number;
     /** A client without a token is authenticated by the common name of its verified certificate. */
-    takesCertificateNames: boolean;
+    authenticatesByCertificate: boolean;
   }>;
   log: LogSettings;
   metrics: Readonly<{

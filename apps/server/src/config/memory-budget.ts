@@ -76,7 +76,7 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     /** One response that is kept in memory. A larger one is read twice: to be measured, and to be sent. */
     rangeBytes: responseShare(12, "rangeBytes"),
     /** The size of one chunk of a large read or response. */
-    pieceBytes: responseBoundsMax.pieceBytes,
+    chunkBytes: responseBoundsMax.chunkBytes,
     /** Sorts in progress. A larger result takes several passes over its range. */
     sortBytes: responseShare(12, "sortBytes"),
     /** The keys in the response to `LeaseTimeToLive`. */

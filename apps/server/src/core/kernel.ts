@@ -9,23 +9,23 @@ import type { WatchHub } from "@quorate/mvcc";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
 import type { Wal } from "@quorate/wal";
-import { Availability, settingsOf } from "./availability/availability.js";
+import { Availability, availabilitySettingsOf } from "./availability/availability.js";
 import type { DiskStall } from "./availability/disk-stall.js";
 import { AvailabilityMachine } from "./availability/machine.js";
 import { timingOf } from "./availability/timing.js";
-import { ChangeWitness } from "./condition/change-witness.js";
+import { ApplyMonitor } from "./condition/apply-monitor.js";
 import { MemberConditions } from "./condition/member-condition.js";
-import { AnswerHeaders } from "./contract/answer-headers.js";
+import { ResponseHeaders } from "./contract/response-headers.js";
 import type { FromCore } from "./contract/core-link.js";
 import { type CoreOptions, type CorePorts, schedulingOf } from "./contract/core-options.js";
-import { Inbox } from "./contract/inbox.js";
-import { Progress } from "./contract/progress.js";
-import { Requests } from "./contract/requests.js";
-import { FrontReport } from "./lead/front-report.js";
-import { HeartbeatWatch } from "./lead/heartbeat-watch.js";
+import { InputQueue } from "./contract/input-queue.js";
+import { ApplyProgress } from "./contract/apply-progress.js";
+import { PendingRequests } from "./contract/pending-requests.js";
+import { ApiStateReporter } from "./lead/api-state-reporter.js";
+import { HeartbeatMonitor } from "./lead/heartbeat-monitor.js";
 import { LeaderLease } from "./lead/leader-lease.js";
 import { Leadership } from "./lead/leadership.js";
-import { ReadGate } from "./lead/read-gate.js";
+import { ReadIndexQueue } from "./lead/read-index-queue.js";
 import { openLeaseExpiry } from "./lease/lease-log.js";
 import { LeaseMemory } from "./lease/lease-memory.js";
 import { ChangeMembers } from "./members/change-members.js";
@@ -33,18 +33,18 @@ import { DeletionGuard } from "./members/deletion-guard.js";
 import { PublishMember } from "./members/publish-member.js";
 import { Capabilities } from "./peers/capabilities.js";
 import { OtherMembers } from "./peers/other-members.js";
-import { PeerQuestions } from "./peers/peer-questions.js";
+import { PeerRequests } from "./peers/peer-requests.js";
 import { VoteDelay } from "./peers/vote-delay.js";
 import { ForwardedProposals } from "./propose/forwarded-proposals.js";
 import { Proposals } from "./propose/proposals.js";
 import { Flows } from "./schedule/flows.js";
 import { QueueWaits } from "./schedule/queue-waits.js";
 import { Scheduler } from "./schedule/scheduler.js";
-import { layerTracer } from "./tracing/layer-tracer.js";
-import { LeaderWaits } from "./peers/leader-waits.js";
+import { packageTracer } from "./tracing/package-tracer.js";
+import { ElectionWaitTracer } from "./peers/election-wait-tracer.js";
 import { ProposalSpans } from "./tracing/proposal-spans.js";
 import { ReadSpans } from "./tracing/read-spans.js";
-import { Stages } from "./tracing/stages.js";
+import { StageRecorder } from "./tracing/stages.js";
 import type { Watch } from "./watch/watch-streams.js";
 import type { RequestIds } from "./wire/request-ids.js";
 import { ClaimKeeper } from "./witness/claim-keeper.js";
@@ -61,8 +61,8 @@ export type CoreParts = Readonly<{
   files: MemberFiles;
   /** Throttles all background work. `wal` reports its syncs to it. */
   pacing: Pacing;
-  hub: WatchHub<Watch>;
-  ids: RequestIds;
+  watchHub: WatchHub<Watch>;
+  requestIds: RequestIds;
   /** The index of the last snapshot record in the WAL, or 0 if there is none. */
   markedIndex: LogIndex;
 }>;
@@ -73,39 +73,39 @@ export type Kernel = CoreParts &
     options: CoreOptions;
     ports: CorePorts;
     emit: (message: FromCore) => void;
-    inbox: Inbox;
-    progress: Progress;
-    requests: Requests;
-    headers: AnswerHeaders;
+    inputQueue: InputQueue;
+    progress: ApplyProgress;
+    requests: PendingRequests;
+    headers: ResponseHeaders;
     spans: ProposalSpans;
     readSpans: ReadSpans;
-    leaderWaits: LeaderWaits;
-    stages: Stages;
+    electionWaitTracer: ElectionWaitTracer;
+    stages: StageRecorder;
     flows: Flows;
-    waits: QueueWaits;
+    queueWaits: QueueWaits;
     scheduler: Scheduler;
-    report: FrontReport;
-    gate: ReadGate;
+    report: ApiStateReporter;
+    gate: ReadIndexQueue;
     leadership: Leadership;
     leaderLease: LeaderLease;
     voteDelay: VoteDelay;
     stall: DiskStall;
-    heartbeats: HeartbeatWatch;
+    heartbeats: HeartbeatMonitor;
     proposals: Proposals;
     forwarded: ForwardedProposals;
-    questions: PeerQuestions;
-    others: OtherMembers;
+    peerRequests: PeerRequests;
+    otherMembers: OtherMembers;
     capabilities: Capabilities;
     publishMember: PublishMember;
-    deletions: DeletionGuard;
+    deletionGuard: DeletionGuard;
     leaseExpiry: LeaseExpiry;
     leaseMemory: LeaseMemory;
-    witness: ChangeWitness;
-    conditions: MemberConditions;
+    witness: ApplyMonitor;
+    memberConditions: MemberConditions;
     availability: Availability;
-    claims: ClaimKeeper;
+    witness: ClaimKeeper;
     changeMembers: ChangeMembers;
-    copies: PeerCopies;
+    storeInternals: PeerCopies;
   }>;
 
 /** What one feature uses of the kernel. Each has the options and the ports. */
@@ -113,43 +113,43 @@ export type KernelView<Name extends keyof Kernel> = Pick<Kernel, Name | "options
 
 /** Builds leadership, reads, proposals and the member's condition. Nothing runs before `MemberCore.start`. */
 export function openKernel(
-  given: CoreParts,
+  coreParts: CoreParts,
   options: CoreOptions,
   ports: CorePorts,
-  toFront: (message: FromCore) => void,
+  sendToApi: (message: FromCore) => void,
 ): Kernel {
-  const { state, raft, log, hub, ids } = given;
+  const { state, raft, log, watchHub, requestIds } = coreParts;
   const { member } = state;
 
   const flows = new Flows(state);
   const emit = (message: FromCore): void => {
     flows.observer?.sent(message);
-    toFront(message);
+    sendToApi(message);
   };
-  const inbox = new Inbox(ports);
-  const progress = new Progress(state.mvcc.applied, ports);
-  const requests = new Requests(emit);
-  const headers = new AnswerHeaders({ state, progress });
+  const inputQueue = new InputQueue(ports);
+  const progress = new ApplyProgress(state.mvcc.applied, ports);
+  const requests = new PendingRequests(emit);
+  const headers = new ResponseHeaders({ state, progress });
   const spans = new ProposalSpans(
     ports.tracer,
-    { proposer: ids.proposer, clock: ports.clock, verboseTracer: ports.verboseTracer },
-    { id: member, tracer: layerTracer(ports, "raft") },
+    { proposer: requestIds.proposer, clock: ports.clock, verboseTracer: ports.verboseTracer },
+    { id: member, tracer: packageTracer(ports, "raft") },
   );
   const readSpans = new ReadSpans(ports, spans.raft);
-  const stages = new Stages(ports);
-  const waits = new QueueWaits(stages, ports);
-  const scheduler = new Scheduler(schedulingOf(options), { ...ports, waited: waits.record });
+  const stages = new StageRecorder(ports);
+  const queueWaits = new QueueWaits(stages, ports);
+  const scheduler = new Scheduler(schedulingOf(options), { ...ports, recordWait: queueWaits.record });
 
   const asTask = (run: () => void): void => scheduler.runNow({ flow: flows.internal, request: undefined, run });
-  const gate = new ReadGate({ raft, inbox, progress, spans: readSpans, asTask }, ports);
+  const readIndexQueue = new ReadIndexQueue({ raft, inputQueue, progress, spans: readSpans, asTask }, ports);
   const transferring = (): void => leaseExpiry.transferring();
   const successor = () => availability.successor();
-  const leadership: Leadership = new Leadership({ member, raft, inbox, transferring, successor }, options, ports);
-  const leaderLease = new LeaderLease({ raft, inbox, policy: state.compatibility }, options.raft, ports);
-  const questions = new PeerQuestions();
-  const others = new OtherMembers(state, ports);
-  const capabilities = new Capabilities({ member, others, questions }, options, ports);
-  const voteDelay = new VoteDelay({ raft, inbox, questions, capabilities }, options.raft, ports);
+  const leadership: Leadership = new Leadership({ member, raft, inputQueue, transferring, successor }, options, ports);
+  const leaderLease = new LeaderLease({ raft, inputQueue, policy: state.compatibility }, options.raft, ports);
+  const peerRequests = new PeerRequests();
+  const otherMembers = new OtherMembers(state, ports);
+  const capabilities = new Capabilities({ member, otherMembers, peerRequests }, options, ports);
+  const voteDelay = new VoteDelay({ raft, inputQueue, peerRequests, capabilities }, options.raft, ports);
   const forwarded: ForwardedProposals = new ForwardedProposals(
     {
       raft,
@@ -161,67 +161,80 @@ export function openKernel(
     options,
     ports,
   );
-  const machine = new AvailabilityMachine(settingsOf(member, options, ports));
+  const machine = new AvailabilityMachine(availabilitySettingsOf(member, options, ports));
   const { stall } = machine;
-  const heartbeats = new HeartbeatWatch(options.raft, ports);
-  const report = new FrontReport(
+  const heartbeats = new HeartbeatMonitor(options.raft, ports);
+  const apiStateReporter = new ApiStateReporter(
     { state, progress, leadership, stall, availability: machine, emit },
     { quotaBytes: options.store.quotaBytes },
     ports,
   );
 
   const proposals = new Proposals(
-    { member, ids, gate, inbox, requests, leadership, spans, forwarded, progress },
+    { member, ids: requestIds, readIndexQueue, inputQueue, requests, leadership, spans, forwarded, progress },
     { ...options.limits, heldBytes: options.memory?.requestBytes },
     ports,
   );
   const publishMember = new PublishMember({ state, proposals, leadership }, options, ports);
-  const deletions = new DeletionGuard({ state, requests }, ports);
+  const deletionGuard = new DeletionGuard({ state, requests }, ports);
   const leaseExpiry = openLeaseExpiry(
-    { state, raft, log, progress, proposals, spans, leaderLease, deletions },
+    { state, raft, log, progress, proposals, spans, leaderLease, deletions: deletionGuard },
     options,
     ports,
   );
-  const witness = new ChangeWitness({ raft, gate }, ports);
-  const conditions: MemberConditions = new MemberConditions(
-    { state, progress, leadership, stall, stages, questions, others, hub, availability: machine },
+  const applyMonitor = new ApplyMonitor({ raft, readIndexQueue }, ports);
+  const memberConditions: MemberConditions = new MemberConditions(
+    { state, progress, leadership, stall, stages, peerRequests, otherMembers, watchHub, availability: machine },
     options,
     ports,
   );
-  const claimed = (term: number): void => conditions.leaders.claimed(term);
+  const claimed = (term: number): void => memberConditions.leaderHistory.claimed(term);
   const releasing = (): void => leaderLease.forgetConfirmation();
-  const claims = new ClaimKeeper(
-    { ...given, inbox, progress, voteDelay, machine, others, questions, claimed, releasing },
+  const witness = new ClaimKeeper(
+    { ...coreParts, inputQueue, progress, voteDelay, machine, otherMembers, peerRequests, claimed, releasing },
     timingOf(options),
     ports,
   );
   const stallChanged = (): void => leaseExpiry.stallChanged(stall);
   const availability = new Availability(
-    { machine, raft, log, inbox, progress, gate, leadership, voteDelay, claims, others, conditions, stallChanged },
+    {
+      machine,
+      raft,
+      log,
+      inputQueue,
+      progress,
+      readIndexQueue,
+      leadership,
+      voteDelay,
+      witness,
+      otherMembers,
+      memberConditions,
+      stallChanged,
+    },
     ports,
   );
 
   return {
-    ...given,
+    ...coreParts,
     options,
     ports,
     emit,
-    inbox,
+    inputQueue,
     progress,
     requests,
     headers,
     spans,
     readSpans,
-    leaderWaits: new LeaderWaits(
-      { raft, spans, readSpans, stages, questions, others, leaders: conditions.leaders },
+    electionWaitTracer: new ElectionWaitTracer(
+      { raft, spans, readSpans, stages, peerRequests, otherMembers, leaders: memberConditions.leaderHistory },
       ports,
     ),
     stages,
     flows,
-    waits,
+    queueWaits,
     scheduler,
-    report,
-    gate,
+    report: apiStateReporter,
+    gate: readIndexQueue,
     leadership,
     leaderLease,
     voteDelay,
@@ -229,22 +242,22 @@ export function openKernel(
     heartbeats,
     proposals,
     forwarded,
-    questions,
-    others,
+    peerRequests,
+    otherMembers,
     capabilities,
     publishMember,
-    deletions,
+    deletionGuard,
     leaseExpiry,
     leaseMemory: new LeaseMemory(state.lessor, options.limits, ports),
-    witness,
-    conditions,
+    witness: applyMonitor,
+    memberConditions,
     availability,
-    claims,
+    witness,
     changeMembers: new ChangeMembers(
-      { state, proposals, requests, others, voters: () => claims.voters },
+      { state, proposals, requests, otherMembers, voters: () => witness.voters },
       options.bootstrap,
       ports,
     ),
-    copies: state.mvcc,
+    storeInternals: state.mvcc,
   };
 }

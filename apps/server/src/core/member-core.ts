@@ -9,7 +9,7 @@ import { FeatureSet } from "./contract/feature-set.js";
 import type { Features } from "./contract/feature.js";
 import type { Kernel } from "./kernel.js";
 import type { StallCause } from "./contract/stall.js";
-import { type LogParts, openLogParts } from "./log-parts.js";
+import { type ReplicationParts, openReplicationParts } from "./replication-parts.js";
 import type { LeaveCluster } from "./members/leave-cluster.js";
 import type { WriteRequest } from "./propose/write-queue.js";
 import { openRequestParts, type RequestParts } from "./request-parts.js";
@@ -19,7 +19,7 @@ import { startChildSpan } from "./tracing/child-span.js";
 /** The most heartbeat intervals between two ticks of an idle member without peers. */
 const idleHeartbeatsMax = 5;
 /** Election timeouts for which a start waits to catch up. A member with a faulty link or disk must still be diagnosed. */
-const catchUpElections = 3;
+const catchUpElectionTimeouts = 3;
 
 /**
  * The core of a member. It receives messages from the API layer, checks their permissions, and routes each request
@@ -28,13 +28,13 @@ const catchUpElections = 3;
  */
 export class MemberCore implements CoreLink {
   /** Reports when this member has been removed from its cluster. */
-  readonly cluster: LeaveCluster;
+  readonly removal: LeaveCluster;
   readonly #kernel: Kernel;
-  readonly #served: RequestParts;
-  readonly #logParts: LogParts;
+  readonly #requestParts: RequestParts;
+  readonly #replicationParts: ReplicationParts;
   readonly #features: FeatureSet;
   readonly #logGuard: Features["logGuard"];
-  readonly #changes: Features["changes"];
+  readonly #changeRecorder: Features["changes"];
   readonly #ready: Promise<void>;
   readonly #caughtUp: Promise<void>;
   #isTicking = false;
@@ -45,19 +45,19 @@ export class MemberCore implements CoreLink {
     this.#kernel = kernel;
     this.#features = new FeatureSet(features.all);
     this.#logGuard = features.logGuard;
-    this.#changes = features.changes;
-    this.#served = openRequestParts(kernel, this.#features, {
+    this.#changeRecorder = features.changes;
+    this.#requestParts = openRequestParts(kernel, this.#features, {
       send: (message) => this.#schedule(message),
       propose: (request) => this.#admitWrite(request),
     });
-    this.#logParts = openLogParts(kernel, this.#served, features, this.#features);
+    this.#replicationParts = openReplicationParts(kernel, this.#requestParts, features, this.#features);
     this.#ready = features.origins.passedAfter(kernel.publishMember.published).then(() => this.#catchUp());
     // A rejection is reported through `ready`.
     this.#caughtUp = this.#ready.then(
       () => this.#keepCatchingUp(),
       () => {},
     );
-    this.cluster = this.#served.leaveCluster;
+    this.removal = this.#requestParts.leaveCluster;
   }
 
   /**
@@ -74,16 +74,16 @@ export class MemberCore implements CoreLink {
   }
 
   async #keepCatchingUp(): Promise<void> {
-    const { gate, ports, options } = this.#kernel;
-    while (!gate.hasCaughtUp && !this.#isStopped) {
+    const { gate: readIndexQueue, ports, options } = this.#kernel;
+    while (!readIndexQueue.hasCaughtUp && !this.#isStopped) {
       await new Promise<void>((resolve) => ports.clock.after(options.raft.heartbeatMs, resolve));
       if (!this.#isStopped) await this.#catchUp();
     }
   }
 
   async #catchUp(): Promise<void> {
-    const { gate, options } = this.#kernel;
-    await gate.caughtUp(catchUpElections * electionTimeoutMs(options.raft));
+    const { gate: readIndexQueue, options } = this.#kernel;
+    await readIndexQueue.caughtUp(catchUpElectionTimeouts * electionTimeoutMs(options.raft));
   }
 
   /** For work on behalf of clients that is done in this thread, but outside the core. */
@@ -93,7 +93,7 @@ export class MemberCore implements CoreLink {
 
   /** Open watch streams. */
   get watchStreams(): number {
-    return this.#served.watches.streamCount;
+    return this.#requestParts.watches.streamCount;
   }
 
   /** The cause of the stall while this member cannot persist or apply; otherwise undefined. */
@@ -106,8 +106,8 @@ export class MemberCore implements CoreLink {
     return this.#kernel.availability;
   }
 
-  get claims(): Pick<Kernel["claims"], "report" | "totals"> {
-    return this.#kernel.claims;
+  get witness(): Pick<Kernel["witness"], "report" | "totals"> {
+    return this.#kernel.witness;
   }
 
   linkState(peer: MemberId): LinkState | undefined {
@@ -115,7 +115,7 @@ export class MemberCore implements CoreLink {
   }
 
   /** This member's Raft status, for metrics and HTTP pages. */
-  facts(): { leader: MemberId | undefined; isLeader: boolean; term: Term; commit: LogIndex; applied: LogIndex } {
+  raftStatus(): { leader: MemberId | undefined; isLeader: boolean; term: Term; commit: LogIndex; applied: LogIndex } {
     const { leader, isLeader } = this.#kernel.leadership;
     const { commit, applied } = this.#kernel.progress;
     return { leader, isLeader, term: this.#kernel.raft.term, commit, applied: applied.index };
@@ -124,8 +124,8 @@ export class MemberCore implements CoreLink {
   /** This member's queue lengths and its view of its peers, for metrics. */
   load(): CoreLoad {
     return coreLoad(
-      { status: this.#kernel.raft.status(), progress: this.#kernel.progress, others: this.#kernel.others },
-      { queuedTasks: this.#kernel.scheduler.size, queuedWrites: this.#served.writes.size },
+      { status: this.#kernel.raft.status(), progress: this.#kernel.progress, otherMembers: this.#kernel.otherMembers },
+      { queuedTasks: this.#kernel.scheduler.size, queuedWrites: this.#requestParts.writes.size },
       this.#kernel.ports,
     );
   }
@@ -134,23 +134,23 @@ export class MemberCore implements CoreLink {
   memoryUse(): { logBytes: number; rangeBytes: number; watchBytes: number } {
     return {
       logBytes: this.#kernel.log.bytes,
-      rangeBytes: this.#served.responses.memory.heldBytes,
-      watchBytes: this.#served.watches.inFlightBytes,
+      rangeBytes: this.#requestParts.responses.memory.heldBytes,
+      watchBytes: this.#requestParts.watches.inFlightBytes,
     };
   }
 
   /** Makes all applied entries durable in the database, and lets the WAL delete them. */
   checkpointLog(): Promise<void> {
-    return this.#logParts.logCompaction.drain();
+    return this.#replicationParts.logCompaction.drain();
   }
 
   /** Begins to tick. */
   start(): void {
     this.#isTicking = true;
-    this.#logParts.peers.membersChanged();
+    this.#replicationParts.peers.membersChanged();
     this.#tick();
     this.#kernel.availability.start();
-    this.#served.downgrade.start();
+    this.#requestParts.downgrade.start();
     this.#kernel.witness.start();
     this.#features.start();
   }
@@ -170,7 +170,7 @@ export class MemberCore implements CoreLink {
     const { flows } = this.#kernel;
     switch (message.kind) {
       case "propose":
-        return this.#served.writes.add(flows.of(message.caller), message);
+        return this.#requestParts.writes.add(flows.of(message.caller), message);
       case "lease-time-to-live":
       case "lease-list":
       case "rpc":
@@ -181,57 +181,57 @@ export class MemberCore implements CoreLink {
   }
 
   /** Checks permissions and migration rules. @returns undefined if the message was rejected, or has to wait. */
-  #admit<Message extends ToCore>(given: Message): Message | undefined {
-    const admitted = this.#isStopped ? undefined : this.#served.admission.admit(given);
+  #admit<Message extends ToCore>(unchecked: Message): Message | undefined {
+    const admitted = this.#isStopped ? undefined : this.#requestParts.admission.admit(unchecked);
     return admitted && (this.#logGuard.admit(admitted) as Message | undefined);
   }
 
   /** Checks and proposes a write request. @returns false if it was rejected, or has to wait for admission. */
-  #admitWrite(given: WriteRequest): boolean {
-    const message = this.#admit(given);
+  #admitWrite(unchecked: WriteRequest): boolean {
+    const message = this.#admit(unchecked);
     if (message === undefined) return false;
     const isGrant = fieldOf(message.entry) === EntryField.leaseGrant;
     if (isGrant && !this.#kernel.leaseMemory.admits(this.#kernel.flows.of(message.caller), message.entry)) {
       this.#kernel.requests.fail(message.serial, { code: "server/too-many-leases" });
       return false;
     }
-    if (!this.#kernel.deletions.admits(message.serial, message.entry)) return false;
+    if (!this.#kernel.deletionGuard.admits(message.serial, message.entry)) return false;
     this.#propose(message);
     return true;
   }
 
   /** Checks the caller's permissions, and routes the message to the component that handles its kind. */
-  readonly #dispatch = (given: Exclude<ToCore, WriteRequest>): void => {
-    const message = this.#admit(given);
+  readonly #dispatch = (unchecked: Exclude<ToCore, WriteRequest>): void => {
+    const message = this.#admit(unchecked);
     if (message === undefined) return;
     switch (message.kind) {
       case "login":
-        return this.#served.logins.request(message);
+        return this.#requestParts.logins.request(message);
       case "set-password":
-        return this.#served.logins.setPassword(message.serial, message.caller, message.change, message.trace);
+        return this.#requestParts.logins.setPassword(message.serial, message.caller, message.change, message.trace);
       case "range":
       case "range-stream":
       case "read-txn":
       case "member-list":
       case "store-news":
-        return this.#served.reads.take(message);
+        return this.#requestParts.reads.handle(message);
       case "lease-renew":
       case "lease-time-to-live":
       case "lease-list":
-        return this.#served.leaseRequests.take(message);
+        return this.#requestParts.leaseRequests.handle(message);
       case "watch-open":
       case "watch-request":
       case "watch-drained":
       case "watch-move":
       case "watch-close":
-        return this.#served.watches.take(message);
+        return this.#requestParts.watches.handle(message);
       case "rpc":
         return this.#serveRpc(message);
       case "downgrade":
-        return this.#served.downgrade.request(message);
+        return this.#requestParts.downgrade.request(message);
       case "member-change":
         if (message.request.kind === "promote") {
-          return this.#served.promoteLearner.request(
+          return this.#requestParts.promoteLearner.request(
             message.serial,
             message.request.id,
             message.caller.token,
@@ -242,7 +242,7 @@ export class MemberCore implements CoreLink {
       case "move-leader":
         return this.#moveLeader(message);
       case "raise-no-space":
-        return this.#served.spaceAlarm.raise();
+        return this.#requestParts.spaceAlarm.raise();
       case "pull":
         return this.#kernel.requests.pull(message.serial);
       case "cancel":
@@ -250,7 +250,7 @@ export class MemberCore implements CoreLink {
       case "abandon":
         return this.#abandon(message.serial);
       case "give-up":
-        return this.#giveUp(message.serial, message.waitedMs);
+        return this.#timeOut(message.serial, message.waitedMs);
       default:
         return assertNever(message, "message of a front");
     }
@@ -260,21 +260,21 @@ export class MemberCore implements CoreLink {
    * Transfers the leadership, if this member has it, so that the others need not wait for an election. It takes at most
    * the request timeout.
    */
-  async handOver(): Promise<void> {
+  async transferLeadership(): Promise<void> {
     this.#features.prepareStop();
-    if (this.#kernel.claims.standing !== undefined) await this.#kernel.claims.prepareStop();
-    if (!this.#isStopped) await this.#kernel.leadership.handOver();
+    if (this.#kernel.witness.policyFacts !== undefined) await this.#kernel.witness.prepareStop();
+    if (!this.#isStopped) await this.#kernel.leadership.transferBeforeStop();
   }
 
   /** Transfers the leadership, persists the state that a restart needs, and stops. No response is sent after this. */
   async stop(): Promise<void> {
-    await this.handOver();
+    await this.transferLeadership();
     this.#kernel.leaseExpiry.checkpointAll();
     await this.#whenAllApplied();
-    this.#kernel.copies.releaseFile();
+    this.#kernel.storeInternals.releaseFile();
     await this.#features.drain();
-    await this.#logParts.installSnapshot.settled();
-    await this.#logParts.logCompaction.drain();
+    await this.#replicationParts.installSnapshot.settled();
+    await this.#replicationParts.logCompaction.drain();
     this.#isStopped = true;
     this.#isTicking = false;
     for (const part of this.#stopOrder()) part.stop();
@@ -282,7 +282,7 @@ export class MemberCore implements CoreLink {
 
   /** A component that rejects its waiters when it stops comes before those that might retry. */
   #stopOrder(): readonly { stop(): void }[] {
-    const parts = { ...this.#kernel, ...this.#served, ...this.#logParts };
+    const parts = { ...this.#kernel, ...this.#requestParts, ...this.#replicationParts };
     return [
       parts.leaseExpiry,
       parts.watches,
@@ -290,7 +290,7 @@ export class MemberCore implements CoreLink {
       parts.witness,
       parts.leaderLease,
       parts.availability,
-      parts.claims,
+      parts.witness,
       parts.forwarded,
       parts.gate,
       parts.reads,
@@ -312,7 +312,7 @@ export class MemberCore implements CoreLink {
       parts.catchUp,
       parts.applier,
       parts.driver,
-      parts.inbox,
+      parts.inputQueue,
       parts.spans,
     ];
   }
@@ -328,58 +328,58 @@ export class MemberCore implements CoreLink {
   }
 
   #propose({ serial, entry, client, trace }: Extract<ToCore, { kind: "propose" }>): void {
-    if (client !== undefined) this.#changes.proposed(serial, client);
+    if (client !== undefined) this.#changeRecorder.proposed(serial, client);
     this.#kernel.proposals.propose(serial, entry, trace);
   }
 
   #cancel(serial: number): void {
-    const isKnown = this.#kernel.requests.cancel(serial) || this.#served.reads.cancel(serial);
+    const isKnown = this.#kernel.requests.cancel(serial) || this.#requestParts.reads.cancel(serial);
     if (!isKnown) this.#kernel.proposals.cancel(serial);
   }
 
   /** Drops work that has not started. Unlike after `cancel`, the API layer still waits for a response. */
   #abandon(serial: number): void {
     const { requests, proposals } = this.#kernel;
-    if (this.#served.reads.cancel(serial)) requests.fail(serial, { code: "server/deadline" });
+    if (this.#requestParts.reads.cancel(serial)) requests.fail(serial, { code: "server/deadline" });
     else if (!requests.abandon(serial)) proposals.abandon(serial);
   }
 
   /** Fails a request that has timed out. One that no component has registered must be a proposal in flight. */
-  #giveUp(serial: number, waitedMs: number): void {
-    const isKnown = this.#kernel.requests.giveUp(serial, waitedMs) || this.#served.reads.giveUp(serial);
-    if (!isKnown) this.#kernel.proposals.giveUp(serial, waitedMs);
+  #timeOut(serial: number, waitedMs: number): void {
+    const isKnown = this.#kernel.requests.timeOut(serial, waitedMs) || this.#requestParts.reads.timeOut(serial);
+    if (!isKnown) this.#kernel.proposals.timeOut(serial, waitedMs);
   }
 
   #serveRpc(message: Extract<ToCore, { kind: "rpc" }>): void {
-    const { others, flows } = this.#kernel;
+    const { otherMembers, flows } = this.#kernel;
     const route = this.#features.routeOf(message.path);
     const handle = (): void => {
-      if (!this.#isStopped) others.traced(message.trace, () => route.handle(message));
+      if (!this.#isStopped) otherMembers.traced(message.trace, () => route.handle(message));
     };
     const schedule = (): void => scheduleRequest(this.#kernel, "request", flows.of(message.caller), message, handle);
-    if (route.permission !== "admin" || !this.#served.adminCheck.defers(message, schedule)) handle();
+    if (route.permission !== "admin" || !this.#requestParts.adminCheck.deferToLeader(message, schedule)) handle();
   }
 
   #moveLeader({ serial, to, trace }: Extract<ToCore, { kind: "move-leader" }>): void {
     const span = startChildSpan(this.#kernel.ports.tracer, "core.move-leader", trace);
-    const withdraw = this.#kernel.conditions.leaders.requested(to);
-    this.#kernel.leadership.move(to, (fault) => {
-      if (fault !== undefined) withdraw();
-      span?.setAttributes({ "raft.peer": to.toString(16), "error.type": fault?.code }).end();
-      if (fault === undefined) this.#kernel.requests.reply(serial, [new Uint8Array(0)]);
-      else this.#kernel.requests.fail(serial, fault);
+    const withdraw = this.#kernel.memberConditions.leaderHistory.requested(to);
+    this.#kernel.leadership.transfer(to, (errorDetail) => {
+      if (errorDetail !== undefined) withdraw();
+      span?.setAttributes({ "raft.peer": to.toString(16), "error.type": errorDetail?.code }).end();
+      if (errorDetail === undefined) this.#kernel.requests.respond(serial, [new Uint8Array(0)]);
+      else this.#kernel.requests.fail(serial, errorDetail);
     });
   }
 
   #tick(): void {
     if (!this.#isTicking) return;
-    const isCounted = this.#logParts.milestones.ticked();
+    const isCounted = this.#replicationParts.hooks.ticked();
     const nextMs = this.#tickIntervalMs();
-    this.#kernel.conditions.ticked(nextMs);
-    if (isCounted) this.#kernel.inbox.push({ kind: "tick" });
-    this.#kernel.proposals.release();
-    this.#served.writes.ticked();
-    this.#kernel.report.tell();
+    this.#kernel.memberConditions.ticked(nextMs);
+    if (isCounted) this.#kernel.inputQueue.push({ kind: "tick" });
+    this.#kernel.proposals.releaseHeld();
+    this.#requestParts.writes.ticked();
+    this.#kernel.report.report();
     this.#kernel.ports.clock.after(nextMs, () => this.#tick());
   }
 

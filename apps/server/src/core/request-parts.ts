@@ -16,13 +16,13 @@ import { Logins } from "./propose/logins.js";
 import { SpaceAlarm } from "./propose/space-alarm.js";
 import { WriteQueue, type WriteRequest } from "./propose/write-queue.js";
 import { Reads } from "./read/reads.js";
-import { Pacer } from "./respond/pacer.js";
+import { ResponsePacer } from "./respond/pacer.js";
 import { ResponseMemory } from "./respond/response-memory.js";
-import type { ResponseParts } from "./respond/responses.js";
+import type { ResponseDependencies } from "./respond/responses.js";
 import { WatchStreams } from "./watch/watch-streams.js";
 
 export type RequestParts = Readonly<{
-  responses: ResponseParts;
+  responses: ResponseDependencies;
   admission: Admission;
   adminCheck: AdminCheck;
   logins: Logins;
@@ -45,23 +45,37 @@ export function openRequestParts(
   features: FeatureSet,
   core: CoreLink & { propose(request: WriteRequest): boolean },
 ): RequestParts {
-  const { state, raft, log, hub, ids, options, ports, emit, progress, requests, headers, readSpans, stages } = kernel;
-  const { gate, leadership, proposals, forwarded, questions, leaseExpiry } = kernel;
-  const { scheduler, flows, waits, changeMembers } = kernel;
+  const {
+    state,
+    raft,
+    log,
+    watchHub,
+    requestIds,
+    options,
+    ports,
+    emit,
+    progress,
+    requests,
+    headers,
+    readSpans,
+    stages,
+  } = kernel;
+  const { gate: readIndexQueue, leadership, proposals, forwarded, peerRequests, leaseExpiry } = kernel;
+  const { scheduler, flows, queueWaits, changeMembers } = kernel;
   const { member } = state;
 
   const memory = new ResponseMemory(options, ports);
-  const pacer = new Pacer({ memory, scheduler, mvcc: state.mvcc }, ports);
+  const pacer = new ResponsePacer({ memory, scheduler, mvcc: state.mvcc }, ports);
   const responses = { requests, memory, pacer };
   const access = new Access(state, (path) => features.routeOf(path).permission);
-  const admission = new Admission({ access, gate, features, progress, requests, core }, options);
+  const admission = new Admission({ access, readIndexQueue, features, progress, requests, core }, options);
   const writes = new WriteQueue(
-    { scheduler, waits, requests, mvcc: state.mvcc, log, progress, proposals, propose: core.propose },
+    { scheduler, waits: queueWaits, requests, mvcc: state.mvcc, log, progress, proposals, propose: core.propose },
     options,
     ports,
   );
   const logins = new Logins(
-    { state, ids, gate, requests, proposals, writes, flows, scheduler, readSpans, core },
+    { state, ids: requestIds, readIndexQueue, requests, proposals, writes, flows, scheduler, readSpans, core },
     options,
     ports,
   );
@@ -71,11 +85,11 @@ export function openRequestParts(
     {
       state,
       raft,
-      ids,
+      ids: requestIds,
       progress,
       requests,
       leadership,
-      questions,
+      peerRequests,
       changeMembers,
       forwarded,
       barrier: proposals.barrier,
@@ -84,9 +98,19 @@ export function openRequestParts(
     ports,
   );
   const leaveCluster = new LeaveCluster({ state, leadership }, options.raft, ports);
-  const clusterVersion = new ClusterVersion({ state, proposals, leadership, questions }, options, ports);
+  const clusterVersion = new ClusterVersion({ state, proposals, leadership, peerRequests }, options, ports);
   const downgrade = new Downgrade(
-    { state, ids, requests, gate, headers, leadership, proposals, clusterVersion, readSpans: kernel.readSpans },
+    {
+      state,
+      ids: requestIds,
+      requests,
+      readIndexQueue,
+      headers,
+      leadership,
+      proposals,
+      clusterVersion,
+      readSpans: kernel.readSpans,
+    },
     options,
     ports,
   );
@@ -102,7 +126,7 @@ export function openRequestParts(
       leaseExpiry,
       leaseKeys,
       flows,
-      questions,
+      peerRequests,
       spans: state.leaseSpans,
     },
     options.limits,
@@ -113,12 +137,24 @@ export function openRequestParts(
     ports,
   );
   const watches = new WatchStreams(
-    { hub, state, headers, access, memory, pacer, scheduler, flows, emit },
+    { watchHub, state, headers, access, memory, pacer, scheduler, flows, emit },
     { limits: options.limits, ...schedulingOf(options) },
     ports,
   );
   const reads = new Reads(
-    { state, gate, progress, requests, responses, headers, access, stages, scheduler, flows, spans: readSpans },
+    {
+      state,
+      readIndexQueue,
+      progress,
+      requests,
+      responses,
+      headers,
+      access,
+      stages,
+      scheduler,
+      flows,
+      spans: readSpans,
+    },
     options,
     ports,
   );
@@ -126,7 +162,15 @@ export function openRequestParts(
   return {
     responses,
     admission,
-    adminCheck: new AdminCheck({ state, access, progress, requests, leadership, questions, others: kernel.others }),
+    adminCheck: new AdminCheck({
+      state,
+      access,
+      progress,
+      requests,
+      leadership,
+      peerRequests,
+      otherMembers: kernel.otherMembers,
+    }),
     logins,
     spaceAlarm,
     leaseForwarding,

@@ -46,7 +46,10 @@ function failureOf(lines: readonly LogLine[], stderr = ""): ThreadFailure {
 }
 
 function viewOf({ core, state }: Member): RaftView {
-  return { leader: core.facts().leader, voters: state.membership.list().filter(({ isLearner }) => !isLearner).length };
+  return {
+    leader: core.raftStatus().leader,
+    voters: state.membership.list().filter(({ isLearner }) => !isLearner).length,
+  };
 }
 
 function threadWorld(argv: readonly string[]): ProcessWorld {

@@ -11,9 +11,9 @@ import {
   MemberListResponse,
   ResponseHeader,
 } from "@quorate/proto";
-import { decodeLeaseQuestion, secondsToBytes } from "../core/lease/lease-question.js";
-import { promotionRefused } from "../core/members/promote-learner.js";
-import { PeerQuestion } from "../core/peers/peer-questions.js";
+import { decodeLeasePayload, secondsToBytes } from "../core/lease/lease-payload.js";
+import { promotionRejectedPrefix } from "../core/members/promote-learner.js";
+import { PeerRequestKind } from "../core/peers/peer-requests.js";
 import { hashRefusals, leaseNotFound, promoteRefusals, questionPaths } from "./question-texts.js";
 
 /** One HTTP request to an etcd member's peer port. A GET can have a body. */
@@ -55,13 +55,13 @@ export async function askEtcd(
   const body = question.subarray(1);
   try {
     switch (question[0]) {
-      case PeerQuestion.leaseRenew:
+      case PeerRequestKind.leaseRenew:
         return await renew(body, send);
-      case PeerQuestion.leaseTimeToLive:
+      case PeerRequestKind.leaseTimeToLive:
         return await timeToLive(body, send);
-      case PeerQuestion.memberPromote:
+      case PeerRequestKind.memberPromote:
         return await promote(body, options.token, send);
-      case PeerQuestion.hashKv:
+      case PeerRequestKind.hashKv:
         return await hashKv(body, send);
       default:
         throw new Error("etcd does not answer this question");
@@ -73,7 +73,7 @@ export async function askEtcd(
 }
 
 async function renew(body: Uint8Array, send: Send): Promise<Uint8Array> {
-  const { lease: ID } = decodeLeaseQuestion(body);
+  const { lease: ID } = decodeLeasePayload(body);
   const answer = await send("POST", questionPaths.renew, LeaseKeepAliveRequest.encode({ ID }));
   if (isLeaseUnknown(answer)) return secondsToBytes(0);
   const renewed = LeaseKeepAliveResponse.decode(successful(answer).body);
@@ -82,7 +82,7 @@ async function renew(body: Uint8Array, send: Send): Promise<Uint8Array> {
 }
 
 async function timeToLive(body: Uint8Array, send: Send): Promise<Uint8Array> {
-  const { lease: ID, wantsKeys: keys } = decodeLeaseQuestion(body);
+  const { lease: ID, wantsKeys: keys } = decodeLeasePayload(body);
   const request = LeasepbLeaseInternalRequest.encode({ LeaseTimeToLiveRequest: { ID, keys } });
   const answer = await send("POST", questionPaths.timeToLive, request);
   if (isLeaseUnknown(answer)) return LeaseTimeToLiveResponse.encode({ ID, TTL: -1n });
@@ -98,10 +98,10 @@ async function promote(body: Uint8Array, token: string | undefined, send: Send):
   const answer = await send("POST", path, new Uint8Array(0), token === undefined ? {} : { authorization: token });
   if (answer.status !== 200) {
     const known = promoteRefusals.find(({ text }) => answer.text.includes(text));
-    if (known !== undefined) throw new Error(promotionRefused + known.code);
+    if (known !== undefined) throw new Error(promotionRejectedPrefix + known.code);
     // With authentication, releases before 3.5.28 and 3.6.6 promote only for their own clients.
     if (answer.text.includes("user name is empty") || answer.text.includes("Internal Server Error")) {
-      throw new Error(`${promotionRefused}server/promote-at-leader`);
+      throw new Error(`${promotionRejectedPrefix}server/promote-at-leader`);
     }
   }
   const quoted = successful(answer).text.replace(/([{,]"id":)(\d+)/g, '$1"$2"');

@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import { MemberCondition } from "@quorate/proto";
-import { PeerQuestion } from "../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../core/peers/peer-requests.js";
 import { methodNotAllowed, text } from "../api/http/answers.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 
@@ -12,24 +12,24 @@ export function serveMemberFacts(peers: EtcdPeers): void {
     return String((JSON.parse(Buffer.from(body).toString()) as { etcdserver?: unknown }).etcdserver);
   };
 
-  peers.translateQuestion(PeerQuestion.serverVersion, async (to, _, { timeoutMs }) =>
+  peers.translateQuestion(PeerRequestKind.serverVersion, async (to, _, { timeoutMs }) =>
     Buffer.from(await askVersion(to, timeoutMs)),
   );
 
   // etcd's peer port shows only that it is running. The term stays 0, which marks the measurements as unknown.
-  peers.translateQuestion(PeerQuestion.condition, async (to, _, { timeoutMs }) => {
+  peers.translateQuestion(PeerRequestKind.condition, async (to, _, { timeoutMs }) => {
     await askVersion(to, timeoutMs);
     const record = state.membership.get(to);
     return MemberCondition.encode({
       memberId: to,
       memberName: record?.name || to.toString(16),
-      leader: core.facts().leader === to,
+      leader: core.raftStatus().leader === to,
       learner: record?.isLearner === true,
     });
   });
 
   // This is the only route of etcd's peer port that does a linearizable read, so the member has caught up when it responds.
-  peers.translateQuestion(PeerQuestion.catchUp, async (to, _, { timeoutMs }) => {
+  peers.translateQuestion(PeerRequestKind.catchUp, async (to, _, { timeoutMs }) => {
     const { status, body } = await peers.call(to, { method: "GET", path: "/downgrade/enabled", timeoutMs });
     if (status !== 200) throw new Error(`status ${status}`);
     return body;

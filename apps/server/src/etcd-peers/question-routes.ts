@@ -10,8 +10,8 @@ import {
   MemberListResponse,
   ResponseHeader,
 } from "@quorate/proto";
-import { encodeLeaseQuestion, readSeconds } from "../core/lease/lease-question.js";
-import { encodeQuestion, PeerQuestion } from "../core/peers/peer-questions.js";
+import { encodeLeasePayload, readSeconds } from "../core/lease/lease-payload.js";
+import { encodePeerRequest, PeerRequestKind } from "../core/peers/peer-requests.js";
 import { errorText, notFound } from "../api/http/answers.js";
 import { type EtcdRefusal, hashRefusals, leaseNotFound, promoteRefusals, questionPaths } from "./question-texts.js";
 
@@ -49,7 +49,7 @@ function route(path: string, body: Uint8Array, local: QuestionAnswerer): Promise
 async function renew(body: Uint8Array, local: QuestionAnswerer): Promise<Response> {
   const ID = parsed(() => LeaseKeepAliveRequest.decode(body).ID);
   if (ID === undefined) return malformed();
-  const question = encodeQuestion(PeerQuestion.leaseRenew, encodeLeaseQuestion(ID));
+  const question = encodePeerRequest(PeerRequestKind.leaseRenew, encodeLeasePayload(ID));
   const seconds = await local.answer(question).then(readSeconds, () => undefined);
   if (seconds === undefined) return errorText(400, "not a primary lessor\n");
   if (seconds <= 0) return errorText(404, `${leaseNotFound}\n`);
@@ -59,7 +59,7 @@ async function renew(body: Uint8Array, local: QuestionAnswerer): Promise<Respons
 async function timeToLive(body: Uint8Array, local: QuestionAnswerer): Promise<Response> {
   const request = parsed(() => LeasepbLeaseInternalRequest.decode(body).LeaseTimeToLiveRequest);
   if (request === undefined) return malformed();
-  const question = encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(request.ID, request.keys));
+  const question = encodePeerRequest(PeerRequestKind.leaseTimeToLive, encodeLeasePayload(request.ID, request.keys));
   const found = await local.answer(question).then(LeaseTimeToLiveResponse.decode, () => undefined);
   if (found === undefined) return errorText(500, "not a primary lessor\n");
   if (found.grantedTTL === 0n) return errorText(404, `${leaseNotFound}\n`);
@@ -76,7 +76,7 @@ async function hashKv(body: Uint8Array, local: QuestionAnswerer): Promise<Respon
   try {
     // etcd skips a member that answers 404.
     if (!(await local.vouchesFor(revision))) return notFound();
-    const question = encodeQuestion(PeerQuestion.hashKv, HashKVRequest.encode({ revision: BigInt(revision) }));
+    const question = encodePeerRequest(PeerRequestKind.hashKv, HashKVRequest.encode({ revision: BigInt(revision) }));
     const { hash, compactRevision, hashRevision } = HashKVResponse.decode(await local.answer(question));
     return json(
       JSON.stringify({ header, hash, compact_revision: Number(compactRevision), hash_revision: Number(hashRevision) }),
@@ -94,7 +94,7 @@ async function promote(idText: string, local: QuestionAnswerer): Promise<Respons
   const learner = Buffer.alloc(8);
   learner.writeBigUInt64BE(BigInt(idText));
   try {
-    const answer = await local.answer(encodeQuestion(PeerQuestion.memberPromote, learner));
+    const answer = await local.answer(encodePeerRequest(PeerRequestKind.memberPromote, learner));
     // Ids have 64 bits, which JSON.stringify cannot write as numbers.
     const members = MemberListResponse.decode(answer).members.map(({ ID, peerURLs, isLearner, name, clientURLs }) => {
       const rest = JSON.stringify({ peerURLs, ...(isLearner ? { isLearner } : {}), name, clientURLs });

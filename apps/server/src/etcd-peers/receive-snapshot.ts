@@ -25,7 +25,7 @@ export async function receiveSnapshot(
   const { config, member, ports, signal } = peers;
   const own = readMessage(message, member.id);
   const { index, term, confState } = own.snapshot;
-  const header = encodeSnapshotHeader({ token: ports.random.integer(0, 2 ** 47), message: own });
+  const header = encodeSnapshotHeader({ copyId: ports.random.integer(0, 2 ** 47), message: own });
   if (index <= member.state.mvcc.applied.index) {
     for await (const _ of file);
     // The core declines the outdated snapshot, and reports this member's progress to the leader.

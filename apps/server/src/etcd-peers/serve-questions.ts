@@ -1,4 +1,4 @@
-import { encodeQuestion, PeerQuestion } from "../core/peers/peer-questions.js";
+import { encodePeerRequest, PeerRequestKind } from "../core/peers/peer-requests.js";
 import { askEtcd } from "./ask-etcd.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 import { answerEtcdQuestion, type QuestionAnswerer } from "./question-routes.js";
@@ -18,10 +18,10 @@ export function serveQuestions(peers: EtcdPeers): void {
       answerEtcdQuestion({ method, path, body, clusterId: headers.get("x-etcd-cluster-id") ?? undefined }, local),
     );
   }
-  const { leaseRenew, leaseTimeToLive, memberPromote, hashKv } = PeerQuestion;
+  const { leaseRenew, leaseTimeToLive, memberPromote, hashKv } = PeerRequestKind;
   for (const kind of [leaseRenew, leaseTimeToLive, memberPromote, hashKv]) {
     peers.translateQuestion(kind, (to, body, options) =>
-      askEtcd(to, encodeQuestion(kind, body), options, (request) => peers.call(to, request)),
+      askEtcd(to, encodePeerRequest(kind, body), options, (request) => peers.call(to, request)),
     );
   }
 }

@@ -63,7 +63,7 @@ export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features:
   const integrity = openIntegrity(kernel, given);
   const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage, witness };
   const { origins, corruptionCheck } = maintenance;
-  kernel.conditions.include(() => {
+  kernel.memberConditions.include(() => {
     const { generation = "", isMixed } = origins.history().claim;
     return { store: { generation: isMixed === true ? "" : generation } };
   });

@@ -282,7 +282,7 @@ class ServingMember implements RunningMember {
       confirmForce: this.#host.confirmForce,
       connect: (self, state) => this.#connect(self, state),
       openWitness: lazyWitnessStores(config.s3),
-      hasRoom: () => this.#room.hasRoom(),
+      hasFreeSpace: () => this.#room.hasRoom(),
       freeDiskBytes: () => this.#room.freeBytes(),
       measureFreeBytes: () => this.#room.look().then(() => this.#room.freeBytes()),
       cpuLimit: this.#cpuLimit,
@@ -440,7 +440,7 @@ class ServingMember implements RunningMember {
       isRemoved: (member: MemberId) => this.#member?.state.membership.shouldDisconnect(member) === true,
       onRemoved: (by: MemberId) => {
         const core = this.#member?.core;
-        if (core?.believesRemoval(by) === true) core.cluster.wasRemoved();
+        if (core?.believesRemoval(by) === true) core.removal.wasRemoved();
       },
     };
   }

@@ -24,11 +24,11 @@ const peerGauges: Readonly<Record<string, readonly [help: string, read: (peer: P
   ],
   quorate_peer_lag_entries: [
     "Replication lag: log entries that the peer has not acknowledged. Reported by the leader only.",
-    ({ following }) => following?.lagEntries,
+    ({ replication: following }) => following?.lagEntries,
   ],
   quorate_peer_inflight_messages: [
     "Append messages in flight to the peer. Reported by the leader only.",
-    ({ following }) => following?.inflight,
+    ({ replication: following }) => following?.inflight,
   ],
 };
 

@@ -19,7 +19,7 @@ export function collectMember(metrics: Metrics, parts: { member: Member; quotaBy
   const collectCluster = clusterCollector(etcd, member);
   metrics.onCollect(() => {
     collectStore(etcd, member.state.mvcc);
-    const { commit, applied } = member.core.facts();
+    const { commit, applied } = member.core.raftStatus();
     etcd.etcd_server_proposals_committed_total.set(commit);
     etcd.etcd_server_proposals_applied_total.set(applied);
     collectCluster();

@@ -3,8 +3,8 @@ import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal
 import type { WitnessReport } from "../core/witness/claim-keeper.js";
 import type { Member } from "../lifecycle/member/member.js";
 
-type Core = Pick<Member["core"], "claims" | "witnessStatus">;
-type Read = (now: WitnessReport & Core["claims"]["totals"] & Readonly<{ isRedundant: boolean }>) => number | boolean;
+type Core = Pick<Member["core"], "witness" | "witnessStatus">;
+type Read = (now: WitnessReport & Core["witness"]["totals"] & Readonly<{ isRedundant: boolean }>) => number | boolean;
 
 const families: Readonly<Record<string, readonly [help: string, read: Read]>> = {
   quorate_witness_redundant: [
@@ -28,12 +28,12 @@ export function collectWitness(metrics: Metrics, core: Core): void {
     return { family: metrics.own(name, { type, help, labels: ["url"] }) as Family<GaugeCell | CounterCell>, read };
   });
   metrics.onCollect(async () => {
-    const isRedundant = core.claims.report() !== undefined && (await core.witnessStatus.isRedundant());
-    const report = core.claims.report();
+    const isRedundant = core.witness.report() !== undefined && (await core.witnessStatus.isRedundant());
+    const report = core.witness.report();
     for (const { family, read } of all) {
       family.reset();
       if (report === undefined) continue;
-      const [cell, value] = [family.with(report.url), Number(read({ ...report, ...core.claims.totals, isRedundant }))];
+      const [cell, value] = [family.with(report.url), Number(read({ ...report, ...core.witness.totals, isRedundant }))];
       if ("set" in cell) cell.set(value);
       else cell.add(value);
     }

@@ -80,13 +80,13 @@ export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreO
     },
     changed,
     changedPart: (changes) => changed({ changes }),
-    ranged: (seconds, isDone) => {
+    rangeServed: (seconds, isDone) => {
       etcd.etcd_mvcc_range_total.add();
       etcd.etcd_server_range_duration_seconds.with(String(isDone)).observe(seconds);
     },
     proposalFailed: () => etcd.etcd_server_proposals_failed_total.add(),
     proposedAgain: () => proposedAgain.add(),
-    refused: (cause) => refused.with(cause).add(),
+    rejected: (cause) => refused.with(cause).add(),
     leaderChanged: ({ isLeader, hasLeader, isNew }) => {
       etcd.etcd_server_is_leader.set(isLeader ? 1 : 0);
       etcd.etcd_server_has_leader.set(hasLeader ? 1 : 0);
@@ -110,7 +110,7 @@ export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreO
       etcd.etcd_snap_db_fsync_duration_seconds.observe(syncSeconds);
     },
     snapshotInstalling: (isInstalling) => etcd.etcd_server_snapshot_apply_in_progress_total.set(isInstalling ? 1 : 0),
-    maintenanceBegins: (kind) => {
+    maintenanceStarted: (kind) => {
       if (kind === "hash") return (seconds) => etcd.etcd_mvcc_hash_duration_seconds.observe(seconds);
       if (kind === "hash-kv") return (seconds) => etcd.etcd_mvcc_hash_rev_duration_seconds.observe(seconds);
       etcd.etcd_disk_defrag_inflight.set(Math.min(1, ++defragmentations));

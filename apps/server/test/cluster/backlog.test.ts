@@ -6,7 +6,7 @@ const mustStart = clusters();
 
 async function start() {
   const counts = { ranges: 0 };
-  const harness = await mustStart({ observe: () => ({ ranged: () => void counts.ranges++ }) });
+  const harness = await mustStart({ observe: () => ({ rangeServed: () => void counts.ranges++ }) });
   const leader = await harness.led();
   const at = harness.founders.find((id) => id !== leader) as MemberId;
   return { harness, cluster: harness.cluster, at, counts };

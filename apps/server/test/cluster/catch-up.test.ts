@@ -197,7 +197,10 @@ it("may serve its own data if it hears a new leader but is not heard", async () 
   for (const other of [leader, third]) cluster.network.impair(away, other, { isCut: true });
   await cluster.finished(cluster.start(away));
   await cluster.advance(3000);
-  expect([harness.member(away).core.facts().leader, harness.member(away).canServeLocally()]).toEqual([third, true]);
+  expect([harness.member(away).core.raftStatus().leader, harness.member(away).canServeLocally()]).toEqual([
+    third,
+    true,
+  ]);
 });
 
 it.each([

@@ -205,7 +205,7 @@ describe("a member that is cut off", () => {
   });
 
   it("keeps a watch until it has received all of a large revision, because its client would resume after that", async () => {
-    const memory = memoryWith({ watchBytes: 1000, watchRevisionBytes: 500, pieceBytes: 500 });
+    const memory = memoryWith({ watchBytes: 1000, watchRevisionBytes: 500, chunkBytes: 500 });
     const { harness, cluster, at, cutOff, open } = await started({ options: { memory } });
     const watch = open("Watch/Watch", go());
     const value = WatchCreateRequest.create({
@@ -358,7 +358,7 @@ describe("a member with healthy links", () => {
 
   it("sends clients away while its disk is full, and tells one that returns", async () => {
     const full = new Set<bigint>();
-    const ports = ({ member }: { member: bigint }) => ({ hasRoom: () => !full.has(member) });
+    const ports = ({ member }: { member: bigint }) => ({ hasFreeSpace: () => !full.has(member) });
     const { followers, load, pinnedTo } = await faulty(await mustStart({ ports }));
     full.add(followers[0]);
     expect(await load(300)).toEqual([followers[0]]);
@@ -368,7 +368,7 @@ describe("a member with healthy links", () => {
 
   it("refuses a Go client only what its full disk would fail", async () => {
     const full = new Set<bigint>();
-    const ports = ({ member }: { member: bigint }) => ({ hasRoom: () => !full.has(member) });
+    const ports = ({ member }: { member: bigint }) => ({ hasFreeSpace: () => !full.has(member) });
     const { harness, followers, load, around } = await faulty(await mustStart({ ports }));
     const [at] = followers;
     full.add(at);

@@ -1,6 +1,6 @@
 import type { MemberId, PeerNetwork } from "@quorate/common";
 import { describe, expect, it, vi } from "vitest";
-import { PeerQuestion } from "../../src/core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../src/core/peers/peer-requests.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { asEtcd, clusters } from "../support/clusters.js";
 import type { FakeStream } from "../support/fake-call.js";
@@ -16,7 +16,7 @@ async function started(given: Parameters<typeof mustStart>[0] = {}) {
   await harness.cluster.advance(500);
   const leader = await harness.led();
   const followers = harness.cluster.running.filter((id) => id !== leader) as [MemberId, MemberId, ...MemberId[]];
-  return { harness, cluster: harness.cluster, leader, followers, term: harness.member(leader).core.facts().term };
+  return { harness, cluster: harness.cluster, leader, followers, term: harness.member(leader).core.raftStatus().term };
 }
 
 /** The time until a member other than `old` leads. */
@@ -52,7 +52,7 @@ describe("a leader whose process is killed", () => {
         cluster.crash(leader, "process");
         expect(await electionMs(harness, leader)).toBeLessThan(250);
         await harness.must(followers[0], "KV/Put", { key: "b" });
-        expect(harness.member(followers[0]).core.facts().term).toBe(term + 1);
+        expect(harness.member(followers[0]).core.raftStatus().term).toBe(term + 1);
       });
     }
   }
@@ -116,7 +116,8 @@ describe("a running leader whose connections are refused", () => {
           await harness.must(leader, "KV/Put", { key: "a" });
           cluster.network.heal();
           await cluster.advance(105); // one heartbeat
-          for (const id of cluster.running) expect(harness.member(id).core.facts()).toMatchObject({ leader, term });
+          for (const id of cluster.running)
+            expect(harness.member(id).core.raftStatus()).toMatchObject({ leader, term });
         }
       });
     }
@@ -138,7 +139,7 @@ describe("a running leader whose connections are refused", () => {
     const { harness, cluster, leader } = await deposed();
     expect(await electionMs(harness, leader)).toBeLessThan(100);
     await harness.must(harness.leader as MemberId, "Lease/LeaseRevoke", { ID: 7n });
-    expect(harness.member(leader).core.facts().isLeader).toBe(true);
+    expect(harness.member(leader).core.raftStatus().isLeader).toBe(true);
     const [renewal, read] = [keepAlive(harness, leader, 7n), harness.begin(leader, "KV/Range", { key: "k" })];
     await cluster.advance(500);
     expect([renewal.sentMessages, read.isOver]).toEqual([0, false]);
@@ -168,7 +169,7 @@ describe("a running leader whose connections are refused", () => {
       const ask = network?.ask;
       if (network === undefined || ask === undefined) throw new Error("a running member has a network");
       network.ask = (to, question, options) =>
-        ask(to, question[0] === PeerQuestion.leaderLease ? Uint8Array.of(255) : question, options);
+        ask(to, question[0] === PeerRequestKind.leaderLease ? Uint8Array.of(255) : question, options);
     }
     await harness.must(first, "Maintenance/MoveLeader", { targetID: leader }); // each leader is asked once
     await harness.must(leader, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });

@@ -448,7 +448,7 @@ describe("a diagnosis", () => {
 
   it("sees a store that fills, and one that is full", async () => {
     const quotaBytes = 400_000;
-    const harness = await mustStart({ options: { quotaBytes, quotaShown: quotaBytes } });
+    const harness = await mustStart({ options: { quotaBytes, reportedQuotaBytes: quotaBytes } });
     const leader = await harness.led();
     const kinds = async () => new Set((await troublesAt(harness, leader)).map(({ kind }) => kind));
     const value = "v".repeat(10_000);
@@ -512,7 +512,7 @@ describe("a leader with a slow disk", () => {
   }
 
   it("is named, and hands leadership over once when it may", async () => {
-    const maintenance = { autoCompaction: { mode: "off" }, leavesSlowDisk: true } as const;
+    const maintenance = { autoCompaction: { mode: "off" }, transfersFromSlowDisk: true } as const;
     const times = { corruptCheckMs: 0, compactHashCheckMs: 0, downgradeCheckMs: 0 };
     const harness = await mustStart({ options: { maintenance: { ...maintenance, ...times } } });
     const slow = await harness.led();

@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerQuestions } from "../../src/core/peers/peer-questions.js";
+import { PeerRequests } from "../../src/core/peers/peer-requests.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { asEtcd, clusters } from "../support/clusters.js";
 import type { FakeStream } from "../support/fake-call.js";
@@ -81,7 +81,7 @@ describe("leases at a follower", () => {
     const harness = await mustStart({ network: { dropChance: 0, repeatChance: 0, delayMsMin: 20, delayMsMax: 20 } });
     const [follower] = others(harness, await harness.led()) as [MemberId];
     await harness.must(follower, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });
-    const questions = vi.spyOn(PeerQuestions.prototype, "answer");
+    const questions = vi.spyOn(PeerRequests.prototype, "handle");
     onTestFinished(() => questions.mockRestore());
     const flood = Array.from({ length: 2000 }, () => harness.begin(follower, "Lease/LeaseTimeToLive", { ID: 7n }));
     expect(await renewed(harness, follower, 7n)).toMatchObject({ TTL: 60n });
@@ -286,12 +286,12 @@ describe("the remaining time of a lease", () => {
   it("costs no log entries while renewals come regularly", async () => {
     const { harness, leader, follower } = await aged();
     await renewed(harness, follower, 7n);
-    const { commit } = harness.member(leader).core.facts();
+    const { commit } = harness.member(leader).core.raftStatus();
     for (const gapMs of [20_000, 21_000, 19_000, 23_000]) {
       await harness.cluster.advance(gapMs);
       expect(await renewed(harness, follower, 7n)).toMatchObject({ TTL: 60n });
     }
-    expect(harness.member(leader).core.facts().commit).toBe(commit);
+    expect(harness.member(leader).core.raftStatus().commit).toBe(commit);
   });
 
   it("costs one entry for renewals that come together after a transfer", async () => {
@@ -301,9 +301,9 @@ describe("the remaining time of a lease", () => {
     await harness.cluster.advance(2000);
     await harness.must(leader, "Maintenance/MoveLeader", { targetID: follower });
     await harness.cluster.advance(200);
-    const { commit } = harness.member(follower).core.facts();
+    const { commit } = harness.member(follower).core.raftStatus();
     const calls = ids.map((ID) => keepAlive(harness, follower, ID));
     await harness.cluster.until(() => calls.every((call) => call.sentMessages > 0));
-    expect(harness.member(follower).core.facts().commit).toBe(commit + 1);
+    expect(harness.member(follower).core.raftStatus().commit).toBe(commit + 1);
   });
 });

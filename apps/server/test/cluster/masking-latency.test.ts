@@ -23,7 +23,7 @@ async function measure({ link, isDiskFull }: Fault, masksFaults: boolean) {
   // On a lossy link a read is either fast or waits for a retransmission, so the median needs more samples.
   const requests = link?.lossChance === undefined ? 9 : 31;
   const full = new Set<bigint>();
-  const ports = ({ member }: { member: bigint }) => ({ hasRoom: () => !full.has(member) });
+  const ports = ({ member }: { member: bigint }) => ({ hasFreeSpace: () => !full.has(member) });
   const parts = await faulty(await mustStart({ ports, options: { masksFaults } }));
   const { harness, cluster, followers, around, load, causeAt } = parts;
   const [at] = followers;

@@ -135,7 +135,7 @@ describe("a cluster whose members change", () => {
     const leader = await harness.led();
     await settled(harness);
     const gone = notLeading(harness, leader);
-    const { removed } = harness.member(gone).core.cluster;
+    const { removed } = harness.member(gone).core.removal;
     const request = { ID: gone };
     expect(await harness.must(leader, "Cluster/MemberRemove", request)).toMatchObject({ members: { length: 2 } });
     await harness.cluster.finished(removed);
@@ -147,10 +147,10 @@ describe("a cluster whose members change", () => {
     const harness = await mustStart();
     const leader = await harness.led();
     await settled(harness);
-    const { removed } = harness.member(leader).core.cluster;
+    const { removed } = harness.member(leader).core.removal;
     await harness.must(notLeading(harness, leader), "Cluster/MemberRemove", { ID: leader });
     const others = harness.cluster.running.filter((id) => id !== leader);
-    await harness.cluster.until(() => others.some((id) => harness.member(id).core.facts().isLeader));
+    await harness.cluster.until(() => others.some((id) => harness.member(id).core.raftStatus().isLeader));
     await harness.cluster.finished(removed);
     await harness.cluster.finished(harness.cluster.stop(leader));
     await harness.must(others[0] as MemberId, "KV/Put", { key: "a", value: "1" });

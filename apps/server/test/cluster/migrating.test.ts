@@ -11,7 +11,7 @@ import {
 } from "@quorate/proto";
 import { encodeMigrationFinish, EntryField, viewEntry } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
-import { anybody } from "../../src/core/contract/core-link.js";
+import { anonymousCaller } from "../../src/core/contract/core-link.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { FakeUnary } from "../support/fake-call.js";
@@ -148,7 +148,13 @@ describe("a migrating cluster", () => {
     const { harness } = await migratingCluster(mustStart, "3.6.14");
     const call = new FakeUnary(pathOf("Maintenance/Downgrade"), {});
     harness.cluster.enter(first, ({ member: { front } }) => {
-      front.link.send({ kind: "downgrade", serial: front.expect(call), caller: anybody, action: 1, version: "3.5" });
+      front.link.send({
+        kind: "downgrade",
+        serial: front.expect(call),
+        caller: anonymousCaller,
+        action: 1,
+        version: "3.5",
+      });
     });
     await harness.cluster.until(() => call.isOver);
     expect(call.status?.message).toBe("quorate: not supported until the migration from etcd is finished: a downgrade");
@@ -399,7 +405,7 @@ describe("a member that has joined empty", () => {
     { quotaBytes: 1000, voters: 2, stops: false },
     { quotaBytes: 10_000_000, voters: 3, stops: false },
   ])("with a quota of $quotaBytes and $voters voters stops: $stops", async ({ quotaBytes, voters, stops }) => {
-    const options = { quotaBytes, quotaShown: quotaBytes };
+    const options = { quotaBytes, reportedQuotaBytes: quotaBytes };
     const { harness, stopped } = await migratingCluster(mustStart, "3.5.33", { keepsEtcd: true, options });
     const { cluster } = harness;
     if (voters === 2) {

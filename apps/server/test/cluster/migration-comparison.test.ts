@@ -1,7 +1,7 @@
 import type { MemberId, Revision } from "@quorate/common";
 import { MigrationMember_Hash as Hash } from "@quorate/proto";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerQuestion, PeerQuestions, unknownQuestion } from "../../src/core/peers/peer-questions.js";
+import { PeerRequestKind, PeerRequests, unknownRequestMessage } from "../../src/core/peers/peer-requests.js";
 import { Proposals } from "../../src/core/propose/proposals.js";
 import { DivergenceCheck } from "../../src/features/migration/divergence-check.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
@@ -46,15 +46,17 @@ function watchScans(harness: ClusterHarness, id: MemberId): number[] {
 
 /** The stand-in for etcd is not migrating, so it does not know the question that etcd's peer port answers. */
 function confirmCatchUp(confirm = async () => new Uint8Array(0)): void {
-  const { answer } = PeerQuestions.prototype;
-  const spy = vi.spyOn(PeerQuestions.prototype, "answer").mockImplementation(function (
-    this: PeerQuestions,
+  const { handle: answer } = PeerRequests.prototype;
+  const spy = vi.spyOn(PeerRequests.prototype, "handle").mockImplementation(function (
+    this: PeerRequests,
     from,
     question,
   ) {
     const answering = answer.call(this, from, question);
-    if (question[0] !== PeerQuestion.catchUp) return answering;
-    return answering.catch((error: Error) => (error.message === unknownQuestion ? confirm() : Promise.reject(error)));
+    if (question[0] !== PeerRequestKind.catchUp) return answering;
+    return answering.catch((error: Error) =>
+      error.message === unknownRequestMessage ? confirm() : Promise.reject(error),
+    );
   });
   onTestFinished(() => spy.mockRestore());
 }
@@ -258,9 +260,9 @@ describe("a full comparison stops no member", () => {
     const ids = [first, second, third];
     const learner = 4n as MemberId;
     const ask = async (kind: number, _body: unknown, _codec: unknown, { members }: { members: MemberId[] }) => {
-      if (kind === PeerQuestion.hashKv) asked.push(...members);
+      if (kind === PeerRequestKind.hashKv) asked.push(...members);
       const answer = { hash: 2, compactRevision: -1n, hashRevision: 5n, header: { revision: 5n } };
-      return kind === PeerQuestion.hashKv && members[0] === third ? [] : [{ member: members[0], answer }];
+      return kind === PeerRequestKind.hashKv && members[0] === third ? [] : [{ member: members[0], response: answer }];
     };
     const state = {
       member: learner,
@@ -268,7 +270,7 @@ describe("a full comparison stops no member", () => {
       membership: { get: (id: MemberId) => ({ isLearner: id === learner }), voters: () => ids },
       compatibility: { peer: () => ({ kind: "etcd", version: "3.7.1" }) },
     };
-    const parts = { state, others: { ids, ask, nameOf: String }, questions: new PeerQuestions(), halt };
+    const parts = { state, others: { ids, requestAll: ask, nameOf: String }, questions: new PeerRequests(), halt };
     const check = new DivergenceCheck(
       { ...parts, leader: () => third, isConnected: () => true, caughtUp: async () => true } as never,
       { clock: { wallMs: () => 0, after: (_: number, run: () => void) => run() }, logger: { error() {} } } as never,

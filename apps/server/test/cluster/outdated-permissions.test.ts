@@ -15,7 +15,7 @@ const distant = { dropChance: 0, repeatChance: 0, delayMsMin: 15, delayMsMax: 15
 
 /** A cluster with history and a lease. `outdated` is the follower that will miss a change of permissions. */
 async function prepare(options = {}) {
-  const harness = await mustStart({ options: { auth: { takesCertificateNames: true }, ...options } });
+  const harness = await mustStart({ options: { auth: { authenticatesByCertificate: true }, ...options } });
   const leader = await harness.led();
   const [other, outdated] = harness.founders.filter((id) => id !== leader) as [MemberId, MemberId];
   const ask: Ask = (method, request, options) => harness.must(leader, method, request, options);

@@ -8,7 +8,7 @@ const mustStart = clusters();
 
 it("a member that catches up with compressible values raises no alarm over data that fits", async () => {
   const quotaBytes = 1_000_000;
-  const harness = await mustStart({ options: { quotaBytes, quotaShown: quotaBytes } });
+  const harness = await mustStart({ options: { quotaBytes, reportedQuotaBytes: quotaBytes } });
   const leader = await harness.led();
   const behind = harness.founders.find((id) => id !== leader) as MemberId;
   const data = new DataGenerator(1);
@@ -27,7 +27,7 @@ it("a member that catches up with compressible values raises no alarm over data 
   expect(harness.member(leader).state.alarms.isActive(AlarmType.NOSPACE)).toBe(false);
 });
 
-const smallQuota = { options: { quotaBytes: 150_000, quotaShown: 150_000 } };
+const smallQuota = { options: { quotaBytes: 150_000, reportedQuotaBytes: 150_000 } };
 const tooLarge = { key: "k", value: new DataGenerator(1).token(200_000) };
 const noSpace = { error: { code: 8, message: "etcdserver: mvcc: database space exceeded" } };
 

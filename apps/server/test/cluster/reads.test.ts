@@ -111,7 +111,7 @@ describe("linearizable reads", () => {
     await harness.level();
     harness.cluster.network.partition([[old]]);
     const calls = Array.from({ length: 30 }, () => harness.begin(old, "KV/Range", { key: "a" }));
-    await harness.cluster.until(() => others(harness, old).some((id) => harness.member(id).core.facts().isLeader));
+    await harness.cluster.until(() => others(harness, old).some((id) => harness.member(id).core.raftStatus().isLeader));
     await harness.must(others(harness, old)[0] as MemberId, "KV/Put", { key: "a", value: "2" });
     calls.push(harness.begin(old, "KV/Range", { key: "a" }));
     await harness.cluster.until(() => calls.every((call) => call.isOver));

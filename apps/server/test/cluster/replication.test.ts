@@ -36,9 +36,9 @@ describe("a cluster of three", () => {
   it("has one leader that all know", async () => {
     const harness = await mustStart();
     const leader = await harness.led();
-    const { term } = harness.member(leader).core.facts();
+    const { term } = harness.member(leader).core.raftStatus();
     for (const id of harness.founders) {
-      expect(harness.member(id).core.facts()).toMatchObject({ leader, term, isLeader: id === leader });
+      expect(harness.member(id).core.raftStatus()).toMatchObject({ leader, term, isLeader: id === leader });
     }
   });
 
@@ -106,12 +106,12 @@ describe("a cluster of three", () => {
   it("hands leadership over before a leader stops: no election timeout passes", async () => {
     const harness = await mustStart();
     const leader = await harness.led();
-    const { term } = harness.member(leader).core.facts();
+    const { term } = harness.member(leader).core.raftStatus();
     const begunMs = harness.cluster.clock.monotonicMs();
     await harness.cluster.finished(harness.cluster.stop(leader));
     const next = await harness.led();
     expect(next).not.toBe(leader);
-    expect(harness.member(next).core.facts().term).toBe(term + 1);
+    expect(harness.member(next).core.raftStatus().term).toBe(term + 1);
     expect(harness.cluster.clock.monotonicMs() - begunMs).toBeLessThan(1000);
   });
 });

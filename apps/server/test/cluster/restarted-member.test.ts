@@ -84,7 +84,7 @@ describe("a member that was down while authentication was enabled", () => {
 
 it("names no key prefix in the diagnosis of a restarted member without a quorum", async () => {
   const quotaBytes = 400_000;
-  const harness = await mustStart({ members: 2, options: { quotaBytes, quotaShown: quotaBytes } });
+  const harness = await mustStart({ members: 2, options: { quotaBytes, reportedQuotaBytes: quotaBytes } });
   const { cluster } = harness;
   const member = await harness.led();
   const random = new SimulatedRandom(1);

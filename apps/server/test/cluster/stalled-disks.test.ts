@@ -15,7 +15,7 @@ type DiskFault = (typeof faults)[number];
 
 /** A cluster with lease 7, to which the key "lock" is attached. */
 async function withLease(ttl: bigint, given: ClusterHarnessOptions = {}) {
-  const harness = await mustStart({ ...given, options: { headBytesMax, ...given.options } });
+  const harness = await mustStart({ ...given, options: { writeBufferBytesMax: headBytesMax, ...given.options } });
   const leader = await harness.led();
   await harness.must(leader, "Lease/LeaseGrant", { ID: 7n, TTL: ttl });
   await harness.must(leader, "KV/Put", { key: "lock", lease: 7n });
@@ -56,7 +56,7 @@ async function outcome(harness: ClusterHarness, call: FakeStream): Promise<unkno
 const renew = (harness: ClusterHarness, at: MemberId, ID = 7n) => outcome(harness, keepAlive(harness, at, ID));
 const hasLock = async (harness: ClusterHarness, at: MemberId): Promise<boolean> =>
   (await harness.must(at, "KV/Range", { key: "lock" })).count === 1n;
-const termOf = (harness: ClusterHarness, member: MemberId): number => harness.member(member).core.facts().term;
+const termOf = (harness: ClusterHarness, member: MemberId): number => harness.member(member).core.raftStatus().term;
 
 const seeds = process.env.QUORATE_TESTS === "quick" ? [1] : [1, 2, 3, 4, 5, 6, 7, 8];
 
@@ -318,10 +318,10 @@ describe("renewals", () => {
     const { harness, leader, follower } = await withLease(200n);
     await renew(harness, leader);
     harness.begin(leader, "Maintenance/MoveLeader", { targetID: follower });
-    await harness.cluster.until(() => harness.member(follower).core.facts().leader === undefined);
+    await harness.cluster.until(() => harness.member(follower).core.raftStatus().leader === undefined);
     harness.cluster.network.partition([[leader]]);
     await harness.must(follower, "Lease/LeaseRevoke", { ID: 7n });
-    expect(harness.member(leader).core.facts().isLeader).toBe(true);
+    expect(harness.member(leader).core.raftStatus().isLeader).toBe(true);
     const timeToLive = harness.begin(leader, "Lease/LeaseTimeToLive", { ID: 7n });
     expect(await renew(harness, leader)).toBe("etcdserver: no leader");
     expect(timeToLive.status).toMatchObject({ code: 14 });

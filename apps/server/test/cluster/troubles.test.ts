@@ -176,7 +176,7 @@ class LeaseLoad {
     const { cluster } = this.#harness;
     for (const { held, at, call, startMs } of this.#grants.filter(({ call }) => call.isOver)) {
       if (call.status?.code !== 0) continue;
-      held.grantedIndex = cluster.find(at)?.member.core.facts().applied ?? Number.POSITIVE_INFINITY;
+      held.grantedIndex = cluster.find(at)?.member.core.raftStatus().applied ?? Number.POSITIVE_INFINITY;
       held.untilMs = startMs + held.ttlSeconds * 1000;
       if (held.grantedIndex < Number.POSITIVE_INFINITY) this.#held.push(held);
     }
@@ -198,7 +198,7 @@ class LeaseLoad {
     for (const held of [...this.#held]) {
       const isGone = cluster.running.some((id) => {
         const { core, state } = this.#harness.member(id);
-        return core.facts().applied >= held.grantedIndex && !state.lessor.has(held.id as LeaseId);
+        return core.raftStatus().applied >= held.grantedIndex && !state.lessor.has(held.id as LeaseId);
       });
       if (!isGone) continue;
       expect(nowMs, `lease ${held.id} ended before its time`).toBeGreaterThanOrEqual(held.untilMs);

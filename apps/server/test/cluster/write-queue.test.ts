@@ -74,7 +74,7 @@ it("proposes a lone client's burst at once, after it has kept the member busy", 
 it.each(["drains", "stays stalled"])(
   "holds a flood back before the write buffer is full, which then %s",
   async (end) => {
-    const harness = await mustStart({ options: { headBytesMax: 400_000, scheduling: { writeWindowMs: 0.05 } } });
+    const harness = await mustStart({ options: { writeBufferBytesMax: 400_000, scheduling: { writeWindowMs: 0.05 } } });
     const leader = await harness.led();
     const { databaseDisk } = harness.cluster.machine(leader);
     const other = harness.founders.find((id) => id !== leader) as MemberId;

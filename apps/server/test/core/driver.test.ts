@@ -1,7 +1,7 @@
 import { silentLogger } from "@quorate/common";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { Inbox } from "../../src/core/contract/inbox.js";
+import { InputQueue } from "../../src/core/contract/input-queue.js";
 import { Driver } from "../../src/core/driver.js";
 import { DeferredProposals } from "../../src/core/propose/deferred-proposals.js";
 
@@ -11,13 +11,13 @@ function buildDriver() {
   const syncs: (() => void)[] = [];
   const sent: number[] = [];
   const silent = new Proxy({}, { get: () => () => undefined });
-  const inbox = new Inbox({ turn: () => {} });
+  const inputQueue = new InputQueue({ turn: () => {} });
   const parts = {
-    inbox,
+    inputQueue,
     deferred: new DeferredProposals(),
     raft: { takeReady: () => readies.shift() },
     wal: { append: (_: unknown, done: () => void) => syncs.push(done) },
-    peers: { put: (messages: number[]) => sent.push(...messages), flush: () => {} },
+    peers: { enqueue: (messages: number[]) => sent.push(...messages), flush: () => {} },
     spans: silent,
     stages: silent,
     stall: silent,
@@ -26,7 +26,7 @@ function buildDriver() {
   const promise = (message: number, { mustSync }: { mustSync: boolean }) => {
     const nothing = { events: [], refused: [], sendNow: [], committed: [], readStates: [] };
     readies.push({ ...nothing, persist: { entries: [], mustSync }, sendAfterPersist: [message] });
-    inbox.stepNow();
+    inputQueue.stepNow();
   };
   return { promise, sent, sync: () => syncs.shift()?.() };
 }

@@ -2,16 +2,16 @@ import type { MemberId } from "@quorate/common";
 import { HashKVRequest, HashKVResponse, LeaseTimeToLiveResponse, Member, MemberListResponse } from "@quorate/proto";
 import { SimulatedRandom } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { encodeLeaseQuestion, readSeconds, secondsToBytes } from "../../src/core/lease/lease-question.js";
-import { encodeQuestion, PeerQuestion } from "../../src/core/peers/peer-questions.js";
+import { encodeLeasePayload, readSeconds, secondsToBytes } from "../../src/core/lease/lease-payload.js";
+import { encodePeerRequest, PeerRequestKind } from "../../src/core/peers/peer-requests.js";
 import { askEtcd, type EtcdCall } from "../../src/etcd-peers/ask-etcd.js";
 import { answerEtcdQuestion, type QuestionAnswerer } from "../../src/etcd-peers/question-routes.js";
 
 const peer = 1n as MemberId;
-const renew = encodeQuestion(PeerQuestion.leaseRenew, encodeLeaseQuestion(7n));
-const timeToLive = encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(7n, true));
-const promote = encodeQuestion(PeerQuestion.memberPromote, Buffer.alloc(8, 0xfe));
-const hash = encodeQuestion(PeerQuestion.hashKv, HashKVRequest.encode({ revision: 9n }));
+const renew = encodePeerRequest(PeerRequestKind.leaseRenew, encodeLeasePayload(7n));
+const timeToLive = encodePeerRequest(PeerRequestKind.leaseTimeToLive, encodeLeasePayload(7n, true));
+const promote = encodePeerRequest(PeerRequestKind.memberPromote, Buffer.alloc(8, 0xfe));
+const hash = encodePeerRequest(PeerRequestKind.hashKv, HashKVRequest.encode({ revision: 9n }));
 
 function local(answer: Uint8Array | Error, asked: Uint8Array[] = []): QuestionAnswerer {
   return {

@@ -79,8 +79,8 @@ async function runningMember({ log: shape, members, ...contents }: Case<typeof d
   const compatibility = { isMigrating, mayRaiseCorruptAlarm: !isMigrating, etcdReleases: [] };
   const state = { member: 1n, cluster: 5n, membership, mvcc, compatibility, alarms: { list: () => [] } };
   const raft = { status: () => ({ commit: shape.commit }), confState: emptyConfState };
-  const others = { ids: members.listed.slice(1), ask: async () => [] };
-  const parts = { state, log, raft, files, origin, others };
+  const others = { ids: members.listed.slice(1), requestAll: async () => [] };
+  const parts = { state, log, raft, files, origin, otherMembers: others };
   const origins = new OriginCheck(parts as never, { name: "m1" }, ports);
   /** @returns the changes of files since the last call. */
   const changed = async (): Promise<string> => {
@@ -184,7 +184,7 @@ it("compacts the log as recorded", async () => {
     const parts = {
       ...member,
       wal,
-      markedIndex: given.log.base,
+      snapshotRecordIndex: given.log.base,
       compacted: member.log,
       catchUp: { release: () => {} },
     };

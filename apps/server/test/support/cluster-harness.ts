@@ -11,7 +11,7 @@ import {
 import type { MemberRecord } from "@quorate/datadir";
 import { type MemberWorld, type NetworkFaults, SimulatedCluster, type SimulatedProcess } from "@quorate/testkit";
 import { GrpcServices, type ServerStreamHandler, type StreamHandler, type UnaryHandler } from "@quorate/transport";
-import { type CoreObserver, silentObserver } from "../../src/core/contract/core-options.js";
+import { type CoreObserver, noopObserver } from "../../src/core/contract/core-options.js";
 import { registerInterceptors } from "../../src/api/grpc/interceptors.js";
 import type { Member } from "../../src/lifecycle/member/member.js";
 import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";
@@ -124,7 +124,7 @@ export class ClusterHarness {
   /** The leader in the highest term that a running member leads in, or undefined. */
   get leader(): MemberId | undefined {
     const leaders = this.cluster.running
-      .map((id) => ({ id, ...this.member(id).core.facts() }))
+      .map((id) => ({ id, ...this.member(id).core.raftStatus() }))
       .filter(({ isLeader }) => isLeader);
     return leaders.sort((a, b) => b.term - a.term)[0]?.id;
   }
@@ -217,7 +217,7 @@ export class ClusterHarness {
         passwords: plainPasswords,
         logger: logger?.(id) ?? silentLogger,
         meter: silentMeter,
-        observe: { ...silentObserver, ...observe?.(id) },
+        observe: { ...noopObserver, ...observe?.(id) },
         tracer: tracer?.(id),
         verboseTracer: verboseTracer?.(id),
         createBackup: this.#given.backup?.(world),

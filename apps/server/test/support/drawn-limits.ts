@@ -27,7 +27,7 @@ export function drawMemory(random: Random): MemoryOptions {
     pinnedLogBytes: draw(),
     rangeBytes: draw(),
     responseBytes: draw(),
-    pieceBytes: draw(),
+    chunkBytes: draw(),
     sortBytes: draw(),
     leaseKeysBytes: draw(),
     watchBytes: draw(),

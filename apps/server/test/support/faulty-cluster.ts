@@ -26,7 +26,7 @@ export async function faulty(harness: ClusterHarness) {
   for (const id of ids) around(id, {});
   await cluster.advance(3000);
   const leader = await harness.led();
-  const term = () => Math.max(...cluster.running.map((id) => harness.member(id).core.facts().term));
+  const term = () => Math.max(...cluster.running.map((id) => harness.member(id).core.raftStatus().term));
   const firstTerm = term();
   const causeAt = (id: MemberId) => harness.member(id).front.state.service.cause;
   return {

@@ -26,8 +26,8 @@ import { simulatedOptions } from "../../src/lifecycle/start/simulated-options.js
 import {
   type CoreObserver,
   type MemoryGauge,
-  type PasswordWork,
-  silentObserver,
+  type PasswordHasher,
+  noopObserver,
 } from "../../src/core/contract/core-options.js";
 import { registerInterceptors } from "../../src/api/grpc/interceptors.js";
 import type { Member } from "../../src/lifecycle/member/member.js";
@@ -48,7 +48,7 @@ export type HarnessOptions = Readonly<{
   meter?: Meter;
   logger?: Logger;
   observe?: Partial<CoreObserver>;
-  passwords?: PasswordWork;
+  passwords?: PasswordHasher;
   tokens?: TokenProvider;
   memoryGauge?: MemoryGauge;
   freeDiskBytes?: () => number;
@@ -169,7 +169,7 @@ export class Harness {
         turn: (run) => void clock.after(this.#given.turnMs?.() ?? 0, run),
         logger: logger ?? silentLogger,
         meter: meter ?? silentMeter,
-        observe: { ...silentObserver, ...observe },
+        observe: { ...noopObserver, ...observe },
         disk: this.disk,
         memoryGauge: this.#given.memoryGauge,
         freeDiskBytes: this.#given.freeDiskBytes,

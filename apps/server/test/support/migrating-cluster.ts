@@ -4,7 +4,7 @@ import { writeMigration } from "@quorate/datadir";
 import { InternalRaftRequest, PutRequest, RequestHeader, Writer } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import { vi } from "vitest";
-import { anybody } from "../../src/core/contract/core-link.js";
+import { anonymousCaller } from "../../src/core/contract/core-link.js";
 import { importMigration } from "../../src/features/migration/load-migration.js";
 import type { MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "./cluster-harness.js";
@@ -58,7 +58,13 @@ export async function migratingCluster(
   const proposeAsEtcd = async (entry: Uint8Array): Promise<void> => {
     cluster.enter(third, ({ member }) => {
       if (!keepsEtcd) vi.spyOn(member.core.migration, "admit").mockImplementationOnce((message) => message);
-      member.core.send({ kind: "propose", serial: member.front.ids.next(), caller: anybody, entry, trace: undefined });
+      member.core.send({
+        kind: "propose",
+        serial: member.front.ids.next(),
+        caller: anonymousCaller,
+        entry,
+        trace: undefined,
+      });
     });
     await cluster.advance(200);
   };

@@ -1,7 +1,7 @@
-import type { PasswordWork } from "../../src/core/contract/core-options.js";
+import type { PasswordHasher } from "../../src/core/contract/core-options.js";
 
 /** Passwords that take no time: tests with a clock of their own cannot wait for bcrypt. */
-export const plainPasswords: PasswordWork = {
+export const plainPasswords: PasswordHasher = {
   hash: async (password) => `hash of ${password}`,
   matches: async (password, hash) => hash === `hash of ${password}`,
 };

@@ -216,7 +216,7 @@ export class ClientSide {
     const policy = httpPolicy(this.#config);
     const options = { services: this.#services, maxReceiveBytes: policy.messageBytesMax, onHandled: this.#onHandled };
     const caller = new LocalCaller({ ...options, tracesRoots: true }, this.#listenerPorts());
-    const needsCallers = (): boolean => this.#front?.state.needsCallers === true;
+    const needsCallers = (): boolean => this.#front?.state.isAuthEnabled === true;
     return new Gateway(policy, {
       caller,
       needsCallers,

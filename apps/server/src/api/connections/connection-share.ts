@@ -34,7 +34,7 @@ type Ports = Readonly<{
   /** This thread's part of the memory budget for connections. */
   connectionBytes(): number;
   heapBytes(): number;
-  state(): Readonly<{ hasMemory: boolean; hasPressure: boolean }> | undefined;
+  state(): Readonly<{ hasMemory: boolean; hasMemoryPressure: boolean }> | undefined;
   /** Requests that wait in a bounded queue, where backpressure slows their clients. */
   queuedRequests(): number;
 }>;
@@ -82,7 +82,9 @@ export class ConnectionShare implements ConnectionGate {
   admitsStream(own: number, total: number): boolean {
     if (own < few) return true;
     const ports = this.#ports;
-    const share = ports.state()?.hasPressure ? Math.min(ports.heapBytes() / 2 / streamBytes, streamsMax) : streamsMax;
+    const share = ports.state()?.hasMemoryPressure
+      ? Math.min(ports.heapBytes() / 2 / streamBytes, streamsMax)
+      : streamsMax;
     if (total < share) return true;
     const held = total - ports.queuedRequests();
     // Streams opened before the memory pressure may exceed any reserve, so the limit per connection ignores the total.

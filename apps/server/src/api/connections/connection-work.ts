@@ -28,13 +28,13 @@ export class ConnectionWork implements ListenerScheduler {
   }
 
   accepted(): void {
-    this.scheduling?.scheduler.accepted();
+    this.scheduling?.scheduler.connectionAccepted();
   }
 
   mayRead(peer: PeerInfo, bytes: number): boolean {
     const { scheduling } = this;
     if (scheduling === undefined) return true;
-    if (scheduling.scheduler.isFree && !scheduling.scheduler.isQueueLong) return true;
+    if (scheduling.scheduler.canRunNow && !scheduling.scheduler.isQueueLong) return true;
     return bytes <= urgentBytesMax && !scheduling.scheduler.isFlooding(flowOf(scheduling, peer));
   }
 

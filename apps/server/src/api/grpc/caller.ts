@@ -1,7 +1,7 @@
 import type { PeerInfo } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
 import { encodeConnection } from "../../core/contract/client-connection.js";
-import { clientText } from "../../core/contract/client-text.js";
+import { encodeClientLabel } from "../../core/contract/client-text.js";
 import type { Caller } from "../../core/contract/core-link.js";
 import type { Front } from "./front.js";
 
@@ -13,10 +13,10 @@ export function callerOf(front: Front, call: CallInfo): Caller {
   const { metadata, peer } = call;
   const { connection, anonymous } = describe(call);
   const token = metadata.get("token") ?? metadata.get("authorization");
-  if (token !== undefined) return { token: withoutScheme(token), certifiedName: undefined, connection };
+  if (token !== undefined) return { token: withoutScheme(token), certificateName: undefined, connection };
   // An external gRPC gateway presents its own certificate, which does not identify the original caller.
   const isNamed = front.takesCertificateNames && metadata.get("grpcgateway-accept") === undefined;
-  return isNamed ? { token: undefined, certifiedName: peer.commonName, connection } : anonymous;
+  return isNamed ? { token: undefined, certificateName: peer.commonName, connection } : anonymous;
 }
 
 /**
@@ -52,8 +52,8 @@ function describe({ metadata, peer }: CallInfo): Description {
   if (description === undefined) {
     const program = metadata.get("grpcgateway-user-agent") ?? metadata.get("user-agent") ?? "";
     const connection = encodePeer(peer, program);
-    const anonymous = { token: undefined, certifiedName: undefined, connection };
-    description = { client: clientText(peer.remoteAddress, program), connection, anonymous };
+    const anonymous = { token: undefined, certificateName: undefined, connection };
+    description = { client: encodeClientLabel(peer.remoteAddress, program), connection, anonymous };
     descriptions.set(peer, description);
   }
   return description;

@@ -6,9 +6,9 @@ import { Code, type UnaryCall } from "@quorate/transport";
 import {
   type Caller,
   type CoreLink,
-  type FrontState,
+  type ApiState,
   type FromCore,
-  memberItself,
+  localMemberCaller,
   type ToCore,
 } from "../../core/contract/core-link.js";
 import {
@@ -51,15 +51,15 @@ export interface WatchReader {
 
 /** The read of a health probe: a single key that is unlikely to exist. */
 const probeQuery: RangeQuery = { range: { kind: "key", key: new Uint8Array([0]) }, limit: 1, keysOnly: true };
-const firstState: FrontState = {
+const firstState: ApiState = {
   leader: undefined,
   isLearner: false,
-  needsCallers: false,
+  isAuthEnabled: false,
   databaseBytes: 0,
   quotaBytes: undefined,
   applyBacklog: 0,
-  hasRoom: true,
-  hasPressure: false,
+  hasFreeSpace: true,
+  hasMemoryPressure: false,
   isImpaired: false,
   hasMemory: true,
   service: fullService,
@@ -101,10 +101,10 @@ export class Front {
       auth?: CallerOptions | undefined;
       memory?: ResponseBounds | undefined;
     },
-    ports: { clock: Clock; logger: Logger; tracer?: Tracer | undefined; observe?: Pick<CoreObserver, "refused"> },
+    ports: { clock: Clock; logger: Logger; tracer?: Tracer | undefined; observe?: Pick<CoreObserver, "rejected"> },
   ) {
     this.limits = options.limits;
-    this.takesCertificateNames = options.auth?.takesCertificateNames ?? false;
+    this.takesCertificateNames = options.auth?.authenticatesByCertificate ?? false;
     this.link = parts.link;
     this.ids = parts.ids;
     this.bounds = responseBoundsOf(options);
@@ -120,7 +120,7 @@ export class Front {
   }
 
   /** The state that the core last reported. */
-  get state(): FrontState {
+  get state(): ApiState {
     return this.#state;
   }
 
@@ -197,7 +197,7 @@ export class Front {
       this.link.send({
         kind: "range",
         serial,
-        caller: memberItself,
+        caller: localMemberCaller,
         query: probeQuery,
         serializable: !options.isLinearizable,
         trace: undefined,
@@ -223,7 +223,7 @@ export class Front {
     if (this.#chunkReaders.delete(serial)) this.link.send({ kind: "cancel", serial });
   }
 
-  openWatch(stream: number, client: { caller: Caller; logsInAgain: boolean }, reader: WatchReader): void {
+  openWatch(stream: number, client: { caller: Caller; reauthenticates: boolean }, reader: WatchReader): void {
     this.#watchReaders.set(stream, reader);
     this.link.send({ kind: "watch-open", stream, ...client });
   }
@@ -255,15 +255,15 @@ export class Front {
       case "piece":
         return this.#piece(message);
       case "fail":
-        return this.#fail(message.serial, message.fault);
+        return this.#fail(message.serial, message.errorDetail);
       case "watch":
-        return this.#watchReaders.get(message.stream)?.message(message.parts, message.restBytes);
+        return this.#watchReaders.get(message.stream)?.message(message.parts, message.remainingBytes);
       case "state":
         return this.#setState(message.state);
     }
   }
 
-  #setState(state: FrontState): void {
+  #setState(state: ApiState): void {
     const before = this.#state.service;
     if (this.#state.leader !== undefined && state.leader === undefined) this.failover.streams.leaderLost();
     this.#state = state;
@@ -335,7 +335,7 @@ export class Front {
       else if (this.recorder.isAsked(call)) this.recorder.findTrailers(call, "", (trailers) => call.end(trailers));
       else call.end();
     };
-    notePiece(call, piece.parts, piece.restBytes);
+    notePiece(call, piece.parts, piece.remainingBytes);
     if (call.isOver) ended();
     else this.#largeReplies.take(call, piece, ended);
   }

@@ -147,7 +147,7 @@ export function propose(
   const serial = front.ids.next();
   const entry = encodeEntry(field, body, { proposer: front.ids.proposer, serial }, room);
   // With authentication enabled, its errors take precedence, so the core checks the size after the credentials.
-  if (entry.length > front.limits.requestBytesMax && !front.state.needsCallers)
+  if (entry.length > front.limits.requestBytesMax && !front.state.isAuthEnabled)
     return front.fail(call, { code: "server/request-too-large" } satisfies ErrorDetail);
   front.expectAs(serial, call);
   const trace = call.span?.spanContext();
@@ -166,7 +166,7 @@ function ask(front: Front, call: UnaryCall, question: ToCore): void {
  * request that adds no data always passes.
  */
 export function findQuotaFault(front: Front, cost: number): ServerErrorDetail | undefined {
-  const { databaseBytes, quotaBytes, hasRoom } = front.state;
+  const { databaseBytes, quotaBytes, hasFreeSpace: hasRoom } = front.state;
   if (cost > 0 && !front.state.hasMemory) return { code: "server/too-many-requests" };
   // A full disk affects only this member, so it does not raise the cluster-wide alarm.
   if (cost > 0 && !hasRoom) return { code: "server/no-space" };

@@ -37,10 +37,10 @@ export class LargeReplies {
    */
   take(
     call: PiecewiseCall,
-    piece: Readonly<{ serial: number; parts: readonly Uint8Array[]; restBytes: number }>,
+    piece: Readonly<{ serial: number; parts: readonly Uint8Array[]; remainingBytes: number }>,
     ended: () => void,
   ): void {
-    const { serial, parts, restBytes } = piece;
+    const { serial, parts, remainingBytes: restBytes } = piece;
     const reply = this.#replies.get(serial) ?? this.#begin(call, serial, ended);
     reply.restBytes = restBytes;
     this.#hold(reply, lengthOf(parts));

@@ -37,7 +37,7 @@ class WatchStream {
     this.#reportBytes = watchStreamBytesMin(front.bounds) / 2;
     front.openWatch(
       this.#stream,
-      { caller: callerOf(front, call), logsInAgain: logsInForEachStream(call) },
+      { caller: callerOf(front, call), reauthenticates: logsInForEachStream(call) },
       {
         message: (parts, restBytes) => this.#send(parts, restBytes),
         end: (fault) => {
@@ -51,7 +51,7 @@ class WatchStream {
       streamChunks.fail(call, fault);
     };
     front.failover.streams.join(call, end, () =>
-      front.link.send({ kind: "watch-move", stream: this.#stream, hasAsked: retryHabitOf(call) === "moves" }),
+      front.link.send({ kind: "watch-move", stream: this.#stream, hasOptedIn: retryHabitOf(call) === "moves" }),
     );
     call.onMessage((message) => this.#take(message));
     // Events go on after the client has ended its side: only the end of the call ends the watchers.

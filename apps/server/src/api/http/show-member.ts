@@ -37,10 +37,10 @@ export function viewMember(
     },
     alarms: () => [...new Set(state.alarms.list(AlarmType.NONE).map(({ alarm }) => alarmNames[alarm] ?? "UNKNOWN"))],
     clientUrls: () => state.membership.list().flatMap(({ clientURLs }) => clientURLs),
-    hasLeader: () => core.facts().leader !== undefined,
+    hasLeader: () => core.raftStatus().leader !== undefined,
     isLearner: () => front.state.isLearner,
-    isDiskFull: () => !front.state.hasRoom,
-    needsCallers: () => front.state.needsCallers,
-    raftStatus: () => ({ id: member.id, ...core.facts() }),
+    isDiskFull: () => !front.state.hasFreeSpace,
+    needsCallers: () => front.state.isAuthEnabled,
+    raftStatus: () => ({ id: member.id, ...core.raftStatus() }),
   };
 }

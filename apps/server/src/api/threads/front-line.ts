@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import type { Clock, Timer } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
-import type { FromCore, FrontState } from "../../core/contract/core-link.js";
+import type { FromCore, ApiState } from "../../core/contract/core-link.js";
 import { isSameService } from "../../core/contract/service-level.js";
 import { AnswerPacker } from "./packed-answers.js";
 import type { FromFrontThread, FrontThreadData, ToFrontThread } from "./thread-messages.js";
@@ -27,7 +27,7 @@ export class FrontLine {
   readonly #worker: Worker;
   readonly #clock: Clock;
   readonly #answers = new AnswerPacker();
-  #told: FrontState | undefined;
+  #told: ApiState | undefined;
   #news: Extract<FromCore, { kind: "state" }> | undefined;
   #newsTimer: Timer | undefined;
   #isDue = false;
@@ -39,7 +39,7 @@ export class FrontLine {
     data: FrontThreadData,
     ports: { clock: Clock; receive: (message: FromFrontThread) => void; failed: (error: Error) => void },
   ) {
-    const name = `front ${data.place.front}`;
+    const name = `front ${data.place.threadIndex}`;
     this.#clock = ports.clock;
     const affordable = Math.floor((data.config.memory.limitBytes / 2 ** 20) * youngGeneration.shareOfLimit);
     const maxYoungGenerationSizeMb = Math.min(youngGeneration.mebibytesMax, affordable);
@@ -110,15 +110,15 @@ export class FrontLine {
  * Whether the API thread would wrongly reject or accept requests without this update. Growth of the database or of the
  * apply backlog is not urgent, because it is sent along with the next response.
  */
-function isUrgent(told: FrontState, state: FrontState): boolean {
+function isUrgent(told: ApiState, state: ApiState): boolean {
   return (
     !isSameService(state.service, told.service) ||
     state.leader !== told.leader ||
     state.isLearner !== told.isLearner ||
-    state.needsCallers !== told.needsCallers ||
-    state.hasRoom !== told.hasRoom ||
+    state.isAuthEnabled !== told.isAuthEnabled ||
+    state.hasFreeSpace !== told.hasFreeSpace ||
     state.hasMemory !== told.hasMemory ||
-    state.hasPressure !== told.hasPressure ||
+    state.hasMemoryPressure !== told.hasMemoryPressure ||
     state.isImpaired !== told.isImpaired ||
     state.databaseBytes < told.databaseBytes ||
     state.applyBacklog < told.applyBacklog

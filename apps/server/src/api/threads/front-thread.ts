@@ -73,7 +73,7 @@ class FrontThread {
     const affordable = Math.ceil(config.memory.limitBytes / config.frontThreads / waitingCalls.limitBytesEach);
     const queuedMax = Math.min(waitingCalls.max, affordable);
     const scheduling = { ...schedulingOf({}), queuedMax };
-    this.#scheduler = new Scheduler(scheduling, { clock: this.#clock, turn: realTurn, waited: () => {} });
+    this.#scheduler = new Scheduler(scheduling, { clock: this.#clock, turn: realTurn, recordWait: () => {} });
     this.#scheduler.writes = this.#pending;
     const outputs: LogOutput = {
       write: (line, facts) => this.#post({ kind: "line", line, facts }),
@@ -110,7 +110,7 @@ class FrontThread {
         this.#pending.answered(answer);
         if (this.#reads?.receive(answer) !== true) this.#front?.receive(answer);
       });
-      this.#scheduler.writesLeft();
+      this.#scheduler.writesDequeued();
       this.#clients?.flush();
       return;
     }
@@ -168,10 +168,10 @@ class FrontThread {
         ask: (message) => this.#addQuestion(message),
         wake: () => this.#askSoon(),
         answer: (message) => front.receive(message),
-        isOpenToAll: () => !front.state.needsCallers,
+        isOpenToAll: () => !front.state.isAuthEnabled,
         isTraced: (serial) => front.isTraced(serial),
         hasMemory: () => (this.#clients?.unsentBytes() ?? 0) < unsentBytesMax,
-        ranged: observe.ranged,
+        ranged: observe.rangeServed,
         served: new ThreadLoad(this.#clock, (period) => this.#post({ kind: "load", period })).served,
       },
       config.memory.replicaCacheBytes,
@@ -190,7 +190,7 @@ class FrontThread {
   #addQuestion(message: ToCore): void {
     this.#askSoon();
     this.#pending.asked(message);
-    if (message.kind === "cancel") this.#scheduler.writesLeft();
+    if (message.kind === "cancel") this.#scheduler.writesDequeued();
     this.#questions.add(message);
   }
 

@@ -168,7 +168,7 @@ export class FrontThreads {
   }
 
   #start(front: number, plans: readonly ListenerPlan[]): Promise<StartFailure | undefined> {
-    const place = { front, fronts: 1 + this.#config.frontThreads };
+    const place = { threadIndex: front, threadCount: 1 + this.#config.frontThreads };
     return new Promise((resolve, reject) => {
       const thread: Thread = {
         front,

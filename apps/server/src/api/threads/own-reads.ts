@@ -160,7 +160,7 @@ export class OwnReads {
     const serial = ids.next();
     line.asked = { serial, ranges: line.coming };
     line.coming = new Map();
-    ask({ kind: "store-news", serial, serializable: line.isSerializable, seen });
+    ask({ kind: "store-news", serial, serializable: line.isSerializable, replicaState: seen });
   }
 
   #remove(serial: number): Range | undefined {

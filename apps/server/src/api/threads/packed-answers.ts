@@ -1,6 +1,6 @@
 import { deserialize, serialize } from "node:v8";
 import type { MemberId } from "@quorate/common";
-import type { FromCore, FrontState } from "../../core/contract/core-link.js";
+import type { FromCore, ApiState } from "../../core/contract/core-link.js";
 import { type ServiceCause, serviceCauses, type ServiceLevel } from "../../core/contract/service-level.js";
 import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 
@@ -44,12 +44,12 @@ export class AnswerPacker {
       case "piece":
         packer.byte(Kind.piece);
         packer.number(message.serial);
-        packer.number(message.restBytes);
+        packer.number(message.remainingBytes);
         return packer.joined(message.parts);
       case "watch":
-        packer.byte(message.restBytes === undefined ? Kind.watch : Kind.watchPiece);
+        packer.byte(message.remainingBytes === undefined ? Kind.watch : Kind.watchPiece);
         packer.number(message.stream);
-        if (message.restBytes !== undefined) packer.number(message.restBytes);
+        if (message.remainingBytes !== undefined) packer.number(message.remainingBytes);
         return packer.joined(message.parts);
       case "state":
         return this.#addState(message.state);
@@ -59,17 +59,17 @@ export class AnswerPacker {
     }
   }
 
-  #addState({ leader, quotaBytes, ...state }: FrontState): void {
+  #addState({ leader, quotaBytes, ...state }: ApiState): void {
     const packer = this.#packer;
     packer.byte(Kind.state);
     packer.byte(
       (leader === undefined ? 0 : State.leader) |
         (state.isLearner ? State.learner : 0) |
-        (state.needsCallers ? State.needsCallers : 0) |
+        (state.isAuthEnabled ? State.needsCallers : 0) |
         (quotaBytes === undefined ? 0 : State.quota) |
-        (state.hasRoom ? State.room : 0) |
+        (state.hasFreeSpace ? State.room : 0) |
         (state.hasMemory ? State.memory : 0) |
-        (state.hasPressure ? State.pressure : 0) |
+        (state.hasMemoryPressure ? State.pressure : 0) |
         (state.isImpaired ? State.impaired : 0),
     );
     if (leader !== undefined) packer.identity(leader);
@@ -99,9 +99,9 @@ function nextAnswer(unpacker: ByteUnpacker): FromCore {
     case Kind.watch:
       return { kind: "watch", stream: unpacker.number(), parts: [unpacker.bytes()] };
     case Kind.piece:
-      return { kind: "piece", serial: unpacker.number(), restBytes: unpacker.number(), parts: [unpacker.bytes()] };
+      return { kind: "piece", serial: unpacker.number(), remainingBytes: unpacker.number(), parts: [unpacker.bytes()] };
     case Kind.watchPiece:
-      return { kind: "watch", stream: unpacker.number(), restBytes: unpacker.number(), parts: [unpacker.bytes()] };
+      return { kind: "watch", stream: unpacker.number(), remainingBytes: unpacker.number(), parts: [unpacker.bytes()] };
     case Kind.state:
       return { kind: "state", state: readState(unpacker) };
     default:
@@ -109,7 +109,7 @@ function nextAnswer(unpacker: ByteUnpacker): FromCore {
   }
 }
 
-function readState(unpacker: ByteUnpacker): FrontState {
+function readState(unpacker: ByteUnpacker): ApiState {
   const says = unpacker.byte();
   return {
     leader: says & State.leader ? (unpacker.identity() as MemberId) : undefined,
@@ -122,10 +122,10 @@ function readState(unpacker: ByteUnpacker): FrontState {
       endsLeaderStreams: unpacker.byte() === 1,
     },
     isLearner: (says & State.learner) !== 0,
-    needsCallers: (says & State.needsCallers) !== 0,
+    isAuthEnabled: (says & State.needsCallers) !== 0,
     hasMemory: (says & State.memory) !== 0,
-    hasRoom: (says & State.room) !== 0,
-    hasPressure: (says & State.pressure) !== 0,
+    hasFreeSpace: (says & State.room) !== 0,
+    hasMemoryPressure: (says & State.pressure) !== 0,
     isImpaired: (says & State.impaired) !== 0,
   };
 }

@@ -5,7 +5,7 @@ import { createTraceState } from "@opentelemetry/api";
 import type { LeaseId, Revision, SpanContext } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
 import type { RangeQuery } from "@quorate/mvcc";
-import { anybody, type Caller, type ToCore } from "../../core/contract/core-link.js";
+import { anonymousCaller, type Caller, type ToCore } from "../../core/contract/core-link.js";
 import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 import { NumberedTexts, TextNumbers } from "./repeated-texts.js";
 
@@ -70,9 +70,9 @@ export class QuestionPacker {
         packer.byte(Kind.storeNews);
         packer.number(message.serial);
         packer.byte(message.serializable ? 1 : 0);
-        packer.number(message.seen.file);
-        packer.number(message.seen.flushedRowId);
-        return packer.number(message.seen.lastRowId);
+        packer.number(message.replicaState.file);
+        packer.number(message.replicaState.flushedRowId);
+        return packer.number(message.replicaState.lastRowId);
       default:
         return this.#addOther(message);
     }
@@ -106,9 +106,9 @@ export class QuestionPacker {
     this.#packer.bytes(serialize(trace === undefined ? message : { ...message, trace: undefined }));
   }
 
-  #begin(kind: number, { caller = anybody, trace, client, coversRange }: Asked): void {
+  #begin(kind: number, { caller = anonymousCaller, trace, client, coversRange }: Asked): void {
     const packer = this.#packer;
-    const { token, certifiedName, connection } = caller;
+    const { token, certificateName: certifiedName, connection } = caller;
     const traceState = trace?.traceState?.serialize();
     packer.byte(kind);
     packer.byte(
@@ -153,7 +153,9 @@ export class QuestionUnpacker {
     if (kind === Kind.storeNews) return readStoreNews(unpacker);
     const has = unpacker.byte();
     const caller =
-      has & (Has.token | Has.certifiedName | Has.connection) ? readCaller(unpacker, has, this.#clients) : anybody;
+      has & (Has.token | Has.certifiedName | Has.connection)
+        ? readCaller(unpacker, has, this.#clients)
+        : anonymousCaller;
     const trace = has & Has.trace ? readTrace(unpacker, has) : undefined;
     const client = has & Has.client ? this.#clients.unpack(unpacker) : undefined;
     switch (kind) {
@@ -200,7 +202,7 @@ function readStoreNews(unpacker: ByteUnpacker): ToCore {
   const serial = unpacker.number();
   const serializable = unpacker.byte() === 1;
   const seen = { file: unpacker.number(), flushedRowId: unpacker.number(), lastRowId: unpacker.number() };
-  return { kind: "store-news", serial, serializable, seen };
+  return { kind: "store-news", serial, serializable, replicaState: seen };
 }
 
 /** The fields that the short form of a range carries. */
@@ -238,7 +240,11 @@ function readRange(unpacker: ByteUnpacker, caller: Caller, trace: SpanContext | 
 function readCaller(unpacker: ByteUnpacker, has: number, texts: NumberedTexts): Caller {
   const token = has & Has.token ? unpacker.text() : undefined;
   const certifiedName = has & Has.certifiedName ? unpacker.text() : undefined;
-  return { token, certifiedName, connection: has & Has.connection ? texts.unpack(unpacker) : undefined };
+  return {
+    token,
+    certificateName: certifiedName,
+    connection: has & Has.connection ? texts.unpack(unpacker) : undefined,
+  };
 }
 
 function readTrace(unpacker: ByteUnpacker, has: number): SpanContext {

@@ -7,7 +7,7 @@ import type { HttpInfo } from "@quorate/transport/internal";
 import type { ClientSighting } from "../../certificates/recent-clients.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
 import type { EndedCall, RequestStages } from "../grpc/call-recorder.js";
-import type { FrontPlace } from "../../core/wire/request-ids.js";
+import type { ApiThreadSlot } from "../../core/wire/request-ids.js";
 import type { StartFailure } from "../../failure/start-failure.js";
 import type { Period } from "../../features/usage/load-period.js";
 import type { Readiness } from "../grpc/health-service.js";
@@ -20,7 +20,7 @@ export type FrontThreadData = Readonly<{
   plans: readonly ListenerPlan[];
   /** The limit on client connections, which all threads share. */
   room: RoomSize;
-  place: FrontPlace;
+  place: ApiThreadSlot;
   /** The origin of the main thread's monotonic clock. */
   clockOriginMs: number;
 }>;

@@ -16,15 +16,15 @@ import {
   addIdentity,
   viewEntry,
 } from "@quorate/state-machine";
-import type { Caller, ClientQuestion, ToCore } from "../contract/core-link.js";
+import type { Caller, ClientRequest, ToCore } from "../contract/core-link.js";
 import type { Permission } from "../contract/rpc.js";
 import { ifSampled } from "../tracing/sampled.js";
 
 /** The caller's identity, which is undefined without credentials, or the error of an invalid token. */
-export type Identified = { readonly identity: Identity | undefined } | { readonly fault: ErrorDetail };
+export type IdentifyResult = { readonly identity: Identity | undefined } | { readonly errorDetail: ErrorDetail };
 
-const invalidToken: Identified = { fault: { code: "auth/invalid-token" } };
-const anonymous: Identified = { identity: undefined };
+const invalidToken: IdentifyResult = { errorDetail: { code: "auth/invalid-token" } };
+const anonymous: IdentifyResult = { identity: undefined };
 
 /**
  * The one place that decides whether a client may make a request, whichever API it used. Permissions may change before
@@ -54,14 +54,14 @@ export class Access {
   }
 
   /** A token takes precedence, even if it is invalid. Without one, the name in the client's certificate is used. */
-  identify(caller: Caller, trace?: SpanContext): Identified {
+  identify(caller: Caller, trace?: SpanContext): IdentifyResult {
     const { auth } = this.#state;
     if (caller.token !== undefined) {
       const identity = trace === undefined ? auth.identify(caller.token) : this.#identifyTraced(caller.token, trace);
       return identity === undefined ? invalidToken : { identity };
     }
-    if (caller.certifiedName === undefined) return anonymous;
-    return { identity: { user: caller.certifiedName, revision: auth.revision } };
+    if (caller.certificateName === undefined) return anonymous;
+    return { identity: { user: caller.certificateName, revision: auth.revision } };
   }
 
   /**
@@ -71,29 +71,29 @@ export class Access {
   entryToAwait(caller: Caller, applied: LogIndex): LogIndex | undefined {
     const { auth, compatibility } = this.#state;
     if (caller.token === undefined || auth.identify(caller.token) !== undefined) return undefined;
-    const named = auth.logIndexOfToken(caller.token);
-    const index = named === undefined ? undefined : ((named + compatibility.tokenIndexOffset) as LogIndex);
+    const tokenIndex = auth.logIndexOfToken(caller.token);
+    const index = tokenIndex === undefined ? undefined : ((tokenIndex + compatibility.tokenIndexOffset) as LogIndex);
     return index !== undefined && index > applied ? index : undefined;
   }
 
   /** Returns the error for a request that is not permitted. Call it only while `isEnabled`. */
-  findRefusal(question: ClientQuestion): ErrorDetail | undefined {
-    const { caller } = question;
+  findRejection(request: ClientRequest): ErrorDetail | undefined {
+    const { caller } = request;
     if (caller.isMember) return undefined;
-    const trace = ifSampled(question.trace);
+    const trace = ifSampled(request.trace);
     const identified = this.identify(caller, trace);
-    if ("fault" in identified) return identified.fault;
-    if (trace !== undefined) return this.#findRefusalTraced(identified.identity, question, trace);
-    return this.#findRefusalOf(identified.identity, question);
+    if ("errorDetail" in identified) return identified.errorDetail;
+    if (trace !== undefined) return this.#findRejectionTraced(identified.identity, request, trace);
+    return this.#findRejectionOf(identified.identity, request);
   }
 
   /** Checks a write, and adds the caller's identity to its entry. Call it only while `isEnabled`. */
-  sign(entry: Uint8Array, caller: Caller, trace?: SpanContext): { entry: Uint8Array } | { fault: ErrorDetail } {
+  sign(entry: Uint8Array, caller: Caller, trace?: SpanContext): { entry: Uint8Array } | { errorDetail: ErrorDetail } {
     const identified = this.identify(caller, ifSampled(trace));
-    if ("fault" in identified) return identified;
+    if ("errorDetail" in identified) return identified;
     const { identity } = identified;
-    const fault = this.#findEntryRefusal(identity, entry, ifSampled(trace));
-    if (fault !== undefined) return { fault };
+    const errorDetail = this.#findEntryRejection(identity, entry, ifSampled(trace));
+    if (errorDetail !== undefined) return { errorDetail };
     return { entry: identity === undefined ? entry : addIdentity(entry, identity) };
   }
 
@@ -101,34 +101,34 @@ export class Access {
    * Returns a function that repeats the check of a request, if users, roles or permissions have changed since now.
    * @returns undefined if apply checks all that the request needs.
    */
-  laterCheck(
-    request: ClientQuestion | Extract<ToCore, { kind: "propose" }>,
+  createRecheck(
+    request: ClientRequest | Extract<ToCore, { kind: "propose" }>,
   ): (() => ErrorDetail | undefined) | undefined {
-    if (request.kind === "propose" && neededFor(request.entry) === undefined) return undefined;
-    return this.#afterChange(request);
+    if (request.kind === "propose" && requiredRoleOf(request.entry) === undefined) return undefined;
+    return this.#recheckAfterChange(request);
   }
 
-  #afterChange(request: ClientQuestion | Extract<ToCore, { kind: "propose" }>): () => ErrorDetail | undefined {
-    const admittedAt = this.isEnabled ? this.revision : undefined;
+  #recheckAfterChange(request: ClientRequest | Extract<ToCore, { kind: "propose" }>): () => ErrorDetail | undefined {
+    const admittedAtRevision = this.isEnabled ? this.revision : undefined;
     return () => {
-      if (!this.isEnabled || this.revision === admittedAt) return undefined;
-      if (request.kind !== "propose") return this.findRefusal(request);
+      if (!this.isEnabled || this.revision === admittedAtRevision) return undefined;
+      if (request.kind !== "propose") return this.findRejection(request);
       const identified = this.identify(request.caller);
-      return "fault" in identified
-        ? identified.fault
-        : this.#findEntryRefusal(identified.identity, request.entry, undefined);
+      return "errorDetail" in identified
+        ? identified.errorDetail
+        : this.#findEntryRejection(identified.identity, request.entry, undefined);
     };
   }
 
   /** Checks that the caller may read these keys, in a response that another member has built. */
-  findKeysRefusal(caller: Caller, keys: Iterable<Uint8Array>): Steps<ErrorDetail | undefined> {
+  findKeysRejection(caller: Caller, keys: Iterable<Uint8Array>): Steps<ErrorDetail | undefined> {
     return this.#checkEach(caller, keys, 2048, (identity, key) =>
       checkKeysPermission(this.#state.auth, identity, "read", [key]),
     );
   }
 
   /** May this caller read all keys of these leases? */
-  findLeasesRefusal(caller: Caller, leases: Iterable<LeaseId>): Steps<ErrorDetail | undefined> {
+  findLeasesRejection(caller: Caller, leases: Iterable<LeaseId>): Steps<ErrorDetail | undefined> {
     return this.#checkEach(caller, leases, 32, (identity, lease) =>
       checkLeaseKeysPermission(this.#state, identity, "read", lease),
     );
@@ -143,12 +143,12 @@ export class Access {
   ): Steps<ErrorDetail | undefined> {
     if (!this.isEnabled) return undefined;
     const identified = this.identify(caller);
-    if ("fault" in identified) return identified.fault;
+    if ("errorDetail" in identified) return identified.errorDetail;
     if (this.#state.auth.authorizeAdmin(identified.identity).kind === "allowed") return undefined;
     let count = 0;
     for (const item of items) {
-      const fault = check(identified.identity, item);
-      if (fault !== undefined) return fault;
+      const errorDetail = check(identified.identity, item);
+      if (errorDetail !== undefined) return errorDetail;
       if (++count % stepItems === 0) yield;
     }
     return undefined;
@@ -159,41 +159,41 @@ export class Access {
     return authSpans === undefined ? auth.identify(token) : authSpans.identify(trace, () => auth.identify(token));
   }
 
-  #findRefusalTraced(
+  #findRejectionTraced(
     identity: Identity | undefined,
-    question: ClientQuestion,
+    request: ClientRequest,
     trace: SpanContext,
   ): ErrorDetail | undefined {
-    return checkPermission(this.#state, { identity, trace }, () => this.#findRefusalOf(identity, question), question);
+    return checkPermission(this.#state, { identity, trace }, () => this.#findRejectionOf(identity, request), request);
   }
 
-  #findRefusalOf(identity: Identity | undefined, question: ClientQuestion): ErrorDetail | undefined {
+  #findRejectionOf(identity: Identity | undefined, request: ClientRequest): ErrorDetail | undefined {
     const { auth } = this.#state;
-    switch (question.kind) {
+    switch (request.kind) {
       case "range":
       case "range-stream":
-        return rejectionOf(auth.authorize(identity, "read", question.query.range));
+        return rejectionOf(auth.authorize(identity, "read", request.query.range));
       case "read-txn":
         // As in etcd, an outdated token is rejected even if the transaction names no key.
         if (identity !== undefined && identity.revision < auth.revision) return { code: "auth/old-revision" };
-        return checkTxnPermission(this.#state, identity, TxnRequest.decode(question.request));
+        return checkTxnPermission(this.#state, identity, TxnRequest.decode(request.request));
       case "lease-renew":
         return (
-          rejectionOf(auth.authorizeAnyUser(identity)) ?? checkLeasePermission(this.#state, identity, question.lease)
+          rejectionOf(auth.authorizeAnyUser(identity)) ?? checkLeasePermission(this.#state, identity, request.lease)
         );
       case "lease-list": // each lease is checked as it is listed
       case "lease-time-to-live": // its keys are looked at in the answer, which may come from another member
       case "member-list":
         return rejectionOf(auth.authorizeAnyUser(identity));
       case "rpc":
-        return findRoleRefusal(this.#state, identity, this.#permissionOf(question.path));
+        return findRoleRejection(this.#state, identity, this.#permissionOf(request.path));
       case "downgrade":
       case "move-leader":
       case "member-change":
       case "set-password":
         return rejectionOf(auth.authorizeAdmin(identity));
       default:
-        return assertNever(question, "question of a client");
+        return assertNever(request, "question of a client");
     }
   }
 
@@ -201,25 +201,25 @@ export class Access {
    * Checks the role that a write needs before it is proposed. Permissions on keys, users and roles are checked at
    * apply.
    */
-  #findEntryRefusal(
+  #findEntryRejection(
     identity: Identity | undefined,
     entry: Uint8Array,
     trace: SpanContext | undefined,
   ): ErrorDetail | undefined {
-    const needed = neededFor(entry);
-    return needed && checkPermission(this.#state, { identity, trace }, findRoleRefusal, needed);
+    const requiredRole = requiredRoleOf(entry);
+    return requiredRole && checkPermission(this.#state, { identity, trace }, findRoleRejection, requiredRole);
   }
 }
 
-function findRoleRefusal(
+function findRoleRejection(
   { auth }: Pick<MemberState, "auth">,
   identity: Identity | undefined,
-  needed: "admin" | "user",
+  requiredRole: "admin" | "user",
 ) {
-  return rejectionOf(needed === "admin" ? auth.authorizeAdmin(identity) : auth.authorizeAnyUser(identity));
+  return rejectionOf(requiredRole === "admin" ? auth.authorizeAdmin(identity) : auth.authorizeAnyUser(identity));
 }
 
-function neededFor(entry: Uint8Array): "admin" | "user" | undefined {
+function requiredRoleOf(entry: Uint8Array): "admin" | "user" | undefined {
   switch (fieldOf(entry)) {
     case EntryField.compaction:
       return "admin";

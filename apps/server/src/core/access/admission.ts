@@ -2,18 +2,18 @@ import type { LogIndex } from "@quorate/common";
 import type { Caller, ToCore, CoreLink } from "../contract/core-link.js";
 import { type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { FeatureSet } from "../contract/feature-set.js";
-import type { Progress } from "../contract/progress.js";
-import type { Requests } from "../contract/requests.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
+import type { PendingRequests } from "../contract/pending-requests.js";
 import type { Access } from "./access.js";
 
 type WatchMessage = Extract<ToCore, { kind: `watch-${string}` }>;
 
-type AdmissionParts = Readonly<{
+type AdmissionDependencies = Readonly<{
   access: Access;
   features: Pick<FeatureSet, "routeOf">;
-  progress: Progress;
-  gate: Readonly<{ hasCaughtUp: boolean; caughtUp(timeoutMs: number): Promise<boolean> }>;
-  requests: Requests;
+  progress: ApplyProgress;
+  readIndexQueue: Readonly<{ hasCaughtUp: boolean; caughtUp(timeoutMs: number): Promise<boolean> }>;
+  requests: PendingRequests;
   /** Receives a message again after its wait, as if it had just arrived. */
   core: CoreLink;
 }>;
@@ -21,7 +21,7 @@ type AdmissionParts = Readonly<{
 /** The most messages that may wait for the entry that issued their token. Beyond this, an unknown token is invalid. */
 const waitingMax = 20_000;
 /** A watch stream that has sent more than this does not wait for its token beyond the usual time. */
-const patientStream = { messagesMax: 64, bytesMax: 4096 };
+const extendedWaitLimits = { messagesMax: 64, bytesMax: 4096 };
 
 /**
  * Checks each message from the API layer before the core processes it. It rejects requests while the member is halted
@@ -29,15 +29,15 @@ const patientStream = { messagesMax: 64, bytesMax: 4096 };
  * permissions of a read are checked later, when it is served.
  */
 export class Admission {
-  readonly #parts: AdmissionParts;
+  readonly #dependencies: AdmissionDependencies;
   readonly #requestBytesMax: number;
   readonly #waitMs: number;
   #waiting = 0;
   /** Watch streams that wait for their token, with the messages that have arrived on them since. */
-  readonly #held = new Map<number, WatchMessage[]>();
+  readonly #heldWatchMessages = new Map<number, WatchMessage[]>();
 
-  constructor(parts: AdmissionParts, options: { raft: RaftOptions; limits: Limits }) {
-    this.#parts = parts;
+  constructor(dependencies: AdmissionDependencies, options: { raft: RaftOptions; limits: Limits }) {
+    this.#dependencies = dependencies;
     this.#requestBytesMax = options.limits.requestBytesMax;
     this.#waitMs = electionTimeoutMs(options.raft);
   }
@@ -47,9 +47,10 @@ export class Admission {
    * wait.
    */
   admit(message: ToCore): ToCore | undefined {
-    if (this.#parts.progress.halt !== undefined && this.#refusesWhileHalted(message)) return undefined;
-    if (!this.#parts.gate.hasCaughtUp && this.#refusesUntilCaughtUp(message)) return undefined;
-    const admitted = !this.#parts.access.isEnabled && this.#held.size === 0 ? message : this.#check(message);
+    if (this.#dependencies.progress.halt !== undefined && this.#rejectsWhileHalted(message)) return undefined;
+    if (!this.#dependencies.readIndexQueue.hasCaughtUp && this.#rejectsUntilCaughtUp(message)) return undefined;
+    const admitted =
+      !this.#dependencies.access.isEnabled && this.#heldWatchMessages.size === 0 ? message : this.#check(message);
     switch (admitted?.kind) {
       case "propose":
       case "member-change":
@@ -57,8 +58,8 @@ export class Admission {
       case "rpc":
       case "lease-renew":
       case "lease-time-to-live": {
-        const check = this.#parts.access.laterCheck(admitted);
-        if (check !== undefined) this.#parts.requests.keepPermissionCheck(admitted.serial, check);
+        const check = this.#dependencies.access.createRecheck(admitted);
+        if (check !== undefined) this.#dependencies.requests.keepPermissionCheck(admitted.serial, check);
       }
     }
     return admitted;
@@ -84,24 +85,24 @@ export class Admission {
       case "range":
       case "range-stream":
       case "read-txn":
-        return message.serializable && this.#mustWait(message, message.caller) ? undefined : message;
+        return message.serializable && this.#deferForToken(message, message.caller) ? undefined : message;
       case "member-list":
-        return !message.linearizable && this.#mustWait(message, message.caller) ? undefined : message;
+        return !message.linearizable && this.#deferForToken(message, message.caller) ? undefined : message;
       case "propose":
-        return this.#mustWait(message, message.caller) ? undefined : this.#sign(message);
+        return this.#deferForToken(message, message.caller) ? undefined : this.#sign(message);
       default: {
-        if (this.#mustWait(message, message.caller)) return undefined;
-        const fault = this.#parts.access.findRefusal(message);
-        if (fault === undefined) return message;
-        this.#parts.requests.fail(message.serial, fault);
+        if (this.#deferForToken(message, message.caller)) return undefined;
+        const errorDetail = this.#dependencies.access.findRejection(message);
+        if (errorDetail === undefined) return message;
+        this.#dependencies.requests.fail(message.serial, errorDetail);
         return undefined;
       }
     }
   }
 
   /** A halted member applies nothing, so it could not respond to a write. Diagnosis and repair requests still work. */
-  #refusesWhileHalted(message: ToCore): boolean {
-    const { progress, requests } = this.#parts;
+  #rejectsWhileHalted(message: ToCore): boolean {
+    const { progress, requests } = this.#dependencies;
     if (progress.halt === undefined) return false;
     switch (message.kind) {
       case "range":
@@ -110,14 +111,14 @@ export class Admission {
       case "store-news":
       case "lease-time-to-live":
       case "lease-list":
-        if (!progress.halt.refusesReads) return false;
+        if (!progress.halt.rejectsReads) return false;
         break;
       case "propose":
         break;
       default:
         return false;
     }
-    requests.fail(message.serial, progress.halt.fault);
+    requests.fail(message.serial, progress.halt.errorDetail);
     return true;
   }
 
@@ -125,7 +126,7 @@ export class Admission {
    * Authentication may have been enabled, or a permission revoked, while this member was down. So it reveals no data
    * before it has caught up. Writes and linearizable reads just wait, because they are checked again after that.
    */
-  #refusesUntilCaughtUp(message: ToCore): boolean {
+  #rejectsUntilCaughtUp(message: ToCore): boolean {
     switch (message.kind) {
       case "range":
       case "range-stream":
@@ -136,7 +137,7 @@ export class Admission {
         if (!message.serializable) return false;
         break;
       case "rpc":
-        if (this.#parts.features.routeOf(message.path).revealsData !== true) return false;
+        if (this.#dependencies.features.routeOf(message.path).revealsData !== true) return false;
         break;
       case "lease-list":
       case "watch-open":
@@ -145,27 +146,30 @@ export class Admission {
         return false;
     }
     const serial = message.kind === "watch-open" ? message.stream : message.serial;
-    this.#parts.requests.fail(serial, { code: "server/not-caught-up" });
+    this.#dependencies.requests.fail(serial, { code: "server/not-caught-up" });
     return true;
   }
 
   #sign(message: Extract<ToCore, { kind: "propose" }>): ToCore | undefined {
-    const signed = this.#parts.access.sign(message.entry, message.caller, message.trace);
+    const signed = this.#dependencies.access.sign(message.entry, message.caller, message.trace);
     const isTooLarge = "entry" in signed && signed.entry.length > this.#requestBytesMax;
     if ("entry" in signed && !isTooLarge) {
       const { kind, serial, caller, trace, client } = message;
       return { kind, serial, caller, entry: signed.entry, trace, client };
     }
-    this.#parts.requests.fail(message.serial, "fault" in signed ? signed.fault : { code: "server/request-too-large" });
+    this.#dependencies.requests.fail(
+      message.serial,
+      "errorDetail" in signed ? signed.errorDetail : { code: "server/request-too-large" },
+    );
     return undefined;
   }
 
   /** While a stream waits for its token, its later messages queue behind it, so that they keep their order. */
   #admitWatch(message: WatchMessage): ToCore | undefined {
-    const held = this.#held.get(message.stream);
+    const held = this.#heldWatchMessages.get(message.stream);
     if (held !== undefined) held.push(message);
-    else if (message.kind !== "watch-open" || !this.#mustWait(message, message.caller)) return message;
-    else this.#held.set(message.stream, []);
+    else if (message.kind !== "watch-open" || !this.#deferForToken(message, message.caller)) return message;
+    else this.#heldWatchMessages.set(message.stream, []);
     return undefined;
   }
 
@@ -173,23 +177,23 @@ export class Admission {
    * Defers a message whose token another member may have issued in an entry that is not applied here yet. The wait ends
    * after an election timeout, because this member may be partitioned or the token forged.
    */
-  #mustWait(message: ToCore, caller: Caller): boolean {
-    const { access, progress, core } = this.#parts;
+  #deferForToken(message: ToCore, caller: Caller): boolean {
+    const { access, progress, core } = this.#dependencies;
     const index = access.entryToAwait(caller, progress.applied.index);
     if (index === undefined || this.#waiting >= waitingMax) return false;
     this.#waiting++;
-    const run = (): void => {
+    const resume = (): void => {
       this.#waiting--;
       // If the token is still unknown, the message resumes with an empty token, which is invalid and causes no second
       // wait.
       const isKnown = access.entryToAwait(caller, progress.applied.index) === undefined;
-      const held = message.kind === "watch-open" ? (this.#held.get(message.stream) ?? []) : [];
-      if (message.kind === "watch-open") this.#held.delete(message.stream);
+      const held = message.kind === "watch-open" ? (this.#heldWatchMessages.get(message.stream) ?? []) : [];
+      if (message.kind === "watch-open") this.#heldWatchMessages.delete(message.stream);
       core.send(isKnown ? message : ({ ...message, caller: { ...caller, token: "" } } as ToCore));
       for (const later of held) core.send(later);
     };
-    if (message.kind === "watch-open") this.#awaitWatchToken(message.stream, index, run);
-    else progress.whenApplied(index, this.#waitMs, run);
+    if (message.kind === "watch-open") this.#awaitWatchToken(message.stream, index, resume);
+    else progress.whenApplied(index, this.#waitMs, resume);
     return true;
   }
 
@@ -197,20 +201,20 @@ export class Admission {
    * The Go client closes all watches of a stream whose token is rejected. So a stream waits, as on etcd, until this
    * member has caught up and knows whether the token is forged.
    */
-  #awaitWatchToken(stream: number, index: LogIndex, run: () => void): void {
-    const { progress, gate } = this.#parts;
+  #awaitWatchToken(stream: number, index: LogIndex, resume: () => void): void {
+    const { progress, readIndexQueue } = this.#dependencies;
     progress.whenApplied(index, this.#waitMs, (isApplied) => {
-      if (isApplied || !mayKeepWaiting(this.#held.get(stream) ?? [])) return run();
-      void gate.caughtUp(this.#waitMs).then((isCurrent) => {
-        if (isCurrent) run();
-        else this.#awaitWatchToken(stream, index, run);
+      if (isApplied || !mayKeepWaiting(this.#heldWatchMessages.get(stream) ?? [])) return resume();
+      void readIndexQueue.caughtUp(this.#waitMs).then((isCurrent) => {
+        if (isCurrent) resume();
+        else this.#awaitWatchToken(stream, index, resume);
       });
     });
   }
 }
 
 function mayKeepWaiting(held: readonly WatchMessage[]): boolean {
-  const bytes = held.reduce((sum, one) => sum + (one.kind === "watch-request" ? one.request.length : 0), 0);
+  const bytes = held.reduce((sum, message) => sum + (message.kind === "watch-request" ? message.request.length : 0), 0);
   const isClosed = held.some(({ kind }) => kind === "watch-close");
-  return !isClosed && held.length <= patientStream.messagesMax && bytes <= patientStream.bytesMax;
+  return !isClosed && held.length <= extendedWaitLimits.messagesMax && bytes <= extendedWaitLimits.bytesMax;
 }

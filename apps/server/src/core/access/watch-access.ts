@@ -17,7 +17,7 @@ export class WatchAccess {
   readonly #auth: MemberState["auth"];
   readonly #access: Access;
   /** The auth revision against which the watchers were last checked. */
-  #seenRevision: number;
+  #checkedRevision: number;
   #wasEnabled: boolean;
   /** Tokens that were already outdated when a stream was opened with them. */
   readonly #outdatedTokens = new Set<string | undefined>();
@@ -27,22 +27,27 @@ export class WatchAccess {
     this.#state = state;
     this.#auth = auth;
     this.#access = access;
-    this.#seenRevision = auth.revision;
+    this.#checkedRevision = auth.revision;
     this.#wasEnabled = auth.isEnabled;
   }
 
   /** Checks that the caller may watch a range. @returns the watcher's user, or etcd's message for the rejection. */
-  findWatcher(
+  authorizeWatcher(
     caller: Caller,
     range: KeyRange,
     stream?: SpanContext,
-  ): { user: string | undefined } | { refusal: string } {
+  ): { user: string | undefined } | { rejection: string } {
     if (!this.#auth.isEnabled) return { user: undefined };
     const trace = ifSampled(stream);
     const identified = this.#access.identify(caller, trace);
-    if ("fault" in identified) return { refusal: reasonOf(identified.fault) };
-    const fault = checkPermission(this.#state, { identity: identified.identity, trace }, findReadRefusal, range);
-    return fault === undefined ? { user: identified.identity?.user } : { refusal: reasonOf(fault) };
+    if ("errorDetail" in identified) return { rejection: reasonOf(identified.errorDetail) };
+    const errorDetail = checkPermission(
+      this.#state,
+      { identity: identified.identity, trace },
+      findReadRejection,
+      range,
+    );
+    return errorDetail === undefined ? { user: identified.identity?.user } : { rejection: reasonOf(errorDetail) };
   }
 
   /**
@@ -52,17 +57,17 @@ export class WatchAccess {
   loginCheck(caller: Caller): (() => boolean) | undefined {
     const auth = this.#auth;
     if (!auth.issuesTokens) return undefined;
-    if (!auth.isEnabled) return () => this.isRefused(caller);
+    if (!auth.isEnabled) return () => this.hasInvalidCredentials(caller);
     // A client that connects without valid credentials would reconnect endlessly.
     const identity = this.#identityOf(caller);
-    if (identity === undefined || (this.isRefused(caller) && !this.#takeRetry(caller))) return undefined;
+    if (identity === undefined || (this.hasInvalidCredentials(caller) && !this.#takeRetry(caller))) return undefined;
     const passwordHash = auth.user(identity.user)?.passwordHash;
     if (passwordHash === undefined) return undefined;
-    return () => this.isRefused(caller) && auth.user(identity.user)?.passwordHash === passwordHash;
+    return () => this.hasInvalidCredentials(caller) && auth.user(identity.user)?.passwordHash === passwordHash;
   }
 
   /** Whether a caller's credentials are missing, invalid or outdated, regardless of its permissions. */
-  isRefused(caller: Caller): boolean {
+  hasInvalidCredentials(caller: Caller): boolean {
     if (!this.#auth.isEnabled) return false;
     const identity = this.#identityOf(caller);
     return identity === undefined || identity.revision < this.#auth.revision;
@@ -78,14 +83,14 @@ export class WatchAccess {
 
   #identityOf(caller: Caller): Identity | undefined {
     const identified = this.#access.identify(caller);
-    return "fault" in identified ? undefined : identified.identity;
+    return "errorDetail" in identified ? undefined : identified.identity;
   }
 
   /** Whether permissions may have changed since the last call. */
   hasChanged(): boolean {
     const { revision, isEnabled } = this.#auth;
-    if (revision === this.#seenRevision && isEnabled === this.#wasEnabled) return false;
-    this.#seenRevision = revision;
+    if (revision === this.#checkedRevision && isEnabled === this.#wasEnabled) return false;
+    this.#checkedRevision = revision;
     this.#wasEnabled = isEnabled;
     return true;
   }
@@ -95,24 +100,24 @@ export class WatchAccess {
    * expire while the watcher is open.
    * @param user the user who created it, if authentication was enabled then.
    */
-  findLoss(caller: Caller, user: string | undefined, range: KeyRange): string | undefined {
+  findRevocationReason(caller: Caller, user: string | undefined, range: KeyRange): string | undefined {
     if (!this.#auth.isEnabled) return undefined;
     if (user === undefined) {
-      const watcher = this.findWatcher(caller, range);
-      return "refusal" in watcher ? watcher.refusal : undefined;
+      const watcher = this.authorizeWatcher(caller, range);
+      return "rejection" in watcher ? watcher.rejection : undefined;
     }
-    const fault = rejectionOf(this.#auth.authorize({ user, revision: this.#auth.revision }, "read", range));
-    return fault === undefined ? undefined : reasonOf(fault);
+    const errorDetail = rejectionOf(this.#auth.authorize({ user, revision: this.#auth.revision }, "read", range));
+    return errorDetail === undefined ? undefined : reasonOf(errorDetail);
   }
 }
 
-function findReadRefusal({ auth }: State, identity: Identity | undefined, range: KeyRange): ErrorDetail | undefined {
+function findReadRejection({ auth }: State, identity: Identity | undefined, range: KeyRange): ErrorDetail | undefined {
   return rejectionOf(auth.authorize(identity, "read", range));
 }
 
 /** Formats an error as Go's gRPC library does, because etcd puts that text into `cancel_reason`. */
-function reasonOf(fault: ErrorDetail): string {
-  const { status, message } = publicError(fault);
+function reasonOf(errorDetail: ErrorDetail): string {
+  const { status, message } = publicError(errorDetail);
   const name = Object.entries(Code).find(([, code]) => code === status)?.[0];
   return `rpc error: code = ${name} desc = ${message}`;
 }

@@ -6,7 +6,7 @@ import type { Scheduler } from "../schedule/scheduler.js";
 /** The minimum charge for a step of a large entry, so that the budget also runs out under a simulated clock. */
 const stepMsMin = 1;
 
-type Budget = Pick<Scheduler, "mayApply" | "applied" | "continueApply">;
+type Budget = Pick<Scheduler, "mayApply" | "chargeApply" | "continueApply">;
 
 /** Applies the entries of the queue, one at a time. */
 export interface ApplyTarget {
@@ -15,13 +15,13 @@ export interface ApplyTarget {
   /** An entry has been applied, and its steps took `ms` in total. The queue was last empty `busyMs` ago. */
   finished(ms: number, nowMs: number, busyMs: number): void;
   /** False while the store's write buffer is full, so that apply has to wait for a flush. */
-  hasRoom(): boolean;
+  hasBufferSpace(): boolean;
   /** Calls `run` once the write buffer may have space again. */
-  onRoom(run: () => void): void;
+  onBufferSpace(run: () => void): void;
   /** All entries up to this one have been applied. Called once for each batch of entries. */
   applied(entry: Entry): void;
   /** An entry has read a corrupt record, and may be half applied. No later entry is applied. */
-  damaged(error: Error): void;
+  onCorruption(error: Error): void;
 }
 
 /**
@@ -62,11 +62,11 @@ export class ApplyQueue {
       this.#queue = this.#queue.slice(this.#next).concat(entries);
       this.#next = 0;
     }
-    if (!this.#isWaiting) this.#work();
+    if (!this.#isWaiting) this.#applyGuarded();
   }
 
   /** Discards the entries that are not applied yet. One that is partly applied is rolled back. */
-  drop(): void {
+  discardPending(): void {
     this.#abandon();
     this.#queue = [];
     this.#next = 0;
@@ -87,13 +87,13 @@ export class ApplyQueue {
   }
 
   /** Raft has to keep running after corruption, so that a leader can hand over. */
-  #work(): void {
+  #applyGuarded(): void {
     try {
       this.#applySlice();
     } catch (error) {
       if (!isCorruptionError(error)) throw error;
       this.#isStopped = true;
-      this.#target.damaged(error as Error);
+      this.#target.onCorruption(error as Error);
     }
   }
 
@@ -106,7 +106,7 @@ export class ApplyQueue {
     let last: Entry | undefined;
     // An entry that was waiting may have been committed by the store, and nothing may see that before its last step.
     let mustStep = this.#steps !== undefined;
-    while (this.backlog > 0 && !this.#isWaiting && (mustStep || this.#budget.mayApply) && this.#hasRoom) {
+    while (this.backlog > 0 && !this.#isWaiting && (mustStep || this.#budget.mayApply) && this.#hasBufferSpace) {
       mustStep = false;
       const entry = this.#queue[this.#next] as Entry;
       this.#steps ??= this.#target.apply(entry, nowMs);
@@ -114,7 +114,7 @@ export class ApplyQueue {
       const startMs = nowMs;
       nowMs = this.#clock.monotonicMs();
       this.#entryMs += nowMs - startMs;
-      this.#budget.applied(Math.max(nowMs - startMs, isDone ? 0 : stepMsMin));
+      this.#budget.chargeApply(Math.max(nowMs - startMs, isDone ? 0 : stepMsMin));
       if (!isDone) continue;
       this.#target.finished(this.#entryMs, nowMs, nowMs - busySinceMs);
       this.#entryMs = 0;
@@ -126,14 +126,14 @@ export class ApplyQueue {
       this.#next = 0;
     } else if (!this.#isWaiting) {
       this.#isWaiting = true;
-      if (this.#hasRoom) this.#budget.continueApply(this.#resumption());
-      else this.#target.onRoom(this.#resumption());
+      if (this.#hasBufferSpace) this.#budget.continueApply(this.#resumeCallback());
+      else this.#target.onBufferSpace(this.#resumeCallback());
     }
     if (last !== undefined) this.#target.applied(last);
   }
 
-  get #hasRoom(): boolean {
-    return this.#steps !== undefined || this.#target.hasRoom();
+  get #hasBufferSpace(): boolean {
+    return this.#steps !== undefined || this.#target.hasBufferSpace();
   }
 
   /** Runs one step, and arranges to resume if the next one has to wait. @returns true if the entry is fully applied. */
@@ -142,16 +142,16 @@ export class ApplyQueue {
     if (step.done === true) this.#steps = undefined;
     else if (step.value !== undefined) {
       this.#isWaiting = true;
-      step.value(this.#resumption());
+      step.value(this.#resumeCallback());
     }
     return step.done === true;
   }
 
   /** Returns a callback that resumes apply, unless the current entry has been abandoned by then. */
-  #resumption(): () => void {
+  #resumeCallback(): () => void {
     const steps = this.#steps;
     return () => {
-      if (this.#steps === steps) this.#work();
+      if (this.#steps === steps) this.#applyGuarded();
     };
   }
 }

@@ -13,7 +13,7 @@ import {
 } from "@quorate/proto";
 import { EntryField, type EntryView } from "@quorate/state-machine";
 
-type Change = Readonly<{
+type AuthChangeLogFormat = Readonly<{
   message: string;
   /** Selects the fields to log. Requests also contain passwords and their hashes, which must never be logged. */
   fields?: (...request: [data: Uint8Array, start: number, end: number]) => LogFields;
@@ -21,7 +21,7 @@ type Change = Readonly<{
 
 const accessNames = Object.fromEntries(Object.entries(Permission_Type).map(([name, value]) => [value, name]));
 
-const changes: Readonly<Record<number, Change>> = {
+const logFormats: Readonly<Record<number, AuthChangeLogFormat>> = {
   [EntryField.authEnable]: { message: "enabled authentication" },
   [EntryField.authDisable]: { message: "disabled authentication" },
   [EntryField.userAdd]: {
@@ -76,8 +76,8 @@ const changes: Readonly<Record<number, Change>> = {
 
 /** Logs an applied change of users, roles or permissions, with etcd's messages. Read-only requests are ignored. */
 export function logAuthChange(logger: Logger, data: Uint8Array, { field, start, end }: EntryView): void {
-  const change = changes[field];
-  if (change !== undefined) logger.info(change.message, change.fields?.(data, start, end));
+  const format = logFormats[field];
+  if (format !== undefined) logger.info(format.message, format.fields?.(data, start, end));
 }
 
 function rangeFields(range: Readonly<{ key: Uint8Array; rangeEnd: Uint8Array }> | undefined): LogFields {

@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import type { Service } from "../contract/service-level.js";
+import type { ServiceStatus } from "../contract/service-level.js";
 import type { StallCause } from "../contract/stall.js";
 import type { BypassReport, LinkReport } from "./link-report.js";
 
@@ -17,7 +17,7 @@ export type Action = Readonly<
   /** Replaces the timer of that name. The result goes to `timerFired`. */
   | { kind: "set-timer"; name: TimerName; delayMs: number }
   // Clients. `diverting` marks the start and the end of a period in which they are sent to other members.
-  | { kind: "diverting"; service: Service }
+  | { kind: "diverting"; service: ServiceStatus }
   | { kind: "stall-changed"; cause: StallCause | undefined; previous: StallCause | undefined; waitMs: number }
   | { kind: "fail-waiting-reads" }
   // Measurements.

@@ -5,7 +5,7 @@ const targetsMax = 1024;
 export class ApplyLag {
   /** Oldest first. A peer applied `index` at some moment after `sinceMs`. */
   readonly #targets: { index: number; readonly sinceMs: number }[] = [];
-  #heardAtMs = 0;
+  #lastReportMs = 0;
 
   /** Returns the lag. @param peerIndex the highest applied index that a peer has just reported, if any. */
   measure(nowMs: number, ownIndex: number, peerIndex: number | undefined): number {
@@ -15,9 +15,9 @@ export class ApplyLag {
       const last = targets.at(-1);
       if (peerIndex > (last?.index ?? ownIndex)) {
         if (last !== undefined && targets.length >= targetsMax) last.index = peerIndex;
-        else targets.push({ index: peerIndex, sinceMs: this.#heardAtMs });
+        else targets.push({ index: peerIndex, sinceMs: this.#lastReportMs });
       }
-      this.#heardAtMs = nowMs;
+      this.#lastReportMs = nowMs;
     }
     return nowMs - (targets[0]?.sinceMs ?? nowMs);
   }

@@ -5,13 +5,13 @@ import type { ThreadUsage } from "../../ports/thread-usage.js";
 import { throttledPercentMin } from "../condition/disk-speed.js";
 import type { MemberConditions } from "../condition/member-condition.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
-import type { Inbox } from "../contract/inbox.js";
+import type { InputQueue } from "../contract/input-queue.js";
 import type { LinkSummary } from "../contract/link-state.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
-import type { Progress } from "../contract/progress.js";
-import { type Service, ServiceLevel } from "../contract/service-level.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
+import { type ServiceStatus, ServiceLevel } from "../contract/service-level.js";
 import type { Leadership } from "../lead/leadership.js";
-import type { ReadGate } from "../lead/read-gate.js";
+import type { ReadIndexQueue } from "../lead/read-index-queue.js";
 import type { LinkObserver, SendReport } from "../peers/link-observer.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import type { VoteDelay } from "../peers/vote-delay.js";
@@ -22,30 +22,30 @@ import { decodeBypassReport, decodeReport, encodeBypassReport, encodeReport } fr
 import type { AvailabilityMachine } from "./machine.js";
 import { timingOf } from "./timing.js";
 
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   machine: AvailabilityMachine;
   raft: RaftNode;
   log: Pick<MemoryLog, "lastIndex" | "term">;
-  inbox: Pick<Inbox, "push" | "pushAll" | "stepNow">;
-  progress: Progress;
-  gate: Pick<ReadGate, "stalled">;
-  leadership: Pick<Leadership, "move">;
+  inputQueue: Pick<InputQueue, "push" | "pushAll" | "stepNow">;
+  progress: ApplyProgress;
+  readIndexQueue: Pick<ReadIndexQueue, "stalled">;
+  leadership: Pick<Leadership, "transfer">;
   voteDelay: Pick<VoteDelay, "remainingMs">;
-  claims: Pick<ClaimKeeper, "voters" | "standing">;
-  others: Pick<OtherMembers, "ask">;
-  conditions: Pick<MemberConditions, "all" | "leaders">;
+  witness: Pick<ClaimKeeper, "voters" | "policyFacts">;
+  otherMembers: Pick<OtherMembers, "requestAll">;
+  memberConditions: Pick<MemberConditions, "all" | "leaderHistory">;
   stallChanged(): void;
 }>;
 type ActionOf<Kind> = Extract<Action, { kind: Kind }>;
 
-export function settingsOf(self: MemberId, options: CoreOptions, { network }: CorePorts): Settings {
+export function availabilitySettingsOf(self: MemberId, options: CoreOptions, { network }: CorePorts): Settings {
   return {
     self,
     timing: timingOf(options),
     isMasking: options.raft.masksFaults !== false,
     isPreVoteOn: options.raft.isPreVoteOn,
     advancesFirstElection: options.raft.advancesFirstElection === true && network !== undefined,
-    leavesSlowDisk: options.maintenance?.leavesSlowDisk === true,
+    transfersFromSlowDisk: options.maintenance?.transfersFromSlowDisk === true,
   };
 }
 
@@ -54,7 +54,7 @@ export function settingsOf(self: MemberId, options: CoreOptions, { network }: Co
  * the member's facts and events to the machine, and performs the machine's actions. It decides nothing.
  */
 export class Availability implements LinkObserver {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #machine: AvailabilityMachine;
   readonly #ports: CorePorts;
   readonly #timers = new Map<TimerName, Timer>();
@@ -63,13 +63,13 @@ export class Availability implements LinkObserver {
   #hasMembersChanged = false;
   #isStopped = false;
 
-  constructor(parts: Parts, ports: CorePorts) {
-    this.#parts = parts;
-    this.#machine = parts.machine;
+  constructor(dependencies: Dependencies, ports: CorePorts) {
+    this.#dependencies = dependencies;
+    this.#machine = dependencies.machine;
     this.#ports = ports;
   }
 
-  get service(): Service {
+  get service(): ServiceStatus {
     return this.#machine.service;
   }
 
@@ -87,7 +87,7 @@ export class Availability implements LinkObserver {
 
   start(): void {
     this.#machine.election.started(this.#facts());
-    this.#carryOut();
+    this.#performActions();
   }
 
   stop(): void {
@@ -97,13 +97,13 @@ export class Availability implements LinkObserver {
 
   /** @returns whether Raft gets this tick. */
   ticked(): boolean {
-    const { raft, inbox, conditions } = this.#parts;
+    const { raft, inputQueue, memberConditions } = this.#dependencies;
     // A leader whose message has just arrived is not silent.
-    if (!raft.isLeader && this.#machine.peers.length > 0) inbox.stepNow();
+    if (!raft.isLeader && this.#machine.peers.length > 0) inputQueue.stepNow();
     this.#usage = this.#ports.threadUsage?.() ?? this.#usage;
     const isCounted = this.#machine.ticked(this.#facts());
-    conditions.leaders.ticked(raft, (id) => this.linkTo(id)?.isRefusing === true);
-    this.#carryOut();
+    memberConditions.leaderHistory.ticked(raft, (id) => this.linkTo(id)?.isRefusing === true);
+    this.#performActions();
     return isCounted;
   }
 
@@ -111,7 +111,7 @@ export class Availability implements LinkObserver {
   advanced(): void {
     if (this.service.level < ServiceLevel.unavailable) return;
     this.#machine.advanced(this.#facts());
-    this.#carryOut();
+    this.#performActions();
   }
 
   /** A membership change is being applied. A member does not campaign before the whole batch of entries is applied. */
@@ -123,8 +123,8 @@ export class Availability implements LinkObserver {
   applied(): void {
     if (!this.#hasMembersChanged) return;
     this.#hasMembersChanged = false;
-    this.#machine.election.leadIfAlone(this.#facts());
-    this.#carryOut();
+    this.#machine.election.campaignIfOnlyVoter(this.#facts());
+    this.#performActions();
   }
 
   /** The voter that should lead when this member stops. */
@@ -133,10 +133,14 @@ export class Availability implements LinkObserver {
   }
 
   /** Whether this input must be dropped instead of stepped. */
-  drops(input: RaftInput): boolean {
+  shouldDrop(input: RaftInput): boolean {
     const { election } = this.#machine;
     if (!election.isFiltering) return false;
-    return election.drops(input, { nowMs: this.#nowMs, term: this.#parts.raft.term, lastEntry: this.#lastEntry() });
+    return election.shouldDrop(input, {
+      nowMs: this.#nowMs,
+      term: this.#dependencies.raft.term,
+      lastEntry: this.#lastEntry(),
+    });
   }
 
   /** Raft has accepted an input. */
@@ -144,13 +148,14 @@ export class Availability implements LinkObserver {
     if (input.kind !== "message") return;
     const { message, from } = input;
     const isFromLeader = message.kind === "append" || message.kind === "heartbeat" || message.kind === "snapshot";
-    if (isFromLeader && message.term === this.#parts.raft.term) this.#machine.election.leaderHeard(from, message.term);
+    if (isFromLeader && message.term === this.#dependencies.raft.term)
+      this.#machine.election.leaderContacted(from, message.term);
   }
 
-  noted(event: RaftEvent): void {
-    this.#parts.conditions.leaders.noted(event);
-    this.#machine.noted(event, this.#nowMs);
-    this.#carryOut();
+  handleRaftEvent(event: RaftEvent): void {
+    this.#dependencies.memberConditions.leaderHistory.handleRaftEvent(event);
+    this.#machine.handleRaftEvent(event, this.#nowMs);
+    this.#performActions();
   }
 
   attach(send: SendReport): void {
@@ -168,7 +173,7 @@ export class Availability implements LinkObserver {
     if (report === undefined) return;
     const own = isForThisProcess ? report : { ...report, echo: { ...report.echo, acknowledged: 0 } };
     this.#machine.links.reported(peer, own, this.#nowMs);
-    this.#carryOut();
+    this.#performActions();
   }
 
   restarted(peer: MemberId): void {
@@ -188,9 +193,9 @@ export class Availability implements LinkObserver {
   }
 
   connectionRefused(peer: MemberId): void {
-    this.#parts.inbox.stepNow(); // The leader's last messages would otherwise make this member follow it again.
+    this.#dependencies.inputQueue.stepNow(); // The leader's last messages would otherwise make this member follow it again.
     this.#machine.connectionRefused(peer, this.#facts());
-    this.#carryOut();
+    this.#performActions();
   }
 
   get #nowMs(): number {
@@ -198,15 +203,15 @@ export class Availability implements LinkObserver {
   }
 
   #lastEntry(): Facts["lastEntry"] {
-    const { log } = this.#parts;
+    const { log } = this.#dependencies;
     return { index: log.lastIndex, term: log.term(log.lastIndex) ?? 0 };
   }
 
   #facts(): Facts {
-    const { raft, progress, voteDelay, claims } = this.#parts;
-    const { network, cpuLimit, hasRoom } = this.#ports;
+    const { raft, progress, voteDelay, witness } = this.#dependencies;
+    const { network, cpuLimit, hasFreeSpace } = this.#ports;
     const { term, leader, confState } = raft;
-    const { applied, steps, backlog, halt } = progress;
+    const { applied, applySteps, backlog, halt } = progress;
     const throttledShare = cpuLimit?.throttledShare() ?? 0;
     const peers = [...confState.voters, ...confState.learners].filter((id) => id !== raft.id);
     return {
@@ -214,15 +219,15 @@ export class Availability implements LinkObserver {
       term,
       leader,
       confState,
-      voters: claims.voters,
-      witness: claims.standing,
+      voters: witness.voters,
+      witness: witness.policyFacts,
       lastEntry: this.#lastEntry(),
       replication: raft.isLeader && peers.length > 0 ? raft.status() : undefined,
       peers,
       connected: peers.filter((id) => reachableSinceMs(network, id) !== undefined),
       voteDelayMs: voteDelay.remainingMs,
-      apply: { index: applied.index, steps, backlog, isHalted: halt !== undefined },
-      isDiskFull: hasRoom?.() === false,
+      apply: { index: applied.index, steps: applySteps, backlog, isHalted: halt !== undefined },
+      isDiskFull: hasFreeSpace?.() === false,
       cpu: {
         hasLimit: (cpuLimit?.millicores ?? 0) > 0,
         isThrottled: cpuLimit?.isThrottled === true,
@@ -233,21 +238,21 @@ export class Availability implements LinkObserver {
     };
   }
 
-  #carryOut(): void {
+  #performActions(): void {
     for (const action of this.#machine.takeActions()) this.#perform(action);
   }
 
   #perform(action: Action): void {
-    const { inbox, gate, conditions } = this.#parts;
+    const { inputQueue, readIndexQueue, memberConditions } = this.#dependencies;
     switch (action.kind) {
       case "hand-over":
-        return this.#handOver(action);
+        return this.#transferLeadership(action);
       case "forget-leader":
         return this.#forgetLeader(action);
       case "campaign":
-        return action.isUrgent ? inbox.stepNow({ kind: "campaign" }) : inbox.push({ kind: "campaign" });
+        return action.isUrgent ? inputQueue.stepNow({ kind: "campaign" }) : inputQueue.push({ kind: "campaign" });
       case "skip-ticks":
-        return inbox.pushAll(Array.from({ length: action.ticks }, () => ({ kind: "tick" })));
+        return inputQueue.pushAll(Array.from({ length: action.ticks }, () => ({ kind: "tick" })));
       case "set-timer":
         return this.#setTimer(action);
       case "diverting":
@@ -255,7 +260,7 @@ export class Availability implements LinkObserver {
       case "stall-changed":
         return this.#stallChanged(action);
       case "fail-waiting-reads":
-        return gate.stalled();
+        return readIndexQueue.stalled();
       case "send-report":
         return this.#send?.(action.to, encodeReport(action.report), "behind-entries");
       case "send-bypass-report":
@@ -265,17 +270,17 @@ export class Availability implements LinkObserver {
       case "probe-small":
         return void this.#probe(action).then((passed) => this.#machine.links.smallProbeEnded(action.peer, passed));
       case "poll-conditions":
-        return void conditions.all().then((all) => this.#machine.conditionsPolled(action.term, all));
+        return void memberConditions.all().then((all) => this.#machine.conditionsPolled(action.term, all));
       default:
         return assertNever(action, "action of the availability machine");
     }
   }
 
-  #handOver({ to, reason }: ActionOf<"hand-over">): void {
-    const { leadership, inbox, conditions } = this.#parts;
+  #transferLeadership({ to, reason }: ActionOf<"hand-over">): void {
+    const { leadership, inputQueue, memberConditions } = this.#dependencies;
     const { stall } = this.#machine;
     const { logger } = this.#ports;
-    conditions.leaders.resigning(reason);
+    memberConditions.leaderHistory.resigning(reason);
     const fields = { reason, "transferee-member-id": to?.toString(16) ?? "" };
     if (reason === "disk-stalled") {
       const wait = { "waiting-for": stall.cause ?? "", waited: formatGoDuration(stall.waitMs) };
@@ -285,27 +290,27 @@ export class Availability implements LinkObserver {
       logger.warn("transferring leadership because this member is short of CPU time", fields);
     else
       logger.warn("giving up leadership because of this member's links", { ...fields, links: this.#describeLinks() });
-    if (to === undefined) inbox.push({ kind: "step-down" });
-    else leadership.move(to, () => {}); // A later tick tries again while the reason lasts.
+    if (to === undefined) inputQueue.push({ kind: "step-down" });
+    else leadership.transfer(to, () => {}); // A later tick tries again while the reason lasts.
   }
 
   #forgetLeader({ leader, reason }: ActionOf<"forget-leader">): void {
     if (reason === "refuses-connections")
       this.#ports.logger.info("leader refuses connections; not waiting for the election timeout", {
-        "local-member-id": this.#parts.raft.id.toString(16),
+        "local-member-id": this.#dependencies.raft.id.toString(16),
         "raft.leader": leader.toString(16),
       });
-    this.#parts.inbox.stepNow({ kind: "forget-leader" });
+    this.#dependencies.inputQueue.stepNow({ kind: "forget-leader" });
   }
 
   #setTimer({ name, delayMs }: ActionOf<"set-timer">): void {
     if (this.#isStopped) return;
     this.#timers.get(name)?.cancel();
     const timer = this.#ports.clock.after(delayMs, () => {
-      this.#parts.inbox.stepNow(); // A heartbeat or another member's campaign may have just arrived.
+      this.#dependencies.inputQueue.stepNow(); // A heartbeat or another member's campaign may have just arrived.
       if (this.#timers.get(name) !== timer) return;
       this.#machine.timerFired(name, this.#facts());
-      this.#carryOut();
+      this.#performActions();
     });
     this.#timers.set(name, timer);
   }
@@ -316,15 +321,19 @@ export class Availability implements LinkObserver {
     if (cause === undefined) logger.info("disk stall ended", { took: waited });
     else if (previous === undefined)
       logger.warn("disk is stalled or full; this member cannot persist or apply", { "waiting-for": cause, waited });
-    this.#parts.inbox.push({ kind: "stalled", isStalled: cause !== undefined, canPersist: cause === "database" });
-    this.#parts.stallChanged();
+    this.#dependencies.inputQueue.push({
+      kind: "stalled",
+      isStalled: cause !== undefined,
+      canPersist: cause === "database",
+    });
+    this.#dependencies.stallChanged();
   }
 
   async #probe({ peer, timeoutMs }: ActionOf<"probe-small">): Promise<boolean> {
     return (await this.#ports.network?.passesSmallPackets(peer, timeoutMs)) ?? false;
   }
 
-  #logService({ level, cause }: Service): void {
+  #logService({ level, cause }: ServiceStatus): void {
     const { logger } = this.#ports;
     if (level === ServiceLevel.serving) logger.info("serving all clients");
     else logger.warn("sending clients to other members", { cause, links: this.#describeLinks() });

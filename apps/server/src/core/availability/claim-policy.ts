@@ -1,10 +1,10 @@
 import { thresholds } from "../contract/thresholds.js";
-import type { ClaimWish } from "../witness/claims.js";
+import type { ClaimIntent } from "../witness/claims.js";
 import { ApplyLag } from "./apply-lag.js";
 import { canLead } from "./decide-service.js";
 import type { Facts } from "./facts.js";
 import type { LinkView } from "./link.js";
-import type { View } from "./view.js";
+import type { AvailabilityView } from "./view.js";
 
 const { leader: limits, link: linkLimits, service, time } = thresholds;
 
@@ -24,7 +24,7 @@ export class ClaimPolicy {
   /** Since when the peer has kept up, and since when it has also been healthy. */
   #currentSinceMs = 0;
   #healthySinceMs = 0;
-  #hasHeardPeer = false;
+  #hasPeerReported = false;
   #wasAlone = false;
   #rejoinedAtMs = Number.NEGATIVE_INFINITY;
   #releaseDelayMs = 0;
@@ -32,14 +32,14 @@ export class ClaimPolicy {
   /**
    * @param namesOnlySelf the witness's last record names only this member, so the peer cannot continue alone anyway.
    */
-  ticked(view: View, facts: Facts, { namesOnlySelf }: { namesOnlySelf: boolean }): ClaimWish {
+  ticked(view: AvailabilityView, facts: Facts, { namesOnlySelf }: { namesOnlySelf: boolean }): ClaimIntent {
     const { self, voters, timing, links } = view;
     const { heartbeatMs, periodMs } = timing;
     const [peer] = links;
     this.#nowMs += heartbeatMs;
-    this.#noteClaims(view);
+    this.#updateReleaseDelay(view);
     if (peer === undefined || voters.ids.length !== 2 || !voters.ids.includes(self)) return "rest";
-    this.#hasHeardPeer ||= peer.status !== undefined;
+    this.#hasPeerReported ||= peer.status !== undefined;
 
     const { isBlocked, lagMs } = this.#measureReplication(view, facts, peer);
     const isBehind = lagMs > limits.election * periodMs;
@@ -50,7 +50,7 @@ export class ClaimPolicy {
     if (isFailing || isBehind) this.#currentSinceMs = this.#nowMs;
     if (isFailing || isBehind || peer.status?.isHealthy !== true) this.#healthySinceMs = this.#nowMs;
 
-    if (isFailing && voters.alone === self) return "rest";
+    if (isFailing && voters.soloVoter === self) return "rest";
     if (isFailing) return this.#evidenceMs >= dueMs && view.stall.cause !== "log" ? "claim" : "watch";
     if (view.leader !== self || this.#currentSinceMs === this.#nowMs) return "rest";
     const isHealthy = this.#nowMs - this.#healthySinceMs > this.#releaseDelayMs;
@@ -60,8 +60,8 @@ export class ClaimPolicy {
   }
 
   /** A peer that fails again soon after a release has to stay healthy for longer each time. */
-  #noteClaims({ voters, self, timing: { periodMs } }: View): void {
-    const isAlone = voters.alone === self;
+  #updateReleaseDelay({ voters, self, timing: { periodMs } }: AvailabilityView): void {
+    const isAlone = voters.soloVoter === self;
     if (this.#wasAlone && !isAlone) this.#rejoinedAtMs = this.#nowMs;
     if (isAlone && !this.#wasAlone) {
       const isRepeated = this.#nowMs - this.#rejoinedAtMs < limits.backoff * periodMs;
@@ -72,7 +72,7 @@ export class ClaimPolicy {
   }
 
   /** A peer that is merely slower keeps making progress. Leaving it behind would turn every overload into a claim. */
-  #measureReplication(view: View, facts: Facts, peer: LinkView): { isBlocked: boolean; lagMs: number } {
+  #measureReplication(view: AvailabilityView, facts: Facts, peer: LinkView): { isBlocked: boolean; lagMs: number } {
     const { replication, apply, lastEntry } = facts;
     const matchOf = (id: bigint): number => replication?.progress.find(({ member }) => member === id)?.match ?? 0;
     const [stored, acknowledged] = [matchOf(view.self), matchOf(peer.id)];
@@ -96,18 +96,18 @@ export class ClaimPolicy {
   /**
    * The leader claims first, because its claim needs no new term. A member that is impaired lets its peer claim first.
    */
-  #claimDelayMs(view: View, { apply }: Facts, peer: LinkView, namesOnlySelf: boolean): number {
+  #claimDelayMs(view: AvailabilityView, { apply }: Facts, peer: LinkView, namesOnlySelf: boolean): number {
     const { periodMs } = view.timing;
     if (namesOnlySelf) return limits.election * periodMs;
     // Machines that start together do not come up at the same moment.
-    if (!this.#hasHeardPeer && this.#nowMs < time.window * periodMs) return time.window * periodMs;
+    if (!this.#hasPeerReported && this.#nowMs < time.window * periodMs) return time.window * periodMs;
     if (peer.isRefusing) return 0;
-    const isUnwell = !canLead(view) || apply.isHalted || view.starvation !== "none" || view.wasPaused;
-    return (limits.election + (view.leader === view.self ? 0 : time.brief) + (isUnwell ? 1 : 0)) * periodMs;
+    const isImpaired = !canLead(view) || apply.isHalted || view.starvation !== "none" || view.wasPaused;
+    return (limits.election + (view.leader === view.self ? 0 : time.brief) + (isImpaired ? 1 : 0)) * periodMs;
   }
 }
 
-function hasUnusableLink(view: View, peer: LinkView): boolean {
+function hasUnusableLink(view: AvailabilityView, peer: LinkView): boolean {
   if (peer.grade === "cut" || peer.isRefusing) return true;
   // The link's grade excuses the pauses of a throttled peer, but the writes wait for them all the same.
   if (peer.status?.isThrottled === true && peer.ageMs > silenceMsMin(view)) return true;
@@ -115,6 +115,6 @@ function hasUnusableLink(view: View, peer: LinkView): boolean {
   return peer.state === "lossy" || (peer.roundTripMs ?? 0) > linkLimits.cut * view.timing.periodMs;
 }
 
-function silenceMsMin({ timing }: View): number {
+function silenceMsMin({ timing }: AvailabilityView): number {
   return timing.heartbeatMs + linkLimits.cut * timing.periodMs;
 }

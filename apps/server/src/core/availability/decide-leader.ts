@@ -13,16 +13,16 @@ import {
   hasMoreCpu,
   isConnected,
   isGood,
-  isNeeded,
+  isNeededForQuorum,
   isUsable,
   leaderLink,
   mayOthersBeQuorum,
   mayVote,
-  ownReach,
+  reachableVoters,
   reachesQuorum,
-  reachOf,
-  reachWithoutSelf,
-  type View,
+  votersReachedBy,
+  otherVotersReachedBy,
+  type AvailabilityView,
 } from "./view.js";
 
 const { leader: limits, disk, time } = thresholds;
@@ -38,11 +38,11 @@ export type LeaderChange = Readonly<{
 /** The inputs of these rules that only a leader has. */
 export type LeaderView = Readonly<{
   /** The peers that have the entries on which the leader's disk began to wait, or else the committed ones. */
-  current: readonly MemberId[];
+  upToDatePeers: readonly MemberId[];
   /** The conditions of all members, if they have been polled because of a disk. */
   conditions: readonly MemberCondition[] | undefined;
   /** The targets of transfers that have failed, most recent last. */
-  tried: readonly MemberId[];
+  failedTransferees: readonly MemberId[];
   /**
    * This member got the leadership by a transfer, such as `move-leader`, while it was already starved or had slow
    * links.
@@ -53,19 +53,24 @@ export type LeaderView = Readonly<{
 }>;
 
 /** Chooses the member that should lead instead of this one. Undefined unless a change is clearly better. */
-export function decideLeader(view: View, own: LeaderView): LeaderChange | undefined {
-  return forStall(view, own) ?? forLinks(view, own) ?? forCpu(view, own) ?? forSlowDisk(view, own);
+export function decideLeader(view: AvailabilityView, leaderView: LeaderView): LeaderChange | undefined {
+  return (
+    changeForStall(view, leaderView) ??
+    changeForLinks(view, leaderView) ??
+    changeForCpu(view, leaderView) ??
+    changeForSlowDisk(view, leaderView)
+  );
 }
 
 /** Chooses the member that should lead when this one stops. Any connected voter is better than an election. */
-export function decideSuccessor(view: View, current: readonly MemberId[]): MemberId | undefined {
+export function decideSuccessor(view: AvailabilityView, upToDatePeers: readonly MemberId[]): MemberId | undefined {
   return bestOf(
     view.links.filter(({ isRefusing, grade, status }) => !isRefusing && (grade !== "cut" || status !== undefined)),
     (link) => [
       isConnected(link.grade),
-      current.includes(link.id),
+      upToDatePeers.includes(link.id),
       link.status?.canLead !== false,
-      reachOf(view, link, isUsable).length,
+      votersReachedBy(view, link, isUsable).length,
     ],
   )?.id;
 }
@@ -75,7 +80,7 @@ export function decideSuccessor(view: View, current: readonly MemberId[]): Membe
  * trickle in keep resetting Raft's election timeout, even after the leader has stepped down. So do heartbeats on the
  * bypass, the second connection that is used while the one for entries is blocked.
  */
-export function isLeaderUnusable(view: View): boolean {
+export function isLeaderUnusable(view: AvailabilityView): boolean {
   const link = leaderLink(view);
   // Heartbeats on the bypass keep the election timeout from firing, so the backoff must not protect such a leader.
   if (link === undefined || !(link.isBypassed || (link.isTooSlow && !view.isBackingOff))) return false;
@@ -89,12 +94,15 @@ export function isLeaderUnusable(view: View): boolean {
 }
 
 /** A transfer needs no write to the stalled disk, but the other voters have to be a quorum. */
-function forStall(view: View, { conditions = [], current, tried }: LeaderView): LeaderChange | undefined {
+function changeForStall(
+  view: AvailabilityView,
+  { conditions = [], upToDatePeers, failedTransferees }: LeaderView,
+): LeaderChange | undefined {
   const { stall, timing, links } = view;
   if (stall.cause === undefined) return undefined;
   const idOf = ({ memberId }: MemberCondition): MemberId => memberId as MemberId;
   const healthy = conditions
-    .filter((one) => !one.silent && links.some(({ id }) => id === idOf(one)) && current.includes(idOf(one)))
+    .filter((one) => !one.silent && links.some(({ id }) => id === idOf(one)) && upToDatePeers.includes(idOf(one)))
     .filter(({ diskWaitUs }) => Number(diskWaitUs) / 1000 < time.brief * timing.electionMs);
   // This member can still store its vote when only its database is stalled.
   const electing = [...healthy.map(idOf), ...(stall.cause === "database" ? [view.self] : [])];
@@ -103,7 +111,7 @@ function forStall(view: View, { conditions = [], current, tried }: LeaderView): 
   const isFaster = ({ diskWaitMaxUs }: MemberCondition): boolean =>
     stall.stage === 3 || (disk.stallFactor * Number(diskWaitMaxUs)) / 1000 <= stall.waitMs;
   const best = bestOf(healthy.filter(isFaster), (one) => [
-    -tried.lastIndexOf(idOf(one)),
+    -failedTransferees.lastIndexOf(idOf(one)),
     !one.diskFull,
     -Number(one.diskWaitMaxUs),
   ]);
@@ -114,11 +122,14 @@ function forStall(view: View, { conditions = [], current, tried }: LeaderView): 
  * A successor has to reach more voters than this member, on links that are two grades better. The gap keeps the
  * leadership in place when all links are equally bad.
  */
-function forLinks(view: View, { tried, isAppointed }: LeaderView): LeaderChange | undefined {
+function changeForLinks(
+  view: AvailabilityView,
+  { failedTransferees, isAppointed }: LeaderView,
+): LeaderChange | undefined {
   const { links, timing, isBackingOff } = view;
   if (!view.isMasking || links.every(({ grade }) => isUsable(grade))) return undefined;
-  const connected = ownReach(view, isConnected);
-  const usable = isAppointed ? connected : ownReach(view, isUsable);
+  const connected = reachableVoters(view, isConnected);
+  const usable = isAppointed ? connected : reachableVoters(view, isUsable);
   const change = (to: MemberId | undefined, reason: LeaderChangeReason, periods: number): LeaderChange => {
     return { to, reason, afterMs: periods * timing.periodMs };
   };
@@ -128,22 +139,22 @@ function forLinks(view: View, { tried, isAppointed }: LeaderView): LeaderChange 
       (link) => mayLead(link) && reach(link).length > than.length && isQuorum(view.voters, reach(link)),
     );
     return bestOf(better, (link) => [
-      -tried.lastIndexOf(link.id),
+      -failedTransferees.lastIndexOf(link.id),
       reach(link).length,
-      reachOf(view, link, isConnected).length,
+      votersReachedBy(view, link, isConnected).length,
     ])?.id;
   };
-  const mayStepDown = !isBackingOff && mayOthersBeQuorum(view) && !isNeeded(view);
+  const mayStepDown = !isBackingOff && mayOthersBeQuorum(view) && !isNeededForQuorum(view);
 
   const better = reachingMore(usable, isGood);
   if (better !== undefined && !isQuorum(view.voters, usable)) {
     // A transfer holds up all writes for up to two round trips. The others elect a leader faster by themselves.
     const electionMs = limits.election * timing.electionMs;
     const isTooFar = links.some(({ id, roundTripMs = 0 }) => id === better && roundTripMs > electionMs);
-    const to = mayStepDown && (isTooFar || tried.length > 0) ? undefined : better;
+    const to = mayStepDown && (isTooFar || failedTransferees.length > 0) ? undefined : better;
     // Occasional losses may have spared the successor's links by chance.
-    const isBearable = reachesQuorum(view, (grade, link) => isUsable(grade) || link.isSlightlySlow);
-    const periods = isBearable ? limits.optionalTransfer : limits.election;
+    const isTolerable = reachesQuorum(view, (grade, link) => isUsable(grade) || link.isSlightlySlow);
+    const periods = isTolerable ? limits.optionalTransfer : limits.election;
     return change(to, usable.length < connected.length ? "slow-link" : "cut-link", periods);
   }
   // Raft does not notice this while heartbeats pass and entries do not.
@@ -159,14 +170,14 @@ function forLinks(view: View, { tried, isAppointed }: LeaderView): LeaderChange 
  * The voters that a peer reports reaching, except those whose own recent report disagrees, because each end of a link
  * sees only some losses. A voter that cannot store entries does not count.
  */
-function confirmedReach(view: View, peer: LinkView, passes: (grade: LinkGrade) => boolean): MemberId[] {
-  const isDenied = (voter: MemberId): boolean => {
+function confirmedReach(view: AvailabilityView, peer: LinkView, passes: (grade: LinkGrade) => boolean): MemberId[] {
+  const isContradicted = (voter: MemberId): boolean => {
     const other = view.links.find(({ id, ageMs }) => id === voter && ageMs <= view.timing.periodMs);
     if (other !== undefined && !mayVote(other)) return true;
     const grade = voter === view.self ? peer.grade : other?.status?.links.get(peer.id);
     return grade !== undefined && !passes(grade);
   };
-  return reachOf(view, peer, passes).filter((voter) => !isDenied(voter));
+  return votersReachedBy(view, peer, passes).filter((voter) => !isContradicted(voter));
 }
 
 function mayLead({ grade, status }: LinkView): boolean {
@@ -179,27 +190,34 @@ function mayLead({ grade, status }: LinkView): boolean {
  * takes many seconds to grade a link as cut, and as long to abort a transfer to a member that is down, during which it
  * accepts no write.
  */
-function forCpu(view: View, { tried, isAppointed }: LeaderView): LeaderChange | undefined {
+function changeForCpu(
+  view: AvailabilityView,
+  { failedTransferees, isAppointed }: LeaderView,
+): LeaderChange | undefined {
   if (!view.isMasking || view.starvation === "none" || isAppointed) return undefined;
-  const responding = ownReach(view, (_, link) => !link.isOverdue && !link.isRefusing);
+  const responding = reachableVoters(view, (_, link) => !link.isOverdue && !link.isRefusing);
   const reach = (link: LinkView): MemberId[] =>
-    reachWithoutSelf(view, link, isUsable).filter((id) => responding.includes(id));
+    otherVotersReachedBy(view, link, isUsable).filter((id) => responding.includes(id));
   const canCommit = (link: LinkView): boolean => view.mayPeerClaim || isQuorum(view.voters, reach(link));
-  const others = ownReach(view, isUsable).filter((id) => responding.includes(id)).length - 1;
+  const otherVoterCount = reachableVoters(view, isUsable).filter((id) => responding.includes(id)).length - 1;
   const best = bestOf(
     view.links
       .filter((link) => responding.includes(link.id) && mayLead(link) && hasMoreCpu(view, link))
-      .filter((link) => canCommit(link) && reach(link).length >= others),
-    (link) => [-tried.lastIndexOf(link.id), reach(link).length],
+      .filter((link) => canCommit(link) && reach(link).length >= otherVoterCount),
+    (link) => [-failedTransferees.lastIndexOf(link.id), reach(link).length],
   );
   return best && { to: best.id, reason: "cpu-starved", afterMs: 0 };
 }
 
-function forSlowDisk(view: View, { mayLeaveSlowDisk, conditions }: LeaderView): LeaderChange | undefined {
+function changeForSlowDisk(
+  view: AvailabilityView,
+  { mayLeaveSlowDisk, conditions }: LeaderView,
+): LeaderChange | undefined {
   if (!mayLeaveSlowDisk || conditions === undefined) return undefined;
   const faster = findFasterDisk(conditions)?.[1].memberId;
   const link = view.links.find(({ id }) => id === faster);
-  if (link === undefined || reachOf(view, link, isUsable).length < ownReach(view, isUsable).length) return undefined;
+  if (link === undefined || votersReachedBy(view, link, isUsable).length < reachableVoters(view, isUsable).length)
+    return undefined;
   return { to: link.id, reason: "slow-disk", afterMs: disk.slowMs };
 }
 

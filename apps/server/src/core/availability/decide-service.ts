@@ -1,18 +1,18 @@
 import { isQuorum, toleratesFailure } from "../contract/quorum.js";
-import { type Service, type ServiceCause, ServiceLevel } from "../contract/service-level.js";
+import { type ServiceStatus, type ServiceCause, ServiceLevel } from "../contract/service-level.js";
 import { thresholds } from "../contract/thresholds.js";
 import type { LinkGrade } from "./link-report.js";
 import type { LinkView } from "./link.js";
 import {
   isConnected,
-  isNeeded,
+  isNeededForQuorum,
   isUsable,
   leaderLink,
   mayOthersBeQuorum,
   reachesQuorum,
-  reachOf,
-  reachWithoutSelf,
-  type View,
+  votersReachedBy,
+  otherVotersReachedBy,
+  type AvailabilityView,
 } from "./view.js";
 
 const { service, time } = thresholds;
@@ -21,7 +21,7 @@ const { service, time } = thresholds;
  * Decides whether this member should accept requests. It sends clients away only if another member may serve them
  * better.
  */
-export function decideService(view: View): Service {
+export function decideService(view: AvailabilityView): ServiceStatus {
   const { timing, leaderlessMs, links } = view;
   const cause = view.isMasking && links.length > 0 ? findCause(view) : "none";
   const endsLeaderStreams = leaderlessMs >= service.noLeader * timing.electionMs;
@@ -29,7 +29,7 @@ export function decideService(view: View): Service {
 }
 
 /** Whether this member's disk and log allow it to lead. */
-export function canLead({ stall, isDiskFull, lagMs, timing }: View): boolean {
+export function canLead({ stall, isDiskFull, lagMs, timing }: AvailabilityView): boolean {
   return !isDiskFull && stall.waitMs < time.brief * timing.electionMs && lagMs <= time.brief * timing.periodMs;
 }
 
@@ -37,50 +37,53 @@ export function canLead({ stall, isDiskFull, lagMs, timing }: View): boolean {
  * Whether clients can be sent here. This is stricter than having no cause to reject them, so that members with the same
  * problem do not send clients to each other.
  */
-export function isHealthy(view: View): boolean {
+export function isHealthy(view: AvailabilityView): boolean {
   const isPrompt = (grade: LinkGrade, link: LinkView): boolean => isUsable(grade) && link.isPrompt;
   if (!canLead(view)) return false;
   if (view.leader === view.self) return reachesQuorum(view, isPrompt);
   const link = leaderLink(view);
-  return link !== undefined && isPrompt(link.grade, link) && isQuorum(view.voters, reachOf(view, link, isUsable));
+  return (
+    link !== undefined && isPrompt(link.grade, link) && isQuorum(view.voters, votersReachedBy(view, link, isUsable))
+  );
 }
 
-function findCause(view: View): ServiceCause {
+function findCause(view: AvailabilityView): ServiceCause {
   const { stall, lagMs, unavailableMs, timing } = view;
   if (!hasWorkingLeader(view)) return findCauseWithoutLeader(view);
   const link = leaderLink(view);
   // If the leader commits only with this member, every other member waits for its log and its link too.
-  const isSpared = (passes: typeof isUsable): boolean =>
-    link === undefined || isQuorum(view.voters, reachWithoutSelf(view, link, passes));
+  const hasQuorumWithoutSelf = (passes: typeof isUsable): boolean =>
+    link === undefined || isQuorum(view.voters, otherVotersReachedBy(view, link, passes));
   if (hasHealthyPeer(view, thresholds.link.idleProbe)) {
-    const isStalled = stall.cause === "database" || (stall.cause === "log" && isSpared(isConnected));
+    const isStalled = stall.cause === "database" || (stall.cause === "log" && hasQuorumWithoutSelf(isConnected));
     if (isStalled && hasHealthyPeer(view, thresholds.link.cut)) return "disk-stalled";
     const isBehind = lagMs > (unavailableMs > 0 ? time.brief : time.pause) * timing.periodMs;
     // A link that is too slow explains the lag, and delays lease renewals too.
-    if (link?.grade === "slow" && isSpared(isUsable) && (link.isTooSlow || !isBehind)) return "slow-link";
+    if (link?.grade === "slow" && hasQuorumWithoutSelf(isUsable) && (link.isTooSlow || !isBehind)) return "slow-link";
     if (isBehind) return "catching-up";
     if (view.isDiskFull) return "disk-full";
   }
   return "none";
 }
 
-function hasWorkingLeader(view: View): boolean {
+function hasWorkingLeader(view: AvailabilityView): boolean {
   if (view.leader === view.self) return reachesQuorum(view, isConnected);
   const link = leaderLink(view);
   // The leader may be missing from the voters while a membership change is not applied yet.
   if (link === undefined) return view.leader !== undefined;
-  return isConnected(link.grade) && isQuorum(view.voters, reachOf(view, link, isConnected));
+  return isConnected(link.grade) && isQuorum(view.voters, votersReachedBy(view, link, isConnected));
 }
 
 /** Members that reach a quorum keep their requests, because they are about to elect a leader. */
-function findCauseWithoutLeader(view: View): ServiceCause {
+function findCauseWithoutLeader(view: AvailabilityView): ServiceCause {
   const { leader, leaderlessMs, unavailableMs, lagMs, voters, links, timing } = view;
-  if (!toleratesFailure(voters) && voters.alone === undefined) return "none";
+  if (!toleratesFailure(voters) && voters.soloVoter === undefined) return "none";
   // A member that is far behind serves reads later than the others do, even if they need it.
   const isBehind = lagMs > time.pause * timing.periodMs;
   // Once it has sent clients away, only current reports can show that the others are no better off.
-  const isInformed = unavailableMs === 0 || links.every(({ isBypassed, isRefusing }) => isBypassed || isRefusing);
-  if (isInformed && !isBehind && isNeeded(view)) return "none";
+  const hasCurrentReports =
+    unavailableMs === 0 || links.every(({ isBypassed, isRefusing }) => isBypassed || isRefusing);
+  if (hasCurrentReports && !isBehind && isNeededForQuorum(view)) return "none";
   if (!reachesQuorum(view, isConnected)) return "no-quorum";
   if (unavailableMs > 0 || leaderlessMs > service.outage * timing.periodMs) return "no-leader";
   const isLeftOut = leader !== undefined || leaderlessMs > thresholds.leader.election * timing.periodMs;
@@ -88,7 +91,7 @@ function findCauseWithoutLeader(view: View): ServiceCause {
   return isLeftOut && hasHealthyPeer(view, thresholds.link.cut) ? "no-leader" : "none";
 }
 
-function levelOf(view: View, cause: ServiceCause): ServiceLevel {
+function levelOf(view: AvailabilityView, cause: ServiceCause): ServiceLevel {
   const { unavailableMs, timing } = view;
   if (cause === "none") return ServiceLevel.serving;
   const isMerelySlow = cause === "slow-link" && leaderLink(view)?.isTooSlow !== true;
@@ -101,7 +104,7 @@ function levelOf(view: View, cause: ServiceCause): ServiceLevel {
 }
 
 /** @param periods the age of the oldest report that counts. A report from the last tick always counts. */
-function hasHealthyPeer({ links, timing }: View, periods: number): boolean {
+function hasHealthyPeer({ links, timing }: AvailabilityView, periods: number): boolean {
   const ageMsMax = Math.max(periods * timing.periodMs, timing.heartbeatMs + time.jitter * timing.periodMs);
   return links.some(({ status, ageMs }) => status?.isHealthy === true && ageMs <= ageMsMax);
 }

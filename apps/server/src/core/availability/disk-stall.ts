@@ -5,7 +5,7 @@ import type { Facts } from "./facts.js";
 import type { Timing } from "./timing.js";
 
 /** Counts the ticks for which work has been waiting while none of it was completed. */
-class Wait {
+class StallCounter {
   ticks = 0;
   /** The part of those ticks that is attributed to the disk rather than to CPU throttling. */
   diskTicks = 0;
@@ -26,8 +26,8 @@ class Wait {
 export class DiskStall implements Stall {
   readonly #timing: Timing;
   readonly #emit: Emit;
-  readonly #log = new Wait();
-  readonly #database = new Wait();
+  readonly #log = new StallCounter();
+  readonly #database = new StallCounter();
   #writesBegun = 0;
   #writesDone = 0;
   #isInstalling = false;

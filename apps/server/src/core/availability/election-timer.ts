@@ -4,7 +4,7 @@ import { isQuorum } from "../contract/quorum.js";
 import { thresholds } from "../contract/thresholds.js";
 import type { Action, Emit } from "./action.js";
 import type { Facts, Settings } from "./facts.js";
-import { isGood, isUsable, leaderLink, reachesQuorum, type View } from "./view.js";
+import { isGood, isUsable, leaderLink, reachesQuorum, type AvailabilityView } from "./view.js";
 
 const { leader: limits, time } = thresholds;
 /**
@@ -44,9 +44,9 @@ export class ElectionTimer {
   readonly #emit: Emit;
   #attempt: Attempt | undefined;
   /** The last leader from which a message arrived, and the ticks since then. */
-  readonly #heard = { leader: undefined as MemberId | undefined, term: 0, ticks: 0, excusedTicks: 0 };
+  readonly #lastContact = { leader: undefined as MemberId | undefined, term: 0, ticks: 0, excusedTicks: 0 };
   #abstains = false;
-  #lookedMs = 0;
+  #peerPollMs = 0;
 
   constructor(settings: Settings, emit: Emit) {
     this.#settings = settings;
@@ -59,75 +59,77 @@ export class ElectionTimer {
   }
 
   started(facts: Facts): void {
-    this.leadIfAlone(facts);
-    if (this.#settings.advancesFirstElection) this.#lookLater();
+    this.campaignIfOnlyVoter(facts);
+    if (this.#settings.advancesFirstElection) this.#schedulePeerPoll();
   }
 
-  leadIfAlone({ voters, confState, leader }: Facts): void {
+  campaignIfOnlyVoter({ voters, confState, leader }: Facts): void {
     const isAlone = confState.votersOutgoing.length === 0 && isQuorum(voters, [this.#settings.self]);
     if (isAlone && leader === undefined) this.#emit({ kind: "campaign", isUrgent: false });
   }
 
   /** Skips most of the first election timeout once enough peers for an election are connected. */
-  lookForPeers({ voters, leader, connected }: Facts): void {
+  pollPeers({ voters, leader, connected }: Facts): void {
     const { self, timing } = this.#settings;
-    this.#lookedMs += firstElection.everyMs;
-    if (leader !== undefined || this.#lookedMs > firstElection.forMs) return;
-    if (voters.ids.length < 2 || !isQuorum(voters, [self, ...connected])) return this.#lookLater();
+    this.#peerPollMs += firstElection.everyMs;
+    if (leader !== undefined || this.#peerPollMs > firstElection.forMs) return;
+    if (voters.ids.length < 2 || !isQuorum(voters, [self, ...connected])) return this.#schedulePeerPoll();
     this.#emit({ kind: "skip-ticks", ticks: Math.max(0, timing.electionTicks - firstElection.ticksLeft) });
   }
 
   connectionRefused(peer: MemberId, facts: Facts): void {
     // Without a pre-vote, one member's campaign would raise the term and depose a healthy leader.
-    if (this.#settings.isPreVoteOn && facts.leader === peer) this.#replace(peer, "refuses-connections", facts);
+    if (this.#settings.isPreVoteOn && facts.leader === peer) this.#replaceLeader(peer, "refuses-connections", facts);
   }
 
   /** The leader has stepped down or cannot be used. */
-  giveUp(facts: Facts): void {
-    if (this.#isMasking && facts.leader !== undefined) this.#replace(facts.leader, "given-up", facts);
+  abandonLeader(facts: Facts): void {
+    if (this.#isMasking && facts.leader !== undefined) this.#replaceLeader(facts.leader, "given-up", facts);
   }
 
   /**
    * @param hasResigned this member has given up the leadership in the current term.
    * @returns whether Raft gets this tick. A slower clock never makes it unsafe.
    */
-  ticked(view: View, facts: Facts, { hasResigned }: { hasResigned: boolean }): boolean {
+  ticked(view: AvailabilityView, facts: Facts, { hasResigned }: { hasResigned: boolean }): boolean {
     const { electionTicks, heartbeatMs, periodMs } = view.timing;
-    const heard = this.#heard;
+    const lastContact = this.#lastContact;
     const link = leaderLink(view);
     // A member that has resigned lets the others campaign first. With the longest log, it would win again.
     this.#abstains = hasResigned && view.leaderlessMs < time.window * periodMs && !reachesQuorum(view, isUsable);
     if (facts.nowMs >= (this.#attempt?.untilMs ?? 0)) this.#attempt = undefined;
     if (!this.#isMasking) return true;
     // The silence of a throttled leader is probably a pause.
-    if (link?.status?.isThrottled === true && heard.excusedTicks++ < (time.pause - 1) * electionTicks) return false;
+    if (link?.status?.isThrottled === true && lastContact.excusedTicks++ < (time.pause - 1) * electionTicks)
+      return false;
 
     // TCP delivers the messages of a leader that receives nothing until it misses their acknowledgements, so those do not
     // postpone the election. With losses on all links, an earlier election would gain nothing.
     const isUnresponsive = link?.isUnresponsive === true && reachesQuorum(view, isGood);
-    const silentTicks = heard.ticks++;
+    const silentTicks = lastContact.ticks++;
     const isDue = silentTicks >= (isUnresponsive ? limits.unresponsiveSilence : 1) * electionTicks;
-    if (!isDue || silentTicks > electionTicks || heard.leader === undefined || heard.term !== facts.term) return true;
+    if (!isDue || silentTicks > electionTicks || lastContact.leader === undefined || lastContact.term !== facts.term)
+      return true;
     // Raft's own timeout is better if votes would not return before the next early campaign. It also lets the others
     // campaign before a stalled member.
     const roundTripMsMax = (limits.vote - 1) * heartbeatMs;
     const isDistant = view.links.every(({ id, roundTripMs = 0 }) => id === view.leader || roundTripMs > roundTripMsMax);
     if (!isDistant && view.stall.cause === undefined && view.voters.ids.includes(view.self))
-      this.#replace(heard.leader, "silent", facts);
+      this.#replaceLeader(lastContact.leader, "silent", facts);
     return true;
   }
 
   /** Raft has accepted a message from the leader of its current term. */
-  leaderHeard(leader: MemberId, term: number): void {
-    const heard = this.#heard;
-    heard.leader = leader;
-    heard.term = term;
-    heard.ticks = 0;
-    heard.excusedTicks = 0;
+  leaderContacted(leader: MemberId, term: number): void {
+    const lastContact = this.#lastContact;
+    lastContact.leader = leader;
+    lastContact.term = term;
+    lastContact.ticks = 0;
+    lastContact.excusedTicks = 0;
   }
 
   /** Gives an election that is in progress time to finish. */
-  noted(event: RaftEvent, nowMs: number): void {
+  handleRaftEvent(event: RaftEvent, nowMs: number): void {
     const attempt = this.#attempt;
     if (attempt === undefined) return;
     const isGranted = event.kind === "vote-answered" && event.isGranted;
@@ -143,7 +145,7 @@ export class ElectionTimer {
    * Whether a message must be dropped. Two members whose pre-votes cross would both become candidates and split the
    * vote, so the one with the higher ID drops the responses to its own, unless its log is ahead.
    */
-  drops(input: RaftInput, { nowMs, term, lastEntry }: Pick<Facts, "nowMs" | "term" | "lastEntry">): boolean {
+  shouldDrop(input: RaftInput, { nowMs, term, lastEntry }: Pick<Facts, "nowMs" | "term" | "lastEntry">): boolean {
     if (input.kind !== "message") return false;
     const { message, from } = input;
     const attempt = this.#attempt;
@@ -170,10 +172,10 @@ export class ElectionTimer {
     return this.#settings.isPreVoteOn && this.#settings.isMasking;
   }
 
-  #replace(leader: MemberId, reason: Extract<Action, { kind: "forget-leader" }>["reason"], facts: Facts): void {
+  #replaceLeader(leader: MemberId, reason: Extract<Action, { kind: "forget-leader" }>["reason"], facts: Facts): void {
     const { self, timing } = this.#settings;
     const { nowMs, term, voteDelayMs } = facts;
-    this.#heard.leader = undefined;
+    this.#lastContact.leader = undefined;
     this.#attempt = undefined;
     this.#emit({ kind: "forget-leader", leader, reason });
     const voters = facts.voters.ids.filter((id) => id !== leader);
@@ -204,7 +206,7 @@ export class ElectionTimer {
     return slots * limits.campaignSlot * this.#settings.timing.heartbeatMs;
   }
 
-  #lookLater(): void {
+  #schedulePeerPoll(): void {
     this.#emit({ kind: "set-timer", name: "first-election", delayMs: firstElection.everyMs });
   }
 }

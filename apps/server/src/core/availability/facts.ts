@@ -14,7 +14,7 @@ export type Settings = Readonly<{
   /** `--initial-election-tick-advance`. */
   advancesFirstElection: boolean;
   /** `--move-leader-from-slow-disk`. */
-  leavesSlowDisk: boolean;
+  transfersFromSlowDisk: boolean;
 }>;
 
 /** What a leader knows about its followers' logs. */

@@ -4,7 +4,7 @@ import { thresholds } from "../contract/thresholds.js";
 import type { Emit } from "./action.js";
 import { decideLeader, type LeaderChange, type LeaderView } from "./decide-leader.js";
 import type { Facts, Replication, Settings } from "./facts.js";
-import type { View } from "./view.js";
+import type { AvailabilityView } from "./view.js";
 
 const { leader: limits, disk, time } = thresholds;
 
@@ -25,7 +25,7 @@ export class LeaderTerm {
   #isPolling = false;
   #wasStalled = false;
   #isAppointed: boolean;
-  #tried: MemberId[] = [];
+  #failedTransferees: MemberId[] = [];
   #transfers = 0;
   #triedAtMs = Number.NEGATIVE_INFINITY;
   /** How long the reason for a change has persisted, as a fraction of its `afterMs`. At 1 the change is made. */
@@ -41,19 +41,19 @@ export class LeaderTerm {
     // Only the first leader after a start may leave a slow disk at once. A later one waits for the longest backoff.
     const backoffMs = limits.backoff * limits.backoffFactorMax * thresholds.periodMsMin;
     const fromMs = nowMs < slowDiskPollMs() ? slowDiskPollMs() : nowMs + backoffMs;
-    this.#slowDiskFromMs = settings.leavesSlowDisk ? fromMs : Number.POSITIVE_INFINITY;
+    this.#slowDiskFromMs = settings.transfersFromSlowDisk ? fromMs : Number.POSITIVE_INFINITY;
   }
 
   /** @returns the change that is to be carried out now. */
-  ticked(nowMs: number, view: View, { replication, lastEntry }: Facts): LeaderChange | undefined {
+  ticked(nowMs: number, view: AvailabilityView, { replication, lastEntry }: Facts): LeaderChange | undefined {
     if (replication === undefined) return undefined;
     this.#waitIndex = view.stall.waitMs === 0 ? undefined : (this.#waitIndex ?? lastEntry.index);
     const change = decideLeader(view, this.#observe(nowMs, view, replication));
     const wanted = replication.transferee === undefined || change?.to === undefined ? change : undefined;
-    this.#weigh(wanted);
+    this.#updateEvidence(wanted);
     if (wanted === undefined || this.#evidence < 1 || nowMs - this.#triedAtMs < this.#pauseMs(wanted)) return undefined;
     if (wanted.to !== undefined) {
-      this.#tried = [...this.#tried.filter((id) => id !== wanted.to), wanted.to];
+      this.#failedTransferees = [...this.#failedTransferees.filter((id) => id !== wanted.to), wanted.to];
       this.#transfers++;
     }
     this.#triedAtMs = nowMs;
@@ -66,7 +66,7 @@ export class LeaderTerm {
     this.#conditions = conditions;
   }
 
-  #observe(nowMs: number, { stall, links, starvation }: View, replication: Replication): LeaderView {
+  #observe(nowMs: number, { stall, links, starvation }: AvailabilityView, replication: Replication): LeaderView {
     const { electionMs } = this.#settings.timing;
     const isStalled = stall.cause !== undefined;
     const mayLeaveSlowDisk = nowMs >= this.#slowDiskFromMs;
@@ -75,13 +75,13 @@ export class LeaderTerm {
     if (isStalled || mayLeaveSlowDisk) this.#poll(nowMs, isStalled ? time.brief * electionMs : slowDiskPollMs());
     if (starvation === "none" && !links.some(({ grade }) => grade === "slow")) this.#isAppointed = false;
     if (this.#transfers > 0 && nowMs - this.#triedAtMs > 2 * limits.backoffFactorMax * electionMs) {
-      this.#tried = [];
+      this.#failedTransferees = [];
       this.#transfers = 0;
     }
     return {
-      current: membersWith(replication, this.#waitIndex ?? replication.commit),
+      upToDatePeers: membersWith(replication, this.#waitIndex ?? replication.commit),
       conditions: this.#conditions,
-      tried: this.#tried,
+      failedTransferees: this.#failedTransferees,
       isAppointed: this.#isAppointed,
       mayLeaveSlowDisk,
     };
@@ -91,7 +91,7 @@ export class LeaderTerm {
    * The grades of a lossy link flicker, so the evidence for a transfer decays slowly. The evidence for stepping down
    * resets at any break.
    */
-  #weigh(change: LeaderChange | undefined): void {
+  #updateEvidence(change: LeaderChange | undefined): void {
     const { heartbeatMs, periodMs } = this.#settings.timing;
     const isSteppingDown = change?.reason === "no-quorum";
     if (isSteppingDown !== this.#wasSteppingDown) this.#evidence = 0;

@@ -133,7 +133,7 @@ export class LinkMeter {
     if (number <= this.#received.number) return false;
     this.#received = { number, atMs: nowMs };
     if (acknowledged <= this.#acknowledged.number || acknowledged > this.#number) return true;
-    if (this.#isSilent && !isBusy) this.#late();
+    if (this.#isSilent && !isBusy) this.#recordLateRoundTrip();
     let sent: Pending | undefined;
     while ((this.#pending[0]?.number ?? Number.POSITIVE_INFINITY) <= acknowledged) sent = this.#pending.shift();
     const { receivedBytes } = this;
@@ -142,7 +142,8 @@ export class LinkMeter {
     if (sent?.number !== acknowledged) return true;
     // Over a longer time, the drift between the two clocks would hide anything but a long delay.
     const roundTripMs = Math.max(0, nowMs - sent.atMs - heldMs);
-    if (heldMs <= 2 * this.#timing.heartbeatMs || roundTripMs > heldMs) this.#measured(roundTripMs, sent, isBusy);
+    if (heldMs <= 2 * this.#timing.heartbeatMs || roundTripMs > heldMs)
+      this.#recordRoundTrip(roundTripMs, sent, isBusy);
     return true;
   }
 
@@ -159,19 +160,19 @@ export class LinkMeter {
     this.#silentMs = 0;
   }
 
-  #measured(roundTripMs: number, sent: Pending, isBusy: boolean): void {
+  #recordRoundTrip(roundTripMs: number, sent: Pending, isBusy: boolean): void {
     const { periodMs } = this.#timing;
     this.roundTripMs = roundTripMs;
     this.#baseline.current = Math.min(this.#baseline.current, roundTripMs);
     const queuedBytes = sent.sentBytes + this.receivedBytes - sent.bytesBefore;
     const excessMs = isBusy ? 0 : roundTripMs - this.#baselineMs;
     this.#isTooSlow = excessMs - queuedBytes / limits.usableBytesPerMs > periodMs;
-    if (excessMs - queuedBytes / limits.bytesPerMs > limits.late * periodMs) this.#late();
+    if (excessMs - queuedBytes / limits.bytesPerMs > limits.late * periodMs) this.#recordLateRoundTrip();
     // An excused delay neither begins a stall nor ends one.
     else if (roundTripMs - this.#baselineMs <= limits.late * periodMs) this.#isLate = false;
   }
 
-  #late(): void {
+  #recordLateRoundTrip(): void {
     const nowMs = this.#tickedMs;
     if (!this.#isLate) this.#stallsAtMs = [nowMs, ...this.#stallsAtMs.slice(0, limits.lossyStalls - 1)];
     this.#isLate = true;

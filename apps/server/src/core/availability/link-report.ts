@@ -77,14 +77,14 @@ const flag = {
 /** The flags are full, so these are set in the grade of each link. A release that lacks one reads the grade as unknown. */
 const gradeFlag = { alone: 128, logOverdue: 64 };
 const gradeBits = 63;
-const at = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, ended: 25, links: 31 };
+const offsets = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, ended: 25, links: 31 };
 const numberBytes = 6;
 const linkBytes = 9;
 
 /** The padding is zeros, so a later release can add fields after the links. */
 export function encodeReport({ echo, status, wantsReply, isBusy, paddingBytes }: LinkReport): Uint8Array {
-  const out = Buffer.allocUnsafe(at.links + status.links.size * linkBytes + paddingBytes).fill(0);
-  out[at.flags] =
+  const out = Buffer.allocUnsafe(offsets.links + status.links.size * linkBytes + paddingBytes).fill(0);
+  out[offsets.flags] =
     (wantsReply ? flag.wantsReply : 0) |
     (isBusy ? flag.busy : 0) |
     (status.isHealthy ? flag.healthy : 0) |
@@ -93,13 +93,13 @@ export function encodeReport({ echo, status, wantsReply, isBusy, paddingBytes }:
     (status.isUnlimited ? flag.unlimited : 0) |
     (status.canLead ? flag.canLead : 0) |
     (status.isBackingOff ? flag.backingOff : 0);
-  out.writeUInt16BE(status.links.size, at.count);
-  out.writeUIntBE(echo.number, at.number, numberBytes);
-  out.writeUIntBE(echo.acknowledged, at.acknowledged, numberBytes);
-  out.writeFloatBE(echo.heldMs, at.held);
-  out.writeUIntBE(status.appliedIndex % 2 ** 48, at.applied, numberBytes);
-  out.writeUIntBE(status.endedTerm % 2 ** 48, at.ended, numberBytes);
-  let next = at.links;
+  out.writeUInt16BE(status.links.size, offsets.count);
+  out.writeUIntBE(echo.number, offsets.number, numberBytes);
+  out.writeUIntBE(echo.acknowledged, offsets.acknowledged, numberBytes);
+  out.writeFloatBE(echo.heldMs, offsets.held);
+  out.writeUIntBE(status.appliedIndex % 2 ** 48, offsets.applied, numberBytes);
+  out.writeUIntBE(status.endedTerm % 2 ** 48, offsets.ended, numberBytes);
+  let next = offsets.links;
   const gradeFlags = (status.isAlone ? gradeFlag.alone : 0) | (status.isLogOverdue ? gradeFlag.logOverdue : 0);
   for (const [member, grade] of status.links)
     next = out.writeUInt8(linkGrades.indexOf(grade) | gradeFlags, out.writeBigUInt64BE(member, next));
@@ -111,36 +111,36 @@ export function encodeBypassReport({ status, after, entryBytes, isBlocked }: Byp
   const echo = { number: 0, acknowledged: 0, heldMs: 0 };
   const fields = Buffer.alloc(2 * numberBytes);
   fields.writeUIntBE(entryBytes, fields.writeUIntBE(after, 0, numberBytes), numberBytes);
-  const head = encodeReport({ echo, status, wantsReply: false, isBusy: !isBlocked, paddingBytes: 0 });
-  return Buffer.concat([head, fields]);
+  const report = encodeReport({ echo, status, wantsReply: false, isBusy: !isBlocked, paddingBytes: 0 });
+  return Buffer.concat([report, fields]);
 }
 
 /** Undefined for any other bytes. */
-export function decodeBypassReport(given: Uint8Array): BypassReport | undefined {
-  for (let i = at.number; i < at.acknowledged; i++) if (given[i] !== 0) return undefined;
-  const report = decodeReport(given);
+export function decodeBypassReport(input: Uint8Array): BypassReport | undefined {
+  for (let i = offsets.number; i < offsets.acknowledged; i++) if (input[i] !== 0) return undefined;
+  const report = decodeReport(input);
   if (report === undefined || report.paddingBytes < 2 * numberBytes) return undefined;
-  const fields = Buffer.from(given.subarray(-report.paddingBytes));
+  const fields = Buffer.from(input.subarray(-report.paddingBytes));
   const [after, entryBytes] = [fields.readUIntBE(0, numberBytes), fields.readUIntBE(numberBytes, numberBytes)];
   return { status: report.status, after, entryBytes, isBlocked: !report.isBusy };
 }
 
 /** Undefined for bytes that are too short to be a report. */
-export function decodeReport(given: Uint8Array): LinkReport | undefined {
-  if (given.length < at.links) return undefined;
-  const bytes = Buffer.from(given.buffer, given.byteOffset, given.length);
-  const end = at.links + bytes.readUInt16BE(at.count) * linkBytes;
+export function decodeReport(input: Uint8Array): LinkReport | undefined {
+  if (input.length < offsets.links) return undefined;
+  const bytes = Buffer.from(input.buffer, input.byteOffset, input.length);
+  const end = offsets.links + bytes.readUInt16BE(offsets.count) * linkBytes;
   if (bytes.length < end) return undefined;
   const links = new Map<MemberId, LinkGrade>();
-  for (let next = at.links; next < end; next += linkBytes)
+  for (let next = offsets.links; next < end; next += linkBytes)
     links.set(bytes.readBigUInt64BE(next) as MemberId, linkGrades[bytes.readUInt8(next + 8) & gradeBits] ?? "unknown");
-  const flags = bytes.readUInt8(at.flags);
-  const gradeFlags = links.size > 0 ? bytes.readUInt8(at.links + 8) : 0;
+  const flags = bytes.readUInt8(offsets.flags);
+  const gradeFlags = links.size > 0 ? bytes.readUInt8(offsets.links + 8) : 0;
   return {
     echo: {
-      number: bytes.readUIntBE(at.number, numberBytes),
-      acknowledged: bytes.readUIntBE(at.acknowledged, numberBytes),
-      heldMs: bytes.readFloatBE(at.held),
+      number: bytes.readUIntBE(offsets.number, numberBytes),
+      acknowledged: bytes.readUIntBE(offsets.acknowledged, numberBytes),
+      heldMs: bytes.readFloatBE(offsets.held),
     },
     status: {
       isHealthy: (flags & flag.healthy) !== 0,
@@ -151,8 +151,8 @@ export function decodeReport(given: Uint8Array): LinkReport | undefined {
       isUnlimited: (flags & flag.unlimited) !== 0,
       isAlone: (gradeFlags & gradeFlag.alone) !== 0,
       isLogOverdue: (gradeFlags & gradeFlag.logOverdue) !== 0,
-      appliedIndex: bytes.readUIntBE(at.applied, numberBytes),
-      endedTerm: bytes.readUIntBE(at.ended, numberBytes),
+      appliedIndex: bytes.readUIntBE(offsets.applied, numberBytes),
+      endedTerm: bytes.readUIntBE(offsets.ended, numberBytes),
       links,
     },
     wantsReply: (flags & flag.wantsReply) !== 0,

@@ -80,7 +80,7 @@ export class Link {
 
   reported({ status, echo }: LinkReport, nowMs: number): void {
     this.#reportedAtMs = nowMs;
-    this.#learn(status, echo.number, nowMs);
+    this.#updateStatus(status, echo.number, nowMs);
   }
 
   bypassReported({ status, after, isBlocked }: BypassReport, nowMs: number): void {
@@ -88,17 +88,17 @@ export class Link {
     if (this.status === undefined) return;
     this.#sinceBypassReportMs = 0;
     this.#isBlockedForPeer = isBlocked;
-    this.#learn(status, after + 0.5, nowMs);
+    this.#updateStatus(status, after + 0.5, nowMs);
   }
 
-  ticked(given: { isLeader: boolean; isConnected: boolean; isThrottled: boolean }, emit: Emit): void {
+  ticked(observed: { isLeader: boolean; isConnected: boolean; isThrottled: boolean }, emit: Emit): void {
     const { heartbeatMs, periodMs } = this.#timing;
     const probes = this.#smallProbes;
-    this.#isConnected = given.isConnected;
+    this.#isConnected = observed.isConnected;
     this.#sinceBypassReportMs += heartbeatMs;
-    this.meter.isThrottled = given.isThrottled || this.status?.isThrottled === true;
+    this.meter.isThrottled = observed.isThrottled || this.status?.isThrottled === true;
     if (this.#grade !== "cut" || this.isRefusing) this.#cutMs = 0;
-    this.meter.ticked(given);
+    this.meter.ticked(observed);
     if (this.#grade === "cut" && !this.isRefusing) this.#cutMs += heartbeatMs;
     if (this.#cutMs < periodMs) {
       probes.passed = 0;
@@ -125,7 +125,7 @@ export class Link {
     this.probedAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  #learn(status: MemberStatus, order: number, nowMs: number): void {
+  #updateStatus(status: MemberStatus, order: number, nowMs: number): void {
     this.isRefusing = false;
     if (order < this.#statusOrder) return;
     this.status = status;

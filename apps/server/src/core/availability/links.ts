@@ -43,8 +43,8 @@ export class Links {
       for (const id of this.#links.keys()) if (!peers.includes(id)) this.#links.delete(id);
     const isThrottled = this.#status?.isThrottled === true;
     for (const id of peers) {
-      const given = { isLeader: id === leader, isConnected: connected.includes(id), isThrottled };
-      this.#linkTo(id).ticked(given, this.#emit);
+      const observed = { isLeader: id === leader, isConnected: connected.includes(id), isThrottled };
+      this.#linkTo(id).ticked(observed, this.#emit);
     }
   }
 
@@ -58,10 +58,10 @@ export class Links {
     this.#leader = leader;
     const { self, timing, isMasking, isPreVoteOn } = this.#settings;
     const { heartbeatMs, periodMs } = timing;
-    const ofLeader = leader === undefined ? undefined : this.#links.get(leader)?.status;
-    const isAlert = leader === self || !status.isHealthy || hasDoubt(status) || hasDoubt(ofLeader);
-    const isSparing = leader !== self && nowMs < this.#busyUntilMs + time.window * periodMs;
-    const everyTicks = isSparing ? Math.floor((status.links.size - 1) ** 2 / limits.busyProbes) : 1;
+    const leaderStatus = leader === undefined ? undefined : this.#links.get(leader)?.status;
+    const probesOften = leader === self || !status.isHealthy || hasSuspectLink(status) || hasSuspectLink(leaderStatus);
+    const isRateLimited = leader !== self && nowMs < this.#busyUntilMs + time.window * periodMs;
+    const everyTicks = isRateLimited ? Math.floor((status.links.size - 1) ** 2 / limits.busyProbes) : 1;
     for (const [id, grade] of status.links) {
       const link = this.#linkTo(id);
       const isMeasured = link.status !== undefined;
@@ -73,11 +73,12 @@ export class Links {
         this.#emit({ kind: "send-bypass-report", to: id, report });
       }
       const hasPaused = everyTicks <= 1 || Math.round((nowMs - link.probedAtMs) / heartbeatMs) >= everyTicks;
-      const isDue = isMeasured && id === leader ? link.meter.isOverdue : isAlert && hasPaused && grade !== "unknown";
+      const isDue =
+        isMeasured && id === leader ? link.meter.isOverdue : probesOften && hasPaused && grade !== "unknown";
       if (!isDue && nowMs - link.probedAtMs < limits.idleProbe * periodMs) continue;
       link.probedAtMs = nowMs;
       // Small packets may pass where entries do not.
-      const isSuspect = isMeasured && (grade === "cut" || ofLeader?.links.get(id) === "cut");
+      const isSuspect = isMeasured && (grade === "cut" || leaderStatus?.links.get(id) === "cut");
       // More padding would keep a link with little bandwidth saturated. After a long silence the connection may be a new one.
       const isPadded = isSuspect && (!link.meter.isPaddingInFlight || link.meter.silentMs >= periodMs);
       this.#report(id, link, nowMs, { wantsReply: true, paddingBytes: isPadded ? Math.ceil(this.#entryBytes) : 0 });
@@ -112,12 +113,12 @@ export class Links {
 
   entriesSent(peer: MemberId, bytes: number): void {
     this.#linkTo(peer).meter.sentBytes += bytes;
-    this.#noteSize(bytes);
+    this.#recordEntrySize(bytes);
   }
 
   entriesReceived(peer: MemberId, bytes: number): void {
     this.#linkTo(peer).meter.receivedBytes += bytes;
-    this.#noteSize(bytes);
+    this.#recordEntrySize(bytes);
   }
 
   entriesAcknowledged(peer: MemberId, index: number): void {
@@ -134,7 +135,7 @@ export class Links {
     this.#links.get(peer)?.smallProbeEnded(hasPassed);
   }
 
-  #noteSize(bytes: number): void {
+  #recordEntrySize(bytes: number): void {
     this.#entryBytes = Math.min(Math.max(bytes, this.#entryBytes * paddingDecay), paddingBytesMax);
   }
 
@@ -169,7 +170,7 @@ export class Links {
   }
 }
 
-function hasDoubt(status: MemberStatus | undefined): boolean {
+function hasSuspectLink(status: MemberStatus | undefined): boolean {
   for (const grade of status?.links.values() ?? []) if (grade !== "good" && grade !== "unknown") return true;
   return false;
 }

@@ -1,9 +1,9 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberCondition } from "@quorate/proto";
 import type { RaftEvent } from "@quorate/raft";
-import { fullService, type Service, ServiceLevel } from "../contract/service-level.js";
+import { fullService, type ServiceStatus, ServiceLevel } from "../contract/service-level.js";
 import { thresholds } from "../contract/thresholds.js";
-import type { ClaimWish } from "../witness/claims.js";
+import type { ClaimIntent } from "../witness/claims.js";
 import type { Action, Emit, TimerName } from "./action.js";
 import { ApplyLag } from "./apply-lag.js";
 import { ClaimPolicy } from "./claim-policy.js";
@@ -17,7 +17,7 @@ import { LeaderTerm, membersWith } from "./leader-term.js";
 import type { MemberStatus } from "./link-report.js";
 import type { LinkView } from "./link.js";
 import { Links } from "./links.js";
-import { hasMoreCpu, leaderLink, type View } from "./view.js";
+import { hasMoreCpu, leaderLink, type AvailabilityView } from "./view.js";
 
 const { leader: limits, time } = thresholds;
 const noActions: readonly Action[] = [];
@@ -39,12 +39,12 @@ export class AvailabilityMachine {
   readonly #settings: Settings;
   readonly #cpu: CpuShortage;
   readonly #lag = new ApplyLag();
-  readonly #claims = new ClaimPolicy();
+  readonly #claimPolicy = new ClaimPolicy();
   readonly #emit: Emit = (action) => void this.#actions.push(action);
   #actions: Action[] = [];
-  #service: Service = fullService;
+  #service: ServiceStatus = fullService;
   #peers: readonly LinkView[] = [];
-  #claimWish: ClaimWish = "rest";
+  #claimIntent: ClaimIntent = "rest";
   #isDiverting = false;
   /** The time that ticks have counted. The following times are on this clock. */
   #tickedMs = 0;
@@ -68,7 +68,7 @@ export class AvailabilityMachine {
     this.election = new ElectionTimer(settings, this.#emit);
   }
 
-  get service(): Service {
+  get service(): ServiceStatus {
     return this.#service;
   }
 
@@ -92,8 +92,8 @@ export class AvailabilityMachine {
   }
 
   /** What this member should do at its witness, as of the last tick. */
-  get claimWish(): ClaimWish {
-    return this.#claimWish;
+  get claimIntent(): ClaimIntent {
+    return this.#claimIntent;
   }
 
   /** A stalled member fails the requests and probes that require a leader, as a partitioned one does. */
@@ -113,13 +113,13 @@ export class AvailabilityMachine {
     this.stall.ticked(facts);
     this.links.ticked(facts);
     this.#cpu.ticked(facts);
-    this.#followRole(facts);
-    const view = this.#observe(facts);
-    this.#serve(decideService(view));
+    this.#trackRole(facts);
+    const view = this.#buildView(facts);
+    this.#setService(decideService(view));
     if (this.#service.level >= ServiceLevel.unavailable) this.#unavailableMs += heartbeatMs;
-    this.#lead(view, facts);
-    this.#follow(view, facts);
-    this.#claimWish = facts.witness === undefined ? "rest" : this.#claims.ticked(view, facts, facts.witness);
+    this.#tickLeader(view, facts);
+    this.#tickFollower(view, facts);
+    this.#claimIntent = facts.witness === undefined ? "rest" : this.#claimPolicy.ticked(view, facts, facts.witness);
     this.links.publish(this.#status(view, facts), facts);
     return this.election.ticked(view, facts, { hasResigned: this.#ledTerm === facts.term && view.isBackingOff });
   }
@@ -128,12 +128,12 @@ export class AvailabilityMachine {
   advanced(facts: Facts): void {
     if (this.#service.level < ServiceLevel.unavailable || facts.leader === undefined) return;
     this.#leaderlessMs = 0;
-    this.#serve(decideService(this.#observe(facts)));
+    this.#setService(decideService(this.#buildView(facts)));
   }
 
-  noted(event: RaftEvent, nowMs: number): void {
+  handleRaftEvent(event: RaftEvent, nowMs: number): void {
     if (event.kind === "became-candidate" && event.isTransfer) this.#transferTerm = event.term;
-    this.election.noted(event, nowMs);
+    this.election.handleRaftEvent(event, nowMs);
   }
 
   connectionRefused(peer: MemberId, facts: Facts): void {
@@ -143,7 +143,7 @@ export class AvailabilityMachine {
 
   timerFired(name: TimerName, facts: Facts): void {
     if (name === "campaign") this.election.campaignIsDue(facts.nowMs);
-    else this.election.lookForPeers(facts);
+    else this.election.pollPeers(facts);
   }
 
   conditionsPolled(term: number, conditions: readonly MemberCondition[]): void {
@@ -153,10 +153,10 @@ export class AvailabilityMachine {
   /** The voter that should lead when this member stops. */
   successor(facts: Facts): MemberId | undefined {
     const { replication } = facts;
-    return decideSuccessor(this.#observe(facts), replication ? membersWith(replication, replication.commit) : []);
+    return decideSuccessor(this.#buildView(facts), replication ? membersWith(replication, replication.commit) : []);
   }
 
-  #observe(facts: Facts): View {
+  #buildView(facts: Facts): AvailabilityView {
     const { self, timing, isMasking } = this.#settings;
     const { voters, leader, apply, isDiskFull, cpu } = facts;
     this.#peers = this.links.views(facts);
@@ -165,7 +165,7 @@ export class AvailabilityMachine {
       timing,
       isMasking,
       voters: this.#peers.some(({ id, status }) => id === leader && status?.isAlone)
-        ? { ...voters, alone: leader }
+        ? { ...voters, soloVoter: leader }
         : voters,
       mayPeerClaim: facts.witness?.namesOnlySelf === false,
       links: this.#peers.filter(({ id }) => voters.ids.includes(id)),
@@ -191,10 +191,13 @@ export class AvailabilityMachine {
     return furthest ?? (this.#peers.some(({ id, grade }) => id === leader && grade === "unknown") ? 0 : undefined);
   }
 
-  #status(view: View, { apply, cpu }: Facts): MemberStatus {
+  #status(view: AvailabilityView, { apply, cpu }: Facts): MemberStatus {
     const leader = leaderLink(view);
     // A starved follower is no successor of a leader that has more CPU time, also between its pauses.
-    const starved: View = { ...view, starvation: view.starvation === "ending" ? "present" : view.starvation };
+    const starved: AvailabilityView = {
+      ...view,
+      starvation: view.starvation === "ending" ? "present" : view.starvation,
+    };
     const isImpaired = apply.isHalted || (view.isMasking && leader !== undefined && hasMoreCpu(starved, leader));
     return {
       isHealthy: isHealthy(view) && !isImpaired && !this.#cpu.wasPaused,
@@ -203,7 +206,7 @@ export class AvailabilityMachine {
       isThrottled: cpu.isOftenThrottled || this.#cpu.isPausing,
       hasSpareCpu: this.#cpu.hasSpare,
       isUnlimited: !cpu.hasLimit,
-      isAlone: view.voters.alone === view.self,
+      isAlone: view.voters.soloVoter === view.self,
       isLogOverdue: view.stall.isLogOverdue,
       appliedIndex: apply.index,
       endedTerm: this.#endedTerm,
@@ -211,7 +214,7 @@ export class AvailabilityMachine {
     };
   }
 
-  #serve(service: Service): void {
+  #setService(service: ServiceStatus): void {
     this.#service = service;
     if (service.level < ServiceLevel.unavailable) this.#unavailableMs = 0;
     // A member that waits for its peers at the start has no clients to send away.
@@ -221,7 +224,7 @@ export class AvailabilityMachine {
   }
 
   /** Notices the beginning and the end of a term in which this member leads. */
-  #followRole({ term, leader }: Facts): void {
+  #trackRole({ term, leader }: Facts): void {
     const { self, timing } = this.#settings;
     const nowMs = this.#tickedMs;
     if (this.#leaderTerm !== undefined && (leader !== self || term !== this.#leaderTerm.term)) {
@@ -235,7 +238,7 @@ export class AvailabilityMachine {
     this.#leaderTerm = new LeaderTerm(start, this.#settings, this.#emit);
   }
 
-  #lead(view: View, facts: Facts): void {
+  #tickLeader(view: AvailabilityView, facts: Facts): void {
     const change = this.#leaderTerm?.ticked(this.#tickedMs, view, facts);
     if (change === undefined) return;
     const { to, reason } = change;
@@ -247,18 +250,20 @@ export class AvailabilityMachine {
    * Abandons an unusable leader. Followers spread that decision to each other, because an election needs a quorum of
    * them at the same time.
    */
-  #follow(view: View, facts: Facts): void {
+  #tickFollower(view: AvailabilityView, facts: Facts): void {
     const { self, timing } = this.#settings;
     const { leader, term } = facts;
     // A backlog that has just been released looks like a trickle for a moment.
     this.#leaderUnusableMs = isLeaderUnusable(view) ? this.#leaderUnusableMs + timing.heartbeatMs : 0;
     const isGivenUp = this.#leaderUnusableMs > time.brief * timing.periodMs;
-    const isNews = this.#endedTerm !== term;
-    const hasEnded = this.#peers.some(({ id, status }) => status?.endedTerm === term && (isNews || id === leader));
+    const isNewlyEnded = this.#endedTerm !== term;
+    const hasEnded = this.#peers.some(
+      ({ id, status }) => status?.endedTerm === term && (isNewlyEnded || id === leader),
+    );
     if (leader === self || !(isGivenUp || hasEnded)) return;
     if (isGivenUp && !view.isBackingOff) this.#backOff();
     this.#endedTerm = term;
-    this.election.giveUp(facts);
+    this.election.abandonLeader(facts);
   }
 
   /** Doubles the backoff, or resets it if the last one ended more than the longest backoff ago. */

@@ -10,7 +10,7 @@ import type { LinkView } from "./link.js";
  * The input of the fault masking rules, which decide whether this member serves clients and who leads. Durations are
  * counted in ticks, so a pause of the process adds nothing.
  */
-export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
+export type AvailabilityView = Pick<Settings, "self" | "timing" | "isMasking"> &
   Readonly<{
     voters: Voters;
     /** There is a witness, and its last record lets the other voter continue alone. */
@@ -34,38 +34,42 @@ export type View = Pick<Settings, "self" | "timing" | "isMasking"> &
     isBackingOff: boolean;
   }>;
 
-type Passes = (grade: LinkGrade) => boolean;
+type GradeFilter = (grade: LinkGrade) => boolean;
 
-export const isConnected: Passes = (grade) => grade !== "cut";
-export const isUsable: Passes = (grade) => grade !== "cut" && grade !== "slow";
-export const isGood: Passes = (grade) => grade === "good";
+export const isConnected: GradeFilter = (grade) => grade !== "cut";
+export const isUsable: GradeFilter = (grade) => grade !== "cut" && grade !== "slow";
+export const isGood: GradeFilter = (grade) => grade === "good";
 
 /** The voters that this member reaches over links that pass the test, including itself. */
-export function ownReach(
-  { links, voters, self }: View,
-  passes: (grade: LinkGrade, link: LinkView) => boolean,
+export function reachableVoters(
+  { links, voters, self }: AvailabilityView,
+  accepts: (grade: LinkGrade, link: LinkView) => boolean,
 ): MemberId[] {
   const reached = voters.ids.includes(self) ? [self] : [];
-  for (const link of links) if (passes(link.grade, link)) reached.push(link.id);
+  for (const link of links) if (accepts(link.grade, link)) reached.push(link.id);
   return reached;
 }
 
-export function reachesQuorum(view: View, passes: (grade: LinkGrade, link: LinkView) => boolean): boolean {
-  return isQuorum(view.voters, ownReach(view, passes));
+export function reachesQuorum(view: AvailabilityView, accepts: (grade: LinkGrade, link: LinkView) => boolean): boolean {
+  return isQuorum(view.voters, reachableVoters(view, accepts));
 }
 
 /** The voters that a peer reaches by its own report, including itself. */
-export function reachOf({ voters }: View, { id, status }: LinkView, passes: Passes): MemberId[] {
-  return voters.ids.filter((voter) => voter === id || passes(status?.links.get(voter) ?? "unknown"));
+export function votersReachedBy(
+  { voters }: AvailabilityView,
+  { id, status }: LinkView,
+  accepts: GradeFilter,
+): MemberId[] {
+  return voters.ids.filter((voter) => voter === id || accepts(status?.links.get(voter) ?? "unknown"));
 }
 
 /** The same without this member. */
-export function reachWithoutSelf(view: View, peer: LinkView, passes: Passes): MemberId[] {
-  return reachOf(view, peer, passes).filter((voter) => voter !== view.self);
+export function otherVotersReachedBy(view: AvailabilityView, peer: LinkView, accepts: GradeFilter): MemberId[] {
+  return votersReachedBy(view, peer, accepts).filter((voter) => voter !== view.self);
 }
 
 /** Whether a peer has the CPU time that this member lacks. Under a limit of its own, the load would throttle it too. */
-export function hasMoreCpu({ starvation, isLimited }: View, { status }: LinkView): boolean {
+export function hasMoreCpu({ starvation, isLimited }: AvailabilityView, { status }: LinkView): boolean {
   if (starvation === "none" || starvation === "ending" || status === undefined) return false;
   // A peer on a crowded host has nothing to spare, but is still far better if it is not often paused.
   if (status.isUnlimited) return status.hasSpareCpu || (starvation === "severe" && !status.isThrottled);
@@ -77,7 +81,7 @@ export function mayVote({ isRefusing, status }: LinkView): boolean {
 }
 
 /** Whether the other voters that may be running, and can store a vote, are a quorum. */
-export function mayOthersBeQuorum(view: View): boolean {
+export function mayOthersBeQuorum(view: AvailabilityView): boolean {
   return isQuorum(view.voters, idsOf(view.links.filter(mayVote)));
 }
 
@@ -85,7 +89,7 @@ export function mayOthersBeQuorum(view: View): boolean {
  * Whether the last reports show a quorum, but none without this member. The others then have the same outage.
  * After a silence of a request timeout, an absent member may have returned unseen.
  */
-export function isNeeded(view: View): boolean {
+export function isNeededForQuorum(view: AvailabilityView): boolean {
   const running = view.links.filter(({ isRefusing }) => !isRefusing);
   const areConnected = (one: LinkView, other: LinkView): boolean => {
     const [newer, older] = one.ageMs <= other.ageMs ? [one, other] : [other, one];
@@ -93,12 +97,12 @@ export function isNeeded(view: View): boolean {
   };
   const hasQuorum = (peer: LinkView): boolean =>
     isQuorum(view.voters, idsOf(running.filter((other) => areConnected(peer, other))));
-  const wasHeard = (grade: LinkGrade, { isRefusing, ageMs }: LinkView): boolean =>
+  const wasRecentlyReachable = (grade: LinkGrade, { isRefusing, ageMs }: LinkView): boolean =>
     isConnected(grade) || (!isRefusing && ageMs < view.timing.requestTimeoutMs);
-  return reachesQuorum(view, wasHeard) && !running.some(hasQuorum);
+  return reachesQuorum(view, wasRecentlyReachable) && !running.some(hasQuorum);
 }
 
-export function leaderLink({ links, leader }: View): LinkView | undefined {
+export function leaderLink({ links, leader }: AvailabilityView): LinkView | undefined {
   return links.find(({ id }) => id === leader);
 }
 

@@ -1,6 +1,6 @@
 import type { MemberId, PeerNetwork, PeerStatus } from "@quorate/common";
 import type { RaftStatus } from "@quorate/raft";
-import type { Progress } from "../contract/progress.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { OtherMembers } from "../peers/other-members.js";
 
 /** The state of a peer, as seen from this member. */
@@ -10,7 +10,7 @@ export type PeerLoad = Readonly<{
   /** Undefined while the network does not know it. */
   status: PeerStatus | undefined;
   /** Present on a leader: the entries that the peer has not acknowledged, and the messages in flight to it. */
-  following: Readonly<{ lagEntries: number; inflight: number }> | undefined;
+  replication: Readonly<{ lagEntries: number; inflight: number }> | undefined;
 }>;
 
 /** The lengths of a member's queues at one moment. */
@@ -26,20 +26,24 @@ export type CoreLoad = Readonly<{
 }>;
 
 export function coreLoad(
-  parts: { status: RaftStatus; progress: Pick<Progress, "backlog">; others: Pick<OtherMembers, "ids" | "nameOf"> },
+  dependencies: {
+    status: RaftStatus;
+    progress: Pick<ApplyProgress, "backlog">;
+    otherMembers: Pick<OtherMembers, "ids" | "nameOf">;
+  },
   queued: Pick<CoreLoad, "queuedTasks" | "queuedWrites">,
   ports: { network?: PeerNetwork | undefined },
 ): CoreLoad {
-  const { status, progress, others } = parts;
+  const { status, progress, otherMembers } = dependencies;
   const { lastIndex, commit } = status;
   return {
     uncommitted: lastIndex - commit,
     unapplied: progress.backlog,
     ...queued,
-    peers: others.ids.map((id) => {
+    peers: otherMembers.ids.map((id) => {
       const follower = status.progress.find(({ member }) => member === id);
-      const following = follower && { lagEntries: lastIndex - follower.match, inflight: follower.inflight };
-      return { id, name: others.nameOf(id), status: ports.network?.status(id), following };
+      const replication = follower && { lagEntries: lastIndex - follower.match, inflight: follower.inflight };
+      return { id, name: otherMembers.nameOf(id), status: ports.network?.status(id), replication };
     }),
   };
 }

@@ -6,11 +6,11 @@ import { isQuorum, reportedVoters } from "../contract/quorum.js";
 /** A disk is slow when half of its syncs take at least this long. */
 export const slowSyncUs = 50_000;
 /** Another member should lead if its syncs are this many times faster. */
-const fasterDisk = 5;
+const fasterDiskFactor = 5;
 /** A disk is judged only if it has had this many syncs in the last minute. */
 const syncsMin = 10;
 /** A member that is further behind would have to catch up before it could lead. */
-const behindMax = 1000;
+const lagEntriesMax = 1000;
 /** A member that is throttled in so many scheduling periods is short of CPU time. */
 export const throttledPercentMin = 10;
 /** So is one that waits for a CPU for this share of the time. */
@@ -54,21 +54,21 @@ export function findFasterDisk(
   if (isSyncCpuBound(leader)) return undefined;
   const isFaster = (member: MemberCondition): boolean =>
     [member.syncMedianUs, latestSyncUs(member), member.diskWaitUs].every(
-      (us) => us * BigInt(fasterDisk) <= leader.syncMedianUs,
+      (us) => us * BigInt(fasterDiskFactor) <= leader.syncMedianUs,
     );
   const faster = members
     .filter((member) => member !== leader && !member.silent && !member.learner && !member.diskFull)
-    .filter(({ syncs, committedIndex }) => syncs >= syncsMin && leader.committedIndex - committedIndex <= behindMax)
+    .filter(({ syncs, committedIndex }) => syncs >= syncsMin && leader.committedIndex - committedIndex <= lagEntriesMax)
     .filter((member) => isFaster(member) && !isShortOfCpu(member))
     .sort((a, b) => Number(a.syncMedianUs - b.syncMedianUs));
   const best = faster.find((candidate) => {
-    const reached = faster.filter((other) => isLinkSound(candidate, other)).map(({ memberId }) => memberId);
-    return isLinkSound(candidate, leader) && isQuorum(reportedVoters(members), reached);
+    const reached = faster.filter((other) => isLinkHealthy(candidate, other)).map(({ memberId }) => memberId);
+    return isLinkHealthy(candidate, leader) && isQuorum(reportedVoters(members), reached);
   });
   return best && [leader, best];
 }
 
-function isLinkSound(one: MemberCondition, other: MemberCondition): boolean {
+function isLinkHealthy(one: MemberCondition, other: MemberCondition): boolean {
   const views = [
     one.peers.find(({ memberId }) => memberId === other.memberId),
     other.peers.find(({ memberId }) => memberId === one.memberId),

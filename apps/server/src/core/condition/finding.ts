@@ -48,7 +48,7 @@ export type FindingKind = (typeof findingKinds)[number];
 /** A finding with the findings that it explains, and with what the cluster has done about it. */
 export type Cause = { finding: Finding; symptoms: Finding[]; reactions: string[] };
 
-type Words = Readonly<{
+type FindingFields = Readonly<{
   severity: number;
   kind: FindingKind;
   sentence: string;
@@ -57,11 +57,11 @@ type Words = Readonly<{
 }>;
 
 export function finding(
-  { about, ...words }: Words,
+  { about, ...fields }: FindingFields,
   facts: Readonly<Record<string, string | number | bigint>> = {},
 ): Finding {
   const list = Object.entries(facts).map(([name, value]): Fact => ({ name, value: String(value) }));
-  return Finding.create({ ...words, memberIds: [...about], facts: list });
+  return Finding.create({ ...fields, memberIds: [...about], facts: list });
 }
 
 export function factOf({ facts }: Finding, name: string): string | undefined {

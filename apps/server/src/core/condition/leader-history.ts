@@ -7,7 +7,7 @@ const changesMax = 8;
 /**
  * A leader change is attributed to a decision up to this long before it, or to a process exit up to this long after it.
  */
-const explainsMs = 5000;
+const attributionWindowMs = 5000;
 
 /** The last leader changes, with what this member knows of their reasons. */
 export class LeaderHistory {
@@ -28,7 +28,7 @@ export class LeaderHistory {
     this.#clock = ports.clock;
   }
 
-  noted(event: RaftEvent): void {
+  handleRaftEvent(event: RaftEvent): void {
     if (event.kind === "became-candidate" && event.isTransfer) this.#transferTerm = event.term;
     if (event.kind === "quorum-lost") this.resigning("no-quorum");
   }
@@ -55,16 +55,16 @@ export class LeaderHistory {
   }
 
   /** The reason for which this member has just transferred its leadership to `to`, if it has. */
-  reasonForHandOver(to: MemberId): string | undefined {
+  transferReason(to: MemberId): string | undefined {
     if (this.#last?.leader !== this.#self) return undefined;
     const { seenAtMs } = this.#last;
-    const isRecent = (atMs = Number.NEGATIVE_INFINITY): boolean => seenAtMs - atMs < explainsMs;
+    const isRecent = (atMs = Number.NEGATIVE_INFINITY): boolean => seenAtMs - atMs < attributionWindowMs;
     if (isRecent(this.#requests.get(to))) return "requested";
     return isRecent(this.#resignation?.atMs) ? this.#resignation?.reason : undefined;
   }
 
   /** Whether the previous leader has asked this member to campaign in that term. */
-  wasHandedOver(term: number): boolean {
+  wasTransferred(term: number): boolean {
     return term === this.#transferTerm;
   }
 
@@ -77,12 +77,16 @@ export class LeaderHistory {
     }
     this.#last.seenAtMs = nowMs;
     const [newest] = this.changes;
-    if (newest !== undefined && nowMs - this.#last.sinceMs < explainsMs && isDown(newest.previousId as MemberId))
+    if (
+      newest !== undefined &&
+      nowMs - this.#last.sinceMs < attributionWindowMs &&
+      isDown(newest.previousId as MemberId)
+    )
       if (newest.reason !== "witness-claim") newest.reason = "stopped";
   }
 
-  #record(leader: MemberId, term: number, previous: { leader: MemberId }, known?: string): void {
-    let reason = known ?? (term === this.#claimTerm ? "witness-claim" : (this.reasonForHandOver(leader) ?? ""));
+  #record(leader: MemberId, term: number, previous: { leader: MemberId }, knownReason?: string): void {
+    let reason = knownReason ?? (term === this.#claimTerm ? "witness-claim" : (this.transferReason(leader) ?? ""));
     if (reason === "" && leader === this.#self) reason = term === this.#transferTerm ? "transfer" : "timeout";
     this.#resignation = undefined;
     this.#requests.clear();

@@ -4,14 +4,14 @@ import { MemberCondition, PeerCondition } from "@quorate/proto";
 import { databaseBytesOf, type MemberState } from "@quorate/state-machine";
 import { buildVersion } from "../../ports/build-version.js";
 import { isLinkFault } from "../contract/link-state.js";
-import type { Progress } from "../contract/progress.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { Stall } from "../contract/stall.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { OtherMembers } from "../peers/other-members.js";
-import { PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
+import { PeerRequestKind, type PeerRequests } from "../peers/peer-requests.js";
 import type { InterruptionKind } from "../tracing/interruptions.js";
 import { microseconds } from "../tracing/microseconds.js";
-import type { Stages } from "../tracing/stages.js";
+import type { StageRecorder } from "../tracing/stages.js";
 import { slowSyncUs } from "./disk-speed.js";
 import { LeaderHistory } from "./leader-history.js";
 import { hasReportedShortage, interruptionOf, type PeerView } from "./peer-view.js";
@@ -20,52 +20,56 @@ import { type CpuMeasurement, type ShortagePorts, Shortages, shortageMs } from "
 /** A peer's last report of a shortage is passed on for this long. */
 const reportedMs = 600_000;
 /** The timeout for the condition of a peer that is short of CPU time. */
-const starvedAnswerMs = 2500;
+const starvedResponseMs = 2500;
 
-type ConditionParts = Readonly<{
+type ConditionDependencies = Readonly<{
   state: MemberState;
-  progress: Progress;
+  progress: ApplyProgress;
   leadership: Leadership;
   stall: Pick<Stall, "waitMs" | "longestWaitMs">;
-  stages: Stages;
-  questions: PeerQuestions;
-  others: OtherMembers;
-  hub: { stats(): WatchStats };
+  stages: StageRecorder;
+  peerRequests: PeerRequests;
+  otherMembers: OtherMembers;
+  watchHub: { stats(): WatchStats };
   availability: CpuMeasurement & Readonly<{ peers: readonly PeerView[] }>;
 }>;
 type ConditionPorts = ShortagePorts &
-  Readonly<{ network?: PeerNetwork | undefined; hasRoom?: (() => boolean) | undefined }>;
+  Readonly<{ network?: PeerNetwork | undefined; hasFreeSpace?: (() => boolean) | undefined }>;
 
 /**
  * Builds this member's `MemberCondition`, a status report on its log, disk, CPU and links, and collects those of the
  * other members. Diagnosis and fault masking use them.
  */
 export class MemberConditions {
-  readonly leaders: LeaderHistory;
-  readonly #parts: ConditionParts;
+  readonly leaderHistory: LeaderHistory;
+  readonly #dependencies: ConditionDependencies;
   readonly #ports: ConditionPorts;
   readonly #quotaBytes: number;
   readonly #shortages: Shortages;
-  readonly #included: (() => Partial<MemberCondition>)[] = [];
+  readonly #fieldProviders: (() => Partial<MemberCondition>)[] = [];
   #tickedMs: number | undefined;
 
-  constructor(parts: ConditionParts, options: { store: { quotaBytes: number | undefined } }, ports: ConditionPorts) {
-    this.#parts = parts;
+  constructor(
+    dependencies: ConditionDependencies,
+    options: { store: { quotaBytes: number | undefined } },
+    ports: ConditionPorts,
+  ) {
+    this.#dependencies = dependencies;
     this.#ports = ports;
-    this.leaders = new LeaderHistory(parts.state.member, ports);
+    this.leaderHistory = new LeaderHistory(dependencies.state.member, ports);
     this.#shortages = new Shortages(ports);
     this.#quotaBytes = options.store.quotaBytes ?? 0;
-    parts.questions.register(PeerQuestion.condition, async () => MemberCondition.encode(this.own()));
+    dependencies.peerRequests.register(PeerRequestKind.condition, async () => MemberCondition.encode(this.own()));
   }
 
   /** Adds the fields of a feature to this member's condition. */
   include(fields: () => Partial<MemberCondition>): void {
-    this.#included.push(fields);
+    this.#fieldProviders.push(fields);
   }
 
   /** Called at each tick. A late tick shows that the main thread was blocked or short of CPU time. */
   ticked(nextInMs: number): void {
-    const { stages, leadership, availability } = this.#parts;
+    const { stages, leadership, availability } = this.#dependencies;
     const { interruptions } = stages;
     const pause = this.#shortages.ticked(nextInMs, availability);
     const nowMs = this.#ports.clock.monotonicMs();
@@ -79,14 +83,14 @@ export class MemberConditions {
   }
 
   #observeFaults(pause: InterruptionKind | undefined, nowMs: number): void {
-    const { stages, stall, availability } = this.#parts;
+    const { stages, stall, availability } = this.#dependencies;
     const { onsets } = stages;
     const startMs = this.#tickedMs ?? nowMs;
     this.#tickedMs = nowMs;
     onsets.observe("pauses", pause !== undefined, startMs, nowMs);
     onsets.observe("cpu", pause === "starved", startMs, nowMs);
     onsets.observe("memory", this.#shortages.memoryPressure !== undefined, startMs, nowMs);
-    onsets.observe("disk-full", this.#ports.hasRoom?.() === false, startMs, nowMs);
+    onsets.observe("disk-full", this.#ports.hasFreeSpace?.() === false, startMs, nowMs);
     // A sync is normally observed when it ends, but on a stalled disk it does not end.
     if (stall.waitMs >= slowSyncUs / 1000) onsets.observe("disk", true, nowMs - stall.waitMs, nowMs);
     const { peers } = availability;
@@ -99,9 +103,9 @@ export class MemberConditions {
   }
 
   own(): MemberCondition {
-    const { state, progress, leadership, stall, stages, hub, others } = this.#parts;
+    const { state, progress, leadership, stall, stages, watchHub, otherMembers } = this.#dependencies;
     const syncs = stages.syncs();
-    const watches = hub.stats();
+    const watches = watchHub.stats();
     const shortages = this.#shortages;
     const { longestDelay } = shortages;
     const { clock } = this.#ports;
@@ -109,7 +113,7 @@ export class MemberConditions {
     const wallUs = (atMs: number): bigint => microseconds(clock.wallMs() - (nowMs - atMs));
     return MemberCondition.create({
       memberId: state.member,
-      memberName: others.nameOf(state.member),
+      memberName: otherMembers.nameOf(state.member),
       version: buildVersion(),
       leader: leadership.isLeader,
       learner: state.membership.get(state.member)?.isLearner === true,
@@ -123,7 +127,7 @@ export class MemberConditions {
       quotaBytes: BigInt(this.#quotaBytes),
       slowWatchers: BigInt(watches.slowWatchers),
       pendingEvents: BigInt(watches.pendingEvents),
-      diskFull: this.#ports.hasRoom?.() === false,
+      diskFull: this.#ports.hasFreeSpace?.() === false,
       diskWaitUs: microseconds(stall.waitMs),
       diskWaitMaxUs: microseconds(stall.longestWaitMs),
       busyMaxUs: microseconds(longestDelay?.ms ?? 0),
@@ -140,10 +144,10 @@ export class MemberConditions {
         syncMedianUs: microseconds(syncs.latestMedianMs),
         memoryPressure: shortages.memoryPressure ?? "",
       },
-      ...Object.assign({}, ...this.#included.map((fields) => fields())),
-      peers: others.ids.map((id) => {
+      ...Object.assign({}, ...this.#fieldProviders.map((fields) => fields())),
+      peers: otherMembers.ids.map((id) => {
         const status = this.#ports.network?.status(id);
-        const link = this.#parts.availability.peers.find((peer) => peer.id === id);
+        const link = this.#dependencies.availability.peers.find((peer) => peer.id === id);
         return PeerCondition.create({
           memberId: id,
           connected: status?.isConnected === true,
@@ -166,18 +170,24 @@ export class MemberConditions {
   /**
    * The conditions of all members, this one's first. With `isPatient`, it waits longer if a peer is short of CPU time.
    */
-  async all({ isPatient = false } = {}): Promise<readonly MemberCondition[]> {
-    const { others, state, availability } = this.#parts;
-    const waits = isPatient && availability.peers.some((peer) => hasReportedShortage(peer, shortageMs));
-    const options = waits ? { timeoutMs: starvedAnswerMs } : {};
-    const answers = await others.ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition, options);
+  async all({ isPatient: waitsForStarvedPeers = false } = {}): Promise<readonly MemberCondition[]> {
+    const { otherMembers, state, availability } = this.#dependencies;
+    const usesLongTimeout =
+      waitsForStarvedPeers && availability.peers.some((peer) => hasReportedShortage(peer, shortageMs));
+    const options = usesLongTimeout ? { timeoutMs: starvedResponseMs } : {};
+    const responses = await otherMembers.requestAll(
+      PeerRequestKind.condition,
+      new Uint8Array(0),
+      MemberCondition,
+      options,
+    );
     return [
       this.own(),
-      ...others.ids.map((id) => {
-        const found = answers.find(({ member }) => member === id);
-        if (found !== undefined) return found.answer;
+      ...otherMembers.ids.map((id) => {
+        const found = responses.find(({ member }) => member === id);
+        if (found !== undefined) return found.response;
         const learner = state.membership.get(id)?.isLearner === true;
-        return MemberCondition.create({ memberId: id, memberName: others.nameOf(id), learner, silent: true });
+        return MemberCondition.create({ memberId: id, memberName: otherMembers.nameOf(id), learner, silent: true });
       }),
     ];
   }

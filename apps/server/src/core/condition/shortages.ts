@@ -6,8 +6,8 @@ import { cpuWaitPercentMin } from "./disk-speed.js";
 import { TickDelays } from "./tick-delays.js";
 
 /** The longest delay is kept for each interval of this length in the last minute. */
-const pieceMs = 10_000;
-const pieces = 6;
+const intervalMs = 10_000;
+const intervalCount = 6;
 /** The probe that measured the reported round-trip time began at most this long ago. */
 const probeAgeMaxMs = 10_000;
 /** A shortage of CPU time or memory counts for this long. */
@@ -27,7 +27,7 @@ export type ShortagePorts = Readonly<{
 /** Remembers how late this member's ticks were, and how short it was of CPU time and memory. */
 export class Shortages {
   readonly #ports: ShortagePorts;
-  readonly #busy = Array.from({ length: pieces }, () => ({ piece: -1, ms: 0, startMs: 0 }));
+  readonly #longestDelays = Array.from({ length: intervalCount }, () => ({ interval: -1, ms: 0, startMs: 0 }));
   readonly #delays = new TickDelays();
   readonly #pressureAtMs = { high: Number.NEGATIVE_INFINITY, critical: Number.NEGATIVE_INFINITY };
   #tickDueMs: number | undefined;
@@ -38,12 +38,12 @@ export class Shortages {
 
   /** The longest delay of a tick in the last minute, and when it began. */
   get longestDelay(): Readonly<{ ms: number; startMs: number }> | undefined {
-    const oldest = Math.floor(this.#nowMs / pieceMs) - pieces;
-    return this.#busy.filter(({ piece, ms }) => piece > oldest && ms > 0).sort((a, b) => b.ms - a.ms)[0];
+    const oldest = Math.floor(this.#nowMs / intervalMs) - intervalCount;
+    return this.#longestDelays.filter(({ interval, ms }) => interval > oldest && ms > 0).sort((a, b) => b.ms - a.ms)[0];
   }
 
   get delayMedianMs(): number {
-    return this.#delays.since(this.#nowMs - pieces * pieceMs).medianMs;
+    return this.#delays.since(this.#nowMs - intervalCount * intervalMs).medianMs;
   }
 
   /** The longest delay that can be part of a reported round-trip time. */
@@ -68,10 +68,10 @@ export class Shortages {
     this.#delays.add(nowMs, lateMs, lostMs);
     const pressure = this.#ports.memoryGauge?.pressure() ?? "none";
     if (pressure !== "none") this.#pressureAtMs[pressure] = nowMs;
-    const piece = Math.floor(nowMs / pieceMs);
-    const slot = this.#busy[piece % pieces] as { piece: number; ms: number; startMs: number };
-    if (slot.piece !== piece) slot.ms = 0;
-    slot.piece = piece;
+    const interval = Math.floor(nowMs / intervalMs);
+    const slot = this.#longestDelays[interval % intervalCount] as { interval: number; ms: number; startMs: number };
+    if (slot.interval !== interval) slot.ms = 0;
+    slot.interval = interval;
     if (lateMs > slot.ms) slot.startMs = nowMs - lateMs;
     slot.ms = Math.max(slot.ms, lateMs);
     const isShort = lostMs > 0 && (isStarved || this.cpuWaitPercent >= cpuWaitPercentMin);

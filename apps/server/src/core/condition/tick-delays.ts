@@ -22,8 +22,8 @@ export class TickDelays {
   /** The time that was lost since a moment. The longest loss is left out, because one pause is no shortage. */
   lostSince(startMs: number): number {
     let [totalMs, longestMs] = [0, 0];
-    for (let at = 0; at < keptMax; at++) {
-      const ms = Math.min(this.#lostMs[at] as number, Math.max(0, (this.#atMs[at] as number) - startMs));
+    for (let position = 0; position < keptMax; position++) {
+      const ms = Math.min(this.#lostMs[position] as number, Math.max(0, (this.#atMs[position] as number) - startMs));
       totalMs += ms;
       longestMs = Math.max(longestMs, ms);
     }
@@ -32,7 +32,7 @@ export class TickDelays {
 
   /** The median and the longest delay of the ticks since `startMs`; both are 0 if there were none. */
   since(startMs: number): Readonly<{ medianMs: number; maxMs: number }> {
-    const sorted = this.#lateMs.filter((_, at) => (this.#atMs[at] as number) >= startMs).sort();
+    const sorted = this.#lateMs.filter((_, position) => (this.#atMs[position] as number) >= startMs).sort();
     return { medianMs: sorted[sorted.length >> 1] ?? 0, maxMs: sorted.at(-1) ?? 0 };
   }
 }

@@ -4,12 +4,12 @@
 import type { LeaseId, MemberId, Revision, SpanContext } from "@quorate/common";
 import type { MirrorState, RangeQuery } from "@quorate/mvcc";
 import type { ErrorDetail, MemberRequest } from "@quorate/state-machine";
-import { isSameService, type Service } from "./service-level.js";
+import { isSameService, type ServiceStatus } from "./service-level.js";
 
 /** A client's credentials. The core validates the token. A certificate name was verified by the TLS connection. */
 export type Caller = Readonly<{
   token: string | undefined;
-  certifiedName: string | undefined;
+  certificateName: string | undefined;
   /** The member itself makes the request, to serve its own HTTP pages. It may read everything. */
   isMember?: true;
   /** The encoded `ClientConnection`. It is used for fair scheduling only, and grants no permission. */
@@ -17,16 +17,16 @@ export type Caller = Readonly<{
 }>;
 
 /** A caller without credentials or a connection. */
-export const anybody: Caller = { token: undefined, certifiedName: undefined };
+export const anonymousCaller: Caller = { token: undefined, certificateName: undefined };
 /** The caller of requests that the member makes itself. */
-export const memberItself: Caller = { token: undefined, certifiedName: undefined, isMember: true };
+export const localMemberCaller: Caller = { token: undefined, certificateName: undefined, isMember: true };
 
 /**
  * A message from the API layer to the core. `serial` pairs a response with its request, and is unique among a member's
  * requests. `stream` identifies an open watch stream.
  */
 export type ToCore =
-  | ClientQuestion
+  | ClientRequest
   /** A write request, already encoded as a log entry. `client` identifies its sender in the revision metadata. */
   | {
       kind: "propose";
@@ -43,7 +43,7 @@ export type ToCore =
    * authentication is enabled, because only the core knows the permissions. The response consists of one byte with the
    * length of the response header, that header, and the replica update.
    */
-  | { kind: "store-news"; serial: number; serializable: boolean; seen: MirrorState }
+  | { kind: "store-news"; serial: number; serializable: boolean; replicaState: MirrorState }
   /** Requests a token. The response is an `AuthenticateResponse`. */
   | { kind: "login"; serial: number; caller?: Caller; user: string; password: string; trace?: SpanContext | undefined }
   /** Flow control: the core may send the next message or chunk of a streamed response. */
@@ -55,16 +55,16 @@ export type ToCore =
   | { kind: "give-up"; serial: number; waitedMs: number }
   | { kind: "raise-no-space" }
   /** `logsInAgain`: if the stream is ended, its client gets a new token and resumes its watches. */
-  | { kind: "watch-open"; stream: number; caller: Caller; logsInAgain?: boolean }
+  | { kind: "watch-open"; stream: number; caller: Caller; reauthenticates?: boolean }
   | { kind: "watch-request"; stream: number; request: Uint8Array; trace: SpanContext | undefined }
   /** Flow control: the API layer has written this many bytes of the stream to its socket. */
   | { kind: "watch-drained"; stream: number; bytes: number }
   /** Moves the stream to another member, if its client has asked for fault masking or it expects progress notifications. */
-  | { kind: "watch-move"; stream: number; hasAsked: boolean }
+  | { kind: "watch-move"; stream: number; hasOptedIn: boolean }
   | { kind: "watch-close"; stream: number };
 
 /** A client request that is not itself a log entry. `Access` defines the permission that each kind needs. */
-export type ClientQuestion = Readonly<{ serial: number; caller: Caller; trace?: SpanContext | undefined }> &
+export type ClientRequest = Readonly<{ serial: number; caller: Caller; trace?: SpanContext | undefined }> &
   (
     | { kind: "range"; query: RangeQuery; serializable: boolean; trace: SpanContext | undefined }
     | { kind: "range-stream"; query: RangeQuery; serializable: boolean }
@@ -107,40 +107,40 @@ export type PasswordChange =
     };
 
 /** The part of the core's state that the API layer needs to validate a request without calling the core. */
-export type FrontState = Readonly<{
+export type ApiState = Readonly<{
   leader: MemberId | undefined;
   isLearner: boolean;
   /** Authentication is enabled, so requests must carry credentials. */
-  needsCallers: boolean;
+  isAuthEnabled: boolean;
   /** Bytes of the database that count against the quota. */
   databaseBytes: number;
   quotaBytes: number | undefined;
   /** Entries committed and not yet applied. */
   applyBacklog: number;
   /** Whether this member's disk has free space for more data. */
-  hasRoom: boolean;
+  hasFreeSpace: boolean;
   /** Whether this member is short of memory, which lowers the limits on memory that clients may hold. */
-  hasPressure: boolean;
+  hasMemoryPressure: boolean;
   /** False while this member is so close to its memory limit that it rejects writes. */
   hasMemory: boolean;
   /** This member's disk is stalled, it has stopped applying entries, or the cluster has a `CORRUPT` alarm. */
   isImpaired: boolean;
-  service: Service;
+  service: ServiceStatus;
 }>;
 
 /** Compares all fields except the quota, which never changes. */
-export function isSameState(one: FrontState, other: FrontState): boolean {
+export function isSameState(one: ApiState, other: ApiState): boolean {
   return (
     one.leader === other.leader &&
     one.isLearner === other.isLearner &&
-    one.needsCallers === other.needsCallers &&
+    one.isAuthEnabled === other.isAuthEnabled &&
     one.databaseBytes === other.databaseBytes &&
     one.applyBacklog === other.applyBacklog &&
     isSameService(one.service, other.service) &&
-    one.hasRoom === other.hasRoom &&
+    one.hasFreeSpace === other.hasFreeSpace &&
     one.isImpaired === other.isImpaired &&
     one.hasMemory === other.hasMemory &&
-    one.hasPressure === other.hasPressure
+    one.hasMemoryPressure === other.hasMemoryPressure
   );
 }
 
@@ -154,12 +154,12 @@ export type FromCore =
    * The next chunk of one large response, of which `restBytes` follow. The first chunk is empty. The core waits for a
    * `pull` before it sends the next.
    */
-  | { kind: "piece"; serial: number; parts: readonly Uint8Array[]; restBytes: number }
+  | { kind: "piece"; serial: number; parts: readonly Uint8Array[]; remainingBytes: number }
   /** Ends a request, or the watch stream with that number, with an error. */
-  | { kind: "fail"; serial: number; fault: ErrorDetail }
+  | { kind: "fail"; serial: number; errorDetail: ErrorDetail }
   /** One encoded `WatchResponse` or, with `restBytes`, the next chunk of one. */
-  | { kind: "watch"; stream: number; parts: readonly Uint8Array[]; restBytes?: number | undefined }
-  | { kind: "state"; state: FrontState };
+  | { kind: "watch"; stream: number; parts: readonly Uint8Array[]; remainingBytes?: number | undefined }
+  | { kind: "state"; state: ApiState };
 
 /** The API layer's channel to the core. */
 export interface CoreLink {

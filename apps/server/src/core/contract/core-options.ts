@@ -28,7 +28,7 @@ export type MaintenanceOptions = Readonly<{
   /** How often the leader checks whether a downgrade has finished. */
   downgradeCheckMs: number;
   /** A leader whose disk is far slower than another voter's hands leadership over. */
-  leavesSlowDisk?: boolean | undefined;
+  transfersFromSlowDisk?: boolean | undefined;
 }>;
 
 /** How a member looks for corruption, and what it does about it. */
@@ -78,7 +78,7 @@ export type StoreOptions = Readonly<{
   /** The longest time before changes are flushed to the database. They are already durable in the WAL. */
   batchIntervalMs?: number | undefined;
   /** Bytes of changes that may wait for the database before apply waits; the store's default when absent. */
-  headBytesMax?: number | undefined;
+  writeBufferBytesMax?: number | undefined;
   /** Bytes of the store's caches in a member without a memory budget; the store's default when absent. */
   cacheBytes?: number | undefined;
   /** The newest data format that this member accepts. Absent: 2. */
@@ -133,7 +133,7 @@ export type MemoryOptions = Readonly<
     | "segmentBytes"
     | "requestBytes"
     | "rangeBytes"
-    | "pieceBytes"
+    | "chunkBytes"
     | "sortBytes"
     | "transactionBytes"
     | "leaseKeysBytes"
@@ -155,7 +155,7 @@ export type MemoryOptions = Readonly<
 /** The shares that bound responses. */
 export type ResponseBounds = Pick<
   MemoryOptions,
-  "responseBytes" | "rangeBytes" | "pieceBytes" | "sortBytes" | "leaseKeysBytes" | "watchBytes" | "watchRevisionBytes"
+  "responseBytes" | "rangeBytes" | "chunkBytes" | "sortBytes" | "leaseKeysBytes" | "watchBytes" | "watchRevisionBytes"
 >;
 
 const mebibyte = 1024 * 1024;
@@ -164,7 +164,7 @@ const mebibyte = 1024 * 1024;
 export const responseBoundsMax: ResponseBounds = {
   responseBytes: 1280 * mebibyte,
   rangeBytes: 512 * mebibyte,
-  pieceBytes: mebibyte / 4,
+  chunkBytes: mebibyte / 4,
   sortBytes: 512 * mebibyte,
   // Another member's response has to fit into one message of the peer protocol.
   leaseKeysBytes: 48 * mebibyte,
@@ -210,7 +210,7 @@ export type ReconfigOptions = Readonly<{
 /** How clients authenticate other than by token. */
 export type CallerOptions = Readonly<{
   /** A client without a token is the user whom its verified certificate names. */
-  takesCertificateNames: boolean;
+  authenticatesByCertificate: boolean;
 }>;
 
 /** The bounds of the scheduler. Users cannot configure them; tests shrink them. */
@@ -249,7 +249,7 @@ export type CoreOptions = Readonly<{
   version: string;
   storageVersion: string;
   /** The quota as Status shows it: negative when there is none. */
-  quotaShown: number;
+  reportedQuotaBytes: number;
   raft: RaftOptions;
   store: StoreOptions;
   limits: Limits;
@@ -279,7 +279,7 @@ export type CorePorts = Readonly<{
   clock: Clock;
   random: Random;
   turn: Turn;
-  passwords: PasswordWork;
+  passwords: PasswordHasher;
   logger: Logger;
   tracer?: Tracer | undefined;
   /** Never throws: a bad URL fails each call. Absent: this member cannot use a witness. */
@@ -291,7 +291,7 @@ export type CorePorts = Readonly<{
   /** Absent: the member can never have peers. */
   network?: PeerNetwork | undefined;
   /** Whether the disk has free space for client writes. Absent: it always has. */
-  hasRoom?: (() => boolean) | undefined;
+  hasFreeSpace?: (() => boolean) | undefined;
   /** Free space on the disk of the database, if it is known. */
   freeDiskBytes?: (() => number | undefined) | undefined;
   /** Measures that space now. Absent: there is enough for every copy of the database. */
@@ -313,7 +313,7 @@ export type CorePorts = Readonly<{
    * An operation found corruption and failed without side effects. With `halts` it was the apply of an entry, so no
    * later entry is applied.
    */
-  damaged?: ((error: Error, options?: Readonly<{ halts: boolean }>) => void) | undefined;
+  onCorruption?: ((error: Error, options?: Readonly<{ halts: boolean }>) => void) | undefined;
   fatal: (error: Error) => void;
 }>;
 
@@ -321,7 +321,7 @@ export type CorePorts = Readonly<{
  * Hashes and compares passwords off the main thread, because each takes a tenth of a second. Its promises reject with
  * an `AuthError` for invalid input.
  */
-export interface PasswordWork {
+export interface PasswordHasher {
   hash(password: string): Promise<string>;
   matches(password: string, hash: string, client?: string): Promise<boolean>;
 }
@@ -331,7 +331,7 @@ export interface CoreObserver {
   /** Called with committed entries, in order, before they are applied. They must not be modified. */
   committed?(entries: readonly Entry[]): void;
   /** An entry was applied. @param field the request type, a value of `EntryField`. */
-  applied(field: number, seconds: number, isDone: boolean): void;
+  applied(field: number, seconds: number, succeeded: boolean): void;
   /** Keys were changed. */
   changed(committed: Committed): void;
   /**
@@ -340,12 +340,12 @@ export interface CoreObserver {
    */
   changedPart?(changes: readonly Change[]): void;
   changedLarge?(committed: LargeCommit): void;
-  ranged(seconds: number, isDone: boolean): void;
+  rangeServed(seconds: number, succeeded: boolean): void;
   proposalFailed(): void;
   /** A write that a leader change has lost is proposed again. */
   proposedAgain?(): void;
   /** A request or a stream was rejected so that its client moves to another member. */
-  refused?(cause: string): void;
+  rejected?(cause: string): void;
   /** `isNew`: there is a leader, and it differs from the previous one. */
   leaderChanged(change: { isLeader: boolean; hasLeader: boolean; isNew: boolean }): void;
   /** A heartbeat left much later than it should. */
@@ -354,22 +354,22 @@ export interface CoreObserver {
   readIndexSlow(): void;
   readIndexFailed(): void;
   /** This member tried to promote a learner. The argument is etcd's message for the failure, if it failed. */
-  learnerPromoted(refusal: string | undefined): void;
+  learnerPromoted(rejectionReason: string | undefined): void;
   leaseGranted?(ttlSeconds: number): void;
   leasesExpired(count: number): void;
   leaseRenewed(): void;
   /** A snapshot was received. Reports the total time and that of the final sync. */
-  snapshotSaved(took: { totalSeconds: number; syncSeconds: number }): void;
+  snapshotSaved(durations: { totalSeconds: number; syncSeconds: number }): void;
   snapshotInstalling(isInstalling: boolean): void;
   /** Maintenance that an operator requested has started. @returns the function to call when it ends. */
-  maintenanceBegins?(kind: "hash" | "hash-kv" | "defragment"): (seconds: number) => void;
+  maintenanceStarted?(kind: "hash" | "hash-kv" | "defragment"): (seconds: number) => void;
 }
 
 /** Counts nothing. */
-export const silentObserver: CoreObserver = {
+export const noopObserver: CoreObserver = {
   applied: () => {},
   changed: () => {},
-  ranged: () => {},
+  rangeServed: () => {},
   proposalFailed: () => {},
   leaderChanged: () => {},
   heartbeatLate: () => {},

@@ -19,9 +19,10 @@ export class Reserve {
   readonly #byConnection = new Map<string, number>();
 
   /** @param shareBytes the current size of the share that this reserve belongs to. */
-  take(holder: Holder, bytes: number, shareBytes: number): boolean {
-    const leftForClient = shareBytes * reserveFraction - this.#bytes - (this.#byClient.get(holder.client) ?? 0);
-    if (bytes > leftForClient - (this.#byConnection.get(connectionOf(holder)) ?? 0) / connectionFraction) return false;
+  acquire(holder: Holder, bytes: number, shareBytes: number): boolean {
+    const remainingForClient = shareBytes * reserveFraction - this.#bytes - (this.#byClient.get(holder.client) ?? 0);
+    if (bytes > remainingForClient - (this.#byConnection.get(connectionKey(holder)) ?? 0) / connectionFraction)
+      return false;
     this.#count(holder, bytes);
     return true;
   }
@@ -33,11 +34,11 @@ export class Reserve {
   #count(holder: Holder, bytes: number): void {
     this.#bytes += bytes;
     addTo(this.#byClient, holder.client, bytes);
-    addTo(this.#byConnection, connectionOf(holder), bytes);
+    addTo(this.#byConnection, connectionKey(holder), bytes);
   }
 }
 
-export type Allotment = Readonly<{ bytes: number; isFromReserve: boolean }>;
+export type Allocation = Readonly<{ bytes: number; isFromReserve: boolean }>;
 
 type Bounds = Readonly<{
   shareBytes(): number | undefined;
@@ -59,25 +60,25 @@ export class FairShare {
   }
 
   /** @returns undefined when the item is rejected. */
-  take(holder: Holder, bytes: number): Allotment | undefined {
+  acquire(holder: Holder, bytes: number): Allocation | undefined {
     const { countMax, itemBytes, hasPressure } = this.#bounds;
     const shareBytes = this.#bounds.shareBytes() ?? Number.POSITIVE_INFINITY;
     const isFromReserve = this.#bytes >= (hasPressure() ? shareBytes / 2 : shareBytes) || this.#count >= countMax;
     if (!isFromReserve) {
       this.#bytes += bytes;
       this.#count++;
-    } else if (!this.#reserve.take(holder, bytes, Math.min(shareBytes, countMax * itemBytes))) return undefined;
+    } else if (!this.#reserve.acquire(holder, bytes, Math.min(shareBytes, countMax * itemBytes))) return undefined;
     return { bytes, isFromReserve };
   }
 
-  release(holder: Holder, { bytes, isFromReserve }: Allotment): void {
+  release(holder: Holder, { bytes, isFromReserve }: Allocation): void {
     if (isFromReserve) return this.#reserve.release(holder, bytes);
     this.#bytes -= bytes;
     this.#count--;
   }
 }
 
-function connectionOf({ connection, client }: Holder): string {
+function connectionKey({ connection, client }: Holder): string {
   return `${connection.id} ${client}`;
 }
 

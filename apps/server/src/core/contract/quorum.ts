@@ -3,18 +3,18 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberCondition } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
-import { reportedAlone } from "./reported-witness.js";
+import { reportedSoloVoter } from "./reported-witness.js";
 
 /** All that decides which members are a quorum. Get it from one of the three functions below. */
 export type Voters = Readonly<{
   ids: readonly MemberId[];
   /** In a cluster of two voters with a witness (an external arbiter): the voter that is a quorum by itself. */
-  alone?: MemberId | undefined;
+  soloVoter?: MemberId | undefined;
 }>;
 
 /** The voters as the running member's Raft counts them now. */
 export function currentVoters(raft: Pick<RaftNode, "id" | "confState" | "isActingAlone">): Voters {
-  return { ids: raft.confState.voters, alone: raft.isActingAlone ? raft.id : undefined };
+  return { ids: raft.confState.voters, soloVoter: raft.isActingAlone ? raft.id : undefined };
 }
 
 /** The voters of a member list, whatever the state of Raft is. */
@@ -25,12 +25,12 @@ export function listedVoters(members: readonly Readonly<{ id: MemberId; isLearne
 /** The voters of the cluster that a diagnosis describes. */
 export function reportedVoters(members: readonly MemberCondition[]): Voters {
   const ids = members.filter(({ learner }) => !learner).map(({ memberId }) => memberId as MemberId);
-  return { ids, alone: reportedAlone(members)?.memberId as MemberId | undefined };
+  return { ids, soloVoter: reportedSoloVoter(members)?.memberId as MemberId | undefined };
 }
 
 /** Whether these members can commit and elect without any other. Those that do not vote are ignored. */
-export function isQuorum({ ids, alone }: Voters, members: readonly bigint[]): boolean {
-  if (alone !== undefined && members.includes(alone)) return true;
+export function isQuorum({ ids, soloVoter }: Voters, members: readonly bigint[]): boolean {
+  if (soloVoter !== undefined && members.includes(soloVoter)) return true;
   return ids.filter((id) => members.includes(id)).length >= quorumSize(ids.length);
 }
 

@@ -34,11 +34,11 @@ export function canClaim({ memberId, witness, integrity }: MemberCondition, memb
  * The voter that serves alone. If no member reports doing so, one that sent no report may, unless the record excludes
  * it.
  */
-export function reportedAlone(members: Members): MemberCondition | undefined {
+export function reportedSoloVoter(members: Members): MemberCondition | undefined {
   if (reportedWitness(members) === undefined) return undefined;
-  const named = newestRecord(members)?.memberIds;
+  const recordMemberIds = newestRecord(members)?.memberIds;
   return (
     members.find(({ witness }) => witness?.alone === true) ??
-    members.find(({ silent, learner, memberId }) => silent && !learner && named?.includes(memberId) !== false)
+    members.find(({ silent, learner, memberId }) => silent && !learner && recordMemberIds?.includes(memberId) !== false)
   );
 }

@@ -2,8 +2,8 @@ import type { SpanContext } from "@quorate/common";
 import type { Caller } from "./core-link.js";
 import type { MessageCodec } from "@quorate/proto";
 import type { ErrorDetail } from "@quorate/state-machine";
-import type { AnswerHeaders } from "./answer-headers.js";
-import type { Requests } from "./requests.js";
+import type { ResponseHeaders } from "./response-headers.js";
+import type { PendingRequests } from "./pending-requests.js";
 
 /** Who may call an RPC while authentication is enabled: any user, or those with the root role. */
 export type Permission = "user" | "admin";
@@ -59,18 +59,18 @@ export function routesOf<Declared extends Rpcs>(
 }
 
 /** A response without its header, or an error. */
-export type Told<T> = { readonly answer: T } | { readonly fault: ErrorDetail };
+export type RpcResult<T> = { readonly response: T } | { readonly errorDetail: ErrorDetail };
 
 /** A handler that sends the result of `work`, after the usual header. `work` must not reject. */
-export function responding<Request, Response>(
-  { requests, headers }: Readonly<{ requests: Requests; headers: AnswerHeaders }>,
+export function unaryHandler<Request, Response>(
+  { requests, headers }: Readonly<{ requests: PendingRequests; headers: ResponseHeaders }>,
   codec: Pick<MessageCodec<Response>, "encode">,
-  work: (request: Request, trace: SpanContext | undefined) => Promise<Told<Partial<Response>>>,
+  work: (request: Request, trace: SpanContext | undefined) => Promise<RpcResult<Partial<Response>>>,
 ): (call: RpcCall<Request>) => void {
   return ({ serial, request, trace }) => {
-    void work(request, trace).then((told) => {
-      if ("fault" in told) requests.fail(serial, told.fault);
-      else requests.reply(serial, [Buffer.concat([headers.now(), codec.encode(told.answer)])]);
+    void work(request, trace).then((result) => {
+      if ("errorDetail" in result) requests.fail(serial, result.errorDetail);
+      else requests.respond(serial, [Buffer.concat([headers.current(), codec.encode(result.response)])]);
     });
   };
 }

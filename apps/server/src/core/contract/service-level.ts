@@ -29,15 +29,15 @@ export const serviceCauses = [
 ] as const;
 export type ServiceCause = (typeof serviceCauses)[number];
 
-export type Service = Readonly<{
+export type ServiceStatus = Readonly<{
   level: ServiceLevel;
   cause: ServiceCause;
   /** Streams that require a leader end with etcd's error. */
   endsLeaderStreams: boolean;
 }>;
 
-export const fullService: Service = { level: ServiceLevel.serving, cause: "none", endsLeaderStreams: false };
+export const fullService: ServiceStatus = { level: ServiceLevel.serving, cause: "none", endsLeaderStreams: false };
 
-export function isSameService(one: Service, other: Service): boolean {
+export function isSameService(one: ServiceStatus, other: ServiceStatus): boolean {
   return one.level === other.level && one.cause === other.cause && one.endsLeaderStreams === other.endsLeaderStreams;
 }

@@ -106,8 +106,8 @@ export const thresholds = {
     /** Rejections are remembered for at least this long. */
     memoryMs: 1000,
     /** Of this many requests in a row with the same content, one is accepted. The client makes 100 attempts. */
-    refusalsInRow: 40,
+    consecutiveRejectionsMax: 40,
     /** This many new streams of a client are rejected in a row. */
-    streamRefusals: 8,
+    streamRejections: 8,
   },
 } as const;

@@ -1,11 +1,11 @@
 import type { Clock, Timer } from "@quorate/common";
 import { lengthOf } from "@quorate/state-machine";
 import type { ResponseMemory } from "../respond/response-memory.js";
-import type { ResponseParts } from "../respond/responses.js";
-import { SentBytes } from "../respond/sent-bytes.js";
+import type { ResponseDependencies } from "../respond/responses.js";
+import { BufferedResponse } from "../respond/buffered-response.js";
 import { FairQueue, type Ticket } from "../schedule/fair-queue.js";
 import type { Flow } from "../schedule/flows.js";
-import type { Account } from "../schedule/scheduler.js";
+import type { WorkAccount } from "../schedule/scheduler.js";
 
 /** After a large list, the next one waits at most this long for clients to read what was sent. */
 const fullMsMax = 5000;
@@ -21,24 +21,24 @@ type Waiter = Readonly<{ serial: number; task: Task }>;
  * Each list is held in memory completely, and its size is not known in advance.
  */
 export class KeyListQueue {
-  readonly #responses: ResponseParts;
+  readonly #responses: ResponseDependencies;
   /** Large lists that their clients have not read yet, oldest first. */
-  readonly #unsent = new Set<SentBytes>();
+  readonly #unsent = new Set<BufferedResponse>();
   #unsentBytes = 0;
   readonly #memory: ResponseMemory;
   readonly #clock: Clock;
   readonly #waiting = new Map<number, Ticket<Waiter>>();
   readonly #queue = new FairQueue<Waiter>(1);
-  #places: number;
+  #freeSlots: number;
   #timer: Timer | undefined;
 
-  constructor(responses: ResponseParts, clock: Clock) {
+  constructor(responses: ResponseDependencies, clock: Clock) {
     const { memory } = responses;
     this.#responses = responses;
     const { responseBytes, leaseKeysBytes } = memory.bounds;
     this.#memory = memory;
     this.#clock = clock;
-    this.#places = Math.max(1, Math.floor(responseBytes / leaseKeysBytes / 4));
+    this.#freeSlots = Math.max(1, Math.floor(responseBytes / leaseKeysBytes / 4));
   }
 
   add(serial: number, flow: Flow, task: Task): void {
@@ -54,9 +54,9 @@ export class KeyListQueue {
   }
 
   /** Sends a response. If unread lists still exceed their limit, a large one first aborts the oldest of them. */
-  send(serial: number, account: Account, parts: Uint8Array[]): void {
+  send(serial: number, account: WorkAccount, parts: Uint8Array[]): void {
     const bytes = lengthOf(parts);
-    if (bytes <= smallListBytes) return this.#responses.requests.reply(serial, parts);
+    if (bytes <= smallListBytes) return this.#responses.requests.respond(serial, parts);
     for (const oldest of this.#unsent) {
       if (this.#unsentBytes <= this.#unsentBytesMax) break;
       oldest.abort({ code: "server/too-many-requests" });
@@ -65,7 +65,7 @@ export class KeyListQueue {
       this.#unsent.delete(list);
       this.#unsentBytes -= bytes;
     };
-    const list = new SentBytes(this.#responses, serial, { account, parts, ended });
+    const list = new BufferedResponse(this.#responses, serial, { account, parts, ended });
     this.#unsent.add(list);
     this.#unsentBytes += bytes;
     list.start();
@@ -78,13 +78,13 @@ export class KeyListQueue {
 
   #start(): void {
     for (let next = this.#queue.peek(); next !== undefined; next = this.#queue.peek()) {
-      if (this.#places === 0 || this.#timer !== undefined) return;
+      if (this.#freeSlots === 0 || this.#timer !== undefined) return;
       const { serial, task } = next.item;
       this.remove(serial);
       this.#queue.charge(next, 1);
-      this.#places--;
+      this.#freeSlots--;
       task((bytes) => {
-        this.#places++;
+        this.#freeSlots++;
         this.#memory.allocated(bytes);
         if (bytes > smallListBytes) this.#startAfter(0, fullMsMax);
         else if (this.#waiting.size > 0) this.#startAfter(0, 0);
@@ -92,11 +92,11 @@ export class KeyListQueue {
     }
   }
 
-  #startAfter(delayMs: number, patienceMs: number): void {
+  #startAfter(delayMs: number, waitMsMax: number): void {
     this.#timer ??= this.#clock.after(delayMs, () => {
       this.#timer = undefined;
       const isFull = this.#memory.isFull || this.#unsentBytes > this.#unsentBytesMax;
-      if (patienceMs > 0 && isFull) this.#startAfter(retryMs, patienceMs - retryMs);
+      if (waitMsMax > 0 && isFull) this.#startAfter(retryMs, waitMsMax - retryMs);
       else this.#start();
     });
   }

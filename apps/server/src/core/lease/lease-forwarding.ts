@@ -11,61 +11,61 @@ import type { LeaseExpiry, LeaseRequestSpan, LeaseSpans, Lessor } from "@quorate
 import { type ErrorDetail, MessageBuilder } from "@quorate/state-machine";
 import type { Caller } from "../contract/core-link.js";
 import type { CoreObserver } from "../contract/core-options.js";
-import type { Requests } from "../contract/requests.js";
+import type { PendingRequests } from "../contract/pending-requests.js";
 import type { Leadership } from "../lead/leadership.js";
-import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
-import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
-import { CostlyPlaces } from "../respond/costly-places.js";
+import { decodeTrace, encodeTrace } from "../peers/message-batch.js";
+import { encodePeerRequest, PeerRequestKind, type PeerRequests } from "../peers/peer-requests.js";
+import { AdmissionSlots } from "../respond/admission-slots.js";
 import type { Flows } from "../schedule/flows.js";
-import type { Account } from "../schedule/scheduler.js";
+import type { WorkAccount } from "../schedule/scheduler.js";
 import { type LeaseKeyLists, tooManyKeys } from "./lease-key-lists.js";
 import {
-  decodeLeaseQuestion,
-  encodeLeaseQuestion,
-  leaseQuestionBytes,
+  decodeLeasePayload,
+  encodeLeasePayload,
+  leasePayloadBytes,
   readSeconds,
   secondsToBytes,
-} from "./lease-question.js";
+} from "./lease-payload.js";
 
 /** The delay before a request is retried. */
 const retryMs = 50;
 /** The most renewals and TTL lookups in flight. A link to a peer allows 1,024 requests of all kinds. */
-const askedMax = { renewals: 640, lookups: 320 };
+const inFlightMax = { renewals: 640, lookups: 320 };
 
 /** The result of a lease request, or its error. */
-export type LeaseAnswer<Result> = { result: Result } | { fault: ErrorDetail };
+export type LeaseResult<Result> = { result: Result } | { errorDetail: ErrorDetail };
 
 /** Undefined if this member cannot serve the request now, so that it must be retried. */
-type LeaderAnswer = LeaseAnswer<Uint8Array> | undefined;
+type LeaderResult = LeaseResult<Uint8Array> | undefined;
 
-type TimeToLiveQuestion = Readonly<{ lease: LeaseId; wantsKeys: boolean; account: Account }>;
+type TimeToLiveRequest = Readonly<{ lease: LeaseId; wantsKeys: boolean; account: WorkAccount }>;
 
 /** A lease request that the leader has to serve. */
-type Errand = {
+type LeaderRequest = {
   readonly serial: number;
-  readonly question: Uint8Array;
-  readonly account: Account;
+  readonly payload: Uint8Array;
+  readonly account: WorkAccount;
   /** The request needs one of these slots before it is sent to another member. */
-  readonly places: CostlyPlaces<Errand>;
+  readonly slots: AdmissionSlots<LeaderRequest>;
   readonly span: LeaseRequestSpan | undefined;
-  readonly untilMs: number;
+  readonly deadlineMs: number;
   /** Serves the request at this member, if it leads. */
-  here(tell: (answer: LeaderAnswer) => void): void;
-  tell(answer: LeaseAnswer<Uint8Array>): void;
+  serveLocally(respond: (response: LeaderResult) => void): void;
+  respond(response: LeaseResult<Uint8Array>): void;
   /** The leader whose response is outstanding. */
-  askedOf: MemberId | undefined;
+  sentTo: MemberId | undefined;
 };
 
-type ForwardingParts = Readonly<{
+type ForwardingDependencies = Readonly<{
   member: MemberId;
-  requests: Pick<Requests, "recheckPermission">;
+  requests: Pick<PendingRequests, "recheckPermission">;
   publishMember: Readonly<{ isReady: boolean }>;
   leadership: Leadership;
   lessor: Pick<Lessor, "timeToLive">;
   leaseExpiry: LeaseExpiry;
   leaseKeys: LeaseKeyLists;
   flows: Flows;
-  questions: PeerQuestions;
+  peerRequests: PeerRequests;
   spans?: LeaseSpans | undefined;
 }>;
 
@@ -75,70 +75,70 @@ type ForwardingParts = Readonly<{
  * it, and when the leader changes.
  */
 export class LeaseForwarding {
-  readonly #parts: ForwardingParts;
+  readonly #dependencies: ForwardingDependencies;
   readonly #network: PeerNetwork | undefined;
   readonly #clock: Clock;
   readonly timeoutMs: number;
   readonly #onRenewed: () => void;
-  readonly #errands = new Set<Errand>();
+  readonly #pending = new Set<LeaderRequest>();
   #retry: Timer | undefined;
-  readonly #renewals = new CostlyPlaces<Errand>(askedMax.renewals, () => 1);
-  readonly #lookups = new CostlyPlaces<Errand>(askedMax.lookups, () => 1);
+  readonly #renewals = new AdmissionSlots<LeaderRequest>(inFlightMax.renewals, () => 1);
+  readonly #lookups = new AdmissionSlots<LeaderRequest>(inFlightMax.lookups, () => 1);
 
   constructor(
-    parts: ForwardingParts,
+    dependencies: ForwardingDependencies,
     options: { requestTimeoutMs: number },
     ports: { clock: Clock; observe: Pick<CoreObserver, "leaseRenewed">; network?: PeerNetwork | undefined },
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#network = ports.network;
     this.#clock = ports.clock;
     this.#onRenewed = () => ports.observe.leaseRenewed();
     this.timeoutMs = options.requestTimeoutMs;
-    const account = { flow: parts.flows.internal, request: undefined };
-    parts.questions.register(PeerQuestion.leaseRenew, (body) =>
-      this.#answer("renew", body, (tell) => this.#renewHere(decodeLeaseQuestion(body).lease, tell)),
+    const account = { flow: dependencies.flows.internal, request: undefined };
+    dependencies.peerRequests.register(PeerRequestKind.leaseRenew, (payload) =>
+      this.#servePeer("renew", payload, (respond) => this.#renewLocally(decodeLeasePayload(payload).lease, respond)),
     );
-    parts.questions.register(PeerQuestion.leaseTimeToLive, (body) =>
-      this.#answer("time-to-live", body, (tell) =>
-        this.#timeToLiveHere({ ...decodeLeaseQuestion(body), account }, tell),
+    dependencies.peerRequests.register(PeerRequestKind.leaseTimeToLive, (payload) =>
+      this.#servePeer("time-to-live", payload, (respond) =>
+        this.#timeToLiveLocally({ ...decodeLeasePayload(payload), account }, respond),
       ),
     );
   }
 
-  get timeoutFault(): ErrorDetail {
-    return { code: this.#parts.leadership.leader === undefined ? "server/no-leader" : "server/timed-out" };
+  get timeoutError(): ErrorDetail {
+    return { code: this.#dependencies.leadership.leader === undefined ? "server/no-leader" : "server/timed-out" };
   }
 
   /** The number of pending requests. */
   get size(): number {
-    return this.#errands.size;
+    return this.#pending.size;
   }
 
   /** Renews a lease. @param tell gets the granted TTL in seconds, or 0 for an unknown or expired lease. */
   renew(
     { serial, lease, caller }: Readonly<{ serial: number; lease: LeaseId; caller: Caller }>,
     trace: SpanContext | undefined,
-    tell: (answer: LeaseAnswer<number>) => void,
+    respond: (response: LeaseResult<number>) => void,
   ): void {
-    const span = trace && this.#parts.spans?.request("renew", trace, lease);
-    const granted = this.#parts.leaseExpiry.renewNow(lease);
+    const span = trace && this.#dependencies.spans?.request("renew", trace, lease);
+    const granted = this.#dependencies.leaseExpiry.renewNow(lease);
     if (granted !== undefined) {
       this.#onRenewed();
       span?.end({ ttlSeconds: granted });
-      return tell({ result: granted });
+      return respond({ result: granted });
     }
     this.#send({
       serial,
-      question: encodeQuestion(PeerQuestion.leaseRenew, encodeLeaseQuestion(lease)),
-      account: { flow: this.#parts.flows.of(caller), request: undefined },
-      places: this.#renewals,
+      payload: encodePeerRequest(PeerRequestKind.leaseRenew, encodeLeasePayload(lease)),
+      account: { flow: this.#dependencies.flows.of(caller), request: undefined },
+      slots: this.#renewals,
       span,
-      here: (answer) => this.#renewHere(lease, answer),
-      tell: (answer) => {
-        const outcome = "fault" in answer ? answer : secondsOf(answer.result);
-        span?.end("fault" in outcome ? { fault: outcome.fault.code } : { ttlSeconds: outcome.result });
-        tell(outcome);
+      serveLocally: (response) => this.#renewLocally(lease, response),
+      respond: (response) => {
+        const outcome = "errorDetail" in response ? response : secondsOf(response.result);
+        span?.end("errorDetail" in outcome ? { fault: outcome.errorDetail.code } : { ttlSeconds: outcome.result });
+        respond(outcome);
       },
     });
   }
@@ -149,23 +149,23 @@ export class LeaseForwarding {
    * @param tell gets the encoded `LeaseTimeToLiveResponse` without its header.
    */
   timeToLive(
-    asked: TimeToLiveQuestion & Readonly<{ serial: number; sinceMs?: number | undefined }>,
+    pendingRequest: TimeToLiveRequest & Readonly<{ serial: number; sinceMs?: number | undefined }>,
     trace: SpanContext | undefined,
-    tell: (answer: LeaseAnswer<Uint8Array>) => void,
+    respond: (response: LeaseResult<Uint8Array>) => void,
   ): void {
-    const { lease, wantsKeys, sinceMs } = asked;
-    const span = trace && this.#parts.spans?.request("time-to-live", trace, lease);
+    const { lease, wantsKeys, sinceMs } = pendingRequest;
+    const span = trace && this.#dependencies.spans?.request("time-to-live", trace, lease);
     this.#send(
       {
-        question: encodeQuestion(PeerQuestion.leaseTimeToLive, encodeLeaseQuestion(lease, wantsKeys)),
-        serial: asked.serial,
-        account: asked.account,
-        places: this.#lookups,
-        here: (answer) => this.#timeToLiveHere(asked, answer),
+        payload: encodePeerRequest(PeerRequestKind.leaseTimeToLive, encodeLeasePayload(lease, wantsKeys)),
+        serial: pendingRequest.serial,
+        account: pendingRequest.account,
+        slots: this.#lookups,
+        serveLocally: (response) => this.#timeToLiveLocally(pendingRequest, response),
         span,
-        tell: (answer) => {
-          span?.end("fault" in answer ? { fault: answer.fault.code } : {});
-          tell(answer);
+        respond: (response) => {
+          span?.end("errorDetail" in response ? { fault: response.errorDetail.code } : {});
+          respond(response);
         },
       },
       sinceMs,
@@ -174,87 +174,98 @@ export class LeaseForwarding {
 
   stop(): void {
     this.#retry?.cancel();
-    for (const errand of [...this.#errands].reverse()) this.#end(errand, { fault: { code: "server/stopped" } });
+    for (const leaderRequest of [...this.#pending].reverse())
+      this.#end(leaderRequest, { errorDetail: { code: "server/stopped" } });
   }
 
-  #send(errand: Omit<Errand, "untilMs" | "askedOf">, sinceMs = this.#clock.monotonicMs()): void {
-    const sent: Errand = { ...errand, untilMs: sinceMs + this.timeoutMs, askedOf: undefined };
-    this.#errands.add(sent);
+  #send(leaderRequest: Omit<LeaderRequest, "deadlineMs" | "sentTo">, sinceMs = this.#clock.monotonicMs()): void {
+    const sent: LeaderRequest = { ...leaderRequest, deadlineMs: sinceMs + this.timeoutMs, sentTo: undefined };
+    this.#pending.add(sent);
     this.#try(sent);
   }
 
-  #try(errand: Errand): void {
-    const { leadership, member } = this.#parts;
+  #try(leaderRequest: LeaderRequest): void {
+    const { leadership, member } = this.#dependencies;
     const network = this.#network;
-    const leftMs = errand.untilMs - this.#clock.monotonicMs();
-    const fault = this.#parts.requests.recheckPermission(errand.serial);
-    if (fault !== undefined) return this.#end(errand, { fault });
+    const remainingMs = leaderRequest.deadlineMs - this.#clock.monotonicMs();
+    const errorDetail = this.#dependencies.requests.recheckPermission(leaderRequest.serial);
+    if (errorDetail !== undefined) return this.#end(leaderRequest, { errorDetail });
     // A member that has started without a quorum first learns what has happened to users and roles.
-    const leader = this.#parts.publishMember.isReady ? leadership.leader : undefined;
-    if (leftMs <= 0) return this.#end(errand, { fault: this.timeoutFault });
+    const leader = this.#dependencies.publishMember.isReady ? leadership.leader : undefined;
+    if (remainingMs <= 0) return this.#end(leaderRequest, { errorDetail: this.timeoutError });
     this.#retryLater();
-    errand.askedOf = leader;
+    leaderRequest.sentTo = leader;
     if (leader === undefined) return;
-    const again = (): void => {
-      if (errand.askedOf === leader) errand.askedOf = undefined;
+    const markForRetry = (): void => {
+      if (leaderRequest.sentTo === leader) leaderRequest.sentTo = undefined;
     };
     if (leader === member) {
-      errand.here((answer) => (answer === undefined ? again() : this.#end(errand, answer)));
+      leaderRequest.serveLocally((response) =>
+        response === undefined ? markForRetry() : this.#end(leaderRequest, response),
+      );
     } else if (network !== undefined) {
-      if (!errand.places.take(errand)) {
+      if (!leaderRequest.slots.tryAcquire(leaderRequest)) {
         // Only the timer ends requests that have waited for a slot. Otherwise each would admit the next, recursively.
-        const mayAsk = (): boolean => leadership.leader === leader && errand.untilMs > this.#clock.monotonicMs();
-        return errand.places.wait(errand, () => (mayAsk() ? this.#try(errand) : again()));
+        const maySend = (): boolean =>
+          leadership.leader === leader && leaderRequest.deadlineMs > this.#clock.monotonicMs();
+        return leaderRequest.slots.wait(leaderRequest, () => (maySend() ? this.#try(leaderRequest) : markForRetry()));
       }
-      const hop = errand.span?.forward(leader);
-      const question = hop === undefined ? errand.question : Buffer.concat([errand.question, encodeTrace(hop.context)]);
-      const asked = network.ask(leader, question, { timeoutMs: leftMs });
-      if (hop !== undefined)
-        asked.then(
-          () => hop.end(),
-          () => hop.end({ fault: "server/no-response" }),
+      const forwardSpan = leaderRequest.span?.forward(leader);
+      const payload =
+        forwardSpan === undefined
+          ? leaderRequest.payload
+          : Buffer.concat([leaderRequest.payload, encodeTrace(forwardSpan.context)]);
+      const pendingRequest = network.ask(leader, payload, { timeoutMs: remainingMs });
+      if (forwardSpan !== undefined)
+        pendingRequest.then(
+          () => forwardSpan.end(),
+          () => forwardSpan.end({ fault: "server/no-response" }),
         );
-      asked.then(
-        (result) => this.#end(errand, { result }),
+      pendingRequest.then(
+        (result) => this.#end(leaderRequest, { result }),
         // Any other error is retried until the deadline.
-        (error) => (isTooManyKeys(error) ? this.#end(errand, { fault: tooManyKeys }) : again()),
+        (error) => (isTooManyKeys(error) ? this.#end(leaderRequest, { errorDetail: tooManyKeys }) : markForRetry()),
       );
     }
   }
 
-  #end(errand: Errand, answer: LeaseAnswer<Uint8Array>): void {
-    if (!this.#errands.delete(errand)) return;
-    errand.places.leave(errand);
-    errand.tell(answer);
+  #end(leaderRequest: LeaderRequest, response: LeaseResult<Uint8Array>): void {
+    if (!this.#pending.delete(leaderRequest)) return;
+    leaderRequest.slots.release(leaderRequest);
+    leaderRequest.respond(response);
   }
 
   #retryLater(): void {
     this.#retry ??= this.#clock.after(retryMs, () => {
       this.#retry = undefined;
-      for (const errand of [...this.#errands]) {
-        const isUnderWay = errand.askedOf !== undefined && errand.askedOf === this.#parts.leadership.leader;
-        if (!isUnderWay || errand.untilMs <= this.#clock.monotonicMs()) this.#try(errand);
+      for (const leaderRequest of [...this.#pending]) {
+        const isInFlight =
+          leaderRequest.sentTo !== undefined && leaderRequest.sentTo === this.#dependencies.leadership.leader;
+        if (!isInFlight || leaderRequest.deadlineMs <= this.#clock.monotonicMs()) this.#try(leaderRequest);
       }
-      if (this.#errands.size > 0) this.#retryLater();
+      if (this.#pending.size > 0) this.#retryLater();
     });
   }
 
-  #renewHere(lease: LeaseId, tell: (answer: LeaderAnswer) => void): void {
-    this.#parts.leaseExpiry.renew(lease, (ttlSeconds) => {
+  #renewLocally(lease: LeaseId, respond: (response: LeaderResult) => void): void {
+    this.#dependencies.leaseExpiry.renew(lease, (ttlSeconds) => {
       if (ttlSeconds !== undefined && ttlSeconds > 0) this.#onRenewed();
-      tell(ttlSeconds === undefined ? undefined : { result: secondsToBytes(ttlSeconds) });
+      respond(ttlSeconds === undefined ? undefined : { result: secondsToBytes(ttlSeconds) });
     });
   }
 
-  #timeToLiveHere({ lease, wantsKeys, account }: TimeToLiveQuestion, tell: (answer: LeaderAnswer) => void): void {
-    const { leaseExpiry, leaseKeys } = this.#parts;
+  #timeToLiveLocally(
+    { lease, wantsKeys, account }: TimeToLiveRequest,
+    respond: (response: LeaderResult) => void,
+  ): void {
+    const { leaseExpiry, leaseKeys } = this.#dependencies;
     leaseExpiry.whenReadable((isReadable) => {
-      if (!isReadable) return tell(undefined);
-      if (!wantsKeys) return tell({ result: this.#encodeTimeToLive(lease) });
+      if (!isReadable) return respond(undefined);
+      if (!wantsKeys) return respond({ result: this.#encodeTimeToLive(lease) });
       leaseKeys.read(lease, account, (keys) => {
-        if ("fault" in keys) return tell(keys);
-        if (!leaseExpiry.canServe) return tell(undefined);
-        tell({ result: Buffer.concat([this.#encodeTimeToLive(lease), ...keys.result]) });
+        if ("errorDetail" in keys) return respond(keys);
+        if (!leaseExpiry.canServe) return respond(undefined);
+        respond({ result: Buffer.concat([this.#encodeTimeToLive(lease), ...keys.result]) });
       });
     });
   }
@@ -262,24 +273,24 @@ export class LeaseForwarding {
   /** The `LeaseTimeToLiveResponse` without its header and keys. An unknown lease has a TTL of -1. */
   #encodeTimeToLive(id: LeaseId): Uint8Array {
     const message = new MessageBuilder().int64(2, id);
-    const found = this.#parts.lessor.timeToLive(id, this.#clock.monotonicMs());
+    const found = this.#dependencies.lessor.timeToLive(id, this.#clock.monotonicMs());
     if (found === undefined) return message.int64(3, -1n).take();
     return message.number(3, found.remainingSeconds).number(4, found.grantedSeconds).take();
   }
 
   /** Serves the request of another member. If this member cannot serve it now, it rejects, and the sender retries. */
-  #answer(
+  #servePeer(
     operation: "renew" | "time-to-live",
-    body: Uint8Array,
-    here: (tell: (answer: LeaderAnswer) => void) => void,
+    payload: Uint8Array,
+    serveLocally: (respond: (response: LeaderResult) => void) => void,
   ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const trace = body.length > leaseQuestionBytes ? decodeTrace(body.subarray(leaseQuestionBytes)) : undefined;
-      const span = trace && this.#parts.spans?.request(operation, trace, decodeLeaseQuestion(body).lease);
-      here((answer) => {
-        span?.end(answer === undefined ? { fault: "server/not-leader" } : {});
-        if (answer !== undefined && "result" in answer) resolve(answer.result);
-        else reject(new Error(answer?.fault.code ?? "server/not-leader"));
+      const trace = payload.length > leasePayloadBytes ? decodeTrace(payload.subarray(leasePayloadBytes)) : undefined;
+      const span = trace && this.#dependencies.spans?.request(operation, trace, decodeLeasePayload(payload).lease);
+      serveLocally((response) => {
+        span?.end(response === undefined ? { fault: "server/not-leader" } : {});
+        if (response !== undefined && "result" in response) resolve(response.result);
+        else reject(new Error(response?.errorDetail.code ?? "server/not-leader"));
       });
     });
   }
@@ -291,7 +302,7 @@ function isTooManyKeys(error: unknown): boolean {
   );
 }
 
-function secondsOf(bytes: Uint8Array): LeaseAnswer<number> {
+function secondsOf(bytes: Uint8Array): LeaseResult<number> {
   const result = readSeconds(bytes);
-  return result === undefined ? { fault: { code: "server/timed-out" } } : { result };
+  return result === undefined ? { errorDetail: { code: "server/timed-out" } } : { result };
 }

@@ -1,34 +1,34 @@
 import type { Clock, LeaseId, Steps, Timer } from "@quorate/common";
 import type { Committed } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
-import type { ResponseParts } from "../respond/responses.js";
+import type { ResponseDependencies } from "../respond/responses.js";
 import { type Outcome, runPaced } from "../respond/stepped-work.js";
-import type { Account } from "../schedule/scheduler.js";
+import type { WorkAccount } from "../schedule/scheduler.js";
 import { LeaseKeyList } from "./lease-key-list.js";
 
 export const tooManyKeys = { code: "server/too-many-lease-keys" } as const;
 
 /** The last list that took several steps is kept for so long after its last use, for a client that asks in a loop. */
-const keptMs = 1000;
+const cacheMs = 1000;
 
-type Shared = { readonly list: LeaseKeyList; users: number };
-type Parts = Readonly<{ state: Pick<MemberState, "mvcc">; responses: ResponseParts }>;
+type SharedList = { readonly list: LeaseKeyList; referenceCount: number };
+type Dependencies = Readonly<{ state: Pick<MemberState, "mvcc">; responses: ResponseDependencies }>;
 
 /** Lists the keys of leases at the leader. Requests for the same lease share one list. */
 export class LeaseKeyLists {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #clock: Clock;
-  readonly #lists = new Map<LeaseId, Shared>();
-  #kept: Readonly<{ shared: Shared; timer: Timer }> | undefined;
+  readonly #lists = new Map<LeaseId, SharedList>();
+  #cached: Readonly<{ shared: SharedList; timer: Timer }> | undefined;
 
-  constructor(parts: Parts, ports: { clock: Clock }) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies, ports: { clock: Clock }) {
+    this.#dependencies = dependencies;
     this.#clock = ports.clock;
   }
 
   /** `done` gets the encoded keys, as they are at the time of that call. */
-  read(lease: LeaseId, account: Account, done: (keys: Outcome<Uint8Array[]>) => void): void {
-    runPaced(this.#parts.responses.pacer, account, this.#read(lease), done);
+  read(lease: LeaseId, account: WorkAccount, done: (keys: Outcome<Uint8Array[]>) => void): void {
+    runPaced(this.#dependencies.responses.pacer, account, this.#read(lease), done);
   }
 
   committed(committed: Committed): void {
@@ -37,20 +37,23 @@ export class LeaseKeyLists {
   }
 
   stop(): void {
-    this.#dropKept();
+    this.#dropCached();
   }
 
   *#read(lease: LeaseId): Steps<Outcome<Uint8Array[]>> {
-    const { memory } = this.#parts.responses;
-    const shared = this.#lists.get(lease) ?? { list: new LeaseKeyList(this.#parts.state.mvcc, lease), users: 0 };
+    const { memory } = this.#dependencies.responses;
+    const shared = this.#lists.get(lease) ?? {
+      list: new LeaseKeyList(this.#dependencies.state.mvcc, lease),
+      referenceCount: 0,
+    };
     const { list } = shared;
     this.#lists.set(lease, shared);
-    shared.users++;
+    shared.referenceCount++;
     try {
-      for (let isLong = shared === this.#kept?.shared; ; isLong = true) {
-        const isComplete = list.step(memory.bounds.pieceBytes);
-        if (list.bytes > memory.bounds.leaseKeysBytes) return { fault: tooManyKeys };
-        if (isComplete && isLong && !memory.isUnderPressure) this.#keep(shared);
+      for (let isLong = shared === this.#cached?.shared; ; isLong = true) {
+        const isComplete = list.step(memory.bounds.chunkBytes);
+        if (list.bytes > memory.bounds.leaseKeysBytes) return { errorDetail: tooManyKeys };
+        if (isComplete && isLong && !memory.isUnderPressure) this.#cache(shared);
         if (isComplete) return { result: list.encoded };
         yield;
       }
@@ -59,20 +62,20 @@ export class LeaseKeyLists {
     }
   }
 
-  #keep(shared: Shared): void {
-    shared.users++;
-    this.#dropKept();
-    this.#kept = { shared, timer: this.#clock.after(keptMs, () => this.#dropKept()) };
+  #cache(shared: SharedList): void {
+    shared.referenceCount++;
+    this.#dropCached();
+    this.#cached = { shared, timer: this.#clock.after(cacheMs, () => this.#dropCached()) };
   }
 
-  #dropKept(): void {
-    if (this.#kept === undefined) return;
-    this.#kept.timer.cancel();
-    this.#release(this.#kept.shared);
-    this.#kept = undefined;
+  #dropCached(): void {
+    if (this.#cached === undefined) return;
+    this.#cached.timer.cancel();
+    this.#release(this.#cached.shared);
+    this.#cached = undefined;
   }
 
-  #release(shared: Shared): void {
-    if (--shared.users === 0) this.#lists.delete(shared.list.lease);
+  #release(shared: SharedList): void {
+    if (--shared.referenceCount === 0) this.#lists.delete(shared.list.lease);
   }
 }

@@ -5,11 +5,11 @@ import type { Entry, MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, type MemberState, viewEntry } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";
 import { type CoreObserver, type CoreOptions, electionTimeoutMs } from "../contract/core-options.js";
-import type { Progress } from "../contract/progress.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
-import { singleLeaseEntries } from "./single-lease-entries.js";
+import { etcdLeaseEntries } from "./etcd-lease-entries.js";
 import { UnappliedRevocations } from "./unapplied-revocations.js";
 
 /**
@@ -18,11 +18,11 @@ import { UnappliedRevocations } from "./unapplied-revocations.js";
  */
 export const checkpointIntervalMinSeconds = 5;
 
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   state: MemberState;
   raft: RaftNode;
   log: MemoryLog;
-  progress: Progress;
+  progress: ApplyProgress;
   proposals: Proposals;
   spans: ProposalSpans;
   leaderLease: LeaderLease;
@@ -32,14 +32,14 @@ type Ports = Readonly<{ clock: Clock; turn: Turn; logger: Logger; observe: Pick<
 
 /** Connects the lease package, which decides about expiry and renewals, to this member's Raft log. */
 export function openLeaseExpiry(
-  parts: Parts,
+  dependencies: Dependencies,
   options: Pick<CoreOptions, "raft" | "limits">,
   ports: Ports,
 ): LeaseExpiry {
   return new LeaseExpiry(
-    parts.state.lessor,
+    dependencies.state.lessor,
     { electionTimeoutMs: electionTimeoutMs(options.raft), requestTimeoutMs: options.limits.requestTimeoutMs },
-    { log: new RaftLeaseLog(parts, ports), clock: ports.clock, defer: ports.turn },
+    { log: new RaftLeaseLog(dependencies, ports), clock: ports.clock, defer: ports.turn },
   );
 }
 
@@ -54,38 +54,38 @@ export function reportCommitted(expiry: LeaseExpiry, entries: readonly Entry[], 
 }
 
 class RaftLeaseLog implements LeaseLog {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #ports: Ports;
   readonly #spans: ProposalSpans;
   readonly #revocations: UnappliedRevocations;
 
-  constructor(parts: Parts, ports: Ports) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies, ports: Ports) {
+    this.#dependencies = dependencies;
     this.#ports = ports;
-    this.#spans = parts.spans;
-    this.#revocations = new UnappliedRevocations(parts);
+    this.#spans = dependencies.spans;
+    this.#revocations = new UnappliedRevocations(dependencies);
   }
 
-  applied(): Progress["applied"] {
-    return this.#parts.progress.applied;
+  applied(): ApplyProgress["applied"] {
+    return this.#dependencies.progress.applied;
   }
 
   commitIndex(): LogIndex {
-    return this.#parts.raft.furthestCommit;
+    return this.#dependencies.raft.furthestCommit;
   }
 
   lastIndex(): LogIndex | undefined {
-    const { proposals, raft } = this.#parts;
+    const { proposals, raft } = this.#dependencies;
     proposals.flush();
     return proposals.isHolding ? undefined : raft.status().lastIndex;
   }
 
   confirmLeadership(done: (isConfirmed: boolean) => void): void {
-    this.#parts.leaderLease.confirm(done);
+    this.#dependencies.leaderLease.confirm(done);
   }
 
   hasLeaderLease(): boolean {
-    return this.#parts.leaderLease.check();
+    return this.#dependencies.leaderLease.isValid();
   }
 
   mayGrantOrRevoke(id: LeaseId): boolean {
@@ -93,17 +93,17 @@ class RaftLeaseLog implements LeaseLog {
   }
 
   isOnlyVoter(): boolean {
-    return this.#parts.raft.singleVoterReadIndex !== undefined;
+    return this.#dependencies.raft.singleVoterReadIndex !== undefined;
   }
 
   /** During a migration an etcd member may become the leader, and it may never clear a checkpoint. */
   acceptsCheckpoints(): boolean {
-    return this.#parts.state.compatibility.mayBatchLeaseWork;
+    return this.#dependencies.state.compatibility.mayBatchLeaseWork;
   }
 
   /** A revocation that does not fit on the disk would block the member until space is added. */
   revocable(overdue: readonly LeaseId[]): readonly LeaseId[] {
-    const fitting = this.#parts.deletions.leasesThatFit(overdue);
+    const fitting = this.#dependencies.deletions.leasesThatFit(overdue);
     if (fitting.length === overdue.length) return fitting;
     const fits = new Set(fitting);
     this.#ports.logger.warn(
@@ -117,14 +117,14 @@ class RaftLeaseLog implements LeaseLog {
   }
 
   propose({ expired, checkpoints, term, appliedIndex }: LeaseEntry): number | undefined {
-    const { state, raft, proposals } = this.#parts;
+    const { state, raft, proposals } = this.#dependencies;
     const attributes = { "lease.count": expired.length };
     if (expired.length > 0) {
       this.#ports.logger.debug("leases expired", attributes);
       this.#ports.observe.leasesExpired(expired.length);
     }
     if (!state.compatibility.mayBatchLeaseWork) {
-      proposals.appendAsLeader(raft, (ids) => singleLeaseEntries({ expired, cleared: checkpoints }, ids));
+      proposals.appendAsLeader(raft, (ids) => etcdLeaseEntries({ expired, cleared: checkpoints }, ids));
       return undefined;
     }
     const work = LeaseWork.encode({
@@ -137,6 +137,6 @@ class RaftLeaseLog implements LeaseLog {
       seenIndex: BigInt(appliedIndex),
     });
     const span = expired.length > 0 ? this.#spans.start("core.lease-expiry", attributes) : undefined;
-    return proposals.proposeOwn(EntryField.leaseWork, work, span).serial;
+    return proposals.proposeInternal(EntryField.leaseWork, work, span).serial;
   }
 }

@@ -22,7 +22,7 @@ export class LeaseMemory {
   readonly #lessor: MemberState["lessor"];
   readonly #limits: Limits;
   readonly #ports: Ports;
-  readonly #refusals: RejectionLog;
+  readonly #rejections: RejectionLog;
   readonly #reserve = new Reserve();
   readonly #proposed = new Set<Reserved>();
   readonly #granted = new Set<Reserved>();
@@ -32,7 +32,7 @@ export class LeaseMemory {
     this.#lessor = lessor;
     this.#limits = limits;
     this.#ports = ports;
-    this.#refusals = new RejectionLog("refused leases", ports);
+    this.#rejections = new RejectionLog("refused leases", ports);
   }
 
   /** @param entry a lease grant that is about to be proposed. */
@@ -43,9 +43,9 @@ export class LeaseMemory {
     const pressure = this.#ports.memoryGauge?.pressure();
     const hasMemory = pressure === "none" || size * leaseBytes < heapShareBytes / (pressure === undefined ? 1 : 2);
     if (size < leasesMax && hasMemory) return true;
-    if (!this.#reserve.take(holder, leaseBytes, Math.min(heapShareBytes, leasesMax * leaseBytes))) {
+    if (!this.#reserve.acquire(holder, leaseBytes, Math.min(heapShareBytes, leasesMax * leaseBytes))) {
       const reason = "no memory for more leases: let keys share leases, or raise --memory-limit on all members";
-      this.#refusals.add(reason, { client: holder.client.trim() });
+      this.#rejections.add(reason, { client: holder.client.trim() });
       return false;
     }
     const { start, end } = viewEntry(entry);

@@ -2,24 +2,24 @@ import type { Clock, LeaseId, Steps } from "@quorate/common";
 import { VarintReader } from "@quorate/common/internal";
 import { lengthOf, type MemberState, MessageBuilder } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
-import type { AnswerHeaders } from "../contract/answer-headers.js";
+import type { ResponseHeaders } from "../contract/response-headers.js";
 import type { Caller, ToCore } from "../contract/core-link.js";
-import type { Progress } from "../contract/progress.js";
-import type { Requests } from "../contract/requests.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
+import type { PendingRequests } from "../contract/pending-requests.js";
 import type { PermissionBarrier } from "../propose/permission-barrier.js";
 import { ifSampled } from "../tracing/sampled.js";
-import type { ResponseParts } from "../respond/responses.js";
-import type { Pacer } from "../respond/pacer.js";
+import type { ResponseDependencies } from "../respond/responses.js";
+import type { ResponsePacer } from "../respond/pacer.js";
 import { type Outcome, runPaced } from "../respond/stepped-work.js";
 import type { Flows } from "../schedule/flows.js";
-import type { Account } from "../schedule/scheduler.js";
+import type { WorkAccount } from "../schedule/scheduler.js";
 import { KeyListQueue } from "./key-list-queue.js";
 import type { LeaseForwarding } from "./lease-forwarding.js";
 
 type LeaseRequest = Extract<ToCore, { kind: "lease-renew" | "lease-time-to-live" | "lease-list" }>;
 type TimeToLiveRequest = Extract<LeaseRequest, { kind: "lease-time-to-live" }>;
 /** The parts of an encoded response. */
-type Listed = Outcome<Uint8Array[]>;
+type ListResult = Outcome<Uint8Array[]>;
 
 /** Bytes of the list of leases that are encoded in one step. */
 const stepBytes = 16_384;
@@ -32,29 +32,29 @@ const applyWaitMs = 1000;
  */
 export class LeaseRequests {
   readonly #state: MemberState;
-  readonly #progress: Progress;
-  readonly #requests: Requests;
-  readonly #headers: AnswerHeaders;
+  readonly #progress: ApplyProgress;
+  readonly #requests: PendingRequests;
+  readonly #headers: ResponseHeaders;
   readonly #forwarding: LeaseForwarding;
   readonly #access: Access;
   readonly #barrier: PermissionBarrier;
   readonly #keyLists: KeyListQueue;
   /** These need no leader, so they must not queue behind lists that wait for one. */
   readonly #leaseLists: KeyListQueue;
-  readonly #pacer: Pacer;
+  readonly #pacer: ResponsePacer;
   readonly #flows: Flows;
   readonly #clock: Clock;
 
   constructor(
     parts: {
       state: MemberState;
-      progress: Progress;
-      requests: Requests;
-      headers: AnswerHeaders;
+      progress: ApplyProgress;
+      requests: PendingRequests;
+      headers: ResponseHeaders;
       leaseForwarding: LeaseForwarding;
       access: Access;
       barrier: PermissionBarrier;
-      responses: ResponseParts;
+      responses: ResponseDependencies;
       flows: Flows;
     },
     ports: { clock: Clock },
@@ -73,7 +73,7 @@ export class LeaseRequests {
     this.#barrier = parts.barrier;
   }
 
-  take(request: LeaseRequest): void {
+  handle(request: LeaseRequest): void {
     switch (request.kind) {
       case "lease-renew":
         return this.#renew(request);
@@ -92,11 +92,11 @@ export class LeaseRequests {
     });
   }
 
-  *#encodeLeases(caller: Caller): Steps<Listed> {
-    const message = new MessageBuilder().raw(this.#headers.now());
+  *#encodeLeases(caller: Caller): Steps<ListResult> {
+    const message = new MessageBuilder().raw(this.#headers.current());
     const ids = yield* this.#state.lessor.listInSteps();
-    const fault = yield* this.#access.findLeasesRefusal(caller, ids);
-    if (fault !== undefined) return { fault };
+    const errorDetail = yield* this.#access.findLeasesRejection(caller, ids);
+    if (errorDetail !== undefined) return { errorDetail };
     const parts: Uint8Array[] = [];
     const status = new MessageBuilder();
     for (const id of ids) {
@@ -111,19 +111,19 @@ export class LeaseRequests {
 
   #renew(request: Extract<LeaseRequest, { kind: "lease-renew" }>): void {
     const { serial, lease, trace } = request;
-    const header = this.#headers.now(); // made before the renewal, as etcd's is
-    this.#forwarding.renew(request, ifSampled(trace), (answer) => {
-      if ("fault" in answer) return this.#requests.fail(serial, answer.fault);
-      this.#requests.replyPiece(serial, [encodeKeepAlive(header, lease, answer.result)], { isLast: true });
+    const header = this.#headers.current(); // made before the renewal, as etcd's is
+    this.#forwarding.renew(request, ifSampled(trace), (outcome) => {
+      if ("errorDetail" in outcome) return this.#requests.fail(serial, outcome.errorDetail);
+      this.#requests.respondStreamMessage(serial, [encodeKeepAlive(header, lease, outcome.result)], { isLast: true });
     });
   }
 
   #timeToLive(request: TimeToLiveRequest): void {
     const { serial, caller, lease, trace } = request;
     const account = { flow: this.#flows.of(caller), request };
-    this.#forwarding.timeToLive({ serial, lease, wantsKeys: false, account }, ifSampled(trace), (answer) => {
-      if ("fault" in answer) this.#requests.fail(serial, answer.fault);
-      else this.#requests.reply(serial, [this.#headers.now(), answer.result]);
+    this.#forwarding.timeToLive({ serial, lease, wantsKeys: false, account }, ifSampled(trace), (outcome) => {
+      if ("errorDetail" in outcome) this.#requests.fail(serial, outcome.errorDetail);
+      else this.#requests.respond(serial, [this.#headers.current(), outcome.result]);
     });
   }
 
@@ -131,7 +131,7 @@ export class LeaseRequests {
   #listKeysWhenCurrent(request: TimeToLiveRequest): void {
     const sinceMs = this.#clock.monotonicMs();
     const deadline = this.#clock.after(this.#forwarding.timeoutMs, () => {
-      if (this.#barrier.cancel(request.serial)) this.#requests.fail(request.serial, this.#forwarding.timeoutFault);
+      if (this.#barrier.cancel(request.serial)) this.#requests.fail(request.serial, this.#forwarding.timeoutError);
     });
     this.#barrier.pass(request.serial, () => {
       deadline.cancel();
@@ -142,31 +142,31 @@ export class LeaseRequests {
   #listKeys(request: TimeToLiveRequest, sinceMs: number): void {
     const { serial, caller, lease, trace } = request;
     this.#queue(request, (account, done) => {
-      this.#forwarding.timeToLive({ serial, lease, wantsKeys: true, sinceMs, account }, ifSampled(trace), (answer) => {
-        if ("fault" in answer) done(answer);
-        else runPaced(this.#pacer, account, this.#checkKeys(caller, answer.result), done);
+      this.#forwarding.timeToLive({ serial, lease, wantsKeys: true, sinceMs, account }, ifSampled(trace), (outcome) => {
+        if ("errorDetail" in outcome) done(outcome);
+        else runPaced(this.#pacer, account, this.#checkKeys(caller, outcome.result), done);
       });
     });
   }
 
   /** The keys come from the leader, which may know of more than this member has applied. */
-  *#checkKeys(caller: Caller, response: Uint8Array): Steps<Listed> {
-    const header = this.#headers.now();
-    const fault = yield* this.#access.findKeysRefusal(caller, keysIn(response));
-    return fault === undefined ? { result: [header, response] } : { fault };
+  *#checkKeys(caller: Caller, response: Uint8Array): Steps<ListResult> {
+    const header = this.#headers.current();
+    const errorDetail = yield* this.#access.findKeysRejection(caller, keysIn(response));
+    return errorDetail === undefined ? { result: [header, response] } : { errorDetail };
   }
 
   /** Builds a list when there is memory for it, and sends it. */
-  #queue(request: LeaseRequest, build: (account: Account, done: (listed: Listed) => void) => void): void {
+  #queue(request: LeaseRequest, build: (account: WorkAccount, done: (listResult: ListResult) => void) => void): void {
     const { serial, caller } = request;
     const lists = request.kind === "lease-list" ? this.#leaseLists : this.#keyLists;
     const account = { flow: this.#flows.of(caller), request };
-    this.#requests.enter(serial, { cancel: () => lists.remove(serial), giveUp: () => {} });
+    this.#requests.register(serial, { cancel: () => lists.remove(serial), timeOut: () => {} });
     lists.add(serial, account.flow, (done) => {
-      build(account, (listed) => {
-        done("fault" in listed ? 0 : lengthOf(listed.result));
-        if ("fault" in listed) this.#requests.fail(serial, listed.fault);
-        else lists.send(serial, account, listed.result);
+      build(account, (listResult) => {
+        done("errorDetail" in listResult ? 0 : lengthOf(listResult.result));
+        if ("errorDetail" in listResult) this.#requests.fail(serial, listResult.errorDetail);
+        else lists.send(serial, account, listResult.result);
       });
     });
   }

@@ -2,12 +2,12 @@ import type { LeaseId, LogIndex } from "@quorate/common";
 import { LeaseGrantRequest, LeaseRevokeRequest } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { decodeLeniently, EntryField, viewEntry } from "@quorate/state-machine";
-import type { Progress } from "../contract/progress.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
 
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   raft: Pick<RaftNode, "furthestCommit" | "term">;
   log: Pick<MemoryLog, "at">;
-  progress: Pick<Progress, "applied">;
+  progress: Pick<ApplyProgress, "applied">;
 }>;
 
 /**
@@ -16,41 +16,41 @@ type Parts = Readonly<{
  * demand, each once, so writes pay nothing for it.
  */
 export class UnappliedRevocations {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   /** The index of the last revocation or grant of each lease, in ascending order. */
-  readonly #found = new Map<LeaseId, number>();
-  #examined = 0;
+  readonly #lastIndexByLease = new Map<LeaseId, number>();
+  #examinedIndex = 0;
   #term = 0;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies) {
+    this.#dependencies = dependencies;
   }
 
   has(lease: LeaseId): boolean {
-    const { raft, log, progress } = this.#parts;
+    const { raft, log, progress } = this.#dependencies;
     const last = raft.furthestCommit;
     const applied = progress.applied.index;
     if (applied >= last) return false;
     this.#forget(applied);
-    for (; this.#examined < last; this.#examined++) {
-      const entry = log.at((this.#examined + 1) as LogIndex);
+    for (; this.#examinedIndex < last; this.#examinedIndex++) {
+      const entry = log.at((this.#examinedIndex + 1) as LogIndex);
       if (entry === undefined) return true; // The entry is not in the in-memory log yet.
       if (entry.kind === "normal") this.#examine(entry.data, entry.index);
     }
-    return this.#found.has(lease);
+    return this.#lastIndexByLease.has(lease);
   }
 
   #forget(applied: LogIndex): void {
     // Entries that an early commit of a previous term covered may have been replaced.
-    if (this.#term !== this.#parts.raft.term) {
-      this.#term = this.#parts.raft.term;
-      this.#examined = 0;
-      this.#found.clear();
+    if (this.#term !== this.#dependencies.raft.term) {
+      this.#term = this.#dependencies.raft.term;
+      this.#examinedIndex = 0;
+      this.#lastIndexByLease.clear();
     }
-    this.#examined = Math.max(this.#examined, applied);
-    for (const [lease, index] of this.#found) {
+    this.#examinedIndex = Math.max(this.#examinedIndex, applied);
+    for (const [lease, index] of this.#lastIndexByLease) {
       if (index > applied) break;
-      this.#found.delete(lease);
+      this.#lastIndexByLease.delete(lease);
     }
   }
 
@@ -59,7 +59,7 @@ export class UnappliedRevocations {
     if (field !== EntryField.leaseRevoke && field !== EntryField.leaseGrant) return;
     const codec = field === EntryField.leaseRevoke ? LeaseRevokeRequest : LeaseGrantRequest;
     const lease = decodeLeniently<LeaseRevokeRequest>(codec, data.subarray(start, end)).ID as LeaseId;
-    this.#found.delete(lease);
-    this.#found.set(lease, index);
+    this.#lastIndexByLease.delete(lease);
+    this.#lastIndexByLease.set(lease, index);
   }
 }

@@ -16,11 +16,11 @@ import {
 import type { ReconfigOptions } from "../contract/core-options.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { Voters } from "../contract/quorum.js";
-import type { RequestOwner, Requests } from "../contract/requests.js";
+import type { RequestOwner, PendingRequests } from "../contract/pending-requests.js";
 import type { OtherMembers } from "../peers/other-members.js";
-import { PeerQuestion } from "../peers/peer-questions.js";
+import { PeerRequestKind } from "../peers/peer-requests.js";
 import type { Proposals } from "../propose/proposals.js";
-import { findObstacle } from "./reconfig-guard.js";
+import { checkReconfig } from "./reconfig-guard.js";
 
 /** A member counts as healthy once it has been connected this long, in milliseconds. */
 const healthyAfterMs = 5000;
@@ -35,8 +35,8 @@ type Ports = Readonly<{ clock: Clock; logger: Logger; network?: PeerNetwork | un
 export class ChangeMembers implements RequestOwner {
   readonly #state: MemberState;
   readonly #proposals: Proposals;
-  readonly #requests: Requests;
-  readonly #others: OtherMembers;
+  readonly #requests: PendingRequests;
+  readonly #otherMembers: OtherMembers;
   readonly #voters: () => Voters;
   readonly #options: ReconfigOptions;
   readonly #ports: Ports;
@@ -44,22 +44,28 @@ export class ChangeMembers implements RequestOwner {
   readonly #waiting = new Map<number, (outcome: Outcome) => void>();
 
   constructor(
-    parts: { state: MemberState; proposals: Proposals; requests: Requests; others: OtherMembers; voters(): Voters },
+    dependencies: {
+      state: MemberState;
+      proposals: Proposals;
+      requests: PendingRequests;
+      otherMembers: OtherMembers;
+      voters(): Voters;
+    },
     options: ReconfigOptions,
     ports: Ports,
   ) {
-    this.#state = parts.state;
-    this.#proposals = parts.proposals;
-    this.#requests = parts.requests;
-    this.#others = parts.others;
-    this.#voters = parts.voters;
+    this.#state = dependencies.state;
+    this.#proposals = dependencies.proposals;
+    this.#requests = dependencies.requests;
+    this.#otherMembers = dependencies.otherMembers;
+    this.#voters = dependencies.voters;
     this.#options = options;
     this.#ports = ports;
   }
 
   /** Handles a client's request. Only the client's deadline limits its wait, although the change may lack a quorum. */
   request(serial: number, request: ChangeRequest, trace?: SpanContext): void {
-    const members = this.#others.ids.filter((id) => reachableSinceMs(this.#ports.network, id) !== undefined);
+    const members = this.#otherMembers.ids.filter((id) => reachableSinceMs(this.#ports.network, id) !== undefined);
     const isChecked = this.#options.strictReconfigCheck && request.kind !== "update";
     if (!isChecked || members.length === 0 || this.#state.compatibility.isMigrating) {
       return this.#checkAndPropose(serial, request, [], trace);
@@ -69,41 +75,48 @@ export class ChangeMembers implements RequestOwner {
     const cancel = (): void => {
       isWanted = false;
     };
-    this.#requests.enter(serial, { cancel, giveUp: () => {} });
-    void this.#others
-      .ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition, { members, trace })
-      .then((answers) => {
-        const absent = answers.filter(({ answer }) => answer.integrity?.repairState).map(({ member }) => member);
-        if (isWanted) this.#checkAndPropose(serial, request, absent, trace);
+    this.#requests.register(serial, { cancel, timeOut: () => {} });
+    void this.#otherMembers
+      .requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition, { members, trace })
+      .then((responses) => {
+        const underRepair = responses
+          .filter(({ response }) => response.integrity?.repairState)
+          .map(({ member }) => member);
+        if (isWanted) this.#checkAndPropose(serial, request, underRepair, trace);
       });
   }
 
-  #checkAndPropose(serial: number, request: ChangeRequest, absent: readonly MemberId[], trace?: SpanContext): void {
+  #checkAndPropose(
+    serial: number,
+    request: ChangeRequest,
+    underRepair: readonly MemberId[],
+    trace?: SpanContext,
+  ): void {
     const change = this.#changeOf(request);
-    const obstacle = this.#options.strictReconfigCheck ? findObstacle(change, this.#health(absent)) : undefined;
-    if (obstacle !== undefined) {
-      const { message, fields, fault } = obstacle;
+    const rejection = this.#options.strictReconfigCheck ? checkReconfig(change, this.#health(underRepair)) : undefined;
+    if (rejection !== undefined) {
+      const { message, fields, errorDetail } = rejection;
       this.#ports.logger.warn(message, { "local-member-id": formatId(this.#state.member), ...fields });
-      return this.#requests.fail(serial, fault);
+      return this.#requests.fail(serial, errorDetail);
     }
-    this.#requests.enter(serial, this);
-    this.propose(serial, change, (outcome) => this.answer(serial, outcome), trace);
+    this.#requests.register(serial, this);
+    this.propose(serial, change, (outcome) => this.respond(serial, outcome), trace);
   }
 
   /** Proposes a change that has been checked. @param tell gets the outcome when the change is applied. */
-  propose(serial: number, change: MemberChange, tell: (outcome: Outcome) => void, trace?: SpanContext): void {
+  propose(serial: number, change: MemberChange, onOutcome: (outcome: Outcome) => void, trace?: SpanContext): void {
     const { membership } = this.#state;
     if (membership.witness !== undefined && addsThirdVoter(membership, change))
-      return tell({
+      return onOutcome({
         kind: "refused",
         errorDetail: findMemberChangeError(membership, change) ?? { code: "server/third-voter" },
       });
-    this.#waiting.set(serial, tell);
+    this.#waiting.set(serial, onOutcome);
     this.#proposals.proposeConfChange(serial, encodeMemberChange(change), trace);
   }
 
-  answer(serial: number, outcome: Outcome): void {
-    if (outcome.kind === "done") this.#requests.reply(serial, [outcome.response]);
+  respond(serial: number, outcome: Outcome): void {
+    if (outcome.kind === "done") this.#requests.respond(serial, [outcome.response]);
     else this.#requests.fail(serial, outcome.errorDetail);
   }
 
@@ -118,11 +131,11 @@ export class ChangeMembers implements RequestOwner {
    * @param serial of the request, when it was made at this member.
    */
   applied(change: ConfChange, outcome: Outcome, serial: number | undefined): void {
-    if (outcome.kind === "done") for (const one of decodeMemberChanges(change)) this.#log(one);
+    if (outcome.kind === "done") for (const memberChange of decodeMemberChanges(change)) this.#log(memberChange);
     if (serial === undefined) return;
-    const tell = this.#waiting.get(serial);
+    const onOutcome = this.#waiting.get(serial);
     this.cancel(serial);
-    tell?.(outcome);
+    onOutcome?.(outcome);
   }
 
   #changeOf(request: ChangeRequest): MemberChange {
@@ -141,15 +154,15 @@ export class ChangeMembers implements RequestOwner {
     };
   }
 
-  #health(absent: readonly MemberId[]): Parameters<typeof findObstacle>[1] {
+  #health(underRepair: readonly MemberId[]): Parameters<typeof checkReconfig>[1] {
     const { clock, network } = this.#ports;
     const { member, membership } = this.#state;
     const sinceMs = (id: MemberId): number | undefined =>
-      id === member ? Number.NEGATIVE_INFINITY : absent.includes(id) ? undefined : reachableSinceMs(network, id);
+      id === member ? Number.NEGATIVE_INFINITY : underRepair.includes(id) ? undefined : reachableSinceMs(network, id);
     const healthyBeforeMs = clock.monotonicMs() - healthyAfterMs;
     return {
       members: membership.list(),
-      alone: this.#voters().alone,
+      soloVoter: this.#voters().soloVoter,
       isConnected: (id) => sinceMs(id) !== undefined,
       isHealthy: (id) => (sinceMs(id) ?? Number.POSITIVE_INFINITY) < healthyBeforeMs,
     };

@@ -3,21 +3,21 @@ import { formatId } from "@quorate/common/internal";
 import { MembershippbClusterVersionSetRequest as ClusterVersionSetRequest } from "@quorate/proto";
 import { EntryField, type MemberState } from "@quorate/state-machine";
 import type { Leadership } from "../lead/leadership.js";
-import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
+import { encodePeerRequest, PeerRequestKind, type PeerRequests } from "../peers/peer-requests.js";
 import type { Proposals } from "../propose/proposals.js";
 
 /** How often the leader asks all members for their versions. */
-const lookEveryMs = 4000;
-const askMs = 1000;
+const checkIntervalMs = 4000;
+const requestTimeoutMs = 1000;
 /** The initial cluster version if a member's version is unknown. */
-const lowest = "3.0.0";
-const nothing = new Uint8Array(0);
+const fallbackVersion = "3.0.0";
+const emptyPayload = new Uint8Array(0);
 
-type VersionParts = Readonly<{
+type VersionDependencies = Readonly<{
   state: MemberState;
   proposals: Proposals;
   leadership: Leadership;
-  questions: PeerQuestions;
+  peerRequests: PeerRequests;
 }>;
 
 /**
@@ -26,74 +26,76 @@ type VersionParts = Readonly<{
  * @see etcd 3.7.1, version.Monitor.
  */
 export class ClusterVersion {
-  readonly #parts: VersionParts;
-  readonly #own: string;
+  readonly #dependencies: VersionDependencies;
+  readonly #serverVersion: string;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #network: PeerNetwork | undefined;
-  #told: string | undefined;
+  #loggedVersion: string | undefined;
   #timer: Timer | undefined;
-  #isAsking = false;
+  #isFetching = false;
   #isStopped = false;
 
   /** @param options the server's own version, `3.7.1`. */
   constructor(
-    parts: VersionParts,
+    dependencies: VersionDependencies,
     options: { version: string },
     ports: { clock: Clock; logger: Logger; network?: PeerNetwork | undefined },
   ) {
-    this.#parts = parts;
-    this.#own = options.version;
+    this.#dependencies = dependencies;
+    this.#serverVersion = options.version;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#network = ports.network;
-    this.#told = parts.state.membership.clusterVersion;
-    parts.questions.register(PeerQuestion.serverVersion, () => Promise.resolve(Buffer.from(this.#own)));
-    parts.state.compatibility.onFinish(() => {
+    this.#loggedVersion = dependencies.state.membership.clusterVersion;
+    dependencies.peerRequests.register(PeerRequestKind.serverVersion, () =>
+      Promise.resolve(Buffer.from(this.#serverVersion)),
+    );
+    dependencies.state.compatibility.onFinish(() => {
       this.#timer?.cancel();
-      this.#timer = this.#clock.after(0, () => this.look());
+      this.#timer = this.#clock.after(0, () => this.check());
     });
   }
 
   /** Polls the members' versions now and every few seconds, while this member leads. */
-  look(): void {
+  check(): void {
     this.#timer?.cancel();
     if (this.#isStopped) return;
-    this.#timer = this.#clock.after(lookEveryMs, () => this.look(), "coarse");
-    if (!this.#mayDecide || this.#isAsking) return;
-    if (this.#others().length === 0) return this.#decide([this.#own]);
-    this.#isAsking = true;
-    this.askAll().then((versions) => {
-      this.#isAsking = false;
+    this.#timer = this.#clock.after(checkIntervalMs, () => this.check(), "coarse");
+    if (!this.#mayDecide || this.#isFetching) return;
+    if (this.#others().length === 0) return this.#decide([this.#serverVersion]);
+    this.#isFetching = true;
+    this.fetchVersions().then((versions) => {
+      this.#isFetching = false;
       if (!this.#isStopped && this.#mayDecide) this.#decide(versions);
     });
   }
 
   /** The versions of all members, this one's first; undefined for one that is unreachable. */
-  async askAll(): Promise<readonly (string | undefined)[]> {
-    return [this.#own, ...(await Promise.all(this.#others().map((member) => this.#ask(member))))];
+  async fetchVersions(): Promise<readonly (string | undefined)[]> {
+    return [this.#serverVersion, ...(await Promise.all(this.#others().map((member) => this.#fetchVersion(member))))];
   }
 
   /** Entries have been applied: logs a new version of the cluster. */
   applied(): void {
-    const { clusterVersion } = this.#parts.state.membership;
-    if (clusterVersion === this.#told) return;
+    const { clusterVersion } = this.#dependencies.state.membership;
+    if (clusterVersion === this.#loggedVersion) return;
     const ids = {
-      "cluster-id": formatId(this.#parts.state.cluster),
-      "local-member-id": formatId(this.#parts.state.member),
+      "cluster-id": formatId(this.#dependencies.state.cluster),
+      "local-member-id": formatId(this.#dependencies.state.member),
     };
-    if (this.#told === undefined) {
+    if (this.#loggedVersion === undefined) {
       this.#logger.info("set initial cluster version", { ...ids, "cluster-version": clusterVersion });
-    } else this.#logger.info("updated cluster version", { ...ids, from: this.#told, to: clusterVersion });
+    } else this.#logger.info("updated cluster version", { ...ids, from: this.#loggedVersion, to: clusterVersion });
     this.#logger.info("enabled capabilities for version", { "cluster-version": clusterVersion });
-    if (this.#told !== undefined)
+    if (this.#loggedVersion !== undefined)
       this.#logger.info("cluster version is updated", { "cluster-version": clusterVersion });
-    this.#told = clusterVersion;
-    if (this.#parts.state.membership.downgrade?.target === clusterVersion) {
+    this.#loggedVersion = clusterVersion;
+    if (this.#dependencies.state.membership.downgrade?.target === clusterVersion) {
       this.#logger.info("The server is ready to downgrade", {
         "cluster-version": clusterVersion,
         "target-version": clusterVersion,
-        "server-version": this.#own,
+        "server-version": this.#serverVersion,
       });
     }
   }
@@ -104,25 +106,25 @@ export class ClusterVersion {
   }
 
   get #mayDecide(): boolean {
-    const { leadership, state } = this.#parts;
+    const { leadership, state } = this.#dependencies;
     const { mayChangeClusterVersion, maySetFirstVersion } = state.compatibility;
     return leadership.isLeader && (mayChangeClusterVersion || maySetFirstVersion);
   }
 
   #others(): readonly MemberId[] {
-    const { membership, member } = this.#parts.state;
+    const { membership, member } = this.#dependencies.state;
     return membership.list().flatMap(({ id }) => (id === member ? [] : [id]));
   }
 
   /** @returns undefined if the member is unreachable. */
-  async #ask(member: MemberId): Promise<string | undefined> {
+  async #fetchVersion(member: MemberId): Promise<string | undefined> {
     try {
-      const question = encodeQuestion(PeerQuestion.serverVersion, nothing);
-      const answer = await this.#network?.ask(member, question, { timeoutMs: askMs });
-      return answer === undefined ? undefined : Buffer.from(answer).toString();
+      const request = encodePeerRequest(PeerRequestKind.serverVersion, emptyPayload);
+      const response = await this.#network?.ask(member, request, { timeoutMs: requestTimeoutMs });
+      return response === undefined ? undefined : Buffer.from(response).toString();
     } catch (error) {
       const fields = { "remote-member-id": formatId(member), error: String(error) };
-      const url = this.#parts.state.membership.get(member)?.peerURLs[0];
+      const url = this.#dependencies.state.membership.get(member)?.peerURLs[0];
       this.#logger.warn("failed to reach the peer URL", { ...(url && { address: `${url}/version` }), ...fields });
       this.#logger.warn("failed to get version", fields);
       return undefined;
@@ -130,10 +132,10 @@ export class ClusterVersion {
   }
 
   #decide(versions: readonly (string | undefined)[]): void {
-    const { clusterVersion, downgrade } = this.#parts.state.membership;
-    const least = leastOf(versions);
+    const { clusterVersion, downgrade } = this.#dependencies.state.membership;
+    const least = lowestVersionOf(versions);
     if (clusterVersion === undefined) {
-      const first = least ?? lowest;
+      const first = least ?? fallbackVersion;
       this.#logger.info("setting up initial cluster version using v3 API", { "cluster-version": first });
       return this.#propose(first);
     }
@@ -147,12 +149,15 @@ export class ClusterVersion {
   }
 
   #propose(version: string): void {
-    this.#parts.proposals.proposeOwn(EntryField.clusterVersionSet, ClusterVersionSetRequest.encode({ ver: version }));
+    this.#dependencies.proposals.proposeInternal(
+      EntryField.clusterVersionSet,
+      ClusterVersionSetRequest.encode({ ver: version }),
+    );
   }
 }
 
 /** The lowest version, with 0 for its last number; undefined when one of them is not known. */
-function leastOf(versions: readonly (string | undefined)[]): string | undefined {
+function lowestVersionOf(versions: readonly (string | undefined)[]): string | undefined {
   let least: string | undefined;
   for (const version of versions) {
     const found = /^(\d+)\.(\d+)\./.exec(version ?? "");

@@ -2,7 +2,7 @@ import type { LeaseId } from "@quorate/common";
 import type { KeyRange, KeyVolume } from "@quorate/mvcc";
 import { LeaseRevokeRequest } from "@quorate/proto";
 import { EntryField, fieldOf, type MemberState, viewEntry } from "@quorate/state-machine";
-import type { Requests } from "../contract/requests.js";
+import type { PendingRequests } from "../contract/pending-requests.js";
 import { deletionSizeOf, hasManyKeys } from "./deletion-size.js";
 
 /** Deleting a key takes `keyCopies` times its length plus `diskBytesPerKey` in SQLite's log. */
@@ -10,10 +10,10 @@ const keyCopies = 3;
 const diskBytesPerKey = 150;
 /** A deletion takes at most this many times the database's size. */
 const databaseCopiesMax = 6;
-const nothing = new Uint8Array(0);
-const allKeys: KeyRange = { kind: "span", start: nothing, end: undefined };
+const emptyKey = new Uint8Array(0);
+const allKeys: KeyRange = { kind: "span", start: emptyKey, end: undefined };
 
-type Parts = Readonly<{ state: MemberState; requests: Requests }>;
+type Dependencies = Readonly<{ state: MemberState; requests: PendingRequests }>;
 type Ports = Readonly<{ freeDiskBytes?: (() => number | undefined) | undefined }>;
 
 /**
@@ -21,11 +21,11 @@ type Ports = Readonly<{ freeDiskBytes?: (() => number | undefined) | undefined }
  * because the compaction that would free some space has to wait for it.
  */
 export class DeletionGuard {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #ports: Ports;
 
-  constructor(parts: Parts, ports: Ports) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies, ports: Ports) {
+    this.#dependencies = dependencies;
     this.#ports = ports;
   }
 
@@ -35,17 +35,17 @@ export class DeletionGuard {
     if (field === EntryField.leaseRevoke) {
       const { start, end } = viewEntry(entry);
       const lease = LeaseRevokeRequest.decode(entry, start, end).ID as LeaseId;
-      return this.leasesThatFit([lease]).length > 0 || this.#refuse(serial);
+      return this.leasesThatFit([lease]).length > 0 || this.#reject(serial);
     }
     if (field !== EntryField.txn && field !== EntryField.deleteRange) return true;
     const freeBytes = this.#freeBytes;
     if (this.#storedBytes < freeBytes / databaseCopiesMax) return true;
-    return diskBytesOf(deletionSizeOf(this.#parts.state.mvcc, entry)) <= freeBytes || this.#refuse(serial);
+    return diskBytesOf(deletionSizeOf(this.#dependencies.state.mvcc, entry)) <= freeBytes || this.#reject(serial);
   }
 
   /** The leases whose keys can be deleted together in the free disk space. */
   leasesThatFit(leases: readonly LeaseId[]): readonly LeaseId[] {
-    const { mvcc } = this.#parts.state;
+    const { mvcc } = this.#dependencies.state;
     let freeBytes = this.#freeBytes;
     if (this.#storedBytes < freeBytes / databaseCopiesMax) return leases;
     const large = new Set(leases.filter((lease) => hasManyKeys(mvcc, lease)));
@@ -60,7 +60,7 @@ export class DeletionGuard {
   }
 
   get #storedBytes(): number {
-    const { mvcc } = this.#parts.state;
+    const { mvcc } = this.#dependencies.state;
     return mvcc.size().inUseBytes + mvcc.writeBufferBytes();
   }
 
@@ -68,8 +68,8 @@ export class DeletionGuard {
     return this.#ports.freeDiskBytes?.() ?? Number.POSITIVE_INFINITY;
   }
 
-  #refuse(serial: number): false {
-    this.#parts.requests.fail(serial, { code: "server/deletion-exceeds-disk" });
+  #reject(serial: number): false {
+    this.#dependencies.requests.fail(serial, { code: "server/deletion-exceeds-disk" });
     return false;
   }
 }

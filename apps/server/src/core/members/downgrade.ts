@@ -10,26 +10,26 @@ import {
   type ErrorDetail,
   type MemberState,
 } from "@quorate/state-machine";
-import type { AnswerHeaders } from "../contract/answer-headers.js";
+import type { ResponseHeaders } from "../contract/response-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { MaintenanceOptions } from "../contract/core-options.js";
-import type { RequestOwner, Requests } from "../contract/requests.js";
+import type { RequestOwner, PendingRequests } from "../contract/pending-requests.js";
 import type { Leadership } from "../lead/leadership.js";
-import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
+import type { ReadIndexQueue, WaitingRead } from "../lead/read-index-queue.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { ClusterVersion } from "./cluster-version.js";
 import type { ReadSpans } from "../tracing/read-spans.js";
 
-type DowngradeQuestion = Extract<ToCore, { kind: "downgrade" }>;
+type DowngradeRequest = Extract<ToCore, { kind: "downgrade" }>;
 
-type DowngradeParts = Readonly<{
+type DowngradeDependencies = Readonly<{
   state: Pick<MemberState, "membership" | "compatibility">;
   ids: RequestIds;
-  requests: Requests;
-  gate: ReadGate;
+  requests: PendingRequests;
+  readIndexQueue: ReadIndexQueue;
   readSpans: ReadSpans;
-  headers: AnswerHeaders;
+  headers: ResponseHeaders;
   leadership: Leadership;
   proposals: Proposals;
   clusterVersion: ClusterVersion;
@@ -41,7 +41,7 @@ type DowngradeParts = Readonly<{
  * member runs the older version, or when it is cancelled.
  */
 export class Downgrade implements RequestOwner {
-  readonly #parts: DowngradeParts;
+  readonly #dependencies: DowngradeDependencies;
   readonly #checkMs: number;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -50,37 +50,38 @@ export class Downgrade implements RequestOwner {
   #timer: Timer | undefined;
 
   constructor(
-    parts: DowngradeParts,
+    dependencies: DowngradeDependencies,
     { maintenance }: { maintenance?: Pick<MaintenanceOptions, "downgradeCheckMs"> | undefined },
     ports: { clock: Clock; logger: Logger },
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#checkMs = maintenance?.downgradeCheckMs ?? 0;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
   }
 
   start(): void {
-    if (this.#checkMs > 0) this.#timer = this.#clock.after(this.#checkMs, () => this.#look(), "coarse");
+    if (this.#checkMs > 0) this.#timer = this.#clock.after(this.#checkMs, () => this.#finishIfComplete(), "coarse");
   }
 
   stop(): void {
     this.#timer?.cancel();
   }
 
-  request(question: DowngradeQuestion): void {
-    const { serial, action, version } = question;
-    if (action === DowngradeAction.CANCEL) return this.#afterCommitted(question, () => this.#cancelJob(question));
+  request(request: DowngradeRequest): void {
+    const { serial, action, version } = request;
+    if (action === DowngradeAction.CANCEL) return this.#afterReadIndex(request, () => this.#cancelJob(request));
     if (action !== DowngradeAction.VALIDATE && action !== DowngradeAction.ENABLE) {
-      return this.#parts.requests.fail(serial, { code: "server/unknown-method" });
+      return this.#dependencies.requests.fail(serial, { code: "server/unknown-method" });
     }
     const target = parseTarget(version);
-    if (target === undefined) return this.#parts.requests.fail(serial, { code: "server/downgrade-version-format" });
-    this.#afterCommitted(question, () => {
-      const fault = this.#findFault(target);
-      if (fault !== undefined) return this.#parts.requests.fail(serial, fault);
-      if (action === DowngradeAction.ENABLE) this.#propose(question, { enabled: true, ver: target });
-      else this.#reply(serial);
+    if (target === undefined)
+      return this.#dependencies.requests.fail(serial, { code: "server/downgrade-version-format" });
+    this.#afterReadIndex(request, () => {
+      const errorDetail = this.#validateTarget(target);
+      if (errorDetail !== undefined) return this.#dependencies.requests.fail(serial, errorDetail);
+      if (action === DowngradeAction.ENABLE) this.#propose(request, { enabled: true, ver: target });
+      else this.#respond(serial);
     });
   }
 
@@ -88,43 +89,43 @@ export class Downgrade implements RequestOwner {
     this.#forget(serial);
   }
 
-  giveUp(serial: number): void {
+  timeOut(serial: number): void {
     this.#forget(serial);
-    this.#parts.requests.fail(serial, { code: "server/timed-out" });
+    this.#dependencies.requests.fail(serial, { code: "server/timed-out" });
   }
 
   #forget(serial: number): void {
     const read = this.#waiting.get(serial);
     this.#endWait(serial);
-    this.#parts.proposals.cancel(serial);
-    if (read !== undefined) this.#parts.gate.forget(read);
+    this.#dependencies.proposals.cancel(serial);
+    if (read !== undefined) this.#dependencies.readIndexQueue.remove(read);
   }
 
-  #afterCommitted({ serial, trace }: DowngradeQuestion, run: () => void): void {
+  #afterReadIndex({ serial, trace }: DowngradeRequest, run: () => void): void {
     const read: WaitingRead = {
       serve: () => {
-        const fault = this.#parts.requests.recheckPermission(serial);
-        if (fault !== undefined) read.refuse(fault);
+        const errorDetail = this.#dependencies.requests.recheckPermission(serial);
+        if (errorDetail !== undefined) read.reject(errorDetail);
         else if (this.#endWait(serial)) run();
       },
-      refuse: (fault) => {
-        if (this.#endWait(serial)) this.#parts.requests.fail(serial, fault);
+      reject: (errorDetail) => {
+        if (this.#endWait(serial)) this.#dependencies.requests.fail(serial, errorDetail);
       },
     };
     this.#waiting.set(serial, read);
-    this.#parts.requests.enter(serial, this);
-    this.#parts.readSpans.waiting(serial, trace);
-    this.#parts.gate.wait(read);
+    this.#dependencies.requests.register(serial, this);
+    this.#dependencies.readSpans.waiting(serial, trace);
+    this.#dependencies.readIndexQueue.wait(read);
   }
 
   #endWait(serial: number): boolean {
-    this.#parts.readSpans.waited(serial);
+    this.#dependencies.readSpans.endWait(serial);
     return this.#waiting.delete(serial);
   }
 
-  #findFault(target: string): ErrorDetail | undefined {
-    const { clusterVersion, downgrade } = this.#parts.state.membership;
-    if (!this.#parts.state.compatibility.mayChangeClusterVersion)
+  #validateTarget(target: string): ErrorDetail | undefined {
+    const { clusterVersion, downgrade } = this.#dependencies.state.membership;
+    if (!this.#dependencies.state.compatibility.mayChangeClusterVersion)
       return { code: "server/migrating", reason: "a downgrade" };
     if (clusterVersion === undefined) return { code: "server/downgrade-without-version" };
     if (target !== versionBefore(clusterVersion)) return { code: "server/downgrade-target" };
@@ -132,37 +133,37 @@ export class Downgrade implements RequestOwner {
   }
 
   /** As in etcd, cancelling when nothing is in progress succeeds. */
-  #cancelJob(question: DowngradeQuestion): void {
-    if (this.#parts.state.membership.downgrade !== undefined) {
-      return this.#propose(question, { enabled: false, ver: "" });
+  #cancelJob(request: DowngradeRequest): void {
+    if (this.#dependencies.state.membership.downgrade !== undefined) {
+      return this.#propose(request, { enabled: false, ver: "" });
     }
     this.#logger.warn("failed to cancel a downgrade", { error: "etcdserver: no inflight downgrade job" });
-    this.#reply(question.serial);
+    this.#respond(request.serial);
   }
 
-  #reply(serial: number): void {
-    const { requests, headers, state } = this.#parts;
-    requests.reply(serial, [encodeDowngradeResponse(headers.now(), state.membership.clusterVersion)]);
+  #respond(serial: number): void {
+    const { requests, headers, state } = this.#dependencies;
+    requests.respond(serial, [encodeDowngradeResponse(headers.current(), state.membership.clusterVersion)]);
   }
 
-  #propose({ serial, trace }: DowngradeQuestion, info: { enabled: boolean; ver: string }): void {
-    const { ids, proposals } = this.#parts;
+  #propose({ serial, trace }: DowngradeRequest, info: { enabled: boolean; ver: string }): void {
+    const { ids, proposals } = this.#dependencies;
     const id = { proposer: ids.proposer, serial };
     const entry = encodeEntry(EntryField.downgradeInfoSet, DowngradeInfoSetRequest.encode(info), id);
     proposals.propose(serial, entry, trace);
   }
 
   /** The leader ends a downgrade that has reached all members. */
-  async #look(): Promise<void> {
-    const { state, leadership, clusterVersion, proposals } = this.#parts;
+  async #finishIfComplete(): Promise<void> {
+    const { state, leadership, clusterVersion, proposals } = this.#dependencies;
     this.start();
     const target = state.membership.downgrade?.target;
     if (target === undefined || !leadership.isLeader) return;
-    const versions = await clusterVersion.askAll();
-    const isOver = versions.every((version) => version !== undefined && parseTarget(version) === target);
-    if (!isOver || state.membership.downgrade?.target !== target) return;
+    const versions = await clusterVersion.fetchVersions();
+    const isComplete = versions.every((version) => version !== undefined && parseTarget(version) === target);
+    if (!isComplete || state.membership.downgrade?.target !== target) return;
     this.#logger.info("the cluster has been downgraded", { "cluster-version": target });
-    proposals.proposeOwn(EntryField.downgradeInfoSet, DowngradeInfoSetRequest.encode({ enabled: false, ver: "" }));
+    proposals.proposeInternal(EntryField.downgradeInfoSet, DowngradeInfoSetRequest.encode({ enabled: false, ver: "" }));
   }
 }
 

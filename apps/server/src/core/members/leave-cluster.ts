@@ -3,12 +3,12 @@ import type { MemberState } from "@quorate/state-machine";
 import type { Leadership } from "../lead/leadership.js";
 
 /** How long a removed member keeps running, so that the others learn that the removal is committed. */
-const farewellMs = 1000;
+const removalGraceMs = 1000;
 /**
  * A removed leader hands over after this many ticks. The next leader has to have applied the
  * removal first: a member with an unapplied change of the members does not stand for election.
  */
-const handOverAfterTicks = 2;
+const transferAfterTicks = 2;
 
 /** Detects that this member has been removed, and transfers its leadership before it stops. */
 export class LeaveCluster {
@@ -19,16 +19,16 @@ export class LeaveCluster {
   readonly #heartbeatMs: number;
   readonly #clock: Clock;
   #resolve: () => void = () => {};
-  #farewell: Timer | undefined;
-  #handOver: Timer | undefined;
+  #graceTimer: Timer | undefined;
+  #transferTimer: Timer | undefined;
 
   constructor(
-    parts: { state: MemberState; leadership: Leadership },
+    dependencies: { state: MemberState; leadership: Leadership },
     options: { heartbeatMs: number },
     ports: { clock: Clock },
   ) {
-    this.#state = parts.state;
-    this.#leadership = parts.leadership;
+    this.#state = dependencies.state;
+    this.#leadership = dependencies.leadership;
     this.#heartbeatMs = options.heartbeatMs;
     this.#clock = ports.clock;
     this.removed = new Promise((resolve) => {
@@ -40,18 +40,21 @@ export class LeaveCluster {
   /** A change of the members has been applied. */
   membersChanged(): void {
     const { membership, member } = this.#state;
-    if (!membership.isRemoved(member) || this.#farewell !== undefined) return;
-    this.#farewell = this.#clock.after(farewellMs, () => this.#resolve());
-    this.#handOver = this.#clock.after(handOverAfterTicks * this.#heartbeatMs, () => void this.#leadership.handOver());
+    if (!membership.isRemoved(member) || this.#graceTimer !== undefined) return;
+    this.#graceTimer = this.#clock.after(removalGraceMs, () => this.#resolve());
+    this.#transferTimer = this.#clock.after(
+      transferAfterTicks * this.#heartbeatMs,
+      () => void this.#leadership.transferBeforeStop(),
+    );
   }
 
   /** Another member reports that this one was removed. */
   wasRemoved(): void {
-    if (this.#farewell === undefined) this.#resolve();
+    if (this.#graceTimer === undefined) this.#resolve();
   }
 
   stop(): void {
-    this.#farewell?.cancel();
-    this.#handOver?.cancel();
+    this.#graceTimer?.cancel();
+    this.#transferTimer?.cancel();
   }
 }

@@ -12,31 +12,31 @@ import type { RaftNode } from "@quorate/raft";
 import { type ErrorDetail, type MemberState, MessageBuilder, type Outcome, publicError } from "@quorate/state-machine";
 import type { CoreObserver, RaftOptions, Limits, ReconfigOptions } from "../contract/core-options.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
-import type { Progress } from "../contract/progress.js";
-import type { RequestOwner, Requests } from "../contract/requests.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
+import type { RequestOwner, PendingRequests } from "../contract/pending-requests.js";
 import type { Leadership } from "../lead/leadership.js";
-import { encodeQuestion, PeerQuestion, type PeerQuestions } from "../peers/peer-questions.js";
+import { encodePeerRequest, PeerRequestKind, type PeerRequests } from "../peers/peer-requests.js";
 import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
 import type { PermissionBarrier } from "../propose/permission-barrier.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import type { ChangeMembers } from "./change-members.js";
 import { mayPromote } from "./reconfig-guard.js";
-import { decodeTrace, encodeTrace } from "../peers/peer-frame.js";
+import { decodeTrace, encodeTrace } from "../peers/message-batch.js";
 import { ifSampled } from "../tracing/sampled.js";
 
 /** A learner may be promoted when it has this fraction of the leader's log. */
 const readyShare = 0.9;
 /** How long the leader waits to apply its committed entries before it checks a learner. */
-const caughtUpMs = 1000;
+const applyWaitMs = 1000;
 
-type PromoteParts = Readonly<{
+type PromoteDependencies = Readonly<{
   state: MemberState;
   raft: RaftNode;
   ids: RequestIds;
-  progress: Progress;
-  requests: Requests;
+  progress: ApplyProgress;
+  requests: PendingRequests;
   leadership: Leadership;
-  questions: PeerQuestions;
+  peerRequests: PeerRequests;
   changeMembers: ChangeMembers;
   forwarded: ForwardedProposals;
   barrier: PermissionBarrier;
@@ -54,25 +54,25 @@ type Ports = Readonly<{
  * it.
  */
 export class PromoteLearner implements RequestOwner {
-  readonly #parts: PromoteParts;
+  readonly #dependencies: PromoteDependencies;
   readonly #options: Options;
   readonly #ports: Ports;
   /** The retry or deadline timer of each request that has not been sent to the leader yet. */
   readonly #retries = new Map<number, Timer>();
   #isStopped = false;
 
-  constructor(parts: PromoteParts, options: Options, ports: Ports) {
-    this.#parts = parts;
+  constructor(dependencies: PromoteDependencies, options: Options, ports: Ports) {
+    this.#dependencies = dependencies;
     this.#options = options;
     this.#ports = ports;
-    parts.questions.register(PeerQuestion.memberPromote, (body) =>
-      this.#answerPeer(decodeId(body.subarray(0, 8)), decodeTrace(body.subarray(8))),
+    dependencies.peerRequests.register(PeerRequestKind.memberPromote, (payload) =>
+      this.#servePeer(decodeId(payload.subarray(0, 8)), decodeTrace(payload.subarray(8))),
     );
   }
 
   /** Handles a client's request. The token is forwarded because an etcd leader checks it again. */
   request(serial: number, learner: MemberId, token?: string, trace?: SpanContext): void {
-    this.#parts.requests.enter(serial, this);
+    this.#dependencies.requests.register(serial, this);
     this.#try(
       serial,
       learner,
@@ -85,7 +85,7 @@ export class PromoteLearner implements RequestOwner {
   cancel(serial: number): void {
     this.#retries.get(serial)?.cancel();
     this.#retries.delete(serial);
-    this.#parts.changeMembers.cancel(serial);
+    this.#dependencies.changeMembers.cancel(serial);
   }
 
   stop(): void {
@@ -99,18 +99,18 @@ export class PromoteLearner implements RequestOwner {
    */
   #try(serial: number, learner: MemberId, deadlineMs: number, token: string | undefined, trace?: SpanContext): void {
     if (this.#isStopped) return;
-    const { requests, leadership, changeMembers, forwarded, state, raft } = this.#parts;
+    const { requests, leadership, changeMembers, forwarded, state, raft } = this.#dependencies;
     const { clock, network } = this.#ports;
     if (leadership.isLeader) {
-      return this.#promote(serial, learner, trace, (outcome) => changeMembers.answer(serial, outcome));
+      return this.#promote(serial, learner, trace, (outcome) => changeMembers.respond(serial, outcome));
     }
     const { leader } = leadership;
-    const leftMs = deadlineMs - clock.monotonicMs();
-    if (leftMs <= 0) {
+    const remainingMs = deadlineMs - clock.monotonicMs();
+    if (remainingMs <= 0) {
       return requests.fail(serial, { code: leader === undefined ? "server/no-leader" : "server/timed-out" });
     }
     const retry = (nextTrace: SpanContext | undefined): void => {
-      const waitMs = Math.min(this.#options.raft.heartbeatMs, leftMs);
+      const waitMs = Math.min(this.#options.raft.heartbeatMs, remainingMs);
       const timer = clock.after(waitMs, () => {
         this.#retries.delete(serial);
         this.#try(serial, learner, deadlineMs, token, nextTrace);
@@ -121,53 +121,60 @@ export class PromoteLearner implements RequestOwner {
     // A leader that is not listed yet has no status, but may be reached on its own connection.
     if (network.status(leader) !== undefined && reachableSinceMs(network, leader) === undefined) return retry(trace);
     const context = trace === undefined || state.compatibility.isMigrating ? [] : [encodeTrace(trace)];
-    const question = encodeQuestion(PeerQuestion.memberPromote, Buffer.concat([encodeId(learner), ...context]));
-    const ask = () =>
-      network.ask(leader, question, { timeoutMs: leftMs, token }).then(
+    const request = encodePeerRequest(PeerRequestKind.memberPromote, Buffer.concat([encodeId(learner), ...context]));
+    const send = () =>
+      network.ask(leader, request, { timeoutMs: remainingMs, token }).then(
         (members) => {
           forwarded.delete(serial);
           const header = state.headers.field(0, raft.term);
-          requests.reply(serial, [new MessageBuilder().raw(header).raw(members).take()]);
+          requests.respond(serial, [new MessageBuilder().raw(header).raw(members).take()]);
         },
         (error: unknown) => {
           const isAwaited = forwarded.delete(serial);
-          const fault = refusalOf(error);
+          const errorDetail = finalErrorOf(error);
           if (!isAwaited) return;
-          if (fault === undefined) retry(trace);
-          else requests.fail(serial, fault);
+          if (errorDetail === undefined) retry(trace);
+          else requests.fail(serial, errorDetail);
         },
       );
-    const deadline = clock.after(leftMs, () => {
+    const deadline = clock.after(remainingMs, () => {
       this.cancel(serial);
       requests.fail(serial, { code: "server/timed-out" });
     });
     this.#retries.set(serial, deadline);
-    this.#parts.barrier.pass(serial, () => {
+    this.#dependencies.barrier.pass(serial, () => {
       deadline.cancel();
       this.#retries.delete(serial);
       if (leadership.leader !== leader) return retry(trace);
-      forwarded.add(serial);
-      void ask();
+      forwarded.markSent(serial);
+      void send();
     });
   }
 
   /** Checks the learner's progress, and proposes its promotion. */
-  #promote(serial: number, learner: MemberId, trace: SpanContext | undefined, tell: (outcome: Outcome) => void): void {
-    const { progress, changeMembers } = this.#parts;
+  #promote(
+    serial: number,
+    learner: MemberId,
+    trace: SpanContext | undefined,
+    onOutcome: (outcome: Outcome) => void,
+  ): void {
+    const { progress, changeMembers } = this.#dependencies;
     const end = (outcome: Outcome): void => {
-      const refusal = outcome.kind === "refused" ? publicError(outcome.errorDetail).message : undefined;
-      this.#ports.observe.learnerPromoted(refusal);
-      tell(outcome);
+      const rejectionMessage = outcome.kind === "refused" ? publicError(outcome.errorDetail).message : undefined;
+      this.#ports.observe.learnerPromoted(rejectionMessage);
+      onOutcome(outcome);
     };
-    progress.whenCaughtUp(caughtUpMs, (isApplied) => {
-      const fault: ErrorDetail | undefined = isApplied ? this.#findFault(learner) : { code: "server/timed-out-apply" };
-      if (fault !== undefined) end({ kind: "refused", errorDetail: fault });
+    progress.whenCaughtUp(applyWaitMs, (isApplied) => {
+      const errorDetail: ErrorDetail | undefined = isApplied
+        ? this.#checkPromotable(learner)
+        : { code: "server/timed-out-apply" };
+      if (errorDetail !== undefined) end({ kind: "refused", errorDetail });
       else changeMembers.propose(serial, { kind: "promote", id: learner }, end, trace);
     });
   }
 
-  #findFault(id: MemberId): ErrorDetail | undefined {
-    const { raft, state } = this.#parts;
+  #checkPromotable(id: MemberId): ErrorDetail | undefined {
+    const { raft, state } = this.#dependencies;
     const { progress } = raft.status();
     const own = progress.find(({ member }) => member === state.member);
     if (own === undefined) return { code: "server/not-leader" };
@@ -189,20 +196,21 @@ export class PromoteLearner implements RequestOwner {
    * Serves a promotion that another member has forwarded. @returns the encoded member list, or rejects with the error
    * code.
    */
-  #answerPeer(learner: MemberId, trace: SpanContext | undefined): Promise<Uint8Array> {
-    const { leadership, ids, changeMembers } = this.#parts;
+  #servePeer(learner: MemberId, trace: SpanContext | undefined): Promise<Uint8Array> {
+    const { leadership, ids, changeMembers } = this.#dependencies;
     return new Promise((resolve, reject) => {
-      const refuse = (fault: ErrorDetail): void => reject(new Error(`${promotionRefused}${fault.code}`));
-      if (!leadership.isLeader) return refuse({ code: "server/not-leader" });
+      const fail = (errorDetail: ErrorDetail): void =>
+        reject(new Error(`${promotionRejectedPrefix}${errorDetail.code}`));
+      if (!leadership.isLeader) return fail({ code: "server/not-leader" });
       const serial = ids.next();
       // The other member has timed out by then. The change may have been lost with the leadership.
       const timer = this.#ports.clock.after(this.#options.limits.requestTimeoutMs, () => {
         changeMembers.cancel(serial);
-        refuse({ code: "server/not-leader" });
+        fail({ code: "server/not-leader" });
       });
       this.#promote(serial, learner, trace, (outcome) => {
         timer.cancel();
-        if (outcome.kind === "refused") return refuse(outcome.errorDetail);
+        if (outcome.kind === "refused") return fail(outcome.errorDetail);
         const { members } = MemberListResponse.decode(outcome.response);
         resolve(MemberListResponse.encode({ members }));
       });
@@ -211,10 +219,10 @@ export class PromoteLearner implements RequestOwner {
 }
 
 /** Precedes the error code in the message that is returned to the forwarding member. */
-export const promotionRefused = "refused: ";
+export const promotionRejectedPrefix = "refused: ";
 
 /** The errors that are not retried. They have no fields besides their code, so only the code is sent. */
-const finalFaults = [
+const finalErrorCodes = [
   "server/third-voter",
   "server/member-not-found",
   "server/member-removed",
@@ -226,13 +234,13 @@ const finalFaults = [
 ] as const;
 
 /** Why the request has failed, or undefined when it is safe to try again. */
-function refusalOf(error: unknown): ErrorDetail | undefined {
+function finalErrorOf(error: unknown): ErrorDetail | undefined {
   if (!(error instanceof PeerError) || error.fault.code === "peer/unknown") return undefined;
   // The leader may have proposed the promotion, so it is not requested again.
   if (error.fault.code === "peer/timeout") return { code: "server/timed-out" };
   if (error.fault.code === "peer/unreachable") return { code: "server/timed-out-connection-lost" };
-  const told = error.fault.reason.split(promotionRefused)[1];
-  const code = finalFaults.find((known) => known === told);
+  const reportedCode = error.fault.reason.split(promotionRejectedPrefix)[1];
+  const code = finalErrorCodes.find((known) => known === reportedCode);
   return code === undefined ? undefined : { code };
 }
 

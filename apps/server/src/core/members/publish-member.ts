@@ -22,23 +22,23 @@ export class PublishMember {
   #resolve: (() => void) | undefined;
   #hasJoined = false;
   #retry: Timer | undefined;
-  #complaint: Timer | undefined;
+  #warningTimer: Timer | undefined;
 
   constructor(
-    parts: { state: MemberState; proposals: Proposals; leadership: Leadership },
+    dependencies: { state: MemberState; proposals: Proposals; leadership: Leadership },
     options: Options,
     ports: { clock: Clock; logger: Logger },
   ) {
-    this.#state = parts.state;
-    this.#proposals = parts.proposals;
-    this.#leadership = parts.leadership;
+    this.#state = dependencies.state;
+    this.#proposals = dependencies.proposals;
+    this.#leadership = dependencies.leadership;
     this.#options = options;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.published = new Promise((resolve) => {
       this.#resolve = resolve;
     });
-    this.#complainLater();
+    this.#scheduleWarning();
   }
 
   /**
@@ -65,7 +65,7 @@ export class PublishMember {
     this.#resolve();
     this.#resolve = undefined;
     this.#retry?.cancel();
-    this.#complaint?.cancel();
+    this.#warningTimer?.cancel();
   }
 
   get isReady(): boolean {
@@ -74,7 +74,7 @@ export class PublishMember {
 
   stop(): void {
     this.#retry?.cancel();
-    this.#complaint?.cancel();
+    this.#warningTimer?.cancel();
   }
 
   /** Proposes the name and URLs until they are known: a proposal may be lost with its leader. */
@@ -89,7 +89,7 @@ export class PublishMember {
         this.#proposals.proposeEncoded((id) => encodeV2Attributes(member, { name, clientURLs }, id));
       } else if (form === "v3") {
         const request = { memberID: member, memberAttributes: { name, clientUrls: [...clientURLs] } };
-        this.#proposals.proposeOwn(EntryField.clusterMemberAttrSet, ClusterMemberAttrSetRequest.encode(request));
+        this.#proposals.proposeInternal(EntryField.clusterMemberAttrSet, ClusterMemberAttrSetRequest.encode(request));
       }
     }
     this.#retry = this.#clock.after(retryMs, () => this.#publish());
@@ -97,9 +97,9 @@ export class PublishMember {
   }
 
   /** Warns periodically while the member is not published, which usually means that there is no quorum. */
-  #complainLater(): void {
+  #scheduleWarning(): void {
     const { requestTimeoutMs } = this.#options.limits;
-    this.#complaint = this.#clock.after(requestTimeoutMs, () => {
+    this.#warningTimer = this.#clock.after(requestTimeoutMs, () => {
       this.#logger.warn("failed to publish local member to cluster through raft", {
         ...this.#attributes(),
         "publish-timeout": `${requestTimeoutMs / 1000}s`,
@@ -107,7 +107,7 @@ export class PublishMember {
         advice:
           "Check that a quorum of the members is running and reachable. After a cluster ID mismatch, check that --data-dir is this cluster's, and that all initial members have the same --initial-cluster and --initial-cluster-token; a member that was bootstrapped with other values needs an empty data directory.",
       });
-      this.#complainLater();
+      this.#scheduleWarning();
     });
   }
 

@@ -11,36 +11,40 @@ export type ClusterHealth = Readonly<{
   /** True for this member itself, and for those that it has been connected to for a while. */
   isHealthy(id: MemberId): boolean;
   /** The voter that serves without the other, after a claim at their witness. */
-  alone?: MemberId | undefined;
+  soloVoter?: MemberId | undefined;
 }>;
 
 /** The error for a rejected change, and its log line. */
-export type Obstacle = Readonly<{ fault: ErrorDetail; message: string; fields: Readonly<Record<string, unknown>> }>;
+export type ReconfigRejection = Readonly<{
+  errorDetail: ErrorDetail;
+  message: string;
+  fields: Readonly<Record<string, unknown>>;
+}>;
 
 /**
  * Implements `--strict-reconfig-check`: rejects a change after which the cluster could lose its quorum.
  * @returns undefined when the change is safe.
  * @see etcd 3.7.1, mayAddMember and mayRemoveMember.
  */
-export function findObstacle(change: MemberChange, health: ClusterHealth): Obstacle | undefined {
-  if (change.kind === "add") return findAddObstacle(change.record, health);
-  return change.kind === "remove" ? findRemoveObstacle(change.id, health) : undefined;
+export function checkReconfig(change: MemberChange, health: ClusterHealth): ReconfigRejection | undefined {
+  if (change.kind === "add") return checkAdd(change.record, health);
+  return change.kind === "remove" ? checkRemove(change.id, health) : undefined;
 }
 
 /** A learner that becomes a voter raises the quorum, for which enough members must have started. */
 export function mayPromote(members: readonly MemberRecord[]): boolean {
   const voters = votersOf(members);
-  return startedOf(voters) + 1 >= quorumSize(voters.length + 1);
+  return countStarted(voters) + 1 >= quorumSize(voters.length + 1);
 }
 
-function findAddObstacle({ isLearner }: MemberRecord, { members, isHealthy }: ClusterHealth): Obstacle | undefined {
+function checkAdd({ isLearner }: MemberRecord, { members, isHealthy }: ClusterHealth): ReconfigRejection | undefined {
   const voters = votersOf(members);
-  const started = startedOf(voters);
+  const started = countStarted(voters);
   const quorum = quorumSize(voters.length + 1);
   const isAlone = voters.length === 1 && started === 1;
   if (!isLearner && !isAlone && started < quorum) {
     return {
-      fault: { code: "server/not-enough-started" },
+      errorDetail: { code: "server/not-enough-started" },
       message: "rejecting member add request; not enough healthy members",
       fields: { "number-of-started-member": started, "number-of-quorum": quorum },
     };
@@ -49,16 +53,16 @@ function findAddObstacle({ isLearner }: MemberRecord, { members, isHealthy }: Cl
   return voters.length === 1 || healthy >= quorum ? undefined : unhealthy("add", {});
 }
 
-function findRemoveObstacle(id: MemberId, health: ClusterHealth): Obstacle | undefined {
+function checkRemove(id: MemberId, health: ClusterHealth): ReconfigRejection | undefined {
   const { members, isConnected, isHealthy } = health;
   if (members.some((member) => member.id === id && member.isLearner)) return undefined;
-  if (id === health.alone) return unhealthy("remove", { "requested-member-remove": id.toString(16) });
+  if (id === health.soloVoter) return unhealthy("remove", { "requested-member-remove": id.toString(16) });
   const voters = votersOf(members);
   const staying = voters.filter((voter) => voter.id !== id);
-  const started = startedOf(staying);
+  const started = countStarted(staying);
   if (started < quorumSize(staying.length)) {
     return {
-      fault: { code: "server/not-enough-started" },
+      errorDetail: { code: "server/not-enough-started" },
       message: "rejecting member remove request; not enough healthy members",
       fields: {
         "requested-member-remove-id": id.toString(16),
@@ -74,9 +78,13 @@ function findRemoveObstacle(id: MemberId, health: ClusterHealth): Obstacle | und
   return unhealthy("remove", { "requested-member-remove": id.toString(16) });
 }
 
-function unhealthy(request: string, fields: Obstacle["fields"]): Obstacle {
+function unhealthy(request: string, fields: ReconfigRejection["fields"]): ReconfigRejection {
   const reason = "local member has not been connected to all peers, reconfigure breaks active quorum";
-  return { fault: { code: "server/unhealthy" }, message: `rejecting member ${request} request; ${reason}`, fields };
+  return {
+    errorDetail: { code: "server/unhealthy" },
+    message: `rejecting member ${request} request; ${reason}`,
+    fields,
+  };
 }
 
 function votersOf(members: readonly MemberRecord[]): readonly MemberRecord[] {
@@ -84,6 +92,6 @@ function votersOf(members: readonly MemberRecord[]): readonly MemberRecord[] {
 }
 
 /** A member without a name has never run: it publishes its name when it starts. */
-function startedOf(members: readonly MemberRecord[]): number {
+function countStarted(members: readonly MemberRecord[]): number {
   return members.filter(({ name }) => name !== "").length;
 }

@@ -1,27 +1,27 @@
 import { type ErrorDetail, rejectionOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
-import type { Caller, ClientQuestion } from "../contract/core-link.js";
-import type { Progress } from "../contract/progress.js";
-import type { Requests } from "../contract/requests.js";
+import type { Caller, ClientRequest } from "../contract/core-link.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
+import type { PendingRequests } from "../contract/pending-requests.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { OtherMembers } from "./other-members.js";
-import { PeerQuestion, type PeerQuestions } from "./peer-questions.js";
+import { PeerRequestKind, type PeerRequests } from "./peer-requests.js";
 
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   state: Pick<MemberState, "auth" | "member">;
   access: Access;
-  progress: Pick<Progress, "applied">;
-  requests: Requests;
+  progress: Pick<ApplyProgress, "applied">;
+  requests: PendingRequests;
   leadership: Pick<Leadership, "leader">;
-  questions: PeerQuestions;
-  others: OtherMembers;
+  peerRequests: PeerRequests;
+  otherMembers: OtherMembers;
 }>;
 
 /** Sent as JSON. `token` is included only if the follower cannot resolve it to a user. */
-type Question = Readonly<{ applied: number; user?: string | undefined; token?: string | undefined }>;
-type Answer = Readonly<{ fault?: ErrorDetail | undefined }>;
+type AdminCheckRequest = Readonly<{ applied: number; user?: string | undefined; token?: string | undefined }>;
+type AdminCheckResponse = Readonly<{ fault?: ErrorDetail | undefined }>;
 
-const encode = (value: Question | Answer): Uint8Array => Buffer.from(JSON.stringify(value));
+const encode = (value: AdminCheckRequest | AdminCheckResponse): Uint8Array => Buffer.from(JSON.stringify(value));
 const decode = <T>(bytes: Uint8Array): T => JSON.parse(Buffer.from(bytes).toString());
 
 /**
@@ -30,42 +30,48 @@ const decode = <T>(bytes: Uint8Array): T => JSON.parse(Buffer.from(bytes).toStri
  * the follower's own state decides if no leader responds.
  */
 export class AdminCheck {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
-    parts.questions.register(PeerQuestion.adminCheck, async (body) => encode({ fault: this.#judge(decode(body)) }));
+  constructor(dependencies: Dependencies) {
+    this.#dependencies = dependencies;
+    dependencies.peerRequests.register(PeerRequestKind.adminCheck, async (payload) =>
+      encode({ fault: this.#checkAsLeader(decode(payload)) }),
+    );
   }
 
   /**
    * @returns false if no other member leads. Otherwise `serve` runs later, unless the request is rejected or has ended.
    */
-  defers({ serial, caller, trace }: ClientQuestion, serve: () => void): boolean {
-    const { state, leadership, others, requests } = this.#parts;
+  deferToLeader({ serial, caller, trace }: ClientRequest, serve: () => void): boolean {
+    const { state, leadership, otherMembers, requests } = this.#dependencies;
     const { leader } = leadership;
     if (caller.isMember || leader === undefined || leader === state.member) return false;
-    const question = encode(this.#questionAbout(caller));
-    void others
-      .ask<Answer>(PeerQuestion.adminCheck, question, { decode }, { members: [leader], trace })
+    const request = encode(this.#buildRequest(caller));
+    void otherMembers
+      .requestAll<AdminCheckResponse>(PeerRequestKind.adminCheck, request, { decode }, { members: [leader], trace })
       .then(([found]) => {
         if (!requests.hasPermissionCheck(serial)) return;
-        const fault = found?.answer.fault ?? requests.recheckPermission(serial);
+        const fault = found?.response.fault ?? requests.recheckPermission(serial);
         if (fault === undefined) serve();
         else requests.fail(serial, fault);
       });
     return true;
   }
 
-  #questionAbout(caller: Caller): Question {
-    const applied = this.#parts.progress.applied.index;
-    const identified = this.#parts.access.identify(caller);
-    return "fault" in identified ? { applied, token: caller.token } : { applied, user: identified.identity?.user };
+  #buildRequest(caller: Caller): AdminCheckRequest {
+    const applied = this.#dependencies.progress.applied.index;
+    const identified = this.#dependencies.access.identify(caller);
+    return "errorDetail" in identified
+      ? { applied, token: caller.token }
+      : { applied, user: identified.identity?.user };
   }
 
-  #judge({ applied, user, token }: Question): ErrorDetail | undefined {
-    const { state, access, progress } = this.#parts;
+  #checkAsLeader({ applied, user, token }: AdminCheckRequest): ErrorDetail | undefined {
+    const { state, access, progress } = this.#dependencies;
     if (!access.isEnabled || progress.applied.index <= applied) return undefined;
-    const identified = access.identify({ token, certifiedName: user });
-    return "fault" in identified ? identified.fault : rejectionOf(state.auth.authorizeAdmin(identified.identity));
+    const identified = access.identify({ token, certificateName: user });
+    return "errorDetail" in identified
+      ? identified.errorDetail
+      : rejectionOf(state.auth.authorizeAdmin(identified.identity));
   }
 }

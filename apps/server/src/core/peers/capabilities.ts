@@ -1,7 +1,7 @@
 import type { MemberId, PeerNetwork } from "@quorate/common";
 import type { StoreOptions } from "../contract/core-options.js";
 import type { OtherMembers } from "./other-members.js";
-import { PeerQuestion, type PeerQuestions } from "./peer-questions.js";
+import { PeerRequestKind, type PeerRequests } from "./peer-requests.js";
 
 export type Support = "yes" | "no" | "unknown";
 
@@ -28,12 +28,12 @@ const names = [
 
 export type Capability = (typeof names)[number];
 
-const nothing = new Uint8Array(0);
+const emptyPayload = new Uint8Array(0);
 
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   member: MemberId;
-  others: Pick<OtherMembers, "ids">;
-  questions: Pick<PeerQuestions, "register">;
+  otherMembers: Pick<OtherMembers, "ids">;
+  peerRequests: Pick<PeerRequests, "register">;
 }>;
 type Network = Pick<PeerNetwork, "status">;
 
@@ -45,15 +45,15 @@ type Network = Pick<PeerNetwork, "status">;
 export class Capabilities {
   /** What this member declares. */
   readonly own: readonly Capability[];
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #network: Network | undefined;
 
-  constructor(parts: Parts, options: Options, ports: Readonly<{ network?: Network | undefined }>) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies, options: Options, ports: Readonly<{ network?: Network | undefined }>) {
+    this.#dependencies = dependencies;
     this.#network = ports.network;
     this.own = names.filter((name) => name !== "data-format-2" || options.store.dataFormatMax !== 1);
     // Before a large deletion, 0.6.0 asks this of a member whose declaration it has not received yet.
-    parts.questions.register(PeerQuestion.largeEntries, () => Promise.resolve(nothing));
+    dependencies.peerRequests.register(PeerRequestKind.largeEntries, () => Promise.resolve(emptyPayload));
   }
 
   /** Whether the process that is connected now supports something. Without a connection that is unknown. */
@@ -65,14 +65,16 @@ export class Capabilities {
 
   /** The same for all members in the applied member list, including learners and this one. */
   ofAll(capability: Capability): ClusterSupport {
-    const { member, others } = this.#parts;
-    const { no: lacking = [], unknown = [] } = Object.groupBy([member, ...others.ids], (id) => this.of(id, capability));
+    const { member, otherMembers } = this.#dependencies;
+    const { no: lacking = [], unknown = [] } = Object.groupBy([member, ...otherMembers.ids], (id) =>
+      this.of(id, capability),
+    );
     if (lacking.length > 0) return { support: "no", lacking, unknown };
     return { support: unknown.length > 0 ? "unknown" : "yes", lacking, unknown };
   }
 
   #declaredBy(member: MemberId): readonly string[] | undefined {
-    if (member === this.#parts.member) return this.own;
+    if (member === this.#dependencies.member) return this.own;
     const status = this.#network?.status(member);
     return status?.isConnected === true && status.etcdVersion !== undefined ? [] : status?.capabilities;
   }

@@ -2,8 +2,8 @@
 import type { MemberId, Revision } from "@quorate/common";
 import type { Mvcc } from "@quorate/mvcc";
 import { HashKVRequest, HashKVResponse } from "@quorate/proto";
-import type { AskOptions, OtherMembers } from "./other-members.js";
-import { PeerQuestion } from "./peer-questions.js";
+import type { PeerRequestOptions, OtherMembers } from "./other-members.js";
+import { PeerRequestKind } from "./peer-requests.js";
 
 /** A hash of the history up to one revision. `compacted` is -1 before the first compaction. */
 export type HistoryHash = Readonly<{ hash: number; compacted: number }>;
@@ -18,10 +18,14 @@ export async function ownHash(mvcc: Pick<Mvcc, "hashKv">, revision: Revision): P
 }
 
 /** Members that are silent or do not have the revision are left out. */
-export async function peerHashes(others: OtherMembers, revision: Revision, options: AskOptions): Promise<PeerHash[]> {
-  const question = HashKVRequest.encode({ revision: BigInt(revision) });
-  const answers = await others.ask(PeerQuestion.hashKv, question, HashKVResponse, options);
-  return answers.map(({ member, answer: { hash, compactRevision, hashRevision, header } }) => ({
+export async function peerHashes(
+  otherMembers: OtherMembers,
+  revision: Revision,
+  options: PeerRequestOptions,
+): Promise<PeerHash[]> {
+  const request = HashKVRequest.encode({ revision: BigInt(revision) });
+  const responses = await otherMembers.requestAll(PeerRequestKind.hashKv, request, HashKVResponse, options);
+  return responses.map(({ member, response: { hash, compactRevision, hashRevision, header } }) => ({
     member,
     hash,
     compacted: Number(compactRevision),

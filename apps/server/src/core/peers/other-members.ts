@@ -1,23 +1,23 @@
 import type { Clock, MemberId, PeerNetwork, SpanContext, Tracer } from "@quorate/common";
 import type { MessageCodec } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
-import { encodeQuestion } from "./peer-questions.js";
+import { encodePeerRequest } from "./peer-requests.js";
 import { startChildSpan } from "../tracing/child-span.js";
 
 /** The default timeout of a peer request. A member that is down must not delay the others' responses for long. */
-const answerMs = 1000;
+const responseTimeoutMs = 1000;
 
 /** A member's response, with the round-trip time of the request. */
-export type MemberAnswer<T> = Readonly<{ member: MemberId; answer: T; roundTripMs: number }>;
+export type MemberResponse<T> = Readonly<{ member: MemberId; response: T; roundTripMs: number }>;
 
-export type AskOptions = Readonly<{
+export type PeerRequestOptions = Readonly<{
   /** All others when absent. */
   members?: readonly MemberId[];
   timeoutMs?: number;
   /** The span of the client request that needs the responses. */
   trace?: SpanContext | undefined;
   /** Called for each member whose response is missing or malformed. */
-  failed?: (member: MemberId, error: unknown) => void;
+  onFailure?: (member: MemberId, error: unknown) => void;
 }>;
 
 /** Sends a request to the other members of the cluster in parallel, and collects their responses. */
@@ -67,28 +67,28 @@ export class OtherMembers {
    * @param codec decodes the responses.
    * @returns the responses that arrived in time. A member without one is unreachable, or does not know the request.
    */
-  async ask<T>(
+  async requestAll<T>(
     kind: number,
-    body: Uint8Array,
+    payload: Uint8Array,
     codec: Pick<MessageCodec<T>, "decode">,
-    { members = this.ids, timeoutMs = answerMs, failed, trace = this.#trace }: AskOptions = {},
-  ): Promise<readonly MemberAnswer<T>[]> {
-    const question = encodeQuestion(kind, body);
-    const asked = members.map(async (member): Promise<MemberAnswer<T> | undefined> => {
+    { members = this.ids, timeoutMs = responseTimeoutMs, onFailure, trace = this.#trace }: PeerRequestOptions = {},
+  ): Promise<readonly MemberResponse<T>[]> {
+    const request = encodePeerRequest(kind, payload);
+    const pending = members.map(async (member): Promise<MemberResponse<T> | undefined> => {
       const startMs = this.#clock.monotonicMs();
       const span = startChildSpan(this.#tracer, "core.ask", trace)?.setAttribute("raft.peer", member.toString(16));
       try {
-        const answer = await this.#network?.ask(member, question, { timeoutMs });
+        const response = await this.#network?.ask(member, request, { timeoutMs });
         const roundTripMs = this.#clock.monotonicMs() - startMs;
-        return answer && { member, answer: codec.decode(answer), roundTripMs };
+        return response && { member, response: codec.decode(response), roundTripMs };
       } catch (error) {
         span?.setAttribute("error.type", "peer/no-answer");
-        failed?.(member, error);
+        onFailure?.(member, error);
         return undefined; // The caller sees only that the response is missing.
       } finally {
         span?.end();
       }
     });
-    return (await Promise.all(asked)).filter((answer) => answer !== undefined);
+    return (await Promise.all(pending)).filter((response) => response !== undefined);
   }
 }

@@ -2,16 +2,16 @@ import { assert, type Clock, type MemberId, type PeerAddress, type PeerNetwork, 
 import type { EntryId, Envelope } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
 import type { CorePorts } from "../contract/core-options.js";
-import type { HeartbeatWatch } from "../lead/heartbeat-watch.js";
+import type { HeartbeatMonitor } from "../lead/heartbeat-monitor.js";
 import type { ClientProposal, ProposeMessage } from "../propose/forwarded-proposals.js";
 import type { DirectReceiver, RoutedNetwork } from "./direct-route.js";
-import { type MailParts, PeerMail } from "./peer-mail.js";
+import { type MessengerDependencies, PeerMessenger } from "./peer-messenger.js";
 
 /** How long a removed member stays connected, in milliseconds. */
-const partingMs = 500;
+const removalGraceMs = 500;
 
-type PeersParts = Omit<MailParts, "member" | "network"> &
-  Readonly<{ raft: DirectReceiver["raft"]; state: MemberState; heartbeats: HeartbeatWatch }>;
+type PeersDependencies = Omit<MessengerDependencies, "member" | "network"> &
+  Readonly<{ raft: DirectReceiver["raft"]; state: MemberState; heartbeats: HeartbeatMonitor }>;
 
 /**
  * Keeps the peer network's address list in step with the membership, and sends Raft messages through it. A member
@@ -19,30 +19,33 @@ type PeersParts = Omit<MailParts, "member" | "network"> &
  */
 export class Peers {
   readonly #state: MemberState;
-  readonly #heartbeats: HeartbeatWatch;
+  readonly #heartbeats: HeartbeatMonitor;
   readonly #network: RoutedNetwork | undefined;
   readonly #clock: Clock;
-  readonly #mail: PeerMail | undefined;
+  readonly #messenger: PeerMessenger | undefined;
   #peers: readonly PeerAddress[] = [];
-  #partings: Timer | undefined;
+  #removalGraceTimer: Timer | undefined;
 
-  constructor(parts: PeersParts, ports: CorePorts) {
-    this.#state = parts.state;
-    this.#heartbeats = parts.heartbeats;
+  constructor(dependencies: PeersDependencies, ports: CorePorts) {
+    this.#state = dependencies.state;
+    this.#heartbeats = dependencies.heartbeats;
     this.#network = ports.network;
     this.#clock = ports.clock;
     const { network } = ports;
-    const { member } = parts.state;
-    this.#mail = network && new PeerMail({ ...parts, member, network }, ports);
-    this.#network?.direct?.attach({ raft: parts.raft, deliver: (from, message) => this.#mail?.deliver(from, message) });
+    const { member } = dependencies.state;
+    this.#messenger = network && new PeerMessenger({ ...dependencies, member, network }, ports);
+    this.#network?.direct?.attach({
+      raft: dependencies.raft,
+      deliver: (from, message) => this.#messenger?.deliver(from, message),
+    });
   }
 
   /** Queues messages for `flush`. */
-  put(envelopes: readonly Envelope[]): void {
+  enqueue(envelopes: readonly Envelope[]): void {
     if (envelopes.length === 0) return;
-    assert(this.#mail !== undefined, "a member without peers sends no messages");
+    assert(this.#messenger !== undefined, "a member without peers sends no messages");
     this.#heartbeats.sending(envelopes);
-    this.#mail.put(envelopes);
+    this.#messenger.enqueue(envelopes);
   }
 
   /**
@@ -50,16 +53,16 @@ export class Peers {
    * receive it that way.
    */
   forwardChecked(leader: MemberId, proposal: ClientProposal, checkedAt: EntryId): boolean {
-    return this.#mail?.forwardChecked(leader, proposal, checkedAt) === true;
+    return this.#messenger?.forwardChecked(leader, proposal, checkedAt) === true;
   }
 
   returnProposal(sender: MemberId, message: ProposeMessage): void {
-    this.#mail?.returnProposal(sender, message);
+    this.#messenger?.returnProposal(sender, message);
   }
 
   /** Sends the queued messages. */
   flush(): void {
-    this.#mail?.flush();
+    this.#messenger?.flush();
   }
 
   /**
@@ -72,20 +75,21 @@ export class Peers {
     const others = this.#state.membership.known().filter(({ id }) => id !== this.#state.member);
     const leaving = this.#peers.filter(({ member }) => this.#state.membership.isRemoved(member));
     this.#peers = others.map(({ id, peerURLs }): PeerAddress => ({ member: id, urls: peerURLs }));
-    this.#partings?.cancel();
+    this.#removalGraceTimer?.cancel();
     this.#connect(network, leaving);
-    if (leaving.length > 0) this.#partings = this.#clock.after(partingMs, () => this.#connect(network, []));
+    if (leaving.length > 0)
+      this.#removalGraceTimer = this.#clock.after(removalGraceMs, () => this.#connect(network, []));
   }
 
   stop(): void {
-    this.#partings?.cancel();
-    this.#mail?.stop();
+    this.#removalGraceTimer?.cancel();
+    this.#messenger?.stop();
   }
 
   #connect(network: PeerNetwork, leaving: readonly PeerAddress[]): void {
     const { membership } = this.#state;
     membership.keepConnected(leaving.map(({ member }) => member));
     network.setPeers([...this.#peers, ...leaving]);
-    this.#mail?.forget((member) => membership.isRemoved(member) && membership.shouldDisconnect(member));
+    this.#messenger?.forget((member) => membership.isRemoved(member) && membership.shouldDisconnect(member));
   }
 }

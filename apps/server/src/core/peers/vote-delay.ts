@@ -2,26 +2,26 @@ import type { Clock, MemberId, PeerNetwork, Term } from "@quorate/common";
 import type { RaftInput, RaftNode } from "@quorate/raft";
 import { isBeforeElection } from "../../origin/machine.js";
 import type { RaftOptions } from "../contract/core-options.js";
-import type { Inbox } from "../contract/inbox.js";
+import type { InputQueue } from "../contract/input-queue.js";
 import type { Capabilities } from "./capabilities.js";
-import { encodeQuestion, PeerQuestion, type PeerQuestions } from "./peer-questions.js";
+import { encodePeerRequest, PeerRequestKind, type PeerRequests } from "./peer-requests.js";
 import { leaderLeaseMs } from "../lead/leader-lease.js";
 
 /** Further messages are dropped, as the network may drop any. */
 const delayedMax = 64;
 /** The leader's clock may run this much slower than a follower's. */
 const driftFactor = 1.25;
-const askTimeoutMs = 1000;
+const requestTimeoutMs = 1000;
 
 type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   raft: Pick<RaftNode, "term" | "leader" | "isLeader">;
-  inbox: Pick<Inbox, "pushAll">;
-  questions: Pick<PeerQuestions, "register">;
+  inputQueue: Pick<InputQueue, "pushAll">;
+  peerRequests: Pick<PeerRequests, "register">;
   capabilities: Pick<Capabilities, "of">;
 }>;
 /** This member's last confirmation of the leader of a term, and how long that leader relies on it. */
-type Confirmation = { readonly term: Term; atMs: number; leaseMs: number; isAsked: boolean };
+type Confirmation = { readonly term: Term; atMs: number; leaseMs: number; isLeaseRequested: boolean };
 
 /**
  * Keeps this member from electing a leader while the previous one may rely on its confirmation
@@ -29,7 +29,7 @@ type Confirmation = { readonly term: Term; atMs: number; leaseMs: number; isAske
  * restarted or has forgotten its leader early. Delaying vote responses withholds its own vote too.
  */
 export class VoteDelay {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #clock: Clock;
   readonly #network: PeerNetwork | undefined;
   /** The lease that is assumed for a leader that has not reported its own. */
@@ -38,15 +38,19 @@ export class VoteDelay {
   #confirmation: Confirmation | undefined;
   #delayed: RaftInput[] = [];
 
-  constructor(parts: Parts, options: Options, ports: { clock: Clock; network?: PeerNetwork | undefined }) {
-    this.#parts = parts;
+  constructor(
+    dependencies: Dependencies,
+    options: Options,
+    ports: { clock: Clock; network?: PeerNetwork | undefined },
+  ) {
+    this.#dependencies = dependencies;
     this.#clock = ports.clock;
     this.#network = ports.network;
     this.#longestLeaseMs = Math.min(3, (options.electionTicks - 1) / 2) * options.heartbeatMs;
-    const isRestart = !isBeforeElection(parts.raft.term);
+    const isRestart = !isBeforeElection(dependencies.raft.term);
     this.#restartUntilMs = isRestart ? ports.clock.monotonicMs() + this.#longestLeaseMs : Number.NEGATIVE_INFINITY;
-    parts.questions.register(PeerQuestion.leaderLease, async () => {
-      return encodeLease(parts.raft.isLeader ? parts.raft.term : 0, leaderLeaseMs(options));
+    dependencies.peerRequests.register(PeerRequestKind.leaderLease, async () => {
+      return encodeLease(dependencies.raft.isLeader ? dependencies.raft.term : 0, leaderLeaseMs(options));
     });
   }
 
@@ -59,7 +63,7 @@ export class VoteDelay {
   delays(input: RaftInput): boolean {
     if (input.kind !== "message") return false;
     const { message } = input;
-    const { raft } = this.#parts;
+    const { raft } = this.#dependencies;
     switch (message.kind) {
       case "heartbeat":
         if (message.read !== undefined && message.term >= raft.term) this.#confirmed(input.from, message.term);
@@ -83,10 +87,10 @@ export class VoteDelay {
     return last === undefined ? Number.NEGATIVE_INFINITY : last.atMs + last.leaseMs * driftFactor;
   }
 
-  #delay(input: RaftInput, restMs: number): boolean {
-    if (restMs <= 0) return false;
+  #delay(input: RaftInput, delayMs: number): boolean {
+    if (delayMs <= 0) return false;
     if (this.#delayed.length === 0)
-      this.#clock.after(restMs + 1, () => this.#parts.inbox.pushAll(this.#delayed.splice(0)));
+      this.#clock.after(delayMs + 1, () => this.#dependencies.inputQueue.pushAll(this.#delayed.splice(0)));
     if (this.#delayed.length < delayedMax) this.#delayed.push(input);
     return true;
   }
@@ -94,23 +98,23 @@ export class VoteDelay {
   /** A leader of a later term was elected after all earlier leases had ended, so only the last one counts. */
   #confirmed(leader: MemberId, term: Term): void {
     if (this.#confirmation?.term !== term) {
-      this.#confirmation = { term, atMs: 0, leaseMs: this.#longestLeaseMs, isAsked: false };
+      this.#confirmation = { term, atMs: 0, leaseMs: this.#longestLeaseMs, isLeaseRequested: false };
     }
     this.#confirmation.atMs = this.#clock.monotonicMs();
-    if (!this.#confirmation.isAsked) this.#askForLease(leader, this.#confirmation);
+    if (!this.#confirmation.isLeaseRequested) this.#requestLeaseLength(leader, this.#confirmation);
   }
 
-  #askForLease(leader: MemberId, confirmation: Confirmation): void {
-    confirmation.isAsked = true;
-    const question = encodeQuestion(PeerQuestion.leaderLease, new Uint8Array(0));
-    this.#network?.ask(leader, question, { timeoutMs: askTimeoutMs }).then(
-      (answer) => {
-        confirmation.leaseMs = decodeLease(answer, confirmation.term) ?? confirmation.leaseMs;
+  #requestLeaseLength(leader: MemberId, confirmation: Confirmation): void {
+    confirmation.isLeaseRequested = true;
+    const request = encodePeerRequest(PeerRequestKind.leaderLease, new Uint8Array(0));
+    this.#network?.ask(leader, request, { timeoutMs: requestTimeoutMs }).then(
+      (response) => {
+        confirmation.leaseMs = decodeLease(response, confirmation.term) ?? confirmation.leaseMs;
       },
       () => {
-        if (this.#parts.capabilities.of(leader, "leader-lease") === "no") return;
-        this.#clock.after(askTimeoutMs, () => {
-          confirmation.isAsked = false;
+        if (this.#dependencies.capabilities.of(leader, "leader-lease") === "no") return;
+        this.#clock.after(requestTimeoutMs, () => {
+          confirmation.isLeaseRequested = false;
         });
       },
     );

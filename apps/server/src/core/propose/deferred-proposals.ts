@@ -34,8 +34,8 @@ export class DeferredProposals {
   }
 
   /** Empties the queue. @returns the proposals that arrived in this term and have not expired. */
-  take(term: Term, nowMs: number): Deferred[] {
+  takeAll(term: Term, nowMs: number): Deferred[] {
     this.#bytes = 0;
-    return this.#queue.splice(0).filter((one) => one.term === term && nowMs - one.sinceMs < ageMsMax);
+    return this.#queue.splice(0).filter((deferred) => deferred.term === term && nowMs - deferred.sinceMs < ageMsMax);
   }
 }

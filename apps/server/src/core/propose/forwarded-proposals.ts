@@ -23,7 +23,7 @@ export type ClientProposal = Readonly<{ kind: "propose"; data: Uint8Array; propo
 };
 
 /** The conditions under which a forwarded proposal may enter the log. */
-export type Binding = Readonly<{
+export type TermBinding = Readonly<{
   /** Only the leader of this term may append the entries, and no member forwards them again. */
   onlyInTerm: Term;
   /** The leader returns the entries to their sender if permissions have changed after this index. */
@@ -32,10 +32,10 @@ export type Binding = Readonly<{
   isReturned?: true;
 }>;
 
-export type ProposeMessage = Extract<RaftMessage, { kind: "propose" }> & Partial<Binding>;
+export type ProposeMessage = Extract<RaftMessage, { kind: "propose" }> & Partial<TermBinding>;
 
 /** A batch of Raft messages as it was sent to a peer. The receiver deduplicates batches, so it is safe to resend. */
-type SentFrame = Readonly<{ to: MemberId; parts: readonly Uint8Array[] }>;
+type SentBatch = Readonly<{ to: MemberId; parts: readonly Uint8Array[] }>;
 
 type Tracked = {
   /** Absent if it is never proposed again: a membership change, this member's own entry, or one whose client has left. */
@@ -44,12 +44,12 @@ type Tracked = {
   term: Term | undefined;
   /** It can enter the log only in that term, and this member would see it there. */
   isBound: boolean;
-  frame: SentFrame | undefined;
+  batch: SentBatch | undefined;
   /** The previous sweep has already seen it, so the next one abandons it. */
-  isOld: boolean;
+  wasSeenBySweep: boolean;
 };
 
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   raft: Pick<RaftNode, "id" | "term" | "isLeader">;
   policy: Pick<EtcdCompatibility, "isMigrating">;
   /** The request may or may not be committed. */
@@ -70,7 +70,7 @@ type Parts = Readonly<{
  * @see docs/decisions/0067-fault-masking.md
  */
 export class ForwardedProposals {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #clock: Clock;
   readonly #options: Pick<CoreOptions, "raft" | "limits">;
   readonly #tracked = new IdMap<Tracked>();
@@ -80,25 +80,25 @@ export class ForwardedProposals {
   #sweptAtMs = 0;
   #timer: Timer | undefined;
 
-  constructor(parts: Parts, options: Pick<CoreOptions, "raft" | "limits">, ports: { clock: Clock }) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies, options: Pick<CoreOptions, "raft" | "limits">, ports: { clock: Clock }) {
+    this.#dependencies = dependencies;
     this.#options = options;
     this.#clock = ports.clock;
   }
 
   /** A client's request is about to be proposed for the first time. */
-  expect(proposal: ClientProposal): void {
-    if (this.#options.raft.masksFaults === false || this.#parts.policy.isMigrating) return;
+  register(proposal: ClientProposal): void {
+    if (this.#options.raft.masksFaults === false || this.#dependencies.policy.isMigrating) return;
     this.#track(proposal.proposalId, proposal);
   }
 
   /** Raft has accepted an input. A proposal is now in this leader's log, or on its way to the leader. */
   stepped(input: RaftInput): void {
     if (input.kind === "propose" || input.kind === "propose-conf-change") {
-      if (input.proposalId !== undefined) this.add(input.proposalId);
+      if (input.proposalId !== undefined) this.markSent(input.proposalId);
     } else if (input.kind === "message") {
       const { message } = input;
-      if (message.kind === "propose") for (const serial of this.#ownSerials(input)) this.add(serial);
+      if (message.kind === "propose") for (const serial of this.#ownSerials(input)) this.markSent(serial);
       else if (message.kind === "timeout-now") this.#transferTerm = message.term + 1;
       else if (message.kind === "vote" && message.isTransfer) this.#transferTerm = message.term;
     }
@@ -110,7 +110,7 @@ export class ForwardedProposals {
   isOutdated(input: RaftInput): boolean {
     if (input.kind !== "message" || input.message.kind !== "propose") return false;
     const { onlyInTerm } = input.message as ProposeMessage;
-    const { raft } = this.#parts;
+    const { raft } = this.#dependencies;
     return onlyInTerm !== undefined && !(raft.isLeader && raft.term === onlyInTerm);
   }
 
@@ -118,19 +118,19 @@ export class ForwardedProposals {
    * An entry of this member is about to leave in `frame`, for a leader that honors `onlyInTerm`.
    * @returns true if it must be sent for the current term only.
    */
-  bind(entry: ProposedEntry, frame: SentFrame): boolean {
+  bind(entry: ProposedEntry, batch: SentBatch): boolean {
     const tracked = this.#tracked.get(serialOf(entry) ?? -1);
-    if (tracked?.proposal?.data !== entry.data || tracked.term !== this.#parts.raft.term) return false;
+    if (tracked?.proposal?.data !== entry.data || tracked.term !== this.#dependencies.raft.term) return false;
     tracked.isBound = true;
-    tracked.frame = frame;
+    tracked.batch = batch;
     return true;
   }
 
   /** Like `bind`, for a request that leaves without passing through Raft. @returns false if it must not be sent. */
-  bindChecked(proposal: ClientProposal, frame: SentFrame): boolean {
+  bindChecked(proposal: ClientProposal, batch: SentBatch): boolean {
     if (this.#tracked.get(proposal.proposalId)?.proposal !== proposal) return false;
-    this.add(proposal.proposalId);
-    return this.bind({ kind: "normal", data: proposal.data }, frame);
+    this.markSent(proposal.proposalId);
+    return this.bind({ kind: "normal", data: proposal.data }, batch);
   }
 
   /** The leader has returned requests. One that has been proposed again meanwhile has no `checkedAt`, and is left alone. */
@@ -138,20 +138,20 @@ export class ForwardedProposals {
     for (const entry of entries) {
       const proposal = this.#tracked.get(serialOf(entry) ?? -1)?.proposal;
       if (proposal?.checkedAt === undefined) continue;
-      this.held(proposal);
-      this.#parts.checkAgain(proposal);
+      this.markUnsent(proposal);
+      this.#dependencies.checkAgain(proposal);
     }
   }
 
   /** The batches sent to a member that contain requests which are still pending. */
-  framesTo(member: MemberId): Set<SentFrame["parts"]> {
-    const frames = new Set<SentFrame["parts"]>();
-    for (const { frame } of this.#tracked.values()) if (frame?.to === member) frames.add(frame.parts);
-    return frames;
+  batchesTo(member: MemberId): Set<SentBatch["parts"]> {
+    const batches = new Set<SentBatch["parts"]>();
+    for (const { batch } of this.#tracked.values()) if (batch?.to === member) batches.add(batch.parts);
+    return batches;
   }
 
   /** A proposal could not be sent and waits here, so it is safe to send to the next leader. */
-  held(input: RaftInput | ClientProposal): void {
+  markUnsent(input: RaftInput | ClientProposal): void {
     for (const serial of "checkedAt" in input ? [input.proposalId] : this.#ownSerials(input)) {
       const proposal = this.#tracked.get(serial)?.proposal;
       this.#tracked.delete(serial);
@@ -159,8 +159,8 @@ export class ForwardedProposals {
     }
   }
 
-  add(serial: number): void {
-    const { term, isLeader } = this.#parts.raft;
+  markSent(serial: number): void {
+    const { term, isLeader } = this.#dependencies.raft;
     const tracked = this.#tracked.get(serial) ?? (isLeader ? undefined : this.#track(serial, undefined));
     if (tracked === undefined) return;
     tracked.term = term;
@@ -177,7 +177,7 @@ export class ForwardedProposals {
     const tracked = this.#tracked.get(serial);
     if (tracked === undefined) return;
     tracked.proposal = undefined;
-    tracked.frame = undefined;
+    tracked.batch = undefined;
     if (tracked.term === undefined) this.#tracked.delete(serial);
   }
 
@@ -187,8 +187,8 @@ export class ForwardedProposals {
     if (nowMs - this.#sweptAtMs < this.#options.limits.requestTimeoutMs) return;
     this.#sweptAtMs = nowMs;
     for (const [serial, tracked] of this.#tracked.entries()) {
-      if (tracked.isOld) this.abandon(serial);
-      tracked.isOld = true;
+      if (tracked.wasSeenBySweep) this.abandon(serial);
+      tracked.wasSeenBySweep = true;
     }
   }
 
@@ -206,7 +206,7 @@ export class ForwardedProposals {
       if (!isBound || proposal === undefined) continue;
       this.#tracked.delete(serial);
       this.#track(serial, proposal);
-      this.#parts.proposeAgain(proposal);
+      this.#dependencies.proposeAgain(proposal);
     }
     if (this.#tracked.size === 0) return;
     // After a transfer the old leader forwards the unbound ones, so those still succeed.
@@ -221,7 +221,7 @@ export class ForwardedProposals {
 
   #track(serial: number, proposal: ClientProposal | undefined): Tracked | undefined {
     if (this.#tracked.size >= trackedMax) return undefined;
-    const tracked = { proposal, term: undefined, isBound: false, frame: undefined, isOld: false };
+    const tracked = { proposal, term: undefined, isBound: false, batch: undefined, wasSeenBySweep: false };
     this.#tracked.set(serial, tracked);
     return tracked;
   }
@@ -234,13 +234,14 @@ export class ForwardedProposals {
   #failBefore(term: Term): void {
     for (const [serial] of this.#sentBefore(term)) {
       this.#tracked.delete(serial);
-      this.#parts.lost(serial);
+      this.#dependencies.lost(serial);
     }
   }
 
   /** The requests in a message of this member that could not be sent, or that came back. */
   #ownSerials(input: RaftInput): number[] {
-    if (input.kind !== "message" || input.message.kind !== "propose" || input.from !== this.#parts.raft.id) return [];
+    if (input.kind !== "message" || input.message.kind !== "propose" || input.from !== this.#dependencies.raft.id)
+      return [];
     return input.message.entries.flatMap((entry) => serialOf(entry) ?? []);
   }
 }

@@ -11,7 +11,7 @@ const sweepMs = 100;
 
 /** A proposal of this member, or one that another member has forwarded. */
 export type HeldInput = Extract<RaftInput, { kind: "propose" | "propose-conf-change" | "message" }>;
-type Held = Readonly<{ input: HeldInput; bytes: number; untilMs: number }>;
+type Held = Readonly<{ input: HeldInput; bytes: number; expiresAtMs: number }>;
 
 /**
  * Proposals that came while there was no leader, while the leader was handing over, or while there
@@ -27,7 +27,7 @@ export class HeldProposals {
   #sweepAtMs = Number.NEGATIVE_INFINITY;
   #bytes = 0;
   /** The expiry time of each proposal, keyed by the buffer of its entry. */
-  readonly #until = new WeakMap<Uint8Array, number>();
+  readonly #expiryByEntry = new WeakMap<Uint8Array, number>();
 
   /** @param options how long a caller waits, in milliseconds. */
   constructor(options: { requestTimeoutMs: number; heldBytes?: number | undefined }, ports: { clock: Clock }) {
@@ -43,13 +43,13 @@ export class HeldProposals {
   /** @returns false if the byte limit is reached. */
   hold(input: HeldInput): boolean {
     const bytes = bytesOf(input) + overheadBytes;
-    if (this.#clock.monotonicMs() >= this.#sweepAtMs) this.#forgetOld();
+    if (this.#clock.monotonicMs() >= this.#sweepAtMs) this.#dropExpired();
     if (this.#bytes + bytes > this.#bytesMax) return false;
-    const untilMs = this.#untilOf(input);
-    if (untilMs <= this.#clock.monotonicMs()) return true; // its caller has given up
+    const expiresAtMs = this.#expiryOf(input);
+    if (expiresAtMs <= this.#clock.monotonicMs()) return true; // its caller has given up
     const key = (input.kind === "message" ? undefined : input.proposalId) ?? Symbol();
     this.#delete(key);
-    this.#held.set(key, { input, bytes, untilMs });
+    this.#held.set(key, { input, bytes, expiresAtMs });
     this.#bytes += bytes;
     return true;
   }
@@ -57,7 +57,7 @@ export class HeldProposals {
   /** There is a leader. @returns the proposals that waited, oldest first. */
   release(): readonly HeldInput[] {
     if (this.#held.size === 0) return [];
-    this.#forgetOld();
+    this.#dropExpired();
     const inputs = Array.from(this.#held.values(), ({ input }) => input);
     this.#held.clear();
     this.#bytes = 0;
@@ -65,7 +65,7 @@ export class HeldProposals {
   }
 
   /** Removes a proposal whose caller no longer waits. @returns false if it is not held. */
-  giveUp(serial: number): boolean {
+  remove(serial: number): boolean {
     return this.#delete(serial);
   }
 
@@ -78,20 +78,20 @@ export class HeldProposals {
   }
 
   /** A proposal may be tried and held again several times; its time counts from the first. */
-  #untilOf(input: HeldInput): number {
+  #expiryOf(input: HeldInput): number {
     if (input.kind === "propose-conf-change") return Number.POSITIVE_INFINITY;
     const data = firstDataOf(input);
-    const known = data && this.#until.get(data);
-    const untilMs = known ?? this.#clock.monotonicMs() + this.#waitMs + graceMs;
-    if (data !== undefined) this.#until.set(data, untilMs);
-    return untilMs;
+    const known = data && this.#expiryByEntry.get(data);
+    const expiresAtMs = known ?? this.#clock.monotonicMs() + this.#waitMs + graceMs;
+    if (data !== undefined) this.#expiryByEntry.set(data, expiresAtMs);
+    return expiresAtMs;
   }
 
   /** Needed for forwarded and internal proposals, which the API layer does not time out. */
-  #forgetOld(): void {
+  #dropExpired(): void {
     const nowMs = this.#clock.monotonicMs();
     this.#sweepAtMs = nowMs + sweepMs;
-    for (const [key, { untilMs }] of this.#held) if (untilMs <= nowMs) this.#delete(key);
+    for (const [key, { expiresAtMs }] of this.#held) if (expiresAtMs <= nowMs) this.#delete(key);
   }
 }
 
@@ -111,6 +111,6 @@ function bytesOf(input: HeldInput): number {
 /**
  * True when a proposal that was dropped for this reason may well succeed once there is a leader.
  */
-export function isWorthHolding(reason: ProposalDropReason): boolean {
+export function isRetryableWithLeader(reason: ProposalDropReason): boolean {
   return reason === "no-leader" || reason === "electing" || reason === "transferring";
 }

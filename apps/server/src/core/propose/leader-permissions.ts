@@ -2,7 +2,7 @@ import type { LogIndex } from "@quorate/common";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, isAuthField, viewEntry } from "@quorate/state-machine";
 
-type Parts = Readonly<{ raft: Pick<RaftNode, "term">; log: Pick<MemoryLog, "at" | "lastIndex"> }>;
+type Dependencies = Readonly<{ raft: Pick<RaftNode, "term">; log: Pick<MemoryLog, "at" | "lastIndex"> }>;
 
 /**
  * Lets a leader decide whether a permission check that was made without a ReadIndex is still valid. The leader's log
@@ -11,19 +11,19 @@ type Parts = Readonly<{ raft: Pick<RaftNode, "term">; log: Pick<MemoryLog, "at" 
  * @see docs/decisions/0024-rights-are-asked-for-in-one-place.md
  */
 export class LeaderPermissions {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   #term = 0;
   /** No entry after `#from` and up to `#to` changes permissions. */
   #from = 0;
   #to = 0;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies) {
+    this.#dependencies = dependencies;
   }
 
   /** Only for a leader. @returns false if a later entry of its log changes permissions, or is no longer in memory. */
   isUnchangedSince(index: LogIndex): boolean {
-    const { raft, log } = this.#parts;
+    const { raft, log } = this.#dependencies;
     // Entries that were examined in an earlier term may have been replaced.
     if (this.#term !== raft.term || index > this.#to) [this.#term, this.#from, this.#to] = [raft.term, index, index];
     for (; this.#from > index; this.#from--) if (this.#mayChangePermissions(this.#from)) return false;
@@ -33,7 +33,7 @@ export class LeaderPermissions {
   }
 
   #mayChangePermissions(index: number): boolean {
-    const entry = this.#parts.log.at(index as LogIndex);
+    const entry = this.#dependencies.log.at(index as LogIndex);
     if (entry === undefined) return true;
     if (entry.kind !== "normal") return false;
     const { field } = viewEntry(entry.data);

@@ -2,10 +2,16 @@ import { AuthError, type AuthRevision, makeNonce } from "@quorate/auth";
 import type { Clock, Random, SpanContext, Timer } from "@quorate/common";
 import { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } from "@quorate/proto";
 import { encodeEntry, EntryField, type ErrorDetail, type MemberState, addIdentity } from "@quorate/state-machine";
-import { anybody, type Caller, type PasswordChange, type ToCore, type CoreLink } from "../contract/core-link.js";
-import type { Limits, PasswordWork } from "../contract/core-options.js";
-import type { Requests, RequestOwner } from "../contract/requests.js";
-import type { WaitingRead, ReadGate } from "../lead/read-gate.js";
+import {
+  anonymousCaller,
+  type Caller,
+  type PasswordChange,
+  type ToCore,
+  type CoreLink,
+} from "../contract/core-link.js";
+import type { Limits, PasswordHasher } from "../contract/core-options.js";
+import type { PendingRequests, RequestOwner } from "../contract/pending-requests.js";
+import type { WaitingRead, ReadIndexQueue } from "../lead/read-index-queue.js";
 import type { Flows } from "../schedule/flows.js";
 import type { Scheduler } from "../schedule/scheduler.js";
 import type { ReadSpans } from "../tracing/read-spans.js";
@@ -15,22 +21,22 @@ import type { Proposals } from "./proposals.js";
 import type { WriteQueue } from "./write-queue.js";
 
 /** The result of applying a login's entry: the encoded response, or an error. */
-type LoginOutcome = { reply: Uint8Array } | { fault: ErrorDetail };
+type LoginOutcome = { response: Uint8Array } | { errorDetail: ErrorDetail };
 
 type LoginRequest = Extract<ToCore, { kind: "login" }>;
 /** A login in progress. `comparedWith` is the hash that its password was found to match. */
 type Login = LoginRequest & {
-  comparedWith: string | undefined;
-  readonly wait: WaitingRead;
+  matchedHash: string | undefined;
+  readonly readIndexWait: WaitingRead;
   /** Fires when the login has waited too long for the cluster. It is absent while the password is compared. */
-  limit: Timer | undefined;
+  timeout: Timer | undefined;
 };
 
-type LoginParts = Readonly<{
+type LoginDependencies = Readonly<{
   state: Pick<MemberState, "auth" | "authSpans" | "compatibility">;
   ids: RequestIds;
-  gate: ReadGate;
-  requests: Requests;
+  readIndexQueue: ReadIndexQueue;
+  requests: PendingRequests;
   proposals: Proposals;
   writes: WriteQueue;
   flows: Flows;
@@ -52,21 +58,21 @@ const loginsMax = 10_000;
  * a request waits for the cluster.
  */
 export class Logins implements RequestOwner {
-  readonly #parts: LoginParts;
-  readonly #passwords: PasswordWork;
+  readonly #dependencies: LoginDependencies;
+  readonly #passwords: PasswordHasher;
   readonly #random: Random;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   /** By the serial of their request. */
-  readonly #underWay = new Map<number, Login>();
-  #comparedMs = 0;
+  readonly #pending = new Map<number, Login>();
+  #lastComparisonEndMs = 0;
 
   constructor(
-    parts: LoginParts,
+    dependencies: LoginDependencies,
     options: { limits: Limits },
-    ports: { passwords: PasswordWork; random: Random; clock: Clock },
+    ports: { passwords: PasswordHasher; random: Random; clock: Clock },
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#timeoutMs = options.limits.requestTimeoutMs;
     this.#clock = ports.clock;
     this.#passwords = ports.passwords;
@@ -78,48 +84,49 @@ export class Logins implements RequestOwner {
    * changed.
    */
   request(request: LoginRequest): void {
-    const { requests, gate } = this.#parts;
-    if (this.#underWay.size >= loginsMax) return requests.fail(request.serial, { code: "auth/too-many-logins" });
-    const wait: WaitingRead = {
+    const { requests, readIndexQueue } = this.#dependencies;
+    if (this.#pending.size >= loginsMax) return requests.fail(request.serial, { code: "auth/too-many-logins" });
+    const readIndexWait: WaitingRead = {
       serve: () => this.#compare(login),
       // Clients give up watches when they cannot log in during an election. So the login retries with the next leader,
       // which is all that the client could do itself.
-      refuse: (fault) => {
-        if (fault.code === "server/leader-changed" && this.#underWay.get(login.serial) === login) gate.wait(wait);
-        else this.#refuse(login, fault);
+      reject: (errorDetail) => {
+        if (errorDetail.code === "server/leader-changed" && this.#pending.get(login.serial) === login)
+          readIndexQueue.wait(readIndexWait);
+        else this.#reject(login, errorDetail);
       },
     };
-    const limit = this.#limit(request.serial);
-    const login: Login = { ...request, comparedWith: undefined, wait, limit };
-    this.#underWay.set(login.serial, login);
-    requests.enter(login.serial, this);
-    this.#parts.readSpans?.waiting(login.serial, login.trace);
-    gate.wait(wait);
+    const timeout = this.#startTimeout(request.serial);
+    const login: Login = { ...request, matchedHash: undefined, readIndexWait, timeout };
+    this.#pending.set(login.serial, login);
+    requests.register(login.serial, this);
+    this.#dependencies.readSpans?.waiting(login.serial, login.trace);
+    readIndexQueue.wait(readIndexWait);
   }
 
   /**
    * A login's entry is applied. If the auth revision has changed since the comparison, the password is checked again.
    */
   applied(serial: number, outcome: LoginOutcome): void {
-    const login = this.#underWay.get(serial);
+    const login = this.#pending.get(serial);
     if (login === undefined) return; // its client has gone
-    if ("fault" in outcome && outcome.fault.code === "auth/old-revision") return this.#compare(login);
-    this.#forget(serial);
-    if ("fault" in outcome) this.#parts.requests.fail(serial, outcome.fault);
-    else this.#parts.requests.reply(serial, [outcome.reply]);
+    if ("errorDetail" in outcome && outcome.errorDetail.code === "auth/old-revision") return this.#compare(login);
+    this.#remove(serial);
+    if ("errorDetail" in outcome) this.#dependencies.requests.fail(serial, outcome.errorDetail);
+    else this.#dependencies.requests.respond(serial, [outcome.response]);
   }
 
   /** The client no longer waits for this login. */
   cancel(serial: number): void {
-    this.#forget(serial);
-    this.#parts.proposals.cancel(serial);
+    this.#remove(serial);
+    this.#dependencies.proposals.cancel(serial);
   }
 
-  giveUp(serial: number, waitedMs: number): void {
-    const login = this.#forget(serial);
-    const isAtGate = login !== undefined && this.#parts.gate.forget(login.wait);
-    if (isAtGate) this.#parts.requests.fail(serial, { code: "server/timed-out" });
-    else this.#parts.proposals.giveUp(serial, waitedMs);
+  timeOut(serial: number, waitedMs: number): void {
+    const login = this.#remove(serial);
+    const wasAwaitingReadIndex = login !== undefined && this.#dependencies.readIndexQueue.remove(login.readIndexWait);
+    if (wasAwaitingReadIndex) this.#dependencies.requests.fail(serial, { code: "server/timed-out" });
+    else this.#dependencies.proposals.timeOut(serial, waitedMs);
   }
 
   /** Hashes a new password and proposes the change. The caller has already passed this member's permission check. */
@@ -127,20 +134,24 @@ export class Logins implements RequestOwner {
     const { password } = change;
     if (password === undefined) return this.#proposeFor(caller, serial, this.#encodeChange(serial, change, ""), trace);
     // Only etcd 3.4, which reads no hash, lets a change make the empty password a usable one.
-    if (change.kind === "change-password" && password === "" && !this.#parts.state.compatibility.needsPlainPasswords)
+    if (
+      change.kind === "change-password" &&
+      password === "" &&
+      !this.#dependencies.state.compatibility.needsPlainPasswords
+    )
       return this.#proposeFor(caller, serial, this.#encodeChange(serial, change, change.hashedPassword), trace);
     this.#traced(trace, "hash", () => this.#passwords.hash(password)).then(
       (hash) => {
-        this.#limit(serial);
+        this.#startTimeout(serial);
         const entry = this.#encodeChange(serial, change, Buffer.from(hash).toString("base64"));
         this.#proposeFor(caller, serial, entry, trace);
       },
-      (error: unknown) => this.#parts.requests.fail(serial, faultOf(error)),
+      (error: unknown) => this.#dependencies.requests.fail(serial, errorDetailOf(error)),
     );
   }
 
   #proposeFor(caller: Caller, serial: number, entry: Uint8Array, trace: SpanContext | undefined): void {
-    this.#parts.core.send({ kind: "propose", serial, caller, entry, trace });
+    this.#dependencies.core.send({ kind: "propose", serial, caller, entry, trace });
   }
 
   #traced<T extends string | boolean>(
@@ -149,51 +160,51 @@ export class Logins implements RequestOwner {
     work: () => Promise<T>,
   ): Promise<T> {
     const trace = ifSampled(caller);
-    return (trace && this.#parts.state.authSpans?.password(trace, operation, work)) ?? work();
+    return (trace && this.#dependencies.state.authSpans?.password(trace, operation, work)) ?? work();
   }
 
   #compare(login: Login): void {
-    if (this.#underWay.get(login.serial) !== login) return; // its client has gone
-    this.#parts.readSpans?.waited(login.serial);
-    login.limit?.cancel();
-    login.limit = undefined;
-    const { auth } = this.#parts.state;
+    if (this.#pending.get(login.serial) !== login) return; // its client has gone
+    this.#dependencies.readSpans?.endWait(login.serial);
+    login.timeout?.cancel();
+    login.timeout = undefined;
+    const { auth } = this.#dependencies.state;
     let hash: string;
     try {
       hash = auth.passwordHashOf(login.user);
     } catch (error) {
-      return this.#refuse(login, faultOf(error));
+      return this.#reject(login, errorDetailOf(error));
     }
     const { revision } = auth;
-    if (login.comparedWith === hash) return this.#propose(login, revision);
-    const { flows, scheduler } = this.#parts;
-    const flow = flows.of(login.caller ?? anybody);
-    const askedMs = this.#clock.monotonicMs();
+    if (login.matchedHash === hash) return this.#propose(login, revision);
+    const { flows, scheduler } = this.#dependencies;
+    const flow = flows.of(login.caller ?? anonymousCaller);
+    const startedMs = this.#clock.monotonicMs();
     const client = `${flow.connection.address} ${login.user}`;
     this.#traced(login.trace, "compare", () => this.#passwords.matches(login.password, hash, client)).then(
-      (isRight) => {
+      (isMatch) => {
         // The client is charged only for the time since the previous comparison ended, so that no time is counted
         // twice.
         const nowMs = this.#clock.monotonicMs();
-        scheduler.onWork?.({ flow, request: login }, nowMs - Math.max(askedMs, this.#comparedMs));
-        this.#comparedMs = nowMs;
-        if (this.#underWay.get(login.serial) !== login) return;
-        if (!isRight) return this.#refuse(login, { code: "auth/login-failed" });
-        login.comparedWith = hash;
+        scheduler.onWork?.({ flow, request: login }, nowMs - Math.max(startedMs, this.#lastComparisonEndMs));
+        this.#lastComparisonEndMs = nowMs;
+        if (this.#pending.get(login.serial) !== login) return;
+        if (!isMatch) return this.#reject(login, { code: "auth/login-failed" });
+        login.matchedHash = hash;
         this.#propose(login, revision);
       },
-      (error: unknown) => this.#refuse(login, faultOf(error)),
+      (error: unknown) => this.#reject(login, errorDetailOf(error)),
     );
   }
 
   /** The entry's header carries no user name, but the auth revision at which the password was correct. */
   #propose(login: Login, revision: AuthRevision): void {
-    const { serial, user, caller = anybody, trace } = login;
-    const { flows, writes, proposals } = this.#parts;
-    login.limit = this.#limit(serial);
+    const { serial, user, caller = anonymousCaller, trace } = login;
+    const { flows, writes, proposals } = this.#dependencies;
+    login.timeout = this.#startTimeout(serial);
     const simpleToken = makeNonce(this.#random);
-    const body = InternalAuthenticateRequest.encode({ name: user, simpleToken });
-    const entry = encodeEntry(EntryField.authenticate, body, { proposer: this.#parts.ids.proposer, serial });
+    const request = InternalAuthenticateRequest.encode({ name: user, simpleToken });
+    const entry = encodeEntry(EntryField.authenticate, request, { proposer: this.#dependencies.ids.proposer, serial });
     const signed = addIdentity(entry, { user: "", revision });
     // The entry goes through the write queue, because issuing a JWT is slow and one comparison can admit thousands of
     // logins.
@@ -203,27 +214,27 @@ export class Logins implements RequestOwner {
     });
   }
 
-  #refuse({ serial }: Login, fault: ErrorDetail): void {
-    if (this.#forget(serial) !== undefined) this.#parts.requests.fail(serial, fault);
+  #reject({ serial }: Login, errorDetail: ErrorDetail): void {
+    if (this.#remove(serial) !== undefined) this.#dependencies.requests.fail(serial, errorDetail);
   }
 
   /** Starts the request timeout for a wait on the cluster. */
-  #limit(serial: number): Timer {
-    return this.#clock.after(this.#timeoutMs, () => this.#parts.requests.giveUp(serial, this.#timeoutMs));
+  #startTimeout(serial: number): Timer {
+    return this.#clock.after(this.#timeoutMs, () => this.#dependencies.requests.timeOut(serial, this.#timeoutMs));
   }
 
-  #forget(serial: number): Login | undefined {
-    const login = this.#underWay.get(serial);
-    login?.limit?.cancel();
-    this.#parts.readSpans?.waited(serial);
-    this.#parts.writes.cancel(serial);
-    this.#underWay.delete(serial);
+  #remove(serial: number): Login | undefined {
+    const login = this.#pending.get(serial);
+    login?.timeout?.cancel();
+    this.#dependencies.readSpans?.endWait(serial);
+    this.#dependencies.writes.cancel(serial);
+    this.#pending.delete(serial);
     return login;
   }
 
   #encodeChange(serial: number, change: PasswordChange, hashedPassword: string): Uint8Array {
-    const password = this.#parts.state.compatibility.needsPlainPasswords ? (change.password ?? "") : "";
-    const id = { proposer: this.#parts.ids.proposer, serial };
+    const password = this.#dependencies.state.compatibility.needsPlainPasswords ? (change.password ?? "") : "";
+    const id = { proposer: this.#dependencies.ids.proposer, serial };
     if (change.kind === "change-password") {
       const request = AuthUserChangePasswordRequest.encode({ name: change.user, password, hashedPassword });
       return encodeEntry(EntryField.userChangePassword, request, id);
@@ -238,7 +249,7 @@ export class Logins implements RequestOwner {
 }
 
 /** Returns the detail of an `AuthError`. Any other error is a bug, and is rethrown. */
-function faultOf(error: unknown): ErrorDetail {
+function errorDetailOf(error: unknown): ErrorDetail {
   if (error instanceof AuthError) return error.fault;
   throw error;
 }

@@ -1,11 +1,11 @@
 import type { ErrorDetail } from "@quorate/state-machine";
-import type { Requests } from "../contract/requests.js";
-import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
+import type { PendingRequests } from "../contract/pending-requests.js";
+import type { ReadIndexQueue, WaitingRead } from "../lead/read-index-queue.js";
 
-type Parts = Readonly<{
-  gate: Pick<ReadGate, "wait" | "forget">;
-  requests: Pick<Requests, "hasPermissionCheck" | "recheckPermission">;
-  fail(serial: number, fault: ErrorDetail): void;
+type Dependencies = Readonly<{
+  readIndexQueue: Pick<ReadIndexQueue, "wait" | "remove">;
+  requests: Pick<PendingRequests, "hasPermissionCheck" | "recheckPermission">;
+  fail(serial: number, errorDetail: ErrorDetail): void;
 }>;
 
 /**
@@ -14,33 +14,33 @@ type Parts = Readonly<{
  * before it is sent to the leader. `LeaderPermissions` has the one exception.
  */
 export class PermissionBarrier {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #waiting = new Map<number, WaitingRead>();
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies) {
+    this.#dependencies = dependencies;
   }
 
   /** Runs `send` unless the request is rejected or cancelled first. It runs immediately if no check is needed. */
   pass(serial: number, send: () => void): void {
-    const { gate, requests, fail } = this.#parts;
+    const { readIndexQueue, requests, fail } = this.#dependencies;
     if (!requests.hasPermissionCheck(serial)) return send();
-    const end = (readFault?: ErrorDetail): void => {
+    const onReadIndex = (readErrorDetail?: ErrorDetail): void => {
       if (!this.#waiting.delete(serial) || !requests.hasPermissionCheck(serial)) return;
-      if (readFault?.code === "server/leader-changed") return this.pass(serial, send);
-      const fault = readFault ?? requests.recheckPermission(serial);
-      if (fault === undefined) send();
-      else fail(serial, fault);
+      if (readErrorDetail?.code === "server/leader-changed") return this.pass(serial, send);
+      const errorDetail = readErrorDetail ?? requests.recheckPermission(serial);
+      if (errorDetail === undefined) send();
+      else fail(serial, errorDetail);
     };
-    const read: WaitingRead = { isBackground: true, serve: end, refuse: end };
+    const read: WaitingRead = { isBackground: true, serve: onReadIndex, reject: onReadIndex };
     this.#waiting.set(serial, read);
-    gate.wait(read);
+    readIndexQueue.wait(read);
   }
 
   /** @returns false if the request was not waiting. */
   cancel(serial: number): boolean {
     const read = this.#waiting.get(serial);
-    if (read !== undefined) this.#parts.gate.forget(read);
+    if (read !== undefined) this.#dependencies.readIndexQueue.remove(read);
     return this.#waiting.delete(serial);
   }
 }

@@ -3,31 +3,31 @@ import type { Span } from "@quorate/common/internal";
 import type { ConfChange, RaftFault, RaftNode } from "@quorate/raft";
 import { encodeEntry, type ErrorDetail, type RequestId } from "@quorate/state-machine";
 import type { CoreObserver } from "../contract/core-options.js";
-import type { Inbox } from "../contract/inbox.js";
-import type { Progress } from "../contract/progress.js";
-import type { Requests } from "../contract/requests.js";
+import type { InputQueue } from "../contract/input-queue.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
+import type { PendingRequests } from "../contract/pending-requests.js";
 import type { Leadership } from "../lead/leadership.js";
-import type { ReadGate } from "../lead/read-gate.js";
+import type { ReadIndexQueue } from "../lead/read-index-queue.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { stampConfChange } from "../wire/conf-change-id.js";
 import type { RequestIds } from "../wire/request-ids.js";
 import { type ClientProposal, type ForwardedProposals, serialOf } from "./forwarded-proposals.js";
-import { type HeldInput, HeldProposals, isWorthHolding } from "./held-proposals.js";
+import { type HeldInput, HeldProposals, isRetryableWithLeader } from "./held-proposals.js";
 import { PermissionBarrier } from "./permission-barrier.js";
 
 /** The delay before a membership change is proposed again while another one is in progress. */
 const confChangeRetryMs = 100;
 
-type ProposalParts = Readonly<{
+type ProposalDependencies = Readonly<{
   member: MemberId;
   ids: RequestIds;
-  gate: ReadGate;
-  inbox: Inbox;
-  requests: Requests;
+  readIndexQueue: ReadIndexQueue;
+  inputQueue: InputQueue;
+  requests: PendingRequests;
   leadership: Leadership;
   spans: ProposalSpans;
   forwarded: ForwardedProposals;
-  progress: Pick<Progress, "applied">;
+  progress: Pick<ApplyProgress, "applied">;
 }>;
 
 /** A membership change that is not applied yet. `retry` is set while it waits for another change to finish. */
@@ -41,37 +41,40 @@ type PendingChange = { readonly change: ConfChange; retry: Timer | undefined };
  */
 export class Proposals {
   readonly barrier: PermissionBarrier;
-  readonly #parts: ProposalParts;
+  readonly #dependencies: ProposalDependencies;
   readonly #held: HeldProposals;
   readonly #clock: Clock;
   readonly #observe: Pick<CoreObserver, "proposalFailed" | "proposedAgain">;
-  readonly #changes = new Map<number, PendingChange>();
+  readonly #confChanges = new Map<number, PendingChange>();
 
   constructor(
-    parts: ProposalParts,
+    dependencies: ProposalDependencies,
     options: { requestTimeoutMs: number; heldBytes?: number | undefined },
     ports: { clock: Clock; observe: Pick<CoreObserver, "proposalFailed" | "proposedAgain"> },
   ) {
-    this.#parts = parts;
-    this.barrier = new PermissionBarrier({ ...parts, fail: (serial, fault) => this.#refuse(serial, fault) });
+    this.#dependencies = dependencies;
+    this.barrier = new PermissionBarrier({
+      ...dependencies,
+      fail: (serial, errorDetail) => this.#reject(serial, errorDetail),
+    });
     this.#held = new HeldProposals(options, ports);
     this.#clock = ports.clock;
     this.#observe = ports.observe;
   }
 
   /** Proposes a client's request. @param entry the encoded request, whose request ID has the same serial. */
-  propose(serial: number, entry: Uint8Array, caller: SpanContext | undefined): void {
-    this.#parts.spans.proposed(serial, caller);
+  propose(serial: number, entry: Uint8Array, trace: SpanContext | undefined): void {
+    this.#dependencies.spans.proposed(serial, trace);
     const input = { kind: "propose", data: entry, proposalId: serial } as const;
-    this.#parts.forwarded.expect(input);
-    if (this.#parts.requests.hasPermissionCheck(serial)) this.#proposeChecked(input);
-    else this.#parts.inbox.push(input);
+    this.#dependencies.forwarded.register(input);
+    if (this.#dependencies.requests.hasPermissionCheck(serial)) this.#proposeChecked(input);
+    else this.#dependencies.inputQueue.push(input);
   }
 
   /** The leader that had this request has been replaced without committing it. */
   proposeAgain(proposal: ClientProposal): void {
     this.#observe.proposedAgain?.();
-    this.#parts.spans.proposedAgain(proposal.proposalId);
+    this.#dependencies.spans.proposedAgain(proposal.proposalId);
     this.#submit(proposal);
   }
 
@@ -87,7 +90,7 @@ export class Proposals {
 
   /** Steps all queued proposals now. */
   flush(): void {
-    this.#parts.inbox.stepNow();
+    this.#dependencies.inputQueue.stepNow();
   }
 
   /**
@@ -96,18 +99,18 @@ export class Proposals {
    * @param body the encoded request.
    * @param root a span that ends when the entry is applied.
    */
-  proposeOwn(field: number, body: Uint8Array, root?: Span): RequestId {
-    const { ids, inbox, spans } = this.#parts;
+  proposeInternal(field: number, request: Uint8Array, rootSpan?: Span): RequestId {
+    const { ids, inputQueue, spans } = this.#dependencies;
     const id = ids.nextId();
-    if (root !== undefined) spans.proposedAlone(id.serial, root);
-    inbox.push({ kind: "propose", data: encodeEntry(field, body, id), proposalId: id.serial });
+    if (rootSpan !== undefined) spans.proposedInternal(id.serial, rootSpan);
+    inputQueue.push({ kind: "propose", data: encodeEntry(field, request, id), proposalId: id.serial });
     return id;
   }
 
   /** Like `proposeOwn`, for an entry that is not an `InternalRaftRequest`. */
   proposeEncoded(encode: (id: RequestId) => Uint8Array): void {
-    const id = this.#parts.ids.nextId();
-    this.#parts.inbox.push({ kind: "propose", data: encode(id), proposalId: id.serial });
+    const id = this.#dependencies.ids.nextId();
+    this.#dependencies.inputQueue.push({ kind: "propose", data: encode(id), proposalId: id.serial });
   }
 
   /**
@@ -116,55 +119,55 @@ export class Proposals {
    */
   appendAsLeader(raft: Pick<RaftNode, "isLeader" | "step">, encode: (ids: RequestIds) => readonly Uint8Array[]): void {
     if (!raft.isLeader) return;
-    raft.step({ kind: "propose-batch", proposals: encode(this.#parts.ids).map((data) => ({ data })) });
-    this.#parts.inbox.pushAll([], "read");
+    raft.step({ kind: "propose-batch", proposals: encode(this.#dependencies.ids).map((data) => ({ data })) });
+    this.#dependencies.inputQueue.pushAll([], "read");
   }
 
   /** Proposes a membership change. While another one is in progress, it retries until `cancel` is called. */
-  proposeConfChange(serial: number, change: ConfChange, caller?: SpanContext): void {
-    this.#parts.spans.proposed(serial, caller);
-    const stamped = stampConfChange(change, { proposer: this.#parts.ids.proposer, serial });
-    this.#changes.set(serial, { change: stamped, retry: undefined });
+  proposeConfChange(serial: number, change: ConfChange, trace?: SpanContext): void {
+    this.#dependencies.spans.proposed(serial, trace);
+    const stamped = stampConfChange(change, { proposer: this.#dependencies.ids.proposer, serial });
+    this.#confChanges.set(serial, { change: stamped, retry: undefined });
     this.#submit({ kind: "propose-conf-change", change: stamped, proposalId: serial });
   }
 
   /** Stops retrying a proposal for which no caller waits. If it is already in the log, it will still be applied. */
   cancel(serial: number): void {
-    this.#parts.forwarded.delete(serial);
-    this.#held.giveUp(serial);
+    this.#dependencies.forwarded.delete(serial);
+    this.#held.remove(serial);
     this.barrier.cancel(serial);
-    this.#changes.get(serial)?.retry?.cancel();
-    if (this.#changes.delete(serial)) this.#parts.spans.cancelled(serial);
+    this.#confChanges.get(serial)?.retry?.cancel();
+    if (this.#confChanges.delete(serial)) this.#dependencies.spans.cancelled(serial);
   }
 
   /**
    * The client has gone. A proposal that has not been sent is dropped. The API layer has already counted its failure.
    */
   abandon(serial: number): void {
-    this.#parts.forwarded.abandon(serial);
-    if (!this.barrier.cancel(serial) && !this.#held.giveUp(serial)) return;
-    this.#parts.forwarded.delete(serial);
-    this.#parts.spans.cancelled(serial);
-    this.#parts.requests.fail(serial, { code: "server/deadline" });
+    this.#dependencies.forwarded.abandon(serial);
+    if (!this.barrier.cancel(serial) && !this.#held.remove(serial)) return;
+    this.#dependencies.forwarded.delete(serial);
+    this.#dependencies.spans.cancelled(serial);
+    this.#dependencies.requests.fail(serial, { code: "server/deadline" });
   }
 
   /** Fails a proposal that has timed out. */
-  giveUp(serial: number, waitedMs: number): void {
-    this.#parts.forwarded.delete(serial);
+  timeOut(serial: number, waitedMs: number): void {
+    this.#dependencies.forwarded.delete(serial);
     if (this.barrier.cancel(serial)) return this.timedOutUnproposed(serial, waitedMs);
-    if (this.#held.giveUp(serial)) return this.#fail(serial, { code: "server/deadline" });
-    this.#fail(serial, this.#parts.leadership.timeoutFault(this.#clock.monotonicMs() - waitedMs));
+    if (this.#held.remove(serial)) return this.#fail(serial, { code: "server/deadline" });
+    this.#fail(serial, this.#dependencies.leadership.timeoutError(this.#clock.monotonicMs() - waitedMs));
   }
 
   /** As `giveUp`, for a write that was still queued. */
   timedOutUnproposed(serial: number, waitedMs: number): void {
-    if (this.#parts.leadership.leader === undefined) this.#fail(serial, { code: "server/deadline" });
-    else this.#fail(serial, this.#parts.leadership.timeoutFault(this.#clock.monotonicMs() - waitedMs));
+    if (this.#dependencies.leadership.leader === undefined) this.#fail(serial, { code: "server/deadline" });
+    else this.#fail(serial, this.#dependencies.leadership.timeoutError(this.#clock.monotonicMs() - waitedMs));
   }
 
   /** A request went to a leader that has been replaced. It may still be applied. */
   lost(serial: number): void {
-    this.#refuse(serial, { code: "server/timed-out-leader-failed" });
+    this.#reject(serial, { code: "server/timed-out-leader-failed" });
   }
 
   /**
@@ -172,7 +175,7 @@ export class Proposals {
    * until there is one.
    */
   hold(inputs: readonly HeldInput[]): void {
-    for (const input of inputs) this.#parts.forwarded.held(input);
+    for (const input of inputs) this.#dependencies.forwarded.markUnsent(input);
     for (const input of inputs.flatMap((one) => this.#separateChecked(one))) {
       if (this.#held.hold(input) || input.kind === "message" || input.proposalId === undefined) continue;
       this.#fail(input.proposalId, { code: "server/too-many-requests" });
@@ -180,54 +183,54 @@ export class Proposals {
   }
 
   /** Proposes again what was held, if there is a leader. */
-  release(): void {
-    if (this.#held.size === 0 || this.#parts.leadership.leader === undefined) return;
+  releaseHeld(): void {
+    if (this.#held.size === 0 || this.#dependencies.leadership.leader === undefined) return;
     for (const input of this.#held.release()) this.#submit(input);
   }
 
   /** Fails a proposal that Raft has rejected. Raft also reports those that `hold` has kept, which are ignored here. */
-  refused(fault: RaftFault): void {
-    if (!("proposalId" in fault) || fault.proposalId === undefined) return;
-    const serial = fault.proposalId;
-    if (fault.code === "raft/conf-change-refused" && this.#retryChange(serial)) return;
-    if (fault.code !== "raft/proposal-dropped") return this.#fail(serial, fault);
-    if (isWorthHolding(fault.reason)) return;
-    const isOverload = fault.reason === "uncommitted-limit";
-    this.#fail(serial, isOverload ? { code: "server/too-many-requests" } : fault);
+  handleRejection(errorDetail: RaftFault): void {
+    if (!("proposalId" in errorDetail) || errorDetail.proposalId === undefined) return;
+    const serial = errorDetail.proposalId;
+    if (errorDetail.code === "raft/conf-change-refused" && this.#retryChange(serial)) return;
+    if (errorDetail.code !== "raft/proposal-dropped") return this.#fail(serial, errorDetail);
+    if (isRetryableWithLeader(errorDetail.reason)) return;
+    const isOverload = errorDetail.reason === "uncommitted-limit";
+    this.#fail(serial, isOverload ? { code: "server/too-many-requests" } : errorDetail);
   }
 
   stop(): void {
-    for (const serial of [...this.#changes.keys()]) this.cancel(serial);
+    for (const serial of [...this.#confChanges.keys()]) this.cancel(serial);
   }
 
   /** Only the first attempt may skip the permission barrier, and only if the leader confirms the check. */
   #proposeChecked(proposal: ClientProposal): void {
-    const { inbox, progress, requests } = this.#parts;
+    const { inputQueue, progress, requests } = this.#dependencies;
     if (requests.recheckPermission(proposal.proposalId) !== undefined) return this.#submit(proposal);
     proposal.checkedAt = progress.applied;
-    inbox.push(proposal);
+    inputQueue.push(proposal);
   }
 
   #submit(input: HeldInput | ClientProposal): void {
-    const { inbox, requests } = this.#parts;
+    const { inputQueue, requests } = this.#dependencies;
     if ("checkedAt" in input) {
       // A request that has ended can no longer be checked.
       if (!requests.hasPermissionCheck(input.proposalId)) return;
       input.checkedAt = undefined;
     }
-    if (input.kind === "message" || input.proposalId === undefined) inbox.push(input);
-    else this.barrier.pass(input.proposalId, () => inbox.push(input));
+    if (input.kind === "message" || input.proposalId === undefined) inputQueue.push(input);
+    else this.barrier.pass(input.proposalId, () => inputQueue.push(input));
   }
 
   /** Takes the requests that must pass the barrier again out of a message that could not be sent. */
   #separateChecked(input: HeldInput): HeldInput[] {
-    const { member, requests } = this.#parts;
+    const { member, requests } = this.#dependencies;
     if (input.kind !== "message" || input.message.kind !== "propose" || input.from !== member) return [input];
     const checked: HeldInput[] = [];
     const entries = input.message.entries.filter((entry) => {
       const proposalId = serialOf(entry);
       if (proposalId === undefined || !requests.hasPermissionCheck(proposalId)) return true;
-      const change = this.#changes.get(proposalId)?.change;
+      const change = this.#confChanges.get(proposalId)?.change;
       if (entry.kind === "normal") checked.push({ kind: "propose", data: entry.data, proposalId });
       else if (change !== undefined) checked.push({ kind: "propose-conf-change", change, proposalId });
       return false;
@@ -235,13 +238,13 @@ export class Proposals {
     return entries.length === 0 ? checked : [{ ...input, message: { ...input.message, entries } }, ...checked];
   }
 
-  #refuse(serial: number, fault: ErrorDetail): void {
-    this.#parts.requests.cancel(serial);
-    this.#fail(serial, fault);
+  #reject(serial: number, errorDetail: ErrorDetail): void {
+    this.#dependencies.requests.cancel(serial);
+    this.#fail(serial, errorDetail);
   }
 
   #retryChange(serial: number): boolean {
-    const pending = this.#changes.get(serial);
+    const pending = this.#confChanges.get(serial);
     if (pending === undefined) return false;
     pending.retry = this.#clock.after(confChangeRetryMs, () => {
       this.#submit({ kind: "propose-conf-change", change: pending.change, proposalId: serial });
@@ -249,10 +252,10 @@ export class Proposals {
     return true;
   }
 
-  #fail(serial: number, fault: ErrorDetail): void {
-    this.#parts.forwarded.delete(serial);
+  #fail(serial: number, errorDetail: ErrorDetail): void {
+    this.#dependencies.forwarded.delete(serial);
     this.#observe.proposalFailed();
-    this.#parts.spans.dropped(serial, fault.code);
-    this.#parts.requests.fail(serial, fault);
+    this.#dependencies.spans.dropped(serial, errorDetail.code);
+    this.#dependencies.requests.fail(serial, errorDetail);
   }
 }

@@ -18,12 +18,12 @@ export class SpaceAlarm {
   #pendingUntilMs = -Infinity;
 
   constructor(
-    parts: { state: MemberState; proposals: Proposals },
+    dependencies: { state: MemberState; proposals: Proposals },
     options: { quotaBytes: number | undefined; requestTimeoutMs: number },
     ports: { clock: Clock; logger: Logger },
   ) {
-    this.#state = parts.state;
-    this.#proposals = parts.proposals;
+    this.#state = dependencies.state;
+    this.#proposals = dependencies.proposals;
     this.#quotaBytes = options.quotaBytes;
     this.#timeoutMs = options.requestTimeoutMs;
     this.#clock = ports.clock;
@@ -36,7 +36,7 @@ export class SpaceAlarm {
     this.#pendingUntilMs = nowMs + this.#timeoutMs;
     this.#logger.warn("message exceeded backend quota; raising alarm", { "quota-size-bytes": this.#quotaBytes });
     const alarm = { action: AlarmAction.ACTIVATE, memberID: this.#state.member, alarm: AlarmType.NOSPACE };
-    this.#proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode(alarm));
+    this.#proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode(alarm));
   }
 
   /** Called after each alarm entry, because the next entry of the same batch may clear the alarm. */

@@ -43,7 +43,8 @@ export class WriteBalance {
     }
     const isBusy = totalMs >= this.#busyMs;
     const isRemoteLight = this.#remoteMs > 0 && this.#remoteMs < lightShare * totalMs;
-    const isUneven = isRemoteLight || hasLight(clients.values()) || hasLight(this.#flows.map((f) => f.periodWriteMs));
+    const isUneven =
+      isRemoteLight || hasLightLoad(clients.values()) || hasLightLoad(this.#flows.map((f) => f.periodWriteMs));
     // Before a pause, the writers that have finished first would look light.
     const hasPaused = nowMs >= this.#endMs + periodMs;
     if (isBusy && isUneven && !hasPaused) this.#lightUntilMs = nowMs + expectedMs;
@@ -55,7 +56,7 @@ export class WriteBalance {
   }
 }
 
-function hasLight(loads: Iterable<number>): boolean {
+function hasLightLoad(loads: Iterable<number>): boolean {
   let [least, most] = [Number.POSITIVE_INFINITY, 0];
   for (const load of loads) {
     least = Math.min(least, load);

@@ -6,13 +6,13 @@ import { type Clock, IdMap } from "@quorate/common";
 import type { Mvcc } from "@quorate/mvcc";
 import type { ToCore } from "../contract/core-link.js";
 import { type CoreOptions, schedulingOf } from "../contract/core-options.js";
-import type { Progress } from "../contract/progress.js";
-import type { RequestOwner, Requests } from "../contract/requests.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
+import type { RequestOwner, PendingRequests } from "../contract/pending-requests.js";
 import { FairQueue, type Ticket } from "../schedule/fair-queue.js";
 import type { Flow } from "../schedule/flows.js";
 import type { QueueWaits } from "../schedule/queue-waits.js";
 import type { Scheduler } from "../schedule/scheduler.js";
-import { BufferHold } from "./buffer-hold.js";
+import { WriteBufferThrottle } from "./write-buffer-throttle.js";
 import type { Proposals } from "./proposals.js";
 import { type KeyCounter, visitedKeysOf } from "./visited-keys.js";
 import { WriteBalance } from "./write-balance.js";
@@ -20,7 +20,7 @@ import { WriteWindow } from "./write-window.js";
 
 export type WriteRequest = Extract<ToCore, { kind: "propose" }>;
 
-export type Write = {
+export type QueuedWrite = {
   readonly flow: Flow;
   readonly request: WriteRequest;
   /** @see WriteQueue.add */
@@ -33,30 +33,30 @@ export type Write = {
   proposedMs: number;
   appliedIndex: number;
   /** The next write in flight. */
-  next: Write | undefined;
+  next: QueuedWrite | undefined;
 };
 
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   scheduler: Scheduler;
   waits: Pick<QueueWaits, "record">;
-  requests: Requests;
+  requests: PendingRequests;
   mvcc: Pick<Mvcc, "writeBufferBytes" | "onHeadDrained"> & KeyCounter;
   log: Readonly<{ lastIndex: number }>;
-  progress: Pick<Progress, "backlog" | "applied">;
+  progress: Pick<ApplyProgress, "backlog" | "applied">;
   proposals: Pick<Proposals, "timedOutUnproposed">;
   /** Checks and proposes a write. @returns false when it was refused, or waits for something else. */
   propose(request: WriteRequest): boolean;
 }>;
 
 /** The assumed cost of replicating and storing a write, excluding its apply. */
-const entryMs = 0.01;
+const entryCostMs = 0.01;
 const bytesPerMs = 400_000;
 /** The assumed apply time for each key in a range. */
 const visitedKeyMs = 0.003;
 /** The multiples of the minimum window that a write over a range is assumed to take: at first, and at least. */
 const rangeShare = { first: 2, min: 1 / 4 };
 /** The weight of one write in the moving average of its flow's apply time. */
-const weight = { key: 1 / 16, range: 1 / 2 };
+const averageWeight = { key: 1 / 16, range: 1 / 2 };
 /** The part of the minimum window that a client or a connection gets before the next one is served. */
 const quantumShare = 1 / 2;
 /** One write counts at most this many times the average or the write before it, since the thread may have been preempted. */
@@ -82,7 +82,7 @@ const bypassShare = 1 / 8;
  * In minimum windows: the smallest window while all writers are equally heavy, and the work per period that is needed
  * to detect this.
  */
-const even = { window: 32, work: 4 };
+const evenLoad = { window: 32, work: 4 };
 /** Memory of a waiting call, beside its entry. */
 const callBytes = 256;
 const bytesMaxDefault = 256 * 1024 * 1024;
@@ -109,22 +109,22 @@ const overdueBytesMax = 2 * 1024 * 1024;
  */
 export class WriteQueue implements RequestOwner {
   readonly isAbandonable = true;
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #clock: Clock;
-  readonly #queue: FairQueue<Write>;
-  readonly #tickets = new IdMap<Ticket<Write>>();
-  readonly #narrow: WriteWindow;
-  readonly #wide: WriteWindow;
+  readonly #queue: FairQueue<QueuedWrite>;
+  readonly #tickets = new IdMap<Ticket<QueuedWrite>>();
+  readonly #narrowWindow: WriteWindow;
+  readonly #wideWindow: WriteWindow;
   readonly #balance: WriteBalance;
-  readonly #hold: BufferHold;
+  readonly #throttle: WriteBufferThrottle;
   readonly #windowMsMin: number;
   readonly #bytesMax: number;
   /** The queue may hold as much as the leader would otherwise have appended or deferred. */
   readonly #queuedBytesMax: number;
   readonly #lostAfterMs: number;
   readonly #heartbeatMs: number;
-  #oldest: Write | undefined;
-  #newest: Write | undefined;
+  #oldest: QueuedWrite | undefined;
+  #newest: QueuedWrite | undefined;
   #inFlightMs = 0;
   #inFlightBytes = 0;
   #inFlightCount = 0;
@@ -136,20 +136,21 @@ export class WriteQueue implements RequestOwner {
   #lastIndex = 0;
 
   constructor(
-    parts: Parts,
+    dependencies: Dependencies,
     options: Pick<CoreOptions, "raft" | "limits" | "memory" | "store" | "scheduling">,
     ports: { clock: Clock },
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#clock = ports.clock;
     this.#windowMsMin = schedulingOf(options).writeWindowMs;
     this.#queue = new FairQueue(this.#windowMsMin * quantumShare);
-    parts.scheduler.writes = this.#queue;
-    this.#narrow = new WriteWindow(this.#windowMsMin);
-    this.#wide = new WriteWindow(this.#windowMsMin, even.window);
-    this.#balance = new WriteBalance(even.work * this.#windowMsMin);
-    const bufferBytes = options.store.headBytesMax ?? options.memory?.writeBufferBytes ?? Number.POSITIVE_INFINITY;
-    this.#hold = new BufferHold(parts.mvcc, bufferBytes, () => this.#fillLater());
+    dependencies.scheduler.writes = this.#queue;
+    this.#narrowWindow = new WriteWindow(this.#windowMsMin);
+    this.#wideWindow = new WriteWindow(this.#windowMsMin, evenLoad.window);
+    this.#balance = new WriteBalance(evenLoad.work * this.#windowMsMin);
+    const bufferBytes =
+      options.store.writeBufferBytesMax ?? options.memory?.writeBufferBytes ?? Number.POSITIVE_INFINITY;
+    this.#throttle = new WriteBufferThrottle(dependencies.mvcc, bufferBytes, () => this.#scheduleFill());
     this.#bytesMax = options.raft.uncommittedBytesMax ?? options.memory?.uncommittedBytes ?? bytesMaxDefault;
     this.#queuedBytesMax = this.#bytesMax + (options.memory?.deferredBytes ?? 0);
     this.#heartbeatMs = options.raft.heartbeatMs;
@@ -166,8 +167,8 @@ export class WriteQueue implements RequestOwner {
    * number of its requests.
    */
   add(flow: Flow, request: WriteRequest, propose?: () => boolean): void {
-    const nowMs = this.#parts.scheduler.recentMs;
-    const write: Write = {
+    const nowMs = this.#dependencies.scheduler.recentMs;
+    const write: QueuedWrite = {
       flow,
       request,
       propose,
@@ -180,37 +181,38 @@ export class WriteQueue implements RequestOwner {
     };
     const isSparse = nowMs - flow.wroteAtMs >= sparseMs;
     flow.wroteAtMs = Math.min(nowMs, Math.max(flow.wroteAtMs, nowMs - sparseBurst * sparseMs) + sparseMs);
-    if (this.#queue.size === 0 && this.#isOpen(nowMs)) return void this.#propose(write, nowMs);
-    if ((isSparse || this.#isHeld(nowMs)) && this.#takeBypass(write)) return void this.#propose(write, nowMs);
+    if (this.#queue.size === 0 && this.#hasCapacity(nowMs)) return void this.#propose(write, nowMs);
+    if ((isSparse || this.#isThrottled(nowMs)) && this.#takeBypass(write)) return void this.#propose(write, nowMs);
     if (propose === undefined) {
-      if (this.#isFullFor(flow)) return this.#parts.requests.fail(request.serial, { code: "server/too-many-requests" });
-      this.#parts.requests.enter(request.serial, this);
+      if (this.#isFullFor(flow))
+        return this.#dependencies.requests.fail(request.serial, { code: "server/too-many-requests" });
+      this.#dependencies.requests.register(request.serial, this);
     }
     this.#queuedBytes += request.entry.length + callBytes;
     this.#tickets.set(request.serial, this.#queue.push(flow, 0, write));
   }
 
   /** The write with this serial, while it is in flight. That is the oldest one, unless some were lost. */
-  find(serial: number): Write | undefined {
+  find(serial: number): QueuedWrite | undefined {
     let write = this.#oldest;
     while (write !== undefined && write.request.serial !== serial) write = write.next;
     return write;
   }
 
   /** A write has been applied. Those that were proposed before it and have not been applied are lost. */
-  applied(write: Write, elapsedMs: number, nowMs: number, applyBusyMs: number): void {
+  applied(write: QueuedWrite, elapsedMs: number, nowMs: number, applyBusyMs: number): void {
     // A write over a range may be applied in many steps, and only the last could be corrected for preemption.
-    const applyMs = write.request.coversRange ? elapsedMs : this.#parts.scheduler.workTime(elapsedMs, nowMs);
+    const applyMs = write.request.coversRange ? elapsedMs : this.#dependencies.scheduler.workTime(elapsedMs, nowMs);
     const { flow, request } = write;
     if (request.coversRange !== true) {
-      flow.lastWriteMs = Math.min(applyMs, outlierFactor * Math.max(flow.keyWriteMs, flow.lastWriteMs, entryMs));
-      flow.keyWriteMs += (flow.lastWriteMs - flow.keyWriteMs) * weight.key;
-    } else flow.rangeWriteMs = Math.max(applyMs, this.#rangeWriteMs(flow) * (1 - weight.range));
-    this.#parts.scheduler.onWork?.(write, applyMs + transferMs(request));
-    const { index } = this.#parts.progress.applied;
+      flow.lastWriteMs = Math.min(applyMs, outlierFactor * Math.max(flow.keyWriteMs, flow.lastWriteMs, entryCostMs));
+      flow.keyWriteMs += (flow.lastWriteMs - flow.keyWriteMs) * averageWeight.key;
+    } else flow.rangeWriteMs = Math.max(applyMs, this.#rangeWriteMs(flow) * (1 - averageWeight.range));
+    this.#dependencies.scheduler.onWork?.(write, applyMs + transferMs(request));
+    const { index } = this.#dependencies.progress.applied;
     const remoteEntries = index - 1 - Math.max(this.#lastIndex, write.appliedIndex);
     this.#lastIndex = index;
-    this.#balance.count(flow, write.costMs, remoteEntries * entryMs, nowMs);
+    this.#balance.count(flow, write.costMs, remoteEntries * entryCostMs, nowMs);
     // The last write of a batch has waited longest, as one behind it would.
     if (write.next?.proposedMs !== write.proposedMs) {
       const isOverdue = write.proposedMs < this.#overdueUntilMs;
@@ -227,27 +229,27 @@ export class WriteQueue implements RequestOwner {
   advance(): void {
     if (this.#inFlightMs > this.#window.sizeMs / 2) return;
     this.#bypassedMs = 0;
-    this.#fill();
+    this.#fillWindow();
   }
 
   get #window(): WriteWindow {
-    return this.#balance.isEven ? this.#wide : this.#narrow;
+    return this.#balance.isEven ? this.#wideWindow : this.#narrowWindow;
   }
 
-  #fill(): void {
+  #fillWindow(): void {
     if (this.#queue.size === 0) return void this.#queue.peek();
-    const { requests, waits } = this.#parts;
+    const { requests, waits } = this.#dependencies;
     const nowMs = this.#clock.monotonicMs();
-    let refusedMs = 0;
+    let rejectedCostMs = 0;
     for (let ticket = this.#queue.peek(); ticket !== undefined; ticket = this.#queue.peek()) {
-      if (!this.#isOpen(nowMs)) return;
+      if (!this.#hasCapacity(nowMs)) return;
       const write = ticket.item;
       // Rejected writes do not fill the window, so a long series of them is spread over event loop iterations.
-      if (refusedMs >= this.#windowMsMin) return this.#fillLater();
+      if (rejectedCostMs >= this.#windowMsMin) return this.#scheduleFill();
       this.cancel(write.request.serial);
-      if (write.propose === undefined) requests.leave(write.request.serial);
+      if (write.propose === undefined) requests.unregister(write.request.serial);
       waits.record(write, write.sinceMs, nowMs);
-      if (!this.#propose(write, nowMs)) refusedMs += write.costMs;
+      if (!this.#propose(write, nowMs)) rejectedCostMs += write.costMs;
       this.#queue.charge(ticket, write.costMs);
       if (this.#inFlightBytes > overdueBytesMax) this.#overdueUntilMs = Number.NEGATIVE_INFINITY;
       else if (nowMs - write.sinceMs >= overdue.after * this.#lostAfterMs)
@@ -270,18 +272,18 @@ export class WriteQueue implements RequestOwner {
     this.#tickets.delete(serial);
     this.#queue.remove(ticket);
     this.#queuedBytes -= ticket.item.request.entry.length + callBytes;
-    this.#parts.scheduler.writesLeft();
+    this.#dependencies.scheduler.writesDequeued();
   }
 
-  giveUp(serial: number, waitedMs: number): void {
+  timeOut(serial: number, waitedMs: number): void {
     const write = this.#tickets.get(serial)?.item;
-    if (write !== undefined) this.#parts.waits.record(write, write.sinceMs, this.#clock.monotonicMs());
+    if (write !== undefined) this.#dependencies.waits.record(write, write.sinceMs, this.#clock.monotonicMs());
     this.cancel(serial);
-    this.#parts.proposals.timedOutUnproposed(serial, waitedMs);
+    this.#dependencies.proposals.timedOutUnproposed(serial, waitedMs);
   }
 
   /** An occasional small write need not wait for the next batch, which would double its latency. */
-  #takeBypass(write: Write): boolean {
+  #takeBypass(write: QueuedWrite): boolean {
     const { request } = write;
     if (this.#queue.sizeOf(write.flow) > 0 || this.#inFlightBytes >= this.#bytesMax / 2) return false;
     const costMsMax = request.coversRange
@@ -305,13 +307,13 @@ export class WriteQueue implements RequestOwner {
    * Writes that wait long for a disk or a quorum use no CPU time, so more may follow them.
    * The bytes stay well below those at which Raft refuses proposals.
    */
-  #isOpen(nowMs: number): boolean {
-    if (this.#isHeld(nowMs)) return false;
+  #hasCapacity(nowMs: number): boolean {
+    if (this.#isThrottled(nowMs)) return false;
     if (this.#oldest === undefined) return true;
     if (this.#inFlightBytes >= this.#bytesMax / 2) return this.#mayBeLost(nowMs);
     const excessMs = this.#inFlightMs - this.#window.sizeMs;
     if (excessMs < 0 && this.#inFlightCount < inFlightMax.window) return true;
-    if (this.#parts.progress.backlog > 0) return false;
+    if (this.#dependencies.progress.backlog > 0) return false;
     if (this.#mayBeLost(nowMs)) return true;
     const waitedMs = nowMs - this.#oldest.proposedMs;
     const allowedMs = (waitedMs / waitStepMs) * this.#windowMsMin;
@@ -324,8 +326,8 @@ export class WriteQueue implements RequestOwner {
     return Math.min(longWait.share * (waitedMs - this.#heartbeatMs), longWait.growthMax * this.#windowMsMin);
   }
 
-  #isHeld(nowMs: number): boolean {
-    return this.#hold.holds(this.#inFlightBytes, nowMs);
+  #isThrottled(nowMs: number): boolean {
+    return this.#throttle.isThrottling(this.#inFlightBytes, nowMs);
   }
 
   /**
@@ -333,19 +335,19 @@ export class WriteQueue implements RequestOwner {
    * their loss.
    */
   #mayBeLost(nowMs: number): boolean {
-    const { progress, log } = this.#parts;
-    const { proposedMs, appliedIndex } = this.#newest as Write;
+    const { progress, log } = this.#dependencies;
+    const { proposedMs, appliedIndex } = this.#newest as QueuedWrite;
     if (progress.backlog > 0 || nowMs - proposedMs < this.#heartbeatMs) return false;
     return progress.applied.index > appliedIndex || progress.applied.index >= log.lastIndex;
   }
 
-  #propose(write: Write, nowMs: number): boolean {
+  #propose(write: QueuedWrite, nowMs: number): boolean {
     const { request } = write;
     write.costMs = this.#costOf(write);
-    if (!(write.propose ?? this.#parts.propose)(request)) return false;
+    if (!(write.propose ?? this.#dependencies.propose)(request)) return false;
     write.aheadMs = this.#inFlightMs;
     write.proposedMs = nowMs;
-    write.appliedIndex = this.#parts.progress.applied.index;
+    write.appliedIndex = this.#dependencies.progress.applied.index;
     this.#inFlightCount++;
     this.#inFlightMs += write.costMs;
     this.#inFlightBytes += request.entry.length;
@@ -356,9 +358,9 @@ export class WriteQueue implements RequestOwner {
   }
 
   /** Estimates a write's cost. The keys of a range are counted, because a flow's earlier ranges do not predict them. */
-  #costOf({ flow, request }: Write): number {
+  #costOf({ flow, request }: QueuedWrite): number {
     if (request.coversRange !== true) return transferMs(request) + flow.keyWriteMs;
-    const countedMs = visitedKeyMs * visitedKeysOf(this.#parts.mvcc, request.entry);
+    const countedMs = visitedKeyMs * visitedKeysOf(this.#dependencies.mvcc, request.entry);
     return transferMs(request) + Math.max(countedMs, this.#rangeWriteMs(flow));
   }
 
@@ -366,24 +368,24 @@ export class WriteQueue implements RequestOwner {
     return Math.max(rangeWriteMs, rangeShare.min * this.#windowMsMin);
   }
 
-  #fillLater(): void {
+  #scheduleFill(): void {
     const flow = this.#queue.peek()?.item.flow;
     if (this.#isResuming || flow === undefined) return;
     this.#isResuming = true;
     const run = (): void => {
       this.#isResuming = false;
-      this.#fill();
+      this.#fillWindow();
     };
-    this.#parts.scheduler.enqueue("input", { flow, request: undefined, run });
+    this.#dependencies.scheduler.enqueue("input", { flow, request: undefined, run });
   }
 
   #releaseUntil(proposedMs: number): void {
     while (this.#oldest !== undefined && this.#oldest.proposedMs <= proposedMs) this.#releaseOldest();
-    this.#fill();
+    this.#fillWindow();
   }
 
   #releaseOldest(): void {
-    const write = this.#oldest as Write;
+    const write = this.#oldest as QueuedWrite;
     this.#oldest = write.next;
     write.next = undefined;
     this.#inFlightCount--;
@@ -396,5 +398,5 @@ export class WriteQueue implements RequestOwner {
 }
 
 function transferMs({ entry }: WriteRequest): number {
-  return entryMs + entry.length / bytesPerMs;
+  return entryCostMs + entry.length / bytesPerMs;
 }

@@ -1,8 +1,8 @@
 /** In multiples of the minimum window: the largest window, and the latency that queueing in the pipeline may add. */
 const growthMax = 128;
-const slack = 20;
+const queueingAllowance = 20;
 /** In multiples of the smallest size: how long a committed write may wait for apply. */
-const applySlack = 20;
+const applyWaitAllowance = 20;
 /** While queued writes are overdue, the window grows until apply takes this part of a write's latency. */
 const overdue = { applyShare: 1 / 2, growthMax: 8 * growthMax };
 /** A measured base latency stays valid for `baseRounds` times the latency, and at least for `baseAgeMsMin`. */
@@ -71,8 +71,8 @@ export class WriteWindow {
     if (!isLimiting || this.#isMeasuringBase || write.proposedMs < this.#adjustedMs) return;
     this.#adjustedMs = nowMs;
     // Even on an idle CPU, a write waits for the sync in progress and then for its own.
-    const latencyRatio = (2 * this.#baseLatencyMs + slack * this.#unitMs) / latencyMs;
-    const usualRatio = Math.min(latencyRatio, (applySlack * this.#minMs) / applyBusyMs);
+    const latencyRatio = (2 * this.#baseLatencyMs + queueingAllowance * this.#unitMs) / latencyMs;
+    const usualRatio = Math.min(latencyRatio, (applyWaitAllowance * this.#minMs) / applyBusyMs);
     const overdueRatio = isOverdue && latencyMs > 0 ? (overdue.applyShare * latencyMs) / applyBusyMs : 0;
     const ratio = Math.max(usualRatio, overdueRatio);
     // If even the minimum is too slow, a rare fast write has set the base.

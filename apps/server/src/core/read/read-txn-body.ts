@@ -33,9 +33,11 @@ export class ReadTxnBody extends RetainedTxn implements DeferredResponse {
   *write(out: ResponseWriter): Steps<ErrorDetail | undefined> {
     const { snapshot } = this;
     const plan = this.plan ?? (yield* this.chooseBranches());
-    const fault = findPlanError(this.#state, snapshot, plan);
-    if (fault === undefined && !this.#isCounted) countTxn(this.#state.operations, plan, "read");
+    const errorDetail = findPlanError(this.#state, snapshot, plan);
+    if (errorDetail === undefined && !this.#isCounted) countTxn(this.#state.operations, plan, "read");
     this.#isCounted = true;
-    return fault ?? (yield* writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: [], trace: this.trace }));
+    return (
+      errorDetail ?? (yield* writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: [], trace: this.trace }))
+    );
   }
 }

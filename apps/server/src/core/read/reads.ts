@@ -14,34 +14,34 @@ import {
 } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import { ReadTxnBody } from "./read-txn-body.js";
-import type { AnswerHeaders } from "../contract/answer-headers.js";
+import type { ResponseHeaders } from "../contract/response-headers.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";
-import type { Progress } from "../contract/progress.js";
-import type { RequestOwner, Requests } from "../contract/requests.js";
-import type { ReadGate, WaitingRead } from "../lead/read-gate.js";
-import { type ResponseParts, respond } from "../respond/responses.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
+import type { RequestOwner, PendingRequests } from "../contract/pending-requests.js";
+import type { ReadIndexQueue, WaitingRead } from "../lead/read-index-queue.js";
+import { type ResponseDependencies, respond } from "../respond/responses.js";
 import type { Flow, Flows } from "../schedule/flows.js";
 import { scheduleRequest } from "../schedule/request-queue.js";
 import type { Scheduler } from "../schedule/scheduler.js";
 import type { ReadSpan, ReadSpans } from "../tracing/read-spans.js";
 import { ifSampled } from "../tracing/sampled.js";
-import type { Stages } from "../tracing/stages.js";
+import type { StageRecorder } from "../tracing/stages.js";
 import { RangeStream } from "./range-streams.js";
 
 /** A read of keys or of the member list. "store-news" requests an update for an API thread's read replica. */
 type ReadRequest = Extract<ToCore, { kind: "range" | "range-stream" | "read-txn" | "member-list" | "store-news" }>;
 
-type ReadParts = Readonly<{
+type ReadDependencies = Readonly<{
   state: MemberState;
-  gate: ReadGate;
-  progress: Progress;
-  requests: Requests;
-  responses: ResponseParts;
-  headers: AnswerHeaders;
+  readIndexQueue: ReadIndexQueue;
+  progress: ApplyProgress;
+  requests: PendingRequests;
+  responses: ResponseDependencies;
+  headers: ResponseHeaders;
   access: Access;
   spans: ReadSpans;
-  stages: Stages;
+  stages: StageRecorder;
   scheduler: Scheduler;
   flows: Flows;
 }>;
@@ -50,7 +50,7 @@ type ReadParts = Readonly<{
 const waitingMax = 100_000;
 
 /** The longest that a serializable read waits for a revision that this member has not applied yet. */
-const catchUpMsMax = 1000;
+const futureRevisionWaitMsMax = 1000;
 
 /**
  * Serves reads. A serializable read is served from this member's current state. A linearizable read first waits for
@@ -59,47 +59,49 @@ const catchUpMsMax = 1000;
  * revisions that it has just seen on another one.
  */
 export class Reads {
-  readonly #parts: ReadParts;
+  readonly #dependencies: ReadDependencies;
   readonly #ports: Pick<CorePorts, "clock" | "observe" | "fatal">;
-  readonly #timeouts: RejectionLog;
+  readonly #timeoutLog: RejectionLog;
   readonly #chunkBytes: number;
   #isStopped = false;
 
-  constructor(parts: ReadParts, options: Pick<CoreOptions, "limits">, ports: CorePorts) {
-    this.#parts = parts;
+  constructor(dependencies: ReadDependencies, options: Pick<CoreOptions, "limits">, ports: CorePorts) {
+    this.#dependencies = dependencies;
     this.#ports = ports;
-    this.#timeouts = new RejectionLog(
+    this.#timeoutLog = new RejectionLog(
       "timed out waiting for read index response (local node might have slow network)",
       ports,
     );
     this.#chunkBytes = options.limits.requestBytesMax;
   }
 
-  take(request: ReadRequest): void {
+  handle(request: ReadRequest): void {
     const isSerializable = request.kind === "member-list" ? !request.linearizable : request.serializable;
-    const isAhead = isSerializable && revisionWantedBy(request) > this.#parts.state.mvcc.revision;
-    if (isSerializable && !isAhead) return this.serve(request);
-    const { gate, requests, spans } = this.#parts;
+    const isFutureRevision = isSerializable && revisionWantedBy(request) > this.#dependencies.state.mvcc.revision;
+    if (isSerializable && !isFutureRevision) return this.serve(request);
+    const { readIndexQueue, requests, spans } = this.#dependencies;
     const { serial } = request;
-    if (gate.size >= waitingMax) return requests.fail(serial, { code: "server/too-many-requests" });
+    if (readIndexQueue.size >= waitingMax) return requests.fail(serial, { code: "server/too-many-requests" });
     if ("trace" in request) spans.waiting(serial, request.trace);
-    const read = isAhead ? new AheadRead(this, request, this.#ports.clock) : new GatedRead(this, request);
-    if (isAhead || request.kind !== "range") requests.enter(serial, read);
-    gate.wait(read);
+    const read = isFutureRevision
+      ? new FutureRevisionRead(this, request, this.#ports.clock)
+      : new ReadIndexRead(this, request);
+    if (isFutureRevision || request.kind !== "range") requests.register(serial, read);
+    readIndexQueue.wait(read);
   }
 
   /**
    * Passes a read that needs no further ReadIndex wait to the scheduler. Health probes and replica updates run at once.
    */
   serve(request: ReadRequest): void {
-    const { flows, scheduler, requests } = this.#parts;
-    if (request.kind === "store-news" || request.caller.isMember) return this.#answer(request, flows.internal);
+    const { flows, scheduler, requests } = this.#dependencies;
+    if (request.kind === "store-news" || request.caller.isMember) return this.#execute(request, flows.internal);
     const flow = flows.of(request.caller);
     // Only API threads reach this limit. The main thread stops reading from such a connection long before.
     if (scheduler.size >= waitingMax && scheduler.isFlooding(flow))
       return requests.fail(request.serial, { code: "server/too-many-requests" });
     const isOneKey = request.kind === "range" && request.query.range.kind === "key";
-    scheduleRequest(this.#parts, isOneKey ? "key" : "request", flow, request, this.#answer);
+    scheduleRequest(this.#dependencies, isOneKey ? "key" : "request", flow, request, this.#execute);
   }
 
   stop(): void {
@@ -110,9 +112,9 @@ export class Reads {
    * Executes a read on the current state. As in etcd, permissions are checked only here, after the wait, so a caller
    * without them first gets the error of a missing leader.
    */
-  readonly #answer = (request: ReadRequest, flow: Flow): void => {
-    const refusal = this.#findRefusal(request);
-    if (refusal !== undefined) return this.#parts.requests.fail(request.serial, refusal);
+  readonly #execute = (request: ReadRequest, flow: Flow): void => {
+    const rejection = this.#findRejection(request);
+    if (rejection !== undefined) return this.#dependencies.requests.fail(request.serial, rejection);
     switch (request.kind) {
       case "range":
         return this.#range(request, flow);
@@ -121,68 +123,68 @@ export class Reads {
       case "read-txn":
         return this.#readTxn(request, flow);
       case "member-list":
-        return this.#parts.requests.reply(request.serial, [this.#memberList()]);
+        return this.#dependencies.requests.respond(request.serial, [this.#memberList()]);
       case "store-news":
-        return this.#parts.requests.reply(request.serial, this.#news(request.seen));
+        return this.#dependencies.requests.respond(request.serial, this.#encodeReplicaUpdate(request.replicaState));
     }
   };
 
   /** A read has stopped waiting for its ReadIndex. */
-  waited({ serial }: ReadRequest): void {
-    this.#parts.spans.waited(serial);
+  endWaitSpan({ serial }: ReadRequest): void {
+    this.#dependencies.spans.endWait(serial);
   }
 
-  refuse(request: ReadRequest, fault: ErrorDetail): void {
-    this.waited(request);
-    this.#parts.requests.fail(request.serial, fault);
+  reject(request: ReadRequest, errorDetail: ErrorDetail): void {
+    this.endWaitSpan(request);
+    this.#dependencies.requests.fail(request.serial, errorDetail);
   }
 
   /** Times out a range. @returns false if no such read waits for a ReadIndex. */
-  giveUp(serial: number): boolean {
-    const read = this.#parts.gate.find(serial);
-    if (!(read instanceof GatedRead)) return false;
-    read.giveUp();
+  timeOut(serial: number): boolean {
+    const read = this.#dependencies.readIndexQueue.find(serial);
+    if (!(read instanceof ReadIndexRead)) return false;
+    read.timeOut();
     return true;
   }
 
   /** The caller has gone. @returns false if no such read waits for a ReadIndex. */
   cancel(serial: number): boolean {
-    const read = this.#parts.gate.find(serial);
-    if (!(read instanceof GatedRead)) return false;
+    const read = this.#dependencies.readIndexQueue.find(serial);
+    if (!(read instanceof ReadIndexRead)) return false;
     read.cancel();
     return true;
   }
 
   /** Removes a read from the ReadIndex queue, because it was cancelled or has timed out. */
-  takeBack(read: GatedRead): void {
-    this.#parts.gate.forget(read);
-    this.waited(read.request);
+  dequeue(read: ReadIndexRead): void {
+    this.#dependencies.readIndexQueue.remove(read);
+    this.endWaitSpan(read.request);
   }
 
-  timedOut(read: GatedRead): void {
-    this.takeBack(read);
+  timedOut(read: ReadIndexRead): void {
+    this.dequeue(read);
     this.#ports.observe.readIndexSlow();
-    this.#timeouts.add("etcdserver: request timed out");
-    this.#parts.requests.fail(read.serial, { code: "server/timed-out" });
+    this.#timeoutLog.add("etcdserver: request timed out");
+    this.#dependencies.requests.fail(read.serial, { code: "server/timed-out" });
   }
 
-  #findRefusal(request: ReadRequest): ErrorDetail | undefined {
-    const { access, progress } = this.#parts;
+  #findRejection(request: ReadRequest): ErrorDetail | undefined {
+    const { access, progress } = this.#dependencies;
     if (this.#isStopped) return { code: "server/stopped" };
-    if (progress.halt?.refusesReads === true && request.kind !== "member-list") return progress.halt.fault;
+    if (progress.halt?.rejectsReads === true && request.kind !== "member-list") return progress.halt.errorDetail;
     if (!access.isEnabled) return undefined;
-    return request.kind === "store-news" ? { code: "auth/permission-denied" } : access.findRefusal(request);
+    return request.kind === "store-news" ? { code: "auth/permission-denied" } : access.findRejection(request);
   }
 
-  #news(seen: MirrorState): Uint8Array[] {
-    const { state, headers } = this.#parts;
-    const header = headers.now();
-    return [Uint8Array.of(header.length), header, ...state.mvcc.news(seen)];
+  #encodeReplicaUpdate(replicaState: MirrorState): Uint8Array[] {
+    const { state, headers } = this.#dependencies;
+    const header = headers.current();
+    return [Uint8Array.of(header.length), header, ...state.mvcc.news(replicaState)];
   }
 
   #range(request: Extract<ReadRequest, { kind: "range" }>, flow: Flow): void {
     const { serial, query, trace } = request;
-    const { state, requests, responses, headers, spans, stages, access } = this.#parts;
+    const { state, requests, responses, headers, spans, stages, access } = this.#dependencies;
     const { clock } = this.#ports;
     const startMs = clock.monotonicMs();
     stages.served(serial, startMs, 0);
@@ -192,95 +194,101 @@ export class Reads {
       const result = query.range.kind === "key" ? state.mvcc.range(query, span?.trace) : undefined;
       const bytes = result?.records[0]?.length ?? 0;
       responses.memory.allocated(bytes);
-      if (result !== undefined && responses.memory.maySendWhole(bytes)) {
-        this.#ranged(span, startMs, undefined);
-        return requests.reply(serial, encodeRangeResponse(headers.at(result.revision), result));
+      if (result !== undefined && responses.memory.maySendAtOnce(bytes)) {
+        this.#recordRange(span, startMs, undefined);
+        return requests.respond(serial, encodeRangeResponse(headers.atRevision(result.revision), result));
       }
       const snapshot = this.#openSnapshot(query);
-      const header = headers.at(snapshot.revision);
+      const header = headers.atRevision(snapshot.revision);
       const { revision } = access;
       let parent = result === undefined ? span?.trace : undefined;
       const write = (out: ResponseWriter) => writeRange(out.raw(header), snapshot, query, parent);
-      const read = (failure: ErrorDetail | undefined): ErrorDetail | undefined => {
+      const onFirstPassEnd = (failure: ErrorDetail | undefined): ErrorDetail | undefined => {
         parent = undefined; // Only the first pass has a span.
-        const fault = failure ?? this.#findLateRefusal(revision);
-        this.#ranged(span, startMs, fault);
-        return fault;
+        const errorDetail = failure ?? this.#findLateRejection(revision);
+        this.#recordRange(span, startMs, errorDetail);
+        return errorDetail;
       };
-      respond(responses, { serial, account: { flow, request }, body: { snapshot, write }, isApplied: false, read });
+      respond(responses, {
+        serial,
+        account: { flow, request },
+        body: { snapshot, write },
+        isApplied: false,
+        onFirstPassEnd,
+      });
     } catch (error) {
-      this.#fail(serial, error, (fault) => this.#ranged(span, startMs, fault));
+      this.#fail(serial, error, (errorDetail) => this.#recordRange(span, startMs, errorDetail));
     }
   }
 
-  #ranged(span: ReadSpan | undefined, startMs: number, fault: ErrorDetail | undefined): void {
+  #recordRange(span: ReadSpan | undefined, startMs: number, errorDetail: ErrorDetail | undefined): void {
     const { clock, observe } = this.#ports;
-    span?.end(fault);
-    observe.ranged((clock.monotonicMs() - startMs) / 1000, fault === undefined);
+    span?.end(errorDetail);
+    observe.rangeServed((clock.monotonicMs() - startMs) / 1000, errorDetail === undefined);
   }
 
   /** A large read spans several event loop iterations, during which the caller may lose its permission. */
-  #findLateRefusal(authRevision: Access["revision"]): ErrorDetail | undefined {
-    const { access } = this.#parts;
+  #findLateRejection(authRevision: Access["revision"]): ErrorDetail | undefined {
+    const { access } = this.#dependencies;
     return access.isEnabled && access.revision !== authRevision ? { code: "auth/old-revision" } : undefined;
   }
 
   #rangeStream(request: Extract<ReadRequest, { kind: "range-stream" }>, flow: Flow): void {
-    const { state, responses, headers } = this.#parts;
+    const { state, responses, headers } = this.#dependencies;
     const { serial, query } = request;
     state.operations.add(1, 0, 0);
     // The check is repeated for each chunk; only the first one has spans.
-    const findRefusal = () => this.#findRefusal({ ...request, trace: undefined });
+    const findRejection = () => this.#findRejection({ ...request, trace: undefined });
     try {
       const snapshot = this.#openSnapshot(query);
-      const call = { serial, account: { flow, request }, query, snapshot, findRefusal, chunkBytes: this.#chunkBytes };
-      new RangeStream(responses, { ...call, header: headers.now(), trace: ifSampled(request.trace) }).start();
+      const call = { serial, account: { flow, request }, query, snapshot, findRejection, chunkBytes: this.#chunkBytes };
+      new RangeStream(responses, { ...call, header: headers.current(), trace: ifSampled(request.trace) }).start();
     } catch (error) {
       this.#fail(serial, error);
     }
   }
 
-  #readTxn(asked: Extract<ReadRequest, { kind: "read-txn" }>, flow: Flow): void {
-    const { serial, request: encoded, trace: caller } = asked;
-    const { state, responses, headers, spans, stages, access } = this.#parts;
+  #readTxn(readRequest: Extract<ReadRequest, { kind: "read-txn" }>, flow: Flow): void {
+    const { serial, request: encoded, trace } = readRequest;
+    const { state, responses, headers, spans, stages, access } = this.#dependencies;
     stages.served(serial, this.#ports.clock.monotonicMs(), 0);
-    const span = spans.readTxn(caller);
+    const span = spans.readTxn(trace);
     const request = TxnRequest.decode(encoded);
     const snapshot = openTxnSnapshot(state.mvcc, request, responses.memory.forReads);
-    const header = headers.now();
+    const header = headers.current();
     const { revision } = access;
     const body = new ReadTxnBody(state, request, snapshot, header);
     body.trace = span?.trace;
-    const read = (failure: ErrorDetail | undefined): ErrorDetail | undefined => {
+    const onFirstPassEnd = (failure: ErrorDetail | undefined): ErrorDetail | undefined => {
       body.trace = undefined;
-      const fault = failure ?? this.#findLateRefusal(revision);
-      span?.end(fault);
-      return fault;
+      const errorDetail = failure ?? this.#findLateRejection(revision);
+      span?.end(errorDetail);
+      return errorDetail;
     };
-    respond(responses, { serial, account: { flow, request: asked }, body, isApplied: false, read });
+    respond(responses, { serial, account: { flow, request: readRequest }, body, isApplied: false, onFirstPassEnd });
   }
 
   #openSnapshot({ revision }: RangeQuery): Snapshot {
-    const { state, responses } = this.#parts;
+    const { state, responses } = this.#dependencies;
     return state.mvcc.openSnapshot({ oldest: revision, memory: responses.memory.forReads });
   }
 
   /** The revision was compacted or lies in the future, or a snapshot has replaced the database. */
-  #fail(serial: number, error: unknown, note?: (fault: ErrorDetail) => void): void {
+  #fail(serial: number, error: unknown, onError?: (errorDetail: ErrorDetail) => void): void {
     if (!(error instanceof MvccError)) return this.#ports.fatal(toError(error));
-    note?.(error.fault);
-    this.#parts.requests.fail(serial, error.fault);
+    onError?.(error.fault);
+    this.#dependencies.requests.fail(serial, error.fault);
   }
 
   #memberList(): Uint8Array {
-    const { state, headers } = this.#parts;
+    const { state, headers } = this.#dependencies;
     const members = state.membership.list().map(memberToWire);
-    return new MessageBuilder().raw(headers.at(0)).raw(MemberListResponse.encode({ members })).take();
+    return new MessageBuilder().raw(headers.atRevision(0)).raw(MemberListResponse.encode({ members })).take();
   }
 }
 
 /** A read that waits for a ReadIndex. */
-class GatedRead implements WaitingRead, RequestOwner {
+class ReadIndexRead implements WaitingRead, RequestOwner {
   readonly serial: number;
   readonly request: ReadRequest;
   readonly #reads: Reads;
@@ -292,19 +300,19 @@ class GatedRead implements WaitingRead, RequestOwner {
   }
 
   serve(): void {
-    this.#reads.waited(this.request);
+    this.#reads.endWaitSpan(this.request);
     this.#reads.serve(this.request);
   }
 
-  refuse(fault: ErrorDetail): void {
-    this.#reads.refuse(this.request, fault);
+  reject(errorDetail: ErrorDetail): void {
+    this.#reads.reject(this.request, errorDetail);
   }
 
   cancel(): void {
-    this.#reads.takeBack(this);
+    this.#reads.dequeue(this);
   }
 
-  giveUp(): void {
+  timeOut(): void {
     this.#reads.timedOut(this);
   }
 }
@@ -314,12 +322,12 @@ class GatedRead implements WaitingRead, RequestOwner {
  * not arrive in time, it is served from the current state. At a leader change it is rejected like other reads, because
  * clients retry that error, but not that of a future revision.
  */
-class AheadRead extends GatedRead {
+class FutureRevisionRead extends ReadIndexRead {
   readonly #timer: Timer;
 
   constructor(reads: Reads, request: ReadRequest, clock: Clock) {
     super(reads, request);
-    this.#timer = clock.after(catchUpMsMax, () => this.giveUp());
+    this.#timer = clock.after(futureRevisionWaitMsMax, () => this.timeOut());
   }
 
   override serve(): void {
@@ -327,9 +335,9 @@ class AheadRead extends GatedRead {
     super.serve();
   }
 
-  override refuse(fault: ErrorDetail): void {
+  override reject(errorDetail: ErrorDetail): void {
     this.#timer.cancel();
-    super.refuse(fault);
+    super.reject(errorDetail);
   }
 
   override cancel(): void {
@@ -337,7 +345,7 @@ class AheadRead extends GatedRead {
     super.cancel();
   }
 
-  override giveUp(): void {
+  override timeOut(): void {
     this.cancel();
     this.serve();
   }

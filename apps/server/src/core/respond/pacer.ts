@@ -5,19 +5,19 @@ import { isCorruptionError, type MemberStore } from "@quorate/mvcc/internal";
 import type { CorePorts } from "../contract/core-options.js";
 import type { ErrorDetail } from "@quorate/state-machine";
 import type { Ticket } from "../schedule/fair-queue.js";
-import type { Account, Queued, Scheduler } from "../schedule/scheduler.js";
-import { CostlyPlaces } from "./costly-places.js";
+import type { WorkAccount, Queued, Scheduler } from "../schedule/scheduler.js";
+import { AdmissionSlots } from "./admission-slots.js";
 import { describeClient } from "./describe-client.js";
 import type { ResponseMemory } from "./response-memory.js";
 import { SpillFile, type SpillRequest } from "./spill-file.js";
 
 /** A response that is produced in steps. */
 export interface PacedJob {
-  readonly account: Account;
+  readonly account: WorkAccount;
   /** The oldest revision that it keeps from physical compaction, if any. */
   readonly oldestRevision: Revision | undefined;
   /** True if it can still be rejected cleanly: nothing has been sent, and its request has changed nothing. */
-  readonly isRefusable: boolean;
+  readonly isRejectable: boolean;
   /** True when it holds megabytes between its steps: a sort, or a very large transaction. */
   readonly isCostly?: boolean;
   /** For a transaction that stays in memory between its steps: the number of its operations. */
@@ -35,7 +35,7 @@ export interface PacedJob {
   spill?(open: (request: SpillRequest) => SpillFile): boolean;
   step(): void;
   /** Ends it with an error, and releases what it holds. */
-  abort(fault: ErrorDetail): void;
+  abort(errorDetail: ErrorDetail): void;
 }
 
 /** More costly responses at a time would be no faster, since they share one thread. */
@@ -61,9 +61,9 @@ const criticalMsMax = 5000;
  * A costly response whose client reads nothing for this long gives up its slot. It must then reread what it has sent,
  * so the time doubles with each suspension.
  */
-const placeIdleMsMax = 250;
+const slotIdleMsMax = 250;
 
-type PacerPorts = Readonly<{ clock: Clock }> & Pick<CorePorts, "fatal" | "damaged">;
+type PacerPorts = Readonly<{ clock: Clock }> & Pick<CorePorts, "fatal" | "onCorruption">;
 
 /**
  * Paces large responses, so that they neither block the main thread nor exhaust memory. Each is a job that runs in
@@ -71,37 +71,37 @@ type PacerPorts = Readonly<{ clock: Clock }> & Pick<CorePorts, "fatal" | "damage
  * a costly job, an admission slot is free. A job that waits for a slow client delays the compaction of its revision,
  * so it may be made to spill to a file, or be ended.
  */
-export class Pacer {
+export class ResponsePacer {
   readonly #memory: ResponseMemory;
   readonly #store: MemberStore;
   readonly #ports: PacerPorts;
   readonly #scheduler: Scheduler;
   /** Jobs whose next step is queued in the scheduler, and jobs whose next step waits for memory. */
   readonly #scheduled = new Map<PacedJob, Ticket<Queued>>();
-  readonly #sending = new Set<PacedJob>();
+  readonly #awaitingMemory = new Set<PacedJob>();
   /** Jobs that wait for a reader thread. */
-  readonly #fetching = new Set<PacedJob>();
+  readonly #awaitingReader = new Set<PacedJob>();
   /** Jobs that wait for their clients, and since when. */
-  readonly #stalled = new Map<PacedJob, number>();
-  readonly #costly = new CostlyPlaces<PacedJob>(costlyMax, () => 1);
-  readonly #transactions = new CostlyPlaces<PacedJob>(operationsHeldMax, ({ operations = 0 }) => operations);
-  #placesLook: Timer | undefined;
+  readonly #awaitingClient = new Map<PacedJob, number>();
+  readonly #costlySlots = new AdmissionSlots<PacedJob>(costlyMax, () => 1);
+  readonly #transactionSlots = new AdmissionSlots<PacedJob>(operationsHeldMax, ({ operations = 0 }) => operations);
+  #idleSlotTimer: Timer | undefined;
   #fullSinceMs: number | undefined;
-  #retry: Timer | undefined;
+  #memoryRetryTimer: Timer | undefined;
   /** Jobs that keep a revision from compaction while they wait, and the functions that release those holds. */
-  readonly #claims = new Map<PacedJob, () => void>();
+  readonly #revisionHolds = new Map<PacedJob, () => void>();
 
   constructor(
-    parts: {
+    dependencies: {
       memory: ResponseMemory;
       scheduler: Scheduler;
       mvcc: MemberStore;
     },
     ports: PacerPorts,
   ) {
-    this.#memory = parts.memory;
-    this.#scheduler = parts.scheduler;
-    this.#store = parts.mvcc;
+    this.#memory = dependencies.memory;
+    this.#scheduler = dependencies.scheduler;
+    this.#store = dependencies.mvcc;
     this.#ports = ports;
   }
 
@@ -110,7 +110,7 @@ export class Pacer {
     try {
       job.step();
     } catch (error) {
-      if (isCorruptionError(error)) this.#ports.damaged?.(error as Error);
+      if (isCorruptionError(error)) this.#ports.onCorruption?.(error as Error);
       if (error instanceof MvccError) job.abort(error.fault);
       else this.#ports.fatal(toError(error));
     }
@@ -118,14 +118,16 @@ export class Pacer {
 
   /** Queues the job's next step in the scheduler. If that step `sends`, it also waits for memory. */
   schedule(job: PacedJob, { sends }: { sends: boolean }): void {
-    this.#stalled.delete(job);
-    const mayGoOn = this.mayGoOn(job);
-    if (!mayGoOn || job.isCostly === true) {
-      this.#placesLook ??= this.#ports.clock.after(placeIdleMsMax, () => this.#freeIdlePlaces());
+    this.#awaitingClient.delete(job);
+    const acquireSlot = this.acquireSlot(job);
+    if (!acquireSlot || job.isCostly === true) {
+      this.#idleSlotTimer ??= this.#ports.clock.after(slotIdleMsMax, () => this.#freeIdleSlots());
     }
-    if (!mayGoOn) {
-      this.#claimRevision(job);
-      (job.isCostly === true ? this.#costly : this.#transactions).wait(job, () => this.schedule(job, { sends }));
+    if (!acquireSlot) {
+      this.#holdRevision(job);
+      (job.isCostly === true ? this.#costlySlots : this.#transactionSlots).wait(job, () =>
+        this.schedule(job, { sends }),
+      );
       return;
     }
     this.#enqueue(job, sends);
@@ -133,9 +135,9 @@ export class Pacer {
 
   /** Like `schedule`, after `wait` has called back. */
   scheduleAfter(wait: Wait, job: PacedJob, next: { sends: boolean }): void {
-    this.#fetching.add(job);
+    this.#awaitingReader.add(job);
     wait(() => {
-      if (this.#fetching.delete(job)) this.schedule(job, next);
+      if (this.#awaitingReader.delete(job)) this.schedule(job, next);
     });
   }
 
@@ -143,29 +145,29 @@ export class Pacer {
    * Acquires the admission slot that a job needs, if any. @returns false if the job has to wait, during which it should
    * hold no memory.
    */
-  mayGoOn(job: PacedJob): boolean {
-    if (job.isCostly !== true) return !job.operations || this.#transactions.take(job);
-    this.#transactions.leave(job);
-    return this.#costly.take(job);
+  acquireSlot(job: PacedJob): boolean {
+    if (job.isCostly !== true) return !job.operations || this.#transactionSlots.tryAcquire(job);
+    this.#transactionSlots.release(job);
+    return this.#costlySlots.tryAcquire(job);
   }
 
   /** The job no longer holds memory that needs an admission slot. */
-  leavePlace(job: PacedJob): void {
-    this.#costly.leave(job);
-    this.#transactions.leave(job);
+  releaseSlot(job: PacedJob): void {
+    this.#costlySlots.release(job);
+    this.#transactionSlots.release(job);
   }
 
   /** The job continues when its client has read what was sent. */
   awaitClient(job: PacedJob): void {
-    this.#stalled.set(job, this.#ports.clock.monotonicMs());
-    this.#claimRevision(job);
+    this.#awaitingClient.set(job, this.#ports.clock.monotonicMs());
+    this.#holdRevision(job);
   }
 
   /** The job reads nothing more from the store. */
   releaseRevision(job: PacedJob): void {
-    if (this.#claims.size === 0) return;
-    this.#claims.get(job)?.();
-    this.#claims.delete(job);
+    if (this.#revisionHolds.size === 0) return;
+    this.#revisionHolds.get(job)?.();
+    this.#revisionHolds.delete(job);
   }
 
   /** The job has ended. */
@@ -173,30 +175,35 @@ export class Pacer {
     const ticket = this.#scheduled.size === 0 ? undefined : this.#scheduled.get(job);
     if (ticket !== undefined) this.#scheduler.cancel(ticket);
     this.#scheduled.delete(job);
-    this.#fetching.delete(job);
-    this.#sending.delete(job);
-    this.#stalled.delete(job);
-    this.leavePlace(job);
+    this.#awaitingReader.delete(job);
+    this.#awaitingMemory.delete(job);
+    this.#awaitingClient.delete(job);
+    this.releaseSlot(job);
     this.releaseRevision(job);
   }
 
   stop(): void {
-    const waiting = [...this.#costly.waiting, ...this.#transactions.waiting, ...this.#fetching];
-    for (const job of [...waiting, ...this.#scheduled.keys(), ...this.#sending, ...this.#stalled.keys()]) {
+    const waiting = [...this.#costlySlots.waiting, ...this.#transactionSlots.waiting, ...this.#awaitingReader];
+    for (const job of [
+      ...waiting,
+      ...this.#scheduled.keys(),
+      ...this.#awaitingMemory,
+      ...this.#awaitingClient.keys(),
+    ]) {
       job.abort({ code: "server/stopped" });
     }
-    this.#placesLook?.cancel();
-    this.#retry?.cancel();
+    this.#idleSlotTimer?.cancel();
+    this.#memoryRetryTimer?.cancel();
   }
 
   #enqueue(job: PacedJob, sends: boolean): void {
-    if (this.#scheduled.has(job) || this.#sending.has(job)) return;
+    if (this.#scheduled.has(job) || this.#awaitingMemory.has(job)) return;
     const run = (): void => {
       const mayRun = !sends || this.#maySend();
       // `#maySend` may have closed this job's connection to free memory.
       if (!this.#scheduled.delete(job)) return;
       if (mayRun) return this.run(job);
-      this.#sending.add(job);
+      this.#awaitingMemory.add(job);
       this.#awaitMemory();
     };
     const { flow, request } = job.account;
@@ -208,11 +215,11 @@ export class Pacer {
    * start.
    */
   #awaitMemory(): void {
-    this.#retry ??= this.#ports.clock.after(retryMs, () => {
-      this.#retry = undefined;
+    this.#memoryRetryTimer ??= this.#ports.clock.after(retryMs, () => {
+      this.#memoryRetryTimer = undefined;
       if (!this.#memory.isFull) this.#fullSinceMs = undefined;
-      if (this.#sending.size > 0 && this.#maySend()) {
-        for (const job of [...this.#sending]) if (this.#sending.delete(job)) this.#enqueue(job, true);
+      if (this.#awaitingMemory.size > 0 && this.#maySend()) {
+        for (const job of [...this.#awaitingMemory]) if (this.#awaitingMemory.delete(job)) this.#enqueue(job, true);
       }
       if (this.#fullSinceMs !== undefined) this.#awaitMemory();
     });
@@ -228,61 +235,65 @@ export class Pacer {
     const waitedMs = nowMs - this.#fullSinceMs;
     if (!this.#memory.isCritical) return waitedMs >= fullMsMax;
     if (!this.#memory.dropStalled(criticalMsMax) && waitedMs >= criticalMsMax + fullMsMax) {
-      for (const job of this.#sending) if (job.isRefusable) job.abort({ code: "server/too-many-requests" });
+      for (const job of this.#awaitingMemory) if (job.isRejectable) job.abort({ code: "server/too-many-requests" });
     }
     return false;
   }
 
-  #freeIdlePlaces(): void {
+  #freeIdleSlots(): void {
     const { clock } = this.#ports;
-    const pools = [this.#costly, this.#transactions];
+    const pools = [this.#costlySlots, this.#transactionSlots];
     // A running sort gets only the memory that the idle ones leave.
-    const isSorting = this.#costly.holders.some((job) => !this.#stalled.has(job));
-    for (const places of pools) {
-      for (const job of places.isContended || (isSorting && places === this.#costly) ? places.holders : []) {
-        const idleMs = clock.monotonicMs() - (this.#stalled.get(job) ?? Number.POSITIVE_INFINITY);
-        if (idleMs < Math.min(placeIdleMsMax * 2 ** (job.suspensions ?? 0), criticalMsMax)) continue;
+    const isSorting = this.#costlySlots.holders.some((job) => !this.#awaitingClient.has(job));
+    for (const slots of pools) {
+      for (const job of slots.isContended || (isSorting && slots === this.#costlySlots) ? slots.holders : []) {
+        const idleMs = clock.monotonicMs() - (this.#awaitingClient.get(job) ?? Number.POSITIVE_INFINITY);
+        if (idleMs < Math.min(slotIdleMsMax * 2 ** (job.suspensions ?? 0), criticalMsMax)) continue;
         job.suspend?.();
-        places.leave(job);
+        slots.release(job);
       }
     }
-    const isContended = pools.some((places) => places.isContended);
-    this.#placesLook = isContended ? clock.after(placeIdleMsMax, () => this.#freeIdlePlaces()) : undefined;
+    const isContended = pools.some((slots) => slots.isContended);
+    this.#idleSlotTimer = isContended ? clock.after(slotIdleMsMax, () => this.#freeIdleSlots()) : undefined;
   }
 
   /**
    * Makes a job spill to a file, and also the jobs whose slot it waits for. @returns false if it still depends on a
    * slow client.
    */
-  #freeFromClients(job: PacedJob): boolean {
-    const isFree = (one: PacedJob): boolean =>
-      one.spill?.((request) => new SpillFile(this.#store, { ...request, client: describeClient(one.account.flow) })) ===
-        true || !(this.#stalled.has(one) || this.#sending.has(one));
-    if (!isFree(job)) return false;
-    if ([this.#scheduled, this.#fetching, this.#stalled, this.#sending].some((jobs) => jobs.has(job))) return true;
-    return (job.isCostly === true ? this.#costly : this.#transactions).holders.filter(isFree).length > 0;
+  #decoupleFromClients(job: PacedJob): boolean {
+    const isDecoupled = (candidate: PacedJob): boolean =>
+      candidate.spill?.(
+        (request) => new SpillFile(this.#store, { ...request, client: describeClient(candidate.account.flow) }),
+      ) === true || !(this.#awaitingClient.has(candidate) || this.#awaitingMemory.has(candidate));
+    if (!isDecoupled(job)) return false;
+    if (
+      [this.#scheduled, this.#awaitingReader, this.#awaitingClient, this.#awaitingMemory].some((jobs) => jobs.has(job))
+    )
+      return true;
+    return (job.isCostly === true ? this.#costlySlots : this.#transactionSlots).holders.filter(isDecoupled).length > 0;
   }
 
   /**
    * Registers the job's revision and client with the owner of the database file, which limits how long a compaction
    * waits for it.
    */
-  #claimRevision(job: PacedJob): void {
+  #holdRevision(job: PacedJob): void {
     const revision = job.oldestRevision;
-    if (revision === undefined || this.#claims.has(job)) return;
+    if (revision === undefined || this.#revisionHolds.has(job)) return;
     const client = describeClient(job.account.flow);
-    const press = (pressure: "spill" | "end"): void => {
-      if (this.#freeFromClients(job) || pressure === "spill") return;
+    const onPressure = (pressure: "spill" | "end"): void => {
+      if (this.#decoupleFromClients(job) || pressure === "spill") return;
       job.abort({ code: "mvcc/compacted", requested: revision, compacted: this.#store.compactedRevision ?? revision });
     };
-    this.#claims.set(
+    this.#revisionHolds.set(
       job,
       this.#store.owner.hold({
         kind: "reader",
         purpose: "client",
         client,
         revision,
-        applyPressure: press,
+        applyPressure: onPressure,
         stalledMs: job.stalledMs,
       }),
     );

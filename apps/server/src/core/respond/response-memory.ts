@@ -4,7 +4,7 @@ import { type MemoryGauge, type ResponseBounds, responseBoundsOf } from "../cont
 /** The chunk size while memory is tight. A response of this size is always sent at once. */
 const smallBytesMax = 16_384;
 /** While memory is plentiful, a response of up to this many chunks is sent at once. */
-const wholePieces = 4;
+const atOnceChunksMax = 4;
 /**
  * A read is rejected when its sorted result is this many times the memory for sorts, because each pass rescans the
  * range.
@@ -30,7 +30,7 @@ export class ResponseMemory {
     this.bounds = responseBoundsOf(options);
     this.#gauge = ports.memoryGauge;
     this.forWrites = {
-      stepBytes: () => this.pieceBytes,
+      stepBytes: () => this.chunkBytes,
       reserveSort: () => this.#reserveSort(),
       releaseSort: (bytes) => {
         this.#sortBytes -= bytes;
@@ -49,8 +49,8 @@ export class ResponseMemory {
   }
 
   /** Bytes that are read or sent at a time. */
-  get pieceBytes(): number {
-    return this.isTight ? this.#smallBytes : this.bounds.pieceBytes;
+  get chunkBytes(): number {
+    return this.isTight ? this.#smallBytes : this.bounds.chunkBytes;
   }
 
   /** True when responses should hold no more than what they are sending. */
@@ -72,8 +72,8 @@ export class ResponseMemory {
   }
 
   /** True when a response that is in memory may go to its connection at once, whether its client reads or not. */
-  maySendWhole(bytes: number): boolean {
-    return bytes <= this.#smallBytes || (bytes <= wholePieces * this.bounds.pieceBytes && !this.isTight);
+  maySendAtOnce(bytes: number): boolean {
+    return bytes <= this.#smallBytes || (bytes <= atOnceChunksMax * this.bounds.chunkBytes && !this.isTight);
   }
 
   /** True when a response of `bytes` so far, of which `heldBytes` are counted, may stay in memory. */
@@ -96,7 +96,7 @@ export class ResponseMemory {
   }
 
   get #smallBytes(): number {
-    return Math.min(smallBytesMax, this.bounds.pieceBytes);
+    return Math.min(smallBytesMax, this.bounds.chunkBytes);
   }
 
   get #unsentBytes(): number {
@@ -110,7 +110,7 @@ export class ResponseMemory {
 
   /** Each sort gets half of what the others have left. */
   #reserveSort(): number {
-    const bytes = Math.max(Math.floor((this.bounds.sortBytes - this.#sortBytes) / 2), this.pieceBytes);
+    const bytes = Math.max(Math.floor((this.bounds.sortBytes - this.#sortBytes) / 2), this.chunkBytes);
     this.#sortBytes += bytes;
     this.heldBytes += bytes;
     return bytes;

@@ -16,17 +16,17 @@ export class SpillFile {
   /** Resolves to false if the disk space is not granted, or the file cannot be opened. */
   readonly opened: Promise<boolean>;
   readonly #store: MemberStore;
-  readonly #claim: FileUse;
+  readonly #spaceReservation: FileUse;
   readonly #closing = new AbortController();
-  readonly #pieces: Readonly<{ position: number; length: number; checksum: number }>[] = [];
+  readonly #chunks: Readonly<{ position: number; length: number; checksum: number }>[] = [];
   #file: SharedFile | undefined;
   #writtenBytes = 0;
   #syncedBytes = 0;
-  #readPieces = 0;
+  #readChunks = 0;
 
   constructor(mvcc: MemberStore, request: SpillRequest & Readonly<{ client: string }>) {
     this.#store = mvcc;
-    this.#claim = { ...request, kind: "spill", purpose: "client" };
+    this.#spaceReservation = { ...request, kind: "spill", purpose: "client" };
     this.opened = this.#open();
   }
 
@@ -37,7 +37,7 @@ export class SpillFile {
   async append(parts: readonly Uint8Array[], { isLast }: { isLast: boolean }): Promise<void> {
     const [position, length] = [this.#writtenBytes, lengthOf(parts)];
     const bytes = Buffer.concat(parts, length);
-    this.#pieces.push({ position, length, checksum: crc32(bytes) });
+    this.#chunks.push({ position, length, checksum: crc32(bytes) });
     this.#writtenBytes += length;
     await this.#file?.use(async (files, file) => {
       if ((await files.write(file, [bytes], position)) < length) throw new Error("the disk is full");
@@ -45,12 +45,12 @@ export class SpillFile {
       this.#syncedBytes = this.#writtenBytes;
       await files.sync(file);
     });
-    if (isLast) this.#store.owner.written(this.#claim);
+    if (isLast) this.#store.owner.written(this.#spaceReservation);
   }
 
   /** Reads and verifies what the next call of `append` has written. */
   async read(): Promise<Uint8Array> {
-    const { position = 0, length = 0, checksum } = this.#pieces[this.#readPieces++] ?? {};
+    const { position = 0, length = 0, checksum } = this.#chunks[this.#readChunks++] ?? {};
     const bytes = Buffer.allocUnsafeSlow(length);
     if ((await this.#file?.read(bytes, position)) === length && crc32(bytes) === checksum) return bytes;
     throw new Error("the file has been corrupted on disk");
@@ -58,19 +58,19 @@ export class SpillFile {
 
   close(): void {
     this.#closing.abort();
-    void this.opened.then(() => this.#file?.close()).then(() => this.#store.owner.release(this.#claim));
+    void this.opened.then(() => this.#file?.close()).then(() => this.#store.owner.release(this.#spaceReservation));
   }
 
   async #open(): Promise<boolean> {
     const { owner, files } = this.#store;
     try {
-      await owner.acquire(this.#claim, this.#closing.signal);
+      await owner.acquire(this.#spaceReservation, this.#closing.signal);
       const opening = openScratch(files, this.#store.temporaryPath());
       this.#file = new SharedFile(files, opening);
       await opening;
       return true;
     } catch {
-      owner.release(this.#claim);
+      owner.release(this.#spaceReservation);
       return false;
     }
   }

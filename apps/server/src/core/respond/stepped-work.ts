@@ -1,32 +1,32 @@
 import type { Steps } from "@quorate/common";
 import type { ErrorDetail } from "@quorate/state-machine";
-import type { Account } from "../schedule/scheduler.js";
-import type { PacedJob, Pacer } from "./pacer.js";
+import type { WorkAccount } from "../schedule/scheduler.js";
+import type { PacedJob, ResponsePacer } from "./pacer.js";
 
-export type Outcome<Result> = { result: Result } | { fault: ErrorDetail };
+export type Outcome<Result> = { result: Result } | { errorDetail: ErrorDetail };
 
 /**
  * Runs a generator's steps in the scheduler, charged to `account`. `done` is called once, and not before this returns.
  */
 export function runPaced<Result>(
-  pacer: Pacer,
-  account: Account,
+  pacer: ResponsePacer,
+  account: WorkAccount,
   steps: Steps<Outcome<Result>>,
   done: (outcome: Outcome<Result>) => void,
 ): void {
   const job: PacedJob = {
     account,
     oldestRevision: undefined,
-    isRefusable: false,
+    isRejectable: false,
     step: () => {
       const step = steps.next();
       if (step.done === true) done(step.value);
       else pacer.schedule(job, { sends: false });
     },
-    abort: (fault) => {
+    abort: (errorDetail) => {
       pacer.forget(job);
-      steps.return({ fault });
-      done({ fault });
+      steps.return({ errorDetail });
+      done({ errorDetail });
     },
   };
   pacer.schedule(job, { sends: false });

@@ -5,7 +5,7 @@ type Key = string | number;
 /** A handle to a queued item, by which it is removed or charged. */
 export type Ticket<Item> = {
   readonly item: Item;
-  readonly lane: Share<Item>;
+  readonly queue: QueueNode<Item>;
   isQueued: boolean;
   previous: Ticket<Item> | undefined;
   next: Ticket<Item> | undefined;
@@ -15,21 +15,21 @@ export type Ticket<Item> = {
  * A node of the tree: the root, a client, a connection, or one of a connection's queues. Only those queues have
  * tickets.
  */
-class Share<Item> {
-  readonly parent: Share<Item> | undefined;
+class QueueNode<Item> {
+  readonly parent: QueueNode<Item> | undefined;
   readonly key: Key;
   /** Cost that it may still incur in this round; negative for a debt. */
   credit: number;
   /** Items at or below it. */
   size = 0;
-  children: Map<Key, Share<Item>> | undefined = undefined;
+  children: Map<Key, QueueNode<Item>> | undefined = undefined;
   /** The children form a ring, in which the one after `lastChild` is served. */
-  lastChild: Share<Item> | undefined = undefined;
-  sibling: Share<Item> = this;
+  lastChild: QueueNode<Item> | undefined = undefined;
+  sibling: QueueNode<Item> = this;
   first: Ticket<Item> | undefined = undefined;
   last: Ticket<Item> | undefined = undefined;
 
-  constructor(parent: Share<Item> | undefined, key: Key, credit: number) {
+  constructor(parent: QueueNode<Item> | undefined, key: Key, credit: number) {
     this.parent = parent;
     this.key = key;
     this.credit = credit;
@@ -47,7 +47,7 @@ const debtRoundsMax = 400;
  */
 export class FairQueue<Item> {
   readonly #quantum: number;
-  readonly #root = new Share<Item>(undefined, "", 0);
+  readonly #root = new QueueNode<Item>(undefined, "", 0);
 
   /** @param quantum the cost that a node may incur in each round. */
   constructor(quantum: number) {
@@ -63,56 +63,56 @@ export class FairQueue<Item> {
     return this.#root.children?.get(client)?.children?.get(connection.id)?.size ?? 0;
   }
 
-  push({ client, connection }: Flow, laneKey: Key, item: Item): Ticket<Item> {
-    const lane = this.#child(this.#child(this.#child(this.#root, client), connection.id), laneKey);
-    const ticket: Ticket<Item> = { item, lane, isQueued: true, previous: lane.last, next: undefined };
-    if (lane.last === undefined) lane.first = ticket;
-    else lane.last.next = ticket;
-    lane.last = ticket;
-    resize(lane, 1);
+  push({ client, connection }: Flow, queueKey: Key, item: Item): Ticket<Item> {
+    const queue = this.#child(this.#child(this.#child(this.#root, client), connection.id), queueKey);
+    const ticket: Ticket<Item> = { item, queue, isQueued: true, previous: queue.last, next: undefined };
+    if (queue.last === undefined) queue.first = ticket;
+    else queue.last.next = ticket;
+    queue.last = ticket;
+    resize(queue, 1);
     return ticket;
   }
 
   /** The ticket that is due. It stays queued until it is removed. */
   peek(): Ticket<Item> | undefined {
-    let share = this.#root;
-    if (share.size === 0) {
+    let node = this.#root;
+    if (node.size === 0) {
       // Debts matter only while others wait.
-      share.children = undefined;
-      share.lastChild = undefined;
+      node.children = undefined;
+      node.lastChild = undefined;
     }
-    while (share.lastChild !== undefined) share = this.#dueChild(share);
-    return share.first;
+    while (node.lastChild !== undefined) node = this.#dueChild(node);
+    return node.first;
   }
 
   /** Does nothing for a ticket that has been removed before. */
   remove(ticket: Ticket<Item>): void {
     if (!ticket.isQueued) return;
-    const { lane, previous, next } = ticket;
-    if (previous === undefined) lane.first = next;
+    const { queue, previous, next } = ticket;
+    if (previous === undefined) queue.first = next;
     else previous.next = next;
-    if (next === undefined) lane.last = previous;
+    if (next === undefined) queue.last = previous;
     else next.previous = previous;
     ticket.isQueued = false;
     ticket.previous = undefined;
     ticket.next = undefined;
-    resize(lane, -1);
+    resize(queue, -1);
   }
 
   /** Charges a ticket's queue, connection and client. */
   charge(ticket: Ticket<Item>, cost: number): void {
     const creditMin = -debtRoundsMax * this.#quantum;
-    for (let share = ticket.lane; share.parent !== undefined; share = share.parent) {
-      share.credit = Math.max(share.credit - cost, creditMin);
+    for (let node = ticket.queue; node.parent !== undefined; node = node.parent) {
+      node.credit = Math.max(node.credit - cost, creditMin);
     }
   }
 
   /** A new node joins at the end of the round, so new connections cannot starve old ones. */
-  #child(parent: Share<Item>, key: Key): Share<Item> {
+  #child(parent: QueueNode<Item>, key: Key): QueueNode<Item> {
     parent.children ??= new Map();
     let child = parent.children.get(key);
     if (child !== undefined) return child;
-    child = new Share(parent, key, this.#quantum);
+    child = new QueueNode(parent, key, this.#quantum);
     parent.children.set(key, child);
     if (parent.lastChild !== undefined) {
       child.sibling = parent.lastChild.sibling;
@@ -123,9 +123,9 @@ export class FairQueue<Item> {
   }
 
   /** @param parent has at least one item. */
-  #dueChild(parent: Share<Item>): Share<Item> {
+  #dueChild(parent: QueueNode<Item>): QueueNode<Item> {
     for (;;) {
-      const last = parent.lastChild as Share<Item>;
+      const last = parent.lastChild as QueueNode<Item>;
       const child = last.sibling;
       if (child.credit <= 0) {
         child.credit = child === last ? this.#quantum : child.credit + this.#quantum;
@@ -139,6 +139,6 @@ export class FairQueue<Item> {
   }
 }
 
-function resize<Item>(lane: Share<Item>, change: number): void {
-  for (let share: Share<Item> | undefined = lane; share !== undefined; share = share.parent) share.size += change;
+function resize<Item>(queue: QueueNode<Item>, change: number): void {
+  for (let node: QueueNode<Item> | undefined = queue; node !== undefined; node = node.parent) node.size += change;
 }

@@ -1,8 +1,8 @@
 import { ROOT_CONTEXT, type Tracer, trace } from "@opentelemetry/api";
 import type { Clock } from "@quorate/common";
 import { ifSampled } from "../tracing/sampled.js";
-import type { Stages } from "../tracing/stages.js";
-import type { Account } from "./scheduler.js";
+import type { StageRecorder } from "../tracing/stages.js";
+import type { WorkAccount } from "./scheduler.js";
 
 /** A shorter wait is just the rest of an event loop iteration. */
 const waitMsMin = 1;
@@ -11,16 +11,16 @@ const spansMax = 64;
 
 /** Records in a request's traces how long it has waited in the scheduler or the write queue. */
 export class QueueWaits {
-  readonly #stages: Stages;
+  readonly #stages: StageRecorder;
   readonly #ports: { clock: Clock; tracer?: Tracer | undefined };
   readonly #spanCounts = new WeakMap<object, number>();
 
-  constructor(stages: Stages, ports: { clock: Clock; tracer?: Tracer | undefined }) {
+  constructor(stages: StageRecorder, ports: { clock: Clock; tracer?: Tracer | undefined }) {
     this.#stages = stages;
     this.#ports = ports;
   }
 
-  readonly record = ({ request }: Account, sinceMs: number, nowMs: number): void => {
+  readonly record = ({ request }: WorkAccount, sinceMs: number, nowMs: number): void => {
     const ms = nowMs - sinceMs;
     if (ms < waitMsMin || request === undefined) return;
     if ("serial" in request) this.#stages.queued(request.serial, sinceMs, ms);

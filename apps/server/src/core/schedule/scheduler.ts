@@ -7,10 +7,10 @@ import { FairQueue, type Ticket } from "./fair-queue.js";
 import type { Flow } from "./flows.js";
 
 /** The flow and the request to which the time of some work is charged. */
-export type Account = Readonly<{ flow: Flow; request: ToCore | undefined }>;
+export type WorkAccount = Readonly<{ flow: Flow; request: ToCore | undefined }>;
 
 /** A short unit of client work. */
-export interface Task extends Account {
+export interface Task extends WorkAccount {
   /** It is charged at least this much. For work that continues after `run` has returned. */
   readonly costMsMin?: number | undefined;
   run(): void;
@@ -21,7 +21,7 @@ export interface Task extends Account {
  * connection, and ranges that have started finish while more arrive. "input" parses requests, "key" is a single-key
  * read, "step" continues a large response or a watch catch-up, and "request" is any other request except a watch's.
  */
-export type Lane = "input" | "key" | "request" | "step" | "watch";
+export type QueueKind = "input" | "key" | "request" | "step" | "watch";
 
 export type Queued = Readonly<{ task: Task; sinceMs: number }>;
 
@@ -48,7 +48,7 @@ const applyBudgets = 4;
  */
 export class Scheduler {
   /** Called with all time that is charged to an account, several times for each request. */
-  onWork: ((account: Account, ms: number) => void) | undefined = undefined;
+  onWork: ((account: WorkAccount, ms: number) => void) | undefined = undefined;
   /** Writes that wait elsewhere count toward the bound of the queue. In an API thread, so do reads. */
   writes: Pick<FairQueue<unknown>, "size" | "sizeOf"> = new FairQueue(1);
   /**
@@ -58,8 +58,8 @@ export class Scheduler {
   readonly workTime: WorkTime;
   readonly #options: SchedulingOptions;
   readonly #clock: Clock;
-  readonly #turn: Turn;
-  readonly #waited: (account: Account, sinceMs: number, nowMs: number) => void;
+  readonly #atIterationEnd: Turn;
+  readonly #recordWait: (account: WorkAccount, sinceMs: number, nowMs: number) => void;
   readonly #queue: FairQueue<Queued>;
   /** Input of connections that have too much work queued already. */
   #blockedInput: Task[] = [];
@@ -68,9 +68,9 @@ export class Scheduler {
   #clientMs = 0;
   #applyMs = 0;
   /** The account of the running task, and the time since which it has not been charged. */
-  #current: Account | undefined;
+  #current: WorkAccount | undefined;
   #sinceMs = 0;
-  #isDue = false;
+  #isIterationEndScheduled = false;
   #chargedMs = 0;
   #hasAccepted = false;
   #acceptUntilMs = 0;
@@ -82,15 +82,15 @@ export class Scheduler {
       clock: Clock;
       turn: Turn;
       workTime?: WorkTime | undefined;
-      waited(account: Account, sinceMs: number, nowMs: number): void;
+      recordWait(account: WorkAccount, sinceMs: number, nowMs: number): void;
     },
   ) {
     this.#options = options;
     this.workTime = ports.workTime ?? ((elapsedMs) => elapsedMs);
     this.#queue = new FairQueue(options.budgetMs * quantumShare);
     this.#clock = ports.clock;
-    this.#turn = ports.turn;
-    this.#waited = ports.waited;
+    this.#atIterationEnd = ports.turn;
+    this.#recordWait = ports.recordWait;
   }
 
   /** Tasks that wait. */
@@ -108,7 +108,7 @@ export class Scheduler {
   }
 
   /** True when new client work need not queue. */
-  get isFree(): boolean {
+  get canRunNow(): boolean {
     return this.#queue.size === 0 && this.#hasClientBudget;
   }
 
@@ -135,9 +135,9 @@ export class Scheduler {
   }
 
   /** Runs a task when its flow is due, and never before this call returns. */
-  enqueue(lane: Lane, task: Task): Ticket<Queued> {
-    this.#wake();
-    return this.#queue.push(task.flow, lane, { task, sinceMs: this.#clock.monotonicMs() });
+  enqueue(queueKind: QueueKind, task: Task): Ticket<Queued> {
+    this.#scheduleIterationEnd();
+    return this.#queue.push(task.flow, queueKind, { task, sinceMs: this.#clock.monotonicMs() });
   }
 
   /** As `enqueue`, for a task that reads more requests. It waits while its flow floods the queue. */
@@ -147,13 +147,13 @@ export class Scheduler {
   }
 
   /** Node accepts one connection per iteration. While more arrive, queued tasks leave them every other budget. */
-  accepted(): void {
+  connectionAccepted(): void {
     this.#hasAccepted = true;
   }
 
   /** Fewer writes wait now. */
-  writesLeft(): void {
-    if (this.#blockedInput.length > 0) this.#wake();
+  writesDequeued(): void {
+    if (this.#blockedInput.length > 0) this.#scheduleIterationEnd();
   }
 
   cancel(ticket: Ticket<Queued>): void {
@@ -165,7 +165,7 @@ export class Scheduler {
   }
 
   /** Counts time that apply has spent. */
-  applied(ms: number): void {
+  chargeApply(ms: number): void {
     this.#applyMs += ms;
     if (this.#current !== undefined) this.#sinceMs = Math.min(this.#sinceMs + ms, this.#clock.monotonicMs());
     this.#renewSoon();
@@ -174,7 +174,7 @@ export class Scheduler {
   /** Continues apply before any queued task, once it has budget. It replaces an earlier such request. */
   continueApply(resume: () => void): void {
     this.#resumeApply = resume;
-    this.#wake();
+    this.#scheduleIterationEnd();
   }
 
   get #hasClientBudget(): boolean {
@@ -186,14 +186,14 @@ export class Scheduler {
     return Math.min(budgetMs, clientShareMin * Math.max(budgetMs, this.#applyMs));
   }
 
-  #switchTo(next: Account | undefined, msMin: number): void {
+  #switchTo(next: WorkAccount | undefined, msMin: number): void {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#current !== undefined) this.#count(this.#current, nowMs, msMin);
+    if (this.#current !== undefined) this.#charge(this.#current, nowMs, msMin);
     this.#current = next;
     this.#sinceMs = nowMs;
   }
 
-  #count(account: Account, untilMs: number, msMin: number): void {
+  #charge(account: WorkAccount, untilMs: number, msMin: number): void {
     const elapsedMs = Math.max(untilMs - this.#sinceMs, 0);
     const ms = Math.max(this.workTime(elapsedMs, untilMs), msMin);
     this.#clientMs += Math.max(elapsedMs, msMin);
@@ -204,13 +204,13 @@ export class Scheduler {
 
   /** A callback in every iteration would slow a single client, so small amounts add up over several. */
   #renewSoon(): void {
-    if (this.#clientMs + this.#applyMs >= this.#options.budgetMs / 4) this.#wake();
+    if (this.#clientMs + this.#applyMs >= this.#options.budgetMs / 4) this.#scheduleIterationEnd();
   }
 
-  #wake(): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
-    this.#turn(this.#endIteration);
+  #scheduleIterationEnd(): void {
+    if (this.#isIterationEndScheduled) return;
+    this.#isIterationEndScheduled = true;
+    this.#atIterationEnd(this.#endIteration);
   }
 
   readonly #endIteration = (): void => {
@@ -225,9 +225,9 @@ export class Scheduler {
       this.#hasAccepted = false;
       this.#clientMs = 0;
       this.#applyMs = 0;
-      this.#isDue = false;
+      this.#isIterationEndScheduled = false;
       if (this.#blockedInput.length > 0) for (const task of this.#blockedInput.splice(0)) this.enqueueInput(task);
-      if (this.#queue.size > 0 || this.#resumeApply !== undefined) this.#wake();
+      if (this.#queue.size > 0 || this.#resumeApply !== undefined) this.#scheduleIterationEnd();
     }
   };
 
@@ -239,7 +239,7 @@ export class Scheduler {
       const { task, sinceMs } = ticket.item;
       this.#chargedMs = 0;
       this.#queue.remove(ticket);
-      this.#waited(task, sinceMs, this.#clock.monotonicMs());
+      this.#recordWait(task, sinceMs, this.#clock.monotonicMs());
       this.runNow(task);
       this.#queue.charge(ticket, this.#chargedMs);
       this.#acceptUntilMs = this.#sinceMs + this.#options.budgetMs;

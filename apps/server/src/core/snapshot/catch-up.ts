@@ -4,7 +4,7 @@ import type { CompactedEntries, Entry, MemoryLog, RaftNode } from "@quorate/raft
 import { entryBytes } from "@quorate/raft/internal";
 import type { EtcdCompatibility } from "@quorate/state-machine";
 import type { RaftOptions } from "../contract/core-options.js";
-import type { Inbox } from "../contract/inbox.js";
+import type { InputQueue } from "../contract/input-queue.js";
 import type { CompactedLog } from "./compacted-log.js";
 import type { SnapshotSender } from "./snapshot-sender.js";
 
@@ -15,19 +15,19 @@ const catchingUpBytesMin = 1_073_741_824;
 /** etcd's default. A lower setting asks for snapshots, so it also limits what a returning member gets from the WAL. */
 const catchUpEntriesDefault = 5000;
 
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   state: {
     readonly mvcc: Pick<Mvcc, "size">;
     readonly compatibility: Pick<EtcdCompatibility, "unreplayableIndex" | "isMigrating">;
   };
   raft: Pick<RaftNode, "status" | "isLeader">;
   log: Pick<MemoryLog, "firstIndex" | "lastIndex">;
-  inbox: Pick<Inbox, "push">;
+  inputQueue: Pick<InputQueue, "push">;
   compacted: CompactedLog;
   snapshotSender: Pick<SnapshotSender, "pinnedIndex">;
 }>;
 type Options = Pick<RaftOptions, "catchUpEntries" | "catchUpBytes">;
-type Ports = Readonly<{ clock: Clock; logger: Logger; hasRoom?: (() => boolean) | undefined }>;
+type Ports = Readonly<{ clock: Clock; logger: Logger; hasFreeSpace?: (() => boolean) | undefined }>;
 
 /** The batch of entries that has been loaded from the WAL for one follower. */
 type Reader = { entries: readonly Entry[]; isLoading: boolean };
@@ -38,7 +38,7 @@ type Reader = { entries: readonly Entry[]; isLoading: boolean };
  * one.
  */
 export class CatchUp implements CompactedEntries {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #options: Options;
   readonly #ports: Ports;
   readonly #readers = new Map<MemberId, Reader>();
@@ -46,18 +46,18 @@ export class CatchUp implements CompactedEntries {
   /** This member itself does not need the WAL up to here. */
   #coveredIndex = 0;
 
-  constructor(parts: Parts, options: Options, ports: Ports) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies, options: Options, ports: Ports) {
+    this.#dependencies = dependencies;
     this.#options = options;
     this.#ports = ports;
   }
 
   term(index: LogIndex): Term | undefined {
-    return this.#parts.compacted.term(index);
+    return this.#dependencies.compacted.term(index);
   }
 
   entries(member: MemberId, from: LogIndex, maxBytes: number): readonly Entry[] | "loading" | undefined {
-    if (!this.#isServed(member, from - 1)) {
+    if (!this.#canCatchUpFromLog(member, from - 1)) {
       this.#readers.delete(member);
       return undefined;
     }
@@ -80,7 +80,7 @@ export class CatchUp implements CompactedEntries {
 
   /** Releases the loaded entries and the WAL segments that no follower needs any more. */
   ticked(): void {
-    const { raft, log, compacted, snapshotSender } = this.#parts;
+    const { raft, log, compacted, snapshotSender } = this.#dependencies;
     if (this.#stopping.signal.aborted) return;
     const progress = raft.isLeader ? raft.status().progress : [];
     for (const [id, reader] of this.#readers) {
@@ -89,13 +89,13 @@ export class CatchUp implements CompactedEntries {
       else if (!follower.isActive && follower.state === "probe") reader.entries = [];
     }
     const needed = [this.#coveredIndex];
-    if (raft.isLeader && this.#ports.hasRoom?.() !== false) {
+    if (raft.isLeader && this.#ports.hasFreeSpace?.() !== false) {
       for (const { member, state, match, next } of progress) {
         const index = state === "replicate" ? match : next - 1;
-        if (index < this.#coveredIndex && this.#isServed(member, index)) needed.push(index);
+        if (index < this.#coveredIndex && this.#canCatchUpFromLog(member, index)) needed.push(index);
       }
       const { pinnedIndex } = snapshotSender;
-      if (pinnedIndex !== undefined && this.#isServed(undefined, pinnedIndex)) needed.push(pinnedIndex);
+      if (pinnedIndex !== undefined && this.#canCatchUpFromLog(undefined, pinnedIndex)) needed.push(pinnedIndex);
     }
     compacted.release(Math.min(...needed) as LogIndex);
   }
@@ -106,8 +106,8 @@ export class CatchUp implements CompactedEntries {
   }
 
   /** Whether a member that has the log up to `index` gets the rest as entries, and not as a snapshot. */
-  #isServed(member: MemberId | undefined, index: number): boolean {
-    const { state, log, compacted, snapshotSender } = this.#parts;
+  #canCatchUpFromLog(member: MemberId | undefined, index: number): boolean {
+    const { state, log, compacted, snapshotSender } = this.#dependencies;
     const { catchUpEntries, catchUpBytes } = this.#options;
     if (index + 1 >= log.firstIndex) return true;
     if (index === 0 || index < state.compatibility.unreplayableIndex) return false;
@@ -118,8 +118,8 @@ export class CatchUp implements CompactedEntries {
     if (isAfterSnapshot || (member !== undefined && this.#readers.has(member))) {
       return bytes <= Math.max(catchingUpBytesMin, 2 * databaseBytes);
     }
-    const isCounted = catchUpEntries < catchUpEntriesDefault || state.compatibility.isMigrating;
-    if (isCounted && log.lastIndex - index > catchUpEntries) return false;
+    const isLimitedByCount = catchUpEntries < catchUpEntriesDefault || state.compatibility.isMigrating;
+    if (isLimitedByCount && log.lastIndex - index > catchUpEntries) return false;
     return catchUpBytes === undefined && bytes <= databaseBytes + returningExtraBytes;
   }
 
@@ -135,14 +135,14 @@ export class CatchUp implements CompactedEntries {
     const { signal } = this.#stopping;
     if (signal.aborted) return;
     try {
-      reader.entries = (await this.#parts.compacted.read(from, signal)) ?? [];
+      reader.entries = (await this.#dependencies.compacted.read(from, signal)) ?? [];
     } catch (error) {
       if (signal.aborted) return;
       const fields = { "remote-peer-id": member.toString(16), index: from, error: String(error) };
       this.#ports.logger.warn("failed to read entries from the WAL; the member gets a snapshot", fields);
     }
     reader.isLoading = false;
-    this.#parts.inbox.push({ kind: "entries-loaded", peer: member });
+    this.#dependencies.inputQueue.push({ kind: "entries-loaded", peer: member });
   }
 }
 

@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import { equalBytes, type SnapshotSink } from "@quorate/common/internal";
-import type { FileWork } from "./file-work.js";
+import type { FileOperationQueue } from "./file-operation-queue.js";
 import { ReceivedFile } from "./received-file.js";
 
 /** A copy that another member begins or resumes to send. The same header means the same bytes. */
@@ -9,14 +9,14 @@ export type Transfer = Readonly<{ from: MemberId; header: Uint8Array; sizeBytes:
 /** The steps that differ between a snapshot and a repair. */
 export type TransferHooks = Readonly<{
   /** Runs before the first byte is written. @throws when the copy does not fit. */
-  makeRoom(): Promise<void>;
+  ensureFreeSpace(): Promise<void>;
   /** Verifies the complete file before it is renamed to its final path. @throws if it is not the expected one. */
-  check?(part: string): void;
+  check?(partialPath: string): void;
   /** The copy cannot be stored or has failed its checksum, and is discarded. */
   failed?(error: unknown): void;
 }>;
 
-type Arriving = Readonly<{ transfer: Transfer; file: ReceivedFile; room: Promise<void> }>;
+type IncomingCopy = Readonly<{ transfer: Transfer; file: ReceivedFile; spaceReady: Promise<void> }>;
 
 /**
  * Receives copies of the database, for Raft's snapshots and for repairs. There is one at a time: a
@@ -24,45 +24,45 @@ type Arriving = Readonly<{ transfer: Transfer; file: ReceivedFile; room: Promise
  * any other failure its file is removed at once, so the next attempt starts from the first byte.
  */
 export class CopyReceiver {
-  readonly #work: FileWork;
-  #arriving: Arriving | undefined;
+  readonly #fileQueue: FileOperationQueue;
+  #incoming: IncomingCopy | undefined;
 
-  constructor(work: FileWork) {
-    this.#work = work;
+  constructor(fileQueue: FileOperationQueue) {
+    this.#fileQueue = fileQueue;
   }
 
   /** The incomplete file, if there is one. */
-  get arriving(): Readonly<{ part: string; bytes: number; sizeBytes: number }> | undefined {
-    if (this.#arriving === undefined) return undefined;
-    const { file, transfer } = this.#arriving;
-    return { part: file.part, bytes: file.bytes, sizeBytes: transfer.sizeBytes };
+  get incoming(): Readonly<{ partialPath: string; bytes: number; sizeBytes: number }> | undefined {
+    if (this.#incoming === undefined) return undefined;
+    const { file, transfer } = this.#incoming;
+    return { partialPath: file.partialPath, bytes: file.bytes, sizeBytes: transfer.sizeBytes };
   }
 
   accept(transfer: Transfer, hooks: TransferHooks): SnapshotSink {
-    const arriving = this.#resume(transfer) ?? this.#open(transfer, hooks);
-    const { file, room } = arriving;
+    const incoming = this.#resume(transfer) ?? this.#open(transfer, hooks);
+    const { file, spaceReady } = incoming;
     const drop = (error: unknown): Promise<void> => {
-      if (this.#arriving !== arriving) return file.discard();
+      if (this.#incoming !== incoming) return file.discard();
       hooks.failed?.(error);
       return this.discard();
     };
-    const orDrop = (step: () => Promise<void>): Promise<void> =>
-      room.then(step).catch(async (error: unknown) => {
+    const runOrDiscard = (step: () => Promise<void>): Promise<void> =>
+      spaceReady.then(step).catch(async (error: unknown) => {
         await drop(error);
         throw error;
       });
     return {
       receivedBytes: file.bytes,
       write: (chunk) =>
-        orDrop(async () => {
+        runOrDiscard(async () => {
           if (file.bytes + chunk.length > transfer.sizeBytes) throw new Error("more bytes than were announced");
           await file.append(chunk);
         }),
       finish: () =>
-        orDrop(async () => {
+        runOrDiscard(async () => {
           if (file.bytes !== transfer.sizeBytes) throw new Error("fewer bytes than were announced");
-          await file.finish((part) => hooks.check?.(part));
-          if (this.#arriving === arriving) this.#arriving = undefined;
+          await file.finish((partialPath) => hooks.check?.(partialPath));
+          if (this.#incoming === incoming) this.#incoming = undefined;
         }),
       abort: (options) => {
         if (options?.isCorrupt === true) void drop(new Error("the transfer has failed its checksum"));
@@ -72,21 +72,21 @@ export class CopyReceiver {
 
   /** Removes the incomplete file. Never rejects. */
   async discard(): Promise<void> {
-    const file = this.#arriving?.file;
-    this.#arriving = undefined;
+    const file = this.#incoming?.file;
+    this.#incoming = undefined;
     await file?.discard();
   }
 
-  #resume({ from, header }: Transfer): Arriving | undefined {
-    const known = this.#arriving?.transfer;
-    return known?.from === from && equalBytes(known.header, header) ? this.#arriving : undefined;
+  #resume({ from, header }: Transfer): IncomingCopy | undefined {
+    const known = this.#incoming?.transfer;
+    return known?.from === from && equalBytes(known.header, header) ? this.#incoming : undefined;
   }
 
-  #open(transfer: Transfer, hooks: TransferHooks): Arriving {
-    const room = this.discard().then(() => hooks.makeRoom());
-    room.catch(() => {}); // The first write reports it.
-    const file = new ReceivedFile(transfer.path, this.#work);
-    this.#arriving = { transfer: { ...transfer, header: new Uint8Array(transfer.header) }, file, room };
-    return this.#arriving;
+  #open(transfer: Transfer, hooks: TransferHooks): IncomingCopy {
+    const spaceReady = this.discard().then(() => hooks.ensureFreeSpace());
+    spaceReady.catch(() => {}); // The first write reports it.
+    const file = new ReceivedFile(transfer.path, this.#fileQueue);
+    this.#incoming = { transfer: { ...transfer, header: new Uint8Array(transfer.header) }, file, spaceReady };
+    return this.#incoming;
   }
 }

@@ -5,7 +5,7 @@ import type { Snapshot } from "@quorate/raft";
 import { type MemberState, reloadState } from "@quorate/state-machine";
 import type { Applier } from "../apply/applier.js";
 import type { CoreObserver } from "../contract/core-options.js";
-import type { Progress } from "../contract/progress.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { Peers } from "../peers/peers.js";
 import type { Watch, WatchStreams } from "../watch/watch-streams.js";
 import type { LogCompaction } from "./log-compaction.js";
@@ -13,16 +13,16 @@ import { receivedPath } from "./received-file.js";
 import type { SnapshotReceiver } from "./snapshot-receiver.js";
 
 /** The components that have to react when a snapshot replaces the database. */
-type InstallParts = Readonly<{
+type InstallDependencies = Readonly<{
   state: MemberState;
-  progress: Progress;
-  hub: WatchHub<Watch>;
+  progress: ApplyProgress;
+  watchHub: WatchHub<Watch>;
   applier: Applier;
   watches: WatchStreams;
   peers: Peers;
   logCompaction: LogCompaction;
   snapshotReceiver: SnapshotReceiver;
-  milestones: {
+  hooks: {
     /** Everything that the snapshot covers counts as applied. */
     snapshotInstalled(): void;
   };
@@ -33,7 +33,7 @@ type InstallParts = Readonly<{
  * to the WAL, then `install`.
  */
 export class InstallSnapshot {
-  readonly #parts: InstallParts;
+  readonly #dependencies: InstallDependencies;
   readonly #databasePath: string;
   readonly #logger: Logger;
   readonly #observe: Pick<CoreObserver, "snapshotInstalling">;
@@ -41,11 +41,11 @@ export class InstallSnapshot {
   #installing: Promise<void> | undefined;
 
   constructor(
-    parts: InstallParts,
+    dependencies: InstallDependencies,
     options: { databasePath: string },
     ports: { logger: Logger; observe: Pick<CoreObserver, "snapshotInstalling">; fatal: (error: Error) => void },
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#databasePath = options.databasePath;
     this.#logger = ports.logger;
     this.#observe = ports.observe;
@@ -57,9 +57,9 @@ export class InstallSnapshot {
    * so they are discarded. As in etcd, a client that waits for one of them times out.
    */
   begin({ index }: Snapshot): void {
-    this.#parts.applier.drop();
-    this.#parts.snapshotReceiver.installing();
-    this.#parts.logCompaction.restoring(index);
+    this.#dependencies.applier.discardPending();
+    this.#dependencies.snapshotReceiver.installing();
+    this.#dependencies.logCompaction.restoring(index);
   }
 
   /**
@@ -67,7 +67,7 @@ export class InstallSnapshot {
    * start after a crash completes the installation.
    */
   install(snapshot: Snapshot, done: () => void): void {
-    const { mvcc } = this.#parts.state;
+    const { mvcc } = this.#dependencies.state;
     const fields = {
       "current-applied-index": mvcc.applied.index,
       "incoming-leader-snapshot-index": snapshot.index,
@@ -97,15 +97,15 @@ export class InstallSnapshot {
   }
 
   #reload({ index, term }: Snapshot): void {
-    const { state, progress, hub, watches, peers, logCompaction, snapshotReceiver, milestones } = this.#parts;
+    const { state, progress, watchHub, watches, peers, logCompaction, snapshotReceiver, hooks } = this.#dependencies;
     snapshotReceiver.installed();
     reloadState(state);
     progress.applied = { index, term };
     if (index > progress.commit) progress.commit = index;
-    watches.rightsChanged(); // This must precede the delivery of the snapshot's changes to watchers.
-    hub.restore(state.mvcc);
+    watches.permissionsChanged(); // This must precede the delivery of the snapshot's changes to watchers.
+    watchHub.restore(state.mvcc);
     peers.membersChanged();
     logCompaction.restored(index);
-    milestones.snapshotInstalled();
+    hooks.snapshotInstalled();
   }
 }

@@ -22,7 +22,7 @@ const trimEveryMax = 256;
  */
 const catchUpBytesDefault = 268_435_456;
 /** The most bytes kept by a member without peers. A member that joins it later gets a snapshot. */
-const aloneBytesMax = 4_194_304;
+const singleMemberBytesMax = 4_194_304;
 /** Entries that wait for apply may exceed `catchUpBytes` by this multiple of it. */
 const backlogFactor = 4;
 /**
@@ -33,12 +33,12 @@ const checkpointEveryMs = 5000;
 /** A stop that waits for the log checks this often whether its disk is full. */
 const diskFullCheckMs = 100;
 
-type LogParts = Readonly<{
+type LogDependencies = Readonly<{
   state: { readonly mvcc: Pick<Mvcc, "applied" | "durable" | "checkpoint"> };
   wal: Pick<Wal, "saveSnapshot" | "stats">;
   log: MemoryLog;
   /** The index of the last snapshot record in the WAL, or 0 if there is none. */
-  markedIndex: LogIndex;
+  snapshotRecordIndex: LogIndex;
   raft: Pick<RaftNode, "confState" | "isLeader" | "status">;
   compacted: Pick<CompactedLog, "compact">;
   catchUp: Pick<CatchUp, "release">;
@@ -51,7 +51,7 @@ type LogParts = Readonly<{
  * a snapshot" only writes a record of the checkpoint's index to the WAL.
  */
 export class LogCompaction {
-  readonly #parts: LogParts;
+  readonly #dependencies: LogDependencies;
   readonly #snapshotCount: number;
   readonly #catchUpEntries: number;
   readonly #catchUpBytes: number;
@@ -71,12 +71,12 @@ export class LogCompaction {
   #isStopped = false;
 
   constructor(
-    parts: LogParts,
+    dependencies: LogDependencies,
     options: { snapshotCount: number; catchUpEntries: number; catchUpBytes?: number | undefined },
     ports: { clock: Clock; logger: Logger; fatal: (error: Error) => void },
     memory?: Pick<MemoryOptions, "logTailBytes" | "logBytes" | "pinnedLogBytes">,
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#snapshotCount = options.snapshotCount;
     this.#catchUpEntries = options.catchUpEntries;
     this.#catchUpBytes = options.catchUpBytes ?? memory?.logBytes ?? catchUpBytesDefault;
@@ -86,25 +86,26 @@ export class LogCompaction {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#fatal = ports.fatal;
-    this.#snapshotIndex = parts.markedIndex;
-    this.#trimmedAt = parts.state.mvcc.applied.index;
+    this.#snapshotIndex = dependencies.snapshotRecordIndex;
+    this.#trimmedAt = dependencies.state.mvcc.applied.index;
   }
 
   /** True when the log in memory is larger than what is kept for members that lag. */
   get isOverLimit(): boolean {
-    return this.#parts.log.bytes > this.#catchUpBytes;
+    return this.#dependencies.log.bytes > this.#catchUpBytes;
   }
 
   /** True when the log is larger than trimming ever leaves it, so apply is far behind. */
   get isFull(): boolean {
-    return this.#parts.log.bytes > this.#backlogBytes + this.#catchUpBytes;
+    return this.#dependencies.log.bytes > this.#backlogBytes + this.#catchUpBytes;
   }
 
   /** Entries up to here are applied. */
   applied(index: LogIndex): void {
-    if (index - this.#trimmedAt >= this.#trimEvery || this.#parts.log.bytes > this.#keptBytesMax()) this.#trim(index);
+    if (index - this.#trimmedAt >= this.#trimEvery || this.#dependencies.log.bytes > this.#keptBytesMax())
+      this.#trim(index);
     const isDue = index - this.#snapshotIndex >= this.#snapshotCount || this.#replayBytes > this.#catchUpBytes;
-    if (isDue && !this.#isSaving && this.#mayRecord(this.#parts.state.mvcc.applied)) this.#save(index);
+    if (isDue && !this.#isSaving && this.#mayRecord(this.#dependencies.state.mvcc.applied)) this.#save(index);
   }
 
   /**
@@ -118,15 +119,15 @@ export class LogCompaction {
 
   /** The snapshot is installed: the log on disk before it may be deleted. */
   restored(index: LogIndex): void {
-    if (!this.#isStopped) this.#parts.catchUp.release(index);
+    if (!this.#isStopped) this.#dependencies.catchUp.release(index);
   }
 
   /**
    * Waits until everything that was applied is durable in the database, so that the next start has nothing to replay.
    */
   async drain(): Promise<void> {
-    const { wal } = this.#parts;
-    const { mvcc } = this.#parts.state;
+    const { wal } = this.#dependencies;
+    const { mvcc } = this.#dependencies.state;
     try {
       await mvcc.checkpoint();
     } catch (error) {
@@ -137,12 +138,12 @@ export class LogCompaction {
     // The record only shortens the next start: it is not worth waiting for free space.
     let timer: Timer | undefined;
     await new Promise<void>((done) => {
-      const watch = (): void => {
+      const pollDiskFull = (): void => {
         if (wal.stats().isDiskFull === true) done();
-        else timer = this.#clock.after(diskFullCheckMs, watch);
+        else timer = this.#clock.after(diskFullCheckMs, pollDiskFull);
       };
-      timer = this.#clock.after(diskFullCheckMs, watch);
-      this.#record(done);
+      timer = this.#clock.after(diskFullCheckMs, pollDiskFull);
+      this.#writeSnapshotRecord(done);
     });
     timer?.cancel();
   }
@@ -156,27 +157,29 @@ export class LogCompaction {
   }
 
   #mayRecord(at: EntryId): boolean {
-    return at.index > this.#snapshotIndex && this.#parts.origins.mayRecordSnapshot(at);
+    return at.index > this.#snapshotIndex && this.#dependencies.origins.mayRecordSnapshot(at);
   }
 
   #isAlone(): boolean {
-    const { voters, votersOutgoing, learners } = this.#parts.raft.confState;
+    const { voters, votersOutgoing, learners } = this.#dependencies.raft.confState;
     return voters.length + votersOutgoing.length + learners.length <= 1;
   }
 
   #keptBytesMax(): number {
-    return this.#isAlone() ? Math.min(aloneBytesMax, this.#tailBytes) : this.#tailBytes;
+    return this.#isAlone() ? Math.min(singleMemberBytesMax, this.#tailBytes) : this.#tailBytes;
   }
 
   #trim(index: LogIndex): void {
     this.#trimmedAt = index;
-    const { log, state, compacted } = this.#parts;
+    const { log, state, compacted } = this.#dependencies;
     const applied = Math.min(index, state.mvcc.applied.index);
     const keep = this.#isAlone() ? trimEveryMax : this.#catchUpEntries;
     const upTo = Math.max(
       applied - keep,
-      log.bytes > this.#keptBytesMax() ? this.#overflow(this.#keptBytesMax(), this.#replicated(applied)) : 0,
-      this.#overflow(this.#catchUpBytes, applied),
+      log.bytes > this.#keptBytesMax()
+        ? this.#trimIndexForBytes(this.#keptBytesMax(), this.#replicatedIndex(applied))
+        : 0,
+      this.#trimIndexForBytes(this.#catchUpBytes, applied),
     );
     const { bytes } = log;
     if (upTo >= log.firstIndex) compacted.compact(upTo as LogIndex);
@@ -184,8 +187,8 @@ export class LogCompaction {
   }
 
   /** The last entry, at most `limit`, that no follower is known to need. One that is behind the log in memory is left out. */
-  #replicated(limit: number): number {
-    const { raft, log } = this.#parts;
+  #replicatedIndex(limit: number): number {
+    const { raft, log } = this.#dependencies;
     if (!raft.isLeader) return limit;
     const matches = raft.status().progress.map(({ match }) => match);
     return Math.min(limit, ...matches.filter((match) => match >= log.firstIndex - 1));
@@ -195,8 +198,8 @@ export class LogCompaction {
    * The last entry, at most `limit`, that has to be dropped so that the rest takes no more than
    * `bytesMax`.
    */
-  #overflow(bytesMax: number, limit: number): number {
-    const { log } = this.#parts;
+  #trimIndexForBytes(bytesMax: number, limit: number): number {
+    const { log } = this.#dependencies;
     let { bytes } = log;
     let index = log.firstIndex - 1;
     while (bytes > bytesMax && index < limit) {
@@ -213,19 +216,19 @@ export class LogCompaction {
    * written.
    */
   #save(index: LogIndex): void {
-    const isAhead = this.#mayRecord(this.#parts.state.mvcc.durable);
+    const hasUnrecordedCheckpoint = this.#mayRecord(this.#dependencies.state.mvcc.durable);
     const nowMs = this.#clock.monotonicMs();
-    if (!isAhead && nowMs - this.#checkpointAtMs < checkpointEveryMs) return;
+    if (!hasUnrecordedCheckpoint && nowMs - this.#checkpointAtMs < checkpointEveryMs) return;
     this.#isSaving = true;
     this.#replayBytes = 0;
     this.#logger.info("triggering snapshot", {
       "local-member-applied-index": index,
       "local-member-snapshot-index": this.#snapshotIndex,
     });
-    if (isAhead) return this.#record();
+    if (hasUnrecordedCheckpoint) return this.#writeSnapshotRecord();
     this.#checkpointAtMs = nowMs;
-    this.#parts.state.mvcc.checkpoint().then(
-      () => this.#record(),
+    this.#dependencies.state.mvcc.checkpoint().then(
+      () => this.#writeSnapshotRecord(),
       (error: unknown) => {
         this.#isSaving = false;
         if (this.#isStopped || isCorruptionError(error)) return; // The store reports its own failures.
@@ -235,14 +238,14 @@ export class LogCompaction {
     );
   }
 
-  #record(done: () => void = () => {}): void {
-    const { wal, state, catchUp } = this.#parts;
+  #writeSnapshotRecord(done: () => void = () => {}): void {
+    const { wal, state, catchUp } = this.#dependencies;
     const { index, term } = state.mvcc.durable;
     if (this.#isStopped || !this.#mayRecord({ index, term })) {
       this.#isSaving = false;
       return done();
     }
-    wal.saveSnapshot(encodeMark({ index, term, confState: this.#parts.raft.confState }), () => {
+    wal.saveSnapshot(encodeMark({ index, term, confState: this.#dependencies.raft.confState }), () => {
       done();
       this.#isSaving = false;
       if (this.#isStopped || index <= this.#snapshotIndex) return;

@@ -3,7 +3,7 @@ import { basename, dirname, join } from "node:path";
 import { collectGarbage, free, type Logger, type LogIndex } from "@quorate/common";
 import { inspectDatabase } from "@quorate/mvcc";
 import type { SharedFile } from "@quorate/mvcc/internal";
-import type { FileWork } from "./file-work.js";
+import type { FileOperationQueue } from "./file-operation-queue.js";
 
 /**
  * Bytes that are written between two syncs. This keeps the final sync short, and with it the wait of other writes to
@@ -58,19 +58,19 @@ export class ReceivedFile {
   /** Its final path. */
   readonly path: string;
   /** Where the file is until it is complete. */
-  readonly part: string;
+  readonly partialPath: string;
   /** Bytes received so far. */
   bytes = 0;
-  readonly #work: FileWork;
+  readonly #fileQueue: FileOperationQueue;
   readonly #file: SharedFile;
   #syncedBytes = 0;
   #isClosed = false;
 
-  constructor(path: string, work: FileWork) {
+  constructor(path: string, fileQueue: FileOperationQueue) {
     this.path = path;
-    this.part = `${path}.part`;
-    this.#work = work;
-    this.#file = work.create(this.part);
+    this.partialPath = `${path}.part`;
+    this.#fileQueue = fileQueue;
+    this.#file = fileQueue.create(this.partialPath);
   }
 
   async append(chunk: Uint8Array): Promise<void> {
@@ -92,12 +92,12 @@ export class ReceivedFile {
    * @param check throws when the database is not the expected one.
    * @throws what `check` throws, and when the file was discarded meanwhile. The caller then discards it.
    */
-  async finish(check: (part: string) => void): Promise<void> {
+  async finish(check: (partialPath: string) => void): Promise<void> {
     await this.#file.startSync();
     await this.#file.whenSynced().finally(() => this.#checkOpen());
-    check(this.part);
+    check(this.partialPath);
     this.#isClosed = true;
-    await Promise.all([this.#file.close(), this.#work.rename(this.part, this.path)]);
+    await Promise.all([this.#file.close(), this.#fileQueue.rename(this.partialPath, this.path)]);
   }
 
   /**
@@ -106,7 +106,7 @@ export class ReceivedFile {
   async discard(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    await Promise.all([this.#work.remove(this.part), this.#file.close()]);
+    await Promise.all([this.#fileQueue.remove(this.partialPath), this.#file.close()]);
   }
 
   #checkOpen(): void {

@@ -4,17 +4,17 @@ import { formatGoBytes, type Pacing, type SnapshotSink } from "@quorate/common/i
 import { inspectDatabase, type Mvcc, MvccError, type MvccPorts } from "@quorate/mvcc";
 import { findShortage } from "@quorate/mvcc/internal";
 import type { CoreObserver, MemoryGauge } from "../contract/core-options.js";
-import type { Inbox } from "../contract/inbox.js";
-import type { Progress } from "../contract/progress.js";
+import type { InputQueue } from "../contract/input-queue.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
 import { CopyReceiver } from "./copy-receiver.js";
-import { FileWork } from "./file-work.js";
+import { FileOperationQueue } from "./file-operation-queue.js";
 import { isPartial, receivedPath } from "./received-file.js";
 import { decodeSnapshotHeader, type SnapshotHeader } from "./snapshot-header.js";
 
-type ReceiverParts = Readonly<{
+type ReceiverDependencies = Readonly<{
   state: { readonly mvcc: Pick<Mvcc, "applied"> };
-  progress: Pick<Progress, "commit">;
-  inbox: Pick<Inbox, "push">;
+  progress: Pick<ApplyProgress, "commit">;
+  inputQueue: Pick<InputQueue, "push">;
   pacing?: Pick<Pacing, "rest">;
 }>;
 type Options = Readonly<{ databasePath: string; hasStoreThread: boolean }>;
@@ -30,13 +30,13 @@ const uninstalledMax = 2;
  * complete, verified and on disk.
  */
 export class SnapshotReceiver {
-  readonly #parts: ReceiverParts;
+  readonly #dependencies: ReceiverDependencies;
   readonly #options: Options;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #observe: Pick<CoreObserver, "snapshotSaved">;
   readonly #gauge: MemoryGauge | undefined;
-  readonly #work: FileWork;
+  readonly #fileQueue: FileOperationQueue;
   readonly #receiver: CopyReceiver;
   readonly #measureFreeBytes: MvccPorts["measureFreeBytes"];
   #uninstalled = 0;
@@ -45,7 +45,7 @@ export class SnapshotReceiver {
   #isStopped = false;
 
   constructor(
-    parts: ReceiverParts,
+    dependencies: ReceiverDependencies,
     options: Options,
     ports: {
       clock: Clock;
@@ -55,10 +55,10 @@ export class SnapshotReceiver {
       measureFreeBytes?: MvccPorts["measureFreeBytes"];
     },
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#options = options;
-    this.#work = new FileWork(options);
-    this.#receiver = new CopyReceiver(this.#work);
+    this.#fileQueue = new FileOperationQueue(options);
+    this.#receiver = new CopyReceiver(this.#fileQueue);
     this.#measureFreeBytes = ports.measureFreeBytes;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
@@ -69,20 +69,24 @@ export class SnapshotReceiver {
   /** Another member begins or resumes sending a snapshot. @returns undefined to reject it. */
   begin(from: MemberId, header: Uint8Array, sizeBytes: number): SnapshotSink | undefined {
     if (this.#isStopped || this.#uninstalled >= uninstalledMax) return undefined;
-    const read = decodeSnapshotHeader(header);
-    const index = read?.message.snapshot.index;
-    if (read === undefined || index === undefined || index <= this.#parts.progress.commit) {
+    const decoded = decodeSnapshotHeader(header);
+    const index = decoded?.message.snapshot.index;
+    if (decoded === undefined || index === undefined || index <= this.#dependencies.progress.commit) {
       const fields = { "remote-snapshot-sender-id": from.toString(16), "incoming-snapshot-index": index };
       this.#logger.warn("rejected incoming database snapshot", fields);
       // The leader does not know this member's progress. Stepping the message without its data changes nothing here,
       // and makes Raft respond.
-      if (read !== undefined) this.#parts.inbox.push({ kind: "message", from, message: read.message });
+      if (decoded !== undefined)
+        this.#dependencies.inputQueue.push({ kind: "message", from, message: decoded.message });
       return undefined;
     }
     const path = receivedPath(this.#options.databasePath, index);
     const sink = this.#receiver.accept(
       { from, header, sizeBytes, path },
-      { makeRoom: () => this.#makeRoom(path, sizeBytes), check: (part) => this.#check(read, { part, path }) },
+      {
+        ensureFreeSpace: () => this.#ensureFreeSpace(path, sizeBytes),
+        check: (partialPath) => this.#check(decoded, { partialPath, path }),
+      },
     );
     const fields = { "snapshot-index": index, bytes: sizeBytes, size: formatGoBytes(sizeBytes) };
     this.#logger.debug("a snapshot arrives", { ...fields, "received-bytes": sink.receivedBytes });
@@ -93,7 +97,7 @@ export class SnapshotReceiver {
         this.#gauge?.receivingSnapshot?.();
         const fromMs = this.#clock.monotonicMs();
         await sink.write(chunk);
-        if (this.#options.hasStoreThread) await this.#parts.pacing?.rest(this.#clock.monotonicMs() - fromMs);
+        if (this.#options.hasStoreThread) await this.#dependencies.pacing?.rest(this.#clock.monotonicMs() - fromMs);
       },
       finish: async () => {
         const syncedFromMs = this.#clock.monotonicMs();
@@ -104,12 +108,12 @@ export class SnapshotReceiver {
           syncSeconds: (nowMs - syncedFromMs) / 1000,
         });
         this.#logger.debug("a snapshot has arrived", fields);
-        this.#parts.inbox.push({ kind: "message", from, message: read.message });
+        this.#dependencies.inputQueue.push({ kind: "message", from, message: decoded.message });
       },
       abort: (options) => {
         this.#logger.debug("a snapshot has broken off", {
           ...fields,
-          "received-bytes": this.#receiver.arriving?.bytes,
+          "received-bytes": this.#receiver.incoming?.bytes,
         });
         sink.abort(options);
       },
@@ -132,15 +136,15 @@ export class SnapshotReceiver {
     void this.#receiver.discard();
   }
 
-  async #makeRoom(path: string, sizeBytes: number): Promise<void> {
+  async #ensureFreeSpace(path: string, sizeBytes: number): Promise<void> {
     await this.#purge();
     const reason = findShortage("copy", sizeBytes, await this.#measureFreeBytes?.());
     if (reason !== undefined) throw new MvccError({ code: "mvcc/no-space", path, reason });
   }
 
-  #check({ message }: SnapshotHeader, { part, path }: Readonly<{ part: string; path: string }>): void {
+  #check({ message }: SnapshotHeader, { partialPath, path }: Readonly<{ partialPath: string; path: string }>): void {
     const { index, term } = message.snapshot;
-    const { applied } = inspectDatabase(part);
+    const { applied } = inspectDatabase(partialPath);
     if (applied.index !== index || applied.term !== term) {
       throw new Error("the database is not of the entry that its message names");
     }
@@ -149,14 +153,14 @@ export class SnapshotReceiver {
   }
 
   async #purge(): Promise<void> {
-    const { mvcc } = this.#parts.state;
+    const { mvcc } = this.#dependencies.state;
     const outdated = [...this.#completed].filter(([, index]) => index <= mvcc.applied.index).map(([path]) => path);
     for (const path of outdated) this.#completed.delete(path);
     const isUnwanted = (path: string): boolean =>
       (outdated.includes(path) || isPartial(path)) &&
       !this.#completed.has(path) &&
-      path !== this.#receiver.arriving?.part;
-    await this.#work.removeAll(dirname(this.#options.databasePath), isUnwanted).catch((error: unknown) => {
+      path !== this.#receiver.incoming?.partialPath;
+    await this.#fileQueue.removeAll(dirname(this.#options.databasePath), isUnwanted).catch((error: unknown) => {
       this.#logger.warn("failed to remove received snapshot files", { error: String(error) });
     });
   }

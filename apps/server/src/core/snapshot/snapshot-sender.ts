@@ -14,7 +14,7 @@ import { type PeerCopies, isCorruptionError } from "@quorate/mvcc/internal";
 import type { ConfState, Envelope } from "@quorate/raft";
 import { isMember } from "@quorate/raft/internal";
 import { loadConfState } from "@quorate/state-machine";
-import type { Inbox } from "../contract/inbox.js";
+import type { InputQueue } from "../contract/input-queue.js";
 import type { RoutedNetwork } from "../peers/direct-route.js";
 import { encodeSnapshotHeader, type SnapshotMessage } from "./snapshot-header.js";
 
@@ -24,7 +24,7 @@ import { encodeSnapshotHeader, type SnapshotMessage } from "./snapshot-header.js
  */
 const inFlightMax = 16;
 /** Bytes of a copy that are read at a time. */
-const pieceBytes = 1_048_576;
+const chunkBytes = 1_048_576;
 /**
  * How long a copy is kept after its last use, together with the log that follows it. The member
  * that has received it will ask for those entries, and one whose connection broke continues where
@@ -35,13 +35,13 @@ const releaseDelayMs = 30_000;
 /** Delay before a failed copy is tried again; raft asks with every heartbeat. */
 const failedDelayMs = 5000;
 
-type SenderParts = Readonly<{
+type SenderDependencies = Readonly<{
   state: { readonly member: MemberId; readonly mvcc: Pick<Mvcc, "applied"> };
   copies: Pick<PeerCopies, "backup" | "backupForPeer">;
   /** The first entry that can still be sent, from memory or from the WAL. */
   log: { readonly firstIndex: LogIndex };
   raft: { readonly term: Term; readonly confState: ConfState };
-  inbox: Pick<Inbox, "push">;
+  inputQueue: Pick<InputQueue, "push">;
   delivered?(to: MemberId): void;
 }>;
 
@@ -50,26 +50,26 @@ type Ports = Readonly<{
   random: Random;
   logger: Logger;
   network?: Pick<RoutedNetwork, "sendSnapshot" | "direct"> | undefined;
-  damaged?: ((error: Error) => void) | undefined;
+  onCorruption?: ((error: Error) => void) | undefined;
 }>;
 
 /** A copy of the database, which all members that need a snapshot share while it is recent enough. */
 type Copy = {
-  readonly token: number;
-  readonly making: Promise<Backup>;
+  readonly copyId: number;
+  readonly backupPromise: Promise<Backup>;
   index: LogIndex;
   /** The members of the cluster when the copy was made. */
   readonly confState: ConfState;
-  users: number;
+  referenceCount: number;
   /**
    * Set if the snapshot is read from the live database file. That delays checkpoints, so it is closed with its last
    * user. The log is kept as for any copy.
    */
-  live?: Backup;
+  liveBackup?: Backup;
   /** The copy could not be made. */
   hasFailed?: boolean;
   /** Removes the copy when it has not been used for a while. */
-  release: Timer | undefined;
+  releaseTimer: Timer | undefined;
 };
 
 /**
@@ -79,7 +79,7 @@ type Copy = {
  * entries that follow it.
  */
 export class SnapshotSender {
-  readonly #parts: SenderParts;
+  readonly #dependencies: SenderDependencies;
   readonly #ports: Ports;
   readonly #stopping = new AbortController();
   /** Copies that are being sent, or were a moment ago. */
@@ -87,8 +87,8 @@ export class SnapshotSender {
   #newest: Copy | undefined;
   #inFlight = 0;
 
-  constructor(parts: SenderParts, ports: Ports) {
-    this.#parts = parts;
+  constructor(dependencies: SenderDependencies, ports: Ports) {
+    this.#dependencies = dependencies;
     this.#ports = ports;
   }
 
@@ -104,14 +104,14 @@ export class SnapshotSender {
     if (this.#stopping.signal.aborted || message.kind !== "snapshot") return;
     if (this.#inFlight >= inFlightMax) return this.#report(to, undefined);
     this.#inFlight += 1;
-    const copy = this.#share(to);
-    copy.users += 1;
-    copy.making.then(
+    const copy = this.#getOrCreateCopy(to);
+    copy.referenceCount += 1;
+    copy.backupPromise.then(
       (backup) => this.#start(to, message, copy, backup),
       (error: unknown) => {
-        this.#end(to, copy, { isMade: false, isDelivered: false });
+        this.#end(to, copy, { isCreated: false, isDelivered: false });
         if (this.#stopping.signal.aborted) return;
-        if (isCorruptionError(error)) this.#ports.damaged?.(error as Error);
+        if (isCorruptionError(error)) this.#ports.onCorruption?.(error as Error);
         // The disk is full, or a snapshot replaces this member's own database: a later attempt may
         // succeed. If the store cannot go on at all, it ends the process itself.
         this.#ports.logger.warn("failed to create snapshot", {
@@ -131,43 +131,50 @@ export class SnapshotSender {
    * The newest copy, or another one if the log does not reach back to it any more or the receiver
    * is not a member in it: a member does not accept a configuration without itself.
    */
-  #share(to: MemberId): Copy {
-    const { log, raft, copies } = this.#parts;
-    const { mvcc } = this.#parts.state;
+  #getOrCreateCopy(to: MemberId): Copy {
+    const { log, raft, copies } = this.#dependencies;
+    const { mvcc } = this.#dependencies.state;
     const newest = this.#newest;
     if (newest !== undefined && newest.index + 1 >= log.firstIndex && isMember(newest.confState, to)) {
       // Raft asks with every heartbeat, which must not postpone the next attempt.
       if (newest.hasFailed === true) return newest;
-      newest.release?.cancel();
-      newest.release = undefined;
+      newest.releaseTimer?.cancel();
+      newest.releaseTimer = undefined;
       return newest;
     }
-    const token = this.#ports.random.integer(0, 2 ** 47);
+    const copyId = this.#ports.random.integer(0, 2 ** 47);
     const { signal } = this.#stopping;
     // With a direct route the receiver may be an etcd member, whose snapshot is converted from a copy.
-    const making =
+    const backupPromise =
       this.#ports.network?.direct !== undefined
         ? copies.backup(signal, { purpose: "peer" })
         : copies.backupForPeer(signal, { isVerifiedFirst: false });
     const { confState } = raft;
-    const copy: Copy = { token, making, index: mvcc.applied.index, confState, users: 0, release: undefined };
+    const copy: Copy = {
+      copyId,
+      backupPromise,
+      index: mvcc.applied.index,
+      confState,
+      referenceCount: 0,
+      releaseTimer: undefined,
+    };
     this.#newest = copy;
     this.#pinned.add(copy);
     return copy;
   }
 
-  #start(to: MemberId, asked: SnapshotMessage, copy: Copy, backup: Backup): void {
-    const { raft, state } = this.#parts;
+  #start(to: MemberId, requested: SnapshotMessage, copy: Copy, backup: Backup): void {
+    const { raft, state } = this.#dependencies;
     assert(this.#ports.network !== undefined, "a member without a network has no peer to send to");
     const { index, term } = backup.applied;
     copy.index = index;
-    if ("verified" in backup) copy.live = backup;
+    if ("verified" in backup) copy.liveBackup = backup;
     // Another member leads by now, and will send a snapshot of its own if one is needed.
-    if (this.#stopping.signal.aborted || raft.term !== asked.term) {
-      return this.#end(to, copy, { isMade: true, isDelivered: false });
+    if (this.#stopping.signal.aborted || raft.term !== requested.term) {
+      return this.#end(to, copy, { isCreated: true, isDelivered: false });
     }
     const confState = loadConfState(backup) ?? raft.confState;
-    const message: SnapshotMessage = { ...asked, snapshot: { index, term, confState, data: new Uint8Array(0) } };
+    const message: SnapshotMessage = { ...requested, snapshot: { index, term, confState, data: new Uint8Array(0) } };
     const startMs = this.#ports.clock.monotonicMs();
     const fields = {
       from: formatId(state.member),
@@ -178,7 +185,7 @@ export class SnapshotSender {
     };
     this.#ports.logger.info("sending snapshot", fields);
     const source = {
-      header: encodeSnapshotHeader({ token: copy.token, message }),
+      header: encodeSnapshotHeader({ copyId: copy.copyId, message }),
       sizeBytes: backup.sizeBytes,
       path: backup.path,
       chunks: (fromByte: number) => this.#chunksOf(copy, backup, fromByte),
@@ -188,38 +195,38 @@ export class SnapshotSender {
       const took = formatGoDuration(this.#ports.clock.monotonicMs() - startMs);
       if (isDelivered) this.#ports.logger.info("sent merged snapshot", { ...fields, took });
       else this.#ports.logger.warn("failed to send snapshot", { ...fields, took });
-      this.#end(to, copy, { isMade: true, isDelivered });
-      if (isDelivered) this.#parts.delivered?.(to);
+      this.#end(to, copy, { isCreated: true, isDelivered });
+      if (isDelivered) this.#dependencies.delivered?.(to);
     });
   }
 
   /** A copy that cannot be read is not offered again. */
   async *#chunksOf(copy: Copy, backup: Backup, fromByte: number): AsyncGenerator<Uint8Array> {
     try {
-      yield* backup.chunks(pieceBytes, fromByte);
+      yield* backup.chunks(chunkBytes, fromByte);
     } catch (error) {
       if (this.#newest === copy) this.#newest = undefined;
       throw error;
     }
   }
 
-  #end(to: MemberId, copy: Copy, { isMade, isDelivered }: { isMade: boolean; isDelivered: boolean }): void {
+  #end(to: MemberId, copy: Copy, { isCreated, isDelivered }: { isCreated: boolean; isDelivered: boolean }): void {
     this.#inFlight -= 1;
-    copy.users -= 1;
-    if (!isMade) copy.hasFailed = true;
-    if (copy.users === 0) {
-      copy.live?.close();
-      if (copy.live !== undefined && this.#newest === copy) this.#newest = undefined;
-      copy.release ??= this.#ports.clock.after(isMade ? releaseDelayMs : failedDelayMs, () => this.#drop(copy));
+    copy.referenceCount -= 1;
+    if (!isCreated) copy.hasFailed = true;
+    if (copy.referenceCount === 0) {
+      copy.liveBackup?.close();
+      if (copy.liveBackup !== undefined && this.#newest === copy) this.#newest = undefined;
+      copy.releaseTimer ??= this.#ports.clock.after(isCreated ? releaseDelayMs : failedDelayMs, () => this.#drop(copy));
     }
     this.#report(to, isDelivered ? copy.index : undefined);
   }
 
   #drop(copy: Copy): void {
-    copy.release?.cancel();
+    copy.releaseTimer?.cancel();
     this.#pinned.delete(copy);
     if (this.#newest === copy) this.#newest = undefined;
-    copy.making.then(
+    copy.backupPromise.then(
       (backup) => backup.close(),
       () => {}, // there is no copy to close, and the failure was reported
     );
@@ -228,6 +235,6 @@ export class SnapshotSender {
   /** @param index of the copy that was delivered. It differs from the one that Raft has asked for. */
   #report(peer: MemberId, index: LogIndex | undefined): void {
     if (this.#stopping.signal.aborted) return;
-    this.#parts.inbox.push({ kind: "snapshot-status", peer, isDelivered: index !== undefined, index });
+    this.#dependencies.inputQueue.push({ kind: "snapshot-status", peer, isDelivered: index !== undefined, index });
   }
 }

@@ -4,10 +4,10 @@ import type { Entry } from "@quorate/raft";
 import type { VerboseTracer } from "./verbose-spans.js";
 
 /** The most entries that are tracked at once. Beyond this, the oldest are dropped. */
-const followedMax = 10_000;
+const trackedMax = 10_000;
 
 /** An entry of another member's request, and the span of its current stage at this member. */
-type Followed = { readonly entry: Entry; readonly parent: Context; span: Span; state: "received" | "syncing" };
+type TrackedEntry = { readonly entry: Entry; readonly parent: Context; span: Span; state: "received" | "syncing" };
 
 /**
  * Spans of a follower for entries that are traced at their leader: `core.receive` until the entry
@@ -16,7 +16,7 @@ type Followed = { readonly entry: Entry; readonly parent: Context; span: Span; s
  */
 export class FollowerSpans {
   readonly #tracer: VerboseTracer;
-  readonly #followed = new Map<number, Followed>();
+  readonly #tracked = new Map<number, TrackedEntry>();
   readonly #toApply = new Map<number, Context>();
   #acknowledging: Span[] = [];
   /** The commit index, if it has advanced since messages were last sent; otherwise 0. */
@@ -26,21 +26,21 @@ export class FollowerSpans {
     this.#tracer = tracer;
   }
 
-  get isQuiet(): boolean {
-    return this.#followed.size === 0 && this.#acknowledging.length === 0 && this.#toApply.size === 0;
+  get isIdle(): boolean {
+    return this.#tracked.size === 0 && this.#acknowledging.length === 0 && this.#toApply.size === 0;
   }
 
   /** Entries have come from a leader. @param traces their spans, by position among the entries. */
   received(from: MemberId, entries: readonly Entry[], traces: ReadonlyMap<number, SpanContext>): void {
     for (const [position, context] of traces) {
       const entry = entries[position];
-      if (entry === undefined || this.#followed.get(entry.index)?.entry.term === entry.term) continue;
+      if (entry === undefined || this.#tracked.get(entry.index)?.entry.term === entry.term) continue;
       this.#end(entry.index);
-      if (this.#followed.size >= followedMax) this.#end(this.#followed.keys().next().value as number);
+      if (this.#tracked.size >= trackedMax) this.#end(this.#tracked.keys().next().value as number);
       const parent = trace.setSpanContext(ROOT_CONTEXT, context);
       const attributes = { "raft.index": entry.index, "raft.term": entry.term, "raft.leader": from.toString(16) };
       const span = this.#tracer.startSpan("core.receive", { attributes }, parent);
-      this.#followed.set(entry.index, { entry, parent, span, state: "received" });
+      this.#tracked.set(entry.index, { entry, parent, span, state: "received" });
     }
   }
 
@@ -50,39 +50,35 @@ export class FollowerSpans {
    */
   persisting(entries: readonly Entry[], links: SpanContext[]): void {
     for (const entry of entries) {
-      const followed = this.#find(entry);
-      if (followed === undefined) continue;
-      followed.span.end();
-      followed.span = this.#tracer.startSpan(
-        "core.sync",
-        { attributes: { "raft.index": entry.index } },
-        followed.parent,
-      );
-      followed.state = "syncing";
-      links.push(followed.span.spanContext());
+      const tracked = this.#find(entry);
+      if (tracked === undefined) continue;
+      tracked.span.end();
+      tracked.span = this.#tracer.startSpan("core.sync", { attributes: { "raft.index": entry.index } }, tracked.parent);
+      tracked.state = "syncing";
+      links.push(tracked.span.spanContext());
     }
   }
 
   /** True when the entry came with its leader's trace context, and is not on disk yet. */
-  follows(entry: Entry): boolean {
+  isTracking(entry: Entry): boolean {
     return this.#find(entry) !== undefined;
   }
 
   /** The entries are on disk. */
   persisted(entries: readonly Entry[]): void {
     for (const entry of entries) {
-      const followed = this.#find(entry);
-      if (followed === undefined) continue;
+      const tracked = this.#find(entry);
+      if (tracked === undefined) continue;
       this.#end(entry.index);
       const attributes = { "raft.index": entry.index };
-      this.#acknowledging.push(this.#tracer.startSpan("core.acknowledge", { attributes }, followed.parent));
-      this.willApply(entry.index, followed.parent);
+      this.#acknowledging.push(this.#tracer.startSpan("core.acknowledge", { attributes }, tracked.parent));
+      this.willApply(entry.index, tracked.parent);
     }
   }
 
   /** The entry's apply here belongs to another member's trace. */
   willApply(index: number, parent: Context): void {
-    if (this.#toApply.size >= followedMax) this.#toApply.delete(this.#toApply.keys().next().value as number);
+    if (this.#toApply.size >= trackedMax) this.#toApply.delete(this.#toApply.keys().next().value as number);
     this.#toApply.set(index, parent);
   }
 
@@ -98,7 +94,7 @@ export class FollowerSpans {
 
   /** The current `Ready` has been passed to the disk and to the network. */
   sent(): void {
-    if (this.#committed > 0) this.#endKnown();
+    if (this.#committed > 0) this.#endAlreadyStored();
     if (this.#acknowledging.length === 0) return;
     for (const span of this.#acknowledging) span.end();
     this.#acknowledging = [];
@@ -110,26 +106,26 @@ export class FollowerSpans {
 
   /** The leader has changed, so the tracked entries may never be stored. */
   clear(): void {
-    for (const index of [...this.#followed.keys()]) this.#end(index);
+    for (const index of [...this.#tracked.keys()]) this.#end(index);
     this.#toApply.clear();
     this.sent();
   }
 
   /** Ends the spans of committed entries that were not written. They were duplicates of entries already on disk. */
-  #endKnown(): void {
-    for (const [index, { state }] of this.#followed) {
+  #endAlreadyStored(): void {
+    for (const [index, { state }] of this.#tracked) {
       if (index <= this.#committed && state === "received") this.#end(index);
     }
     this.#committed = 0;
   }
 
-  #find(entry: Entry): Followed | undefined {
-    const followed = this.#followed.get(entry.index);
-    return followed?.entry.term === entry.term ? followed : undefined;
+  #find(entry: Entry): TrackedEntry | undefined {
+    const tracked = this.#tracked.get(entry.index);
+    return tracked?.entry.term === entry.term ? tracked : undefined;
   }
 
   #end(index: number): void {
-    this.#followed.get(index)?.span.end();
-    this.#followed.delete(index);
+    this.#tracked.get(index)?.span.end();
+    this.#tracked.delete(index);
   }
 }

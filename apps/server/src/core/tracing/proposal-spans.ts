@@ -10,7 +10,7 @@ import { isSampled } from "./sampled.js";
 import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
 
 /** The spans of one entry, from its arrival in the core until it is applied. */
-type Traced = {
+type TracedEntry = {
   readonly key: Key;
   readonly parent: Context;
   readonly propose: Span;
@@ -33,18 +33,18 @@ const noLinks: readonly SpanContext[] = [];
 const tracedMax = 10_000;
 
 /** The number of watchers that received an entry's events, and the spans of their traced streams. */
-export type Delivered = { watchers: number; readonly streams: SpanContext[] };
+export type DeliveryStats = { watchers: number; readonly streams: SpanContext[] };
 
 /** A traced entry while it is applied. */
-export interface Applying {
+export interface ApplySpan {
   /** The span of the apply, for the store to link its flush to. */
   readonly context: SpanContext;
   /** The span of the call, if this member responds to it. */
   readonly call: SpanContext | undefined;
   /** Runs the delivery to watchers under a span of its own. */
-  watch(deliver: (delivered: Delivered) => void): void;
+  watch(deliver: (delivered: DeliveryStats) => void): void;
   /** @param outcome the error code of a rejected entry, or its changes. */
-  end(outcome: { fault: string } | { committed: Committed | LargeCommit | undefined }): void;
+  end(outcome: { errorDetail: string } | { committed: Committed | LargeCommit | undefined }): void;
 }
 
 /**
@@ -61,8 +61,8 @@ export class ProposalSpans {
   readonly raft: RaftSpans<Key> | undefined;
   readonly #tracer: Tracer | undefined;
   readonly #verbose: VerboseTracer;
-  readonly #bySerial = new Map<Key, Traced>();
-  readonly #byIndex = new Map<number, Traced>();
+  readonly #bySerial = new Map<Key, TracedEntry>();
+  readonly #byIndex = new Map<number, TracedEntry>();
   readonly #follower: FollowerSpans | undefined;
   readonly #proposer: number;
   readonly #clock: Pick<Clock, "wallMs">;
@@ -84,8 +84,8 @@ export class ProposalSpans {
   }
 
   /** True when no entry is traced right now. */
-  get isQuiet(): boolean {
-    return this.#bySerial.size === 0 && this.#follower?.isQuiet !== false && this.raft?.isIdle !== false;
+  get isIdle(): boolean {
+    return this.#bySerial.size === 0 && this.#follower?.isIdle !== false && this.raft?.isIdle !== false;
   }
 
   /** This member's own requests that are not applied yet. */
@@ -112,7 +112,7 @@ export class ProposalSpans {
    * Entries are about to leave for another member.
    * @returns the spans they belong to, by position, or undefined when none is traced.
    */
-  leaving(message: RaftMessage, to: MemberId): ReadonlyMap<number, SpanContext> | undefined {
+  sending(message: RaftMessage, to: MemberId): ReadonlyMap<number, SpanContext> | undefined {
     if (message.kind === "read-index") {
       const contexts = this.raft?.readContexts(message.context) ?? [];
       return contexts.length === 0 ? undefined : new Map(contexts.entries());
@@ -124,13 +124,13 @@ export class ProposalSpans {
       const traced = this.#bySerial.get(this.#keyOf(entry));
       if (traced === undefined) continue;
       traces ??= new Map();
-      traces.set(position, this.#leaving(traced, message.kind, to));
+      traces.set(position, this.#remoteParentOf(traced, message.kind, to));
     }
     return traces;
   }
 
   /** Entries have come from another member, with the spans they belong to. */
-  arrived(from: MemberId, message: RaftMessage, traces: ReadonlyMap<number, SpanContext>): void {
+  received(from: MemberId, message: RaftMessage, traces: ReadonlyMap<number, SpanContext>): void {
     if (this.#tracer === undefined) return;
     if (message.kind === "append") return this.#follower?.received(from, message.entries, traces);
     if (message.kind === "read-index") return this.raft?.readRequested(message.context, [...traces.values()], from);
@@ -149,7 +149,7 @@ export class ProposalSpans {
    * @param by on a leader, the member whose acknowledgement completed the quorum.
    */
   committed(commit: LogIndex, by: MemberId | undefined): void {
-    if (this.isQuiet) return;
+    if (this.isIdle) return;
     this.#follower?.committed(commit);
     for (const [index, traced] of this.#byIndex) {
       if (index > commit) continue;
@@ -193,14 +193,14 @@ export class ProposalSpans {
   }
 
   /** An internal request is about to be proposed, under a span from `start`. */
-  proposedAlone(serial: number, root: Span): void {
+  proposedInternal(serial: number, root: Span): void {
     if (root.isRecording()) this.#propose(serial, trace.setSpan(ROOT_CONTEXT, root), root);
     else root.end();
   }
 
   /** Entries are on their way to the disk. @returns the spans that the sync should link to. */
   persisting(entries: readonly Entry[]): readonly SpanContext[] {
-    if (this.isQuiet) return noLinks;
+    if (this.isIdle) return noLinks;
     const links: SpanContext[] = [];
     this.#follower?.persisting(entries, links);
     if (this.#bySerial.size === 0) return links;
@@ -211,14 +211,14 @@ export class ProposalSpans {
       traced.propose.setAttribute("raft.index", entry.index).setAttribute("raft.term", entry.term);
       this.#byIndex.set(entry.index, traced);
       // A forwarded entry has come back from the leader, and its write belongs to the replication.
-      if (this.#follower?.follows(entry) !== true) links.push(traced.propose.spanContext());
+      if (this.#follower?.isTracking(entry) !== true) links.push(traced.propose.spanContext());
     }
     return links;
   }
 
   /** The entries are on disk. */
   persisted(entries: readonly Entry[]): void {
-    if (this.isQuiet) return;
+    if (this.isIdle) return;
     this.#follower?.persisted(entries);
     if (this.#byIndex.size === 0) return;
     for (const entry of entries) {
@@ -232,8 +232,8 @@ export class ProposalSpans {
    * @param serial of the request, if this member responds to it.
    * @returns undefined when it is not traced.
    */
-  applying(index: LogIndex, serial: number | undefined): Applying | undefined {
-    if (this.#tracer === undefined || this.isQuiet) return undefined;
+  applying(index: LogIndex, serial: number | undefined): ApplySpan | undefined {
+    if (this.#tracer === undefined || this.isIdle) return undefined;
     const followed = this.#follower?.applying(index);
     const traced = serial === undefined ? undefined : this.#take(serial);
     const parent = traced?.parent ?? followed;
@@ -247,8 +247,8 @@ export class ProposalSpans {
       call: traced && trace.getSpanContext(traced.parent),
       watch: (deliver) => watchUnder(tracer, trace.setSpan(parent, span), deliver),
       end: (outcome) => {
-        if ("fault" in outcome) span.setAttribute("error.type", outcome.fault);
-        else if (outcome.committed !== undefined) describe(span, outcome.committed);
+        if ("errorDetail" in outcome) span.setAttribute("error.type", outcome.errorDetail);
+        else if (outcome.committed !== undefined) setCommitAttributes(span, outcome.committed);
         span.end();
         traced?.root?.end();
       },
@@ -256,14 +256,14 @@ export class ProposalSpans {
   }
 
   /** A request will not be applied here, because it was rejected or its caller has gone. */
-  dropped(serial: Key, fault: string): void {
-    this.raft?.dropped(serial, fault);
+  dropped(serial: Key, errorDetail: string): void {
+    this.raft?.dropped(serial, errorDetail);
     const traced = this.#take(serial);
     if (traced === undefined) return;
     traced.replicate?.end();
-    traced.propose.setAttribute("error.type", fault);
+    traced.propose.setAttribute("error.type", errorDetail);
     endPropose(traced);
-    traced.root?.setAttribute("error.type", fault).end();
+    traced.root?.setAttribute("error.type", errorDetail).end();
   }
 
   /** The caller no longer waits for a request. If that is already applied, its remaining spans end by themselves. */
@@ -295,7 +295,7 @@ export class ProposalSpans {
   }
 
   /** Returns the parent for the spans of the member that receives the entry. */
-  #leaving(traced: Traced, kind: "append" | "propose", to: MemberId): SpanContext {
+  #remoteParentOf(traced: TracedEntry, kind: "append" | "propose", to: MemberId): SpanContext {
     if (this.#verbose === withoutVerboseSpans) {
       return this.raft?.entryContext(traced.key, to) ?? traced.propose.spanContext();
     }
@@ -313,7 +313,7 @@ export class ProposalSpans {
     return proposer === this.#proposer ? serial : `${proposer}/${serial}`;
   }
 
-  #take(serial: Key): Traced | undefined {
+  #take(serial: Key): TracedEntry | undefined {
     const traced = this.#bySerial.get(serial);
     if (traced === undefined) return undefined;
     this.#bySerial.delete(serial);
@@ -322,20 +322,20 @@ export class ProposalSpans {
   }
 }
 
-function describe(span: Span, committed: Committed | LargeCommit): void {
+function setCommitAttributes(span: Span, committed: Committed | LargeCommit): void {
   const changes = "changes" in committed ? committed.changes.length : committed.changeCount;
   span.setAttribute("mvcc.revision", committed.revision).setAttribute("mvcc.changes", changes);
 }
 
-function endPropose(traced: Traced): void {
+function endPropose(traced: TracedEntry): void {
   if (traced.isPersisted) return;
   traced.isPersisted = true;
   traced.propose.end();
 }
 
-function watchUnder(tracer: Tracer, parent: Context, deliver: (delivered: Delivered) => void): void {
+function watchUnder(tracer: Tracer, parent: Context, deliver: (delivered: DeliveryStats) => void): void {
   const span = tracer.startSpan("core.watch", {}, parent);
-  const delivered: Delivered = { watchers: 0, streams: [] };
+  const delivered: DeliveryStats = { watchers: 0, streams: [] };
   deliver(delivered);
   span.setAttribute("watch.watchers", delivered.watchers);
   for (const context of new Set(delivered.streams)) span.addLink({ context });

@@ -13,11 +13,11 @@ const tracedMax = 10_000;
 export type ReadSpan = Readonly<{
   /** The parent of the store's spans. */
   trace: SpanContext;
-  end(fault: ErrorDetail | undefined): void;
+  end(errorDetail: ErrorDetail | undefined): void;
 }>;
 
 /** A read that may not be served yet. `forApply` starts once its read index is known. */
-type Waiting = WaitingRequest & { readonly span: Span; forApply: Span | undefined };
+type Waiting = WaitingRequest & { readonly span: Span; applyWaitSpan: Span | undefined };
 
 /**
  * Spans of reads, under the call's server span: `core.wait-applied` while a read waits for this
@@ -30,7 +30,7 @@ export class ReadSpans {
   readonly #clock: Pick<Clock, "wallMs">;
   readonly #waiting = new Map<number, Waiting>();
   /** The waiting reads for which no ReadIndex request has been sent yet. */
-  readonly #unasked = new Map<number, SpanContext>();
+  readonly #unrequested = new Map<number, SpanContext>();
   readonly #raft: Pick<RaftSpans, "readRequested" | "traceSingleVoterRead"> | undefined;
 
   constructor(
@@ -44,13 +44,13 @@ export class ReadSpans {
   }
 
   /** True when no traced read waits. */
-  get isQuiet(): boolean {
+  get isIdle(): boolean {
     return this.#waiting.size === 0;
   }
 
   /** The reads that have no read index yet. */
   get waitingRequests(): WaitingRequest[] {
-    return [...this.#waiting.values()].filter(({ forApply }) => forApply === undefined);
+    return [...this.#waiting.values()].filter(({ applyWaitSpan }) => applyWaitSpan === undefined);
   }
 
   /** A read waits until it may be served. */
@@ -59,40 +59,44 @@ export class ReadSpans {
     if (this.#waiting.size >= tracedMax) return;
     const parent = trace.setSpanContext(ROOT_CONTEXT, caller);
     const span = this.#verbose.startSpan("core.read-index", {}, parent);
-    this.#waiting.set(serial, { parent, sinceMs: this.#clock.wallMs(), span, forApply: undefined });
-    this.#unasked.set(serial, span.spanContext());
+    this.#waiting.set(serial, { parent, sinceMs: this.#clock.wallMs(), span, applyWaitSpan: undefined });
+    this.#unrequested.set(serial, span.spanContext());
   }
 
   /** The reads that have come since the last ReadIndex request share this one. */
-  asking(context: Uint8Array): void {
-    if (this.#unasked.size === 0) return;
-    this.#raft?.readRequested(context, [...this.#unasked.values()]);
-    this.#unasked.clear();
+  readIndexRequested(context: Uint8Array): void {
+    if (this.#unrequested.size === 0) return;
+    this.#raft?.readRequested(context, [...this.#unrequested.values()]);
+    this.#unrequested.clear();
   }
 
   /** The only voter knows the read index without a request. */
-  allowedAlone(index: LogIndex): void {
-    if (this.#unasked.size === 0) return;
-    for (const parent of this.#unasked.values()) this.#raft?.traceSingleVoterRead(parent, index);
-    this.#unasked.clear();
+  singleVoterRead(index: LogIndex): void {
+    if (this.#unrequested.size === 0) return;
+    for (const parent of this.#unrequested.values()) this.#raft?.traceSingleVoterRead(parent, index);
+    this.#unrequested.clear();
   }
 
   /** The read's index is known, and this member has not applied it yet. */
-  behind(serial: number, index: LogIndex): void {
+  awaitingApply(serial: number, index: LogIndex): void {
     const waiting = this.#waiting.get(serial);
     if (waiting === undefined) return;
     const parent = trace.setSpan(ROOT_CONTEXT, waiting.span);
-    waiting.forApply ??= this.#tracer?.startSpan("core.wait-applied", { attributes: { "raft.index": index } }, parent);
+    waiting.applyWaitSpan ??= this.#tracer?.startSpan(
+      "core.wait-applied",
+      { attributes: { "raft.index": index } },
+      parent,
+    );
   }
 
   /** A read has stopped waiting, to be served or rejected. */
-  waited(serial: number): void {
+  endWait(serial: number): void {
     if (this.#waiting.size === 0) return;
     const waiting = this.#waiting.get(serial);
-    waiting?.forApply?.end();
+    waiting?.applyWaitSpan?.end();
     waiting?.span.end();
     this.#waiting.delete(serial);
-    this.#unasked.delete(serial);
+    this.#unrequested.delete(serial);
   }
 
   /** Starts the span of a range, which may take many event loop iterations. Undefined if it is not traced. */
@@ -110,8 +114,8 @@ export class ReadSpans {
     const span = tracer.startSpan(name, {}, trace.setSpanContext(ROOT_CONTEXT, caller));
     return {
       trace: span.spanContext(),
-      end: (fault) => {
-        if (fault !== undefined) span.setAttribute("error.type", fault.code);
+      end: (errorDetail) => {
+        if (errorDetail !== undefined) span.setAttribute("error.type", errorDetail.code);
         span.end();
       },
     };

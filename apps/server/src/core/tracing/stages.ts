@@ -12,22 +12,22 @@ export type LogWrite = {
   /** When the driver began to step the inputs that contained them. */
   readonly arrivedMs: number;
   /** When they were submitted to the WAL thread. */
-  readonly handedMs: number;
+  readonly submittedMs: number;
   /** When they were on disk; undefined until then. */
   persistedMs: number | undefined;
   /** How long their sync took; undefined if an earlier write has already reported the same sync. */
   syncMs: number | undefined;
   /** When their acknowledgement was sent to the leader. */
-  toldMs: number | undefined;
+  acknowledgedMs: number | undefined;
 };
 
 /** An advance of the commit index. */
-type CommitStep = Readonly<{ index: LogIndex; atMs: number; by: MemberId | undefined }>;
+type CommitAdvance = Readonly<{ index: LogIndex; atMs: number; by: MemberId | undefined }>;
 
 /** The recorded stages of one entry. */
 export type EntryStages = Readonly<{
   write: LogWrite | undefined;
-  committed: CommitStep | undefined;
+  committed: CommitAdvance | undefined;
   /**
    * When it was applied, how long that took, and how long it took to hand its events to the
    * watchers; undefined when there were none.
@@ -49,8 +49,8 @@ const requestsKept = 16_384;
 const batchesKept = 8192;
 const noWatchers = -1;
 /** The slowest sync is kept for each interval of this length in the last minute. */
-const pieceMs = 5000;
-const pieces = 12;
+const intervalMs = 5000;
+const intervalCount = 12;
 /** A WAL write that takes this long counts as an interruption. At most `slowWritesMax` are reported. */
 const slowWriteMs = 50;
 const slowWritesMax = 32;
@@ -62,7 +62,7 @@ const latestSyncsMin = 3;
  * recorded, and only the few that are retained are read. Recording is therefore a few stores into fixed ring buffers,
  * and the timestamps that a batch shares are recorded once. Under load, records last only a few seconds.
  */
-export class Stages {
+export class StageRecorder {
   readonly interruptions: Interruptions;
   readonly onsets = new FaultOnsets();
   readonly #clock: Clock;
@@ -79,12 +79,12 @@ export class Stages {
   readonly #writes: LogWrite[] = [];
   #writeCount = 0;
   #firstWrite: LogWrite | undefined;
-  readonly #commits: CommitStep[] = [];
+  readonly #commits: CommitAdvance[] = [];
   #commitCount = 0;
   /** The longest sync of each interval of the last minute, and the number of that interval. */
-  readonly #slowest = Array.from({ length: pieces }, () => ({ piece: -1, ms: 0, syncs: 0 }));
+  readonly #slowest = Array.from({ length: intervalCount }, () => ({ interval: -1, ms: 0, syncs: 0 }));
   #lastApplied = 0;
-  #turnMs = 0;
+  #iterationStartMs = 0;
   #writtenMs = 0;
   #syncStartMs = Number.NEGATIVE_INFINITY;
 
@@ -94,8 +94,8 @@ export class Stages {
   }
 
   /** The driver begins to step a batch of inputs. */
-  turn(): void {
-    this.#turnMs = this.#clock.monotonicMs();
+  iterationStarted(): void {
+    this.#iterationStartMs = this.#clock.monotonicMs();
   }
 
   /** Entries are submitted to the WAL. @returns the record to pass to `written` when they are on disk. */
@@ -107,11 +107,11 @@ export class Stages {
       first: first.index,
       last: last.index,
       isLeader,
-      arrivedMs: this.#turnMs,
-      handedMs: this.#clock.monotonicMs(),
+      arrivedMs: this.#iterationStartMs,
+      submittedMs: this.#clock.monotonicMs(),
       persistedMs: undefined,
       syncMs: undefined,
-      toldMs: undefined,
+      acknowledgedMs: undefined,
     };
     this.#firstWrite ??= write;
     this.#writes[this.#writeCount++ % batchesKept] = write;
@@ -122,17 +122,17 @@ export class Stages {
     const nowMs = this.#clock.monotonicMs();
     write.persistedMs = nowMs;
     // A write that was already submitted when the last sync began was part of that sync.
-    const isShared = write.handedMs <= this.#syncStartMs;
-    if (!isShared) this.#syncStartMs = Math.max(write.handedMs, this.#writtenMs);
+    const isShared = write.submittedMs <= this.#syncStartMs;
+    if (!isShared) this.#syncStartMs = Math.max(write.submittedMs, this.#writtenMs);
     this.#writtenMs = nowMs;
     // The first sync of a process also waits for the WAL thread to start, so it is not measured.
     if (isShared || write === this.#firstWrite) return;
     write.syncMs = nowMs - this.#syncStartMs;
     this.onsets.observe("disk", write.syncMs >= slowWriteMs, this.#syncStartMs, nowMs);
-    const piece = Math.floor(nowMs / pieceMs);
-    const slot = this.#slowest[piece % pieces] as { piece: number; ms: number; syncs: number };
-    if (slot.piece !== piece) {
-      slot.piece = piece;
+    const interval = Math.floor(nowMs / intervalMs);
+    const slot = this.#slowest[interval % intervalCount] as { interval: number; ms: number; syncs: number };
+    if (slot.interval !== interval) {
+      slot.interval = interval;
       slot.ms = 0;
       slot.syncs = 0;
     }
@@ -141,8 +141,8 @@ export class Stages {
   }
 
   /** The messages that depended on a write have been sent. */
-  told(write: LogWrite): void {
-    write.toldMs = this.#clock.monotonicMs();
+  acknowledged(write: LogWrite): void {
+    write.acknowledgedMs = this.#clock.monotonicMs();
   }
 
   /** @param by on a leader, the member whose acknowledgement completed the quorum. */
@@ -217,8 +217,8 @@ export class Stages {
     const nowMs = this.#clock.monotonicMs();
     const slow: Interruption[] = [];
     for (let at = this.#writeCount - 1; at >= Math.max(0, this.#writeCount - batchesKept); at--) {
-      const { handedMs: startMs, persistedMs: endMs = nowMs } = this.#writes[at % batchesKept] as LogWrite;
-      if (nowMs - endMs > pieces * pieceMs || slow.length === slowWritesMax) break;
+      const { submittedMs: startMs, persistedMs: endMs = nowMs } = this.#writes[at % batchesKept] as LogWrite;
+      if (nowMs - endMs > intervalCount * intervalMs || slow.length === slowWritesMax) break;
       if (endMs - startMs < slowWriteMs) continue;
       const later = (slow.at(-1)?.startMs ?? Number.POSITIVE_INFINITY) <= endMs ? slow.pop() : undefined;
       slow.push({ kind: "disk", startMs, endMs: later?.endMs ?? endMs });
@@ -236,15 +236,15 @@ export class Stages {
     let latestCount = 0;
     let pendingMs = 0;
     for (let at = this.#writeCount - 1; at >= Math.max(0, this.#writeCount - batchesKept); at--) {
-      const { handedMs, persistedMs, syncMs } = this.#writes[at % batchesKept] as LogWrite;
-      if (persistedMs !== undefined && nowMs - persistedMs > pieces * pieceMs) break;
-      if (persistedMs === undefined) pendingMs = nowMs - Math.max(handedMs, this.#writtenMs);
+      const { submittedMs, persistedMs, syncMs } = this.#writes[at % batchesKept] as LogWrite;
+      if (persistedMs !== undefined && nowMs - persistedMs > intervalCount * intervalMs) break;
+      if (persistedMs === undefined) pendingMs = nowMs - Math.max(submittedMs, this.#writtenMs);
       else if (syncMs !== undefined) recent.push(syncMs);
-      if (persistedMs !== undefined && nowMs - persistedMs <= pieceMs) latestCount = recent.length;
+      if (persistedMs !== undefined && nowMs - persistedMs <= intervalMs) latestCount = recent.length;
     }
     const latest = latestCount < latestSyncsMin ? [] : recent.slice(0, latestCount).sort((a, b) => a - b);
     recent.sort((a, b) => a - b);
-    const current = this.#slowest.filter(({ piece }) => piece > Math.floor(nowMs / pieceMs) - pieces);
+    const current = this.#slowest.filter(({ interval }) => interval > Math.floor(nowMs / intervalMs) - intervalCount);
     return {
       count: current.reduce((sum, { syncs }) => sum + syncs, 0),
       medianMs: recent[recent.length >> 1] ?? 0,
@@ -263,10 +263,10 @@ export class Stages {
   }
 
   /** The first commit advance that covers an entry. */
-  #findCommit(index: LogIndex): CommitStep | undefined {
-    let found: CommitStep | undefined;
+  #findCommit(index: LogIndex): CommitAdvance | undefined {
+    let found: CommitAdvance | undefined;
     for (let at = this.#commitCount - 1; at >= Math.max(0, this.#commitCount - batchesKept); at--) {
-      const step = this.#commits[at % batchesKept] as CommitStep;
+      const step = this.#commits[at % batchesKept] as CommitAdvance;
       // If even the oldest recorded advance covers it, a forgotten one may have done so first.
       if (step.index < index) return found;
       found = step;

@@ -7,10 +7,10 @@ const reviewMs = 100;
  * The delay is attributed to another client only if that one has stalled this much longer, so that two slow ones do not
  * alternate in the log.
  */
-const renameAfterMs = 2000;
+const reattributeAfterMs = 2000;
 
-type Parts<Handle> = Readonly<{
-  hub: WatchHub<Handle>;
+type Dependencies<Handle> = Readonly<{
+  watchHub: WatchHub<Handle>;
   owner: Pick<FileOwner, "beginGracePeriod">;
   /** For how long a watcher has been waiting for its client. */
   stalledMs(handle: Handle): number;
@@ -29,21 +29,21 @@ type Compaction<Handle> = {
  * history later. The `FileOwner`, which coordinates all work on the database file, limits the delay.
  */
 export class CompactionGrace<Handle> {
-  readonly #parts: Parts<Handle>;
+  readonly #dependencies: Dependencies<Handle>;
   readonly #clock: Clock;
   readonly #compactions = new Set<Compaction<Handle>>();
   #timer: Timer | undefined;
 
-  constructor(parts: Parts<Handle>, clock: Clock) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies<Handle>, clock: Clock) {
+    this.#dependencies = dependencies;
     this.#clock = clock;
   }
 
   /** A compaction to this revision is about to be applied. */
   begin(revision: Revision): void {
-    const { hub, owner } = this.#parts;
+    const { watchHub, owner } = this.#dependencies;
     // The first review is soon enough to decide, and a compaction without lagging watchers needs no grace period.
-    const retention = hub.retain(revision, () => true);
+    const retention = watchHub.retain(revision, () => true);
     if (retention === undefined) return;
     this.#compactions.add({ grace: owner.beginGracePeriod(revision), retention, slowest: undefined });
     this.#timer ??= this.#clock.after(reviewMs, () => this.#reviewAll());
@@ -64,20 +64,20 @@ export class CompactionGrace<Handle> {
   }
 
   #review(compaction: Compaction<Handle>): void {
-    const { grace, retention, slowest: named } = compaction;
+    const { grace, retention, slowest: attributed } = compaction;
     const mayContinue = grace.decide();
     let slowest: Handle | undefined;
     let longestMs = 0;
-    const isOpen = retention.review(({ handle }, revisions) => {
-      const stalledMs = this.#parts.stalledMs(handle);
+    const isRetaining = retention.review(({ handle }, revisions) => {
+      const stalledMs = this.#dependencies.stalledMs(handle);
       if (!mayContinue({ revisions, stalledMs })) return false;
-      const rankMs = stalledMs + (handle === named ? renameAfterMs : 0);
+      const rankMs = stalledMs + (handle === attributed ? reattributeAfterMs : 0);
       if (rankMs > longestMs) [slowest, longestMs] = [handle, rankMs];
       return true;
     });
     compaction.slowest = slowest;
-    grace.attribute(slowest === undefined ? undefined : this.#parts.describeClient(slowest));
-    if (isOpen) return;
+    grace.attribute(slowest === undefined ? undefined : this.#dependencies.describeClient(slowest));
+    if (isRetaining) return;
     this.#compactions.delete(compaction);
     grace.release();
   }

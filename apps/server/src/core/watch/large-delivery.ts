@@ -1,64 +1,65 @@
 import type { Revision } from "@quorate/common";
 import type { LargeBatch } from "@quorate/mvcc/internal";
 import { type ErrorDetail, lengthOf } from "@quorate/state-machine";
-import type { PacedJob, Pacer } from "../respond/pacer.js";
+import type { PacedJob, ResponsePacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
-import type { Account } from "../schedule/scheduler.js";
+import type { WorkAccount } from "../schedule/scheduler.js";
 
 /** The watch stream, which carries nothing else until all events of the large revision are sent. */
-export interface LargeOutlet {
-  readonly account: Account;
+export interface LargeDeliverySink {
+  readonly account: WorkAccount;
   /** False while the client has not read enough of what was sent. `LargeDelivery.resume` is called when it has. */
-  readonly hasRoom: boolean;
+  readonly hasCapacity: boolean;
   /** For how long the client has read nothing. */
   stalledMs(): number;
   /** Sends the next events, after which `restBytes` remain. */
-  send(events: readonly Uint8Array[], restBytes: number): void;
+  send(events: readonly Uint8Array[], remainingBytes: number): void;
   /** @param fault is set if the stream has to end, because the partly sent revision cannot be completed. */
-  ended(fault: ErrorDetail | undefined): void;
+  ended(errorDetail: ErrorDetail | undefined): void;
 }
 
 /** Sends a watcher the events of one revision that does not fit into memory, at its client's pace. */
 export class LargeDelivery implements PacedJob {
-  readonly isRefusable = false;
+  readonly isRejectable = false;
   readonly oldestRevision: Revision;
-  readonly #pacer: Pacer;
+  readonly #pacer: ResponsePacer;
   readonly #memory: ResponseMemory;
   readonly #batch: LargeBatch;
-  readonly #outlet: LargeOutlet;
-  #restBytes: number;
+  readonly #sink: LargeDeliverySink;
+  #remainingBytes: number;
   #isWaiting = false;
-  #isOver = false;
+  #isEnded = false;
 
-  constructor(parts: { pacer: Pacer; memory: ResponseMemory }, batch: LargeBatch, outlet: LargeOutlet) {
+  constructor(parts: { pacer: ResponsePacer; memory: ResponseMemory }, batch: LargeBatch, sink: LargeDeliverySink) {
     this.#pacer = parts.pacer;
     this.#memory = parts.memory;
     this.#batch = batch;
-    this.#outlet = outlet;
-    this.#restBytes = batch.byteLength;
+    this.#sink = sink;
+    this.#remainingBytes = batch.byteLength;
     this.oldestRevision = (batch.firstRevision - 1) as Revision;
   }
 
-  get account(): Account {
-    return this.#outlet.account;
+  get account(): WorkAccount {
+    return this.#sink.account;
   }
 
-  readonly stalledMs = (): number => this.#outlet.stalledMs();
+  readonly stalledMs = (): number => this.#sink.stalledMs();
 
   start(): void {
-    if (this.#memory.maySendWhole(this.#restBytes)) this.#pacer.run(this);
+    if (this.#memory.maySendAtOnce(this.#remainingBytes)) this.#pacer.run(this);
     else this.#pacer.schedule(this, { sends: true });
   }
 
   step(): void {
-    const { parts, isLast } = this.#batch.next(this.#memory.pieceBytes);
+    const { parts, isLast } = this.#batch.next(this.#memory.chunkBytes);
     const bytes = lengthOf(parts);
     this.#memory.allocated(bytes);
-    this.#restBytes -= bytes;
+    this.#remainingBytes -= bytes;
     // A compaction that was under way may have removed a change that the same revision superseded.
-    if (isLast ? this.#restBytes !== 0 : this.#restBytes <= 0) return this.abort({ code: "server/watch-interrupted" });
-    if (parts.length > 0) this.#outlet.send(parts, this.#restBytes);
-    if (this.#isOver) return;
+    if (isLast ? this.#remainingBytes !== 0 : this.#remainingBytes <= 0)
+      return this.abort({ code: "server/watch-interrupted" });
+    if (parts.length > 0) this.#sink.send(parts, this.#remainingBytes);
+    if (this.#isEnded) return;
     if (isLast) return this.#end(undefined);
     this.#isWaiting = true;
     this.#pacer.awaitClient(this);
@@ -67,26 +68,26 @@ export class LargeDelivery implements PacedJob {
 
   /** Called when the client may have read some of what was sent. */
   resume(): void {
-    if (!this.#isWaiting || !this.#outlet.hasRoom) return;
+    if (!this.#isWaiting || !this.#sink.hasCapacity) return;
     this.#isWaiting = false;
     this.#pacer.schedule(this, { sends: true });
   }
 
   /** The client opens a new stream, and learns there whether its revision has been compacted. */
-  abort(fault: ErrorDetail): void {
-    this.#end(fault.code === "mvcc/compacted" ? { code: "server/watch-interrupted" } : fault);
+  abort(errorDetail: ErrorDetail): void {
+    this.#end(errorDetail.code === "mvcc/compacted" ? { code: "server/watch-interrupted" } : errorDetail);
   }
 
   /** The stream has been closed. */
   cancel(): void {
-    this.#isOver = true;
+    this.#isEnded = true;
     this.#isWaiting = false;
     this.#pacer.forget(this);
     this.#batch.close();
   }
 
-  #end(fault: ErrorDetail | undefined): void {
+  #end(errorDetail: ErrorDetail | undefined): void {
     this.cancel();
-    this.#outlet.ended(fault);
+    this.#sink.ended(errorDetail);
   }
 }

@@ -12,27 +12,27 @@ type Stream<Handle> = Readonly<{
  * Responds to a stream's progress requests as soon as all its watchers have all events. etcd ignores a request while a
  * watcher lags, but here watchers also lag when the member has postponed their events, so the request waits.
  */
-export class ProgressRequests<Handle, Owner extends Stream<Handle>> {
-  readonly #hub: WatchHub<Handle>;
-  readonly #respond: (stream: Owner) => void;
-  readonly #waiting = new Map<Owner, number>();
+export class ProgressRequests<Handle, OwnStream extends Stream<Handle>> {
+  readonly #watchHub: WatchHub<Handle>;
+  readonly #respond: (stream: OwnStream) => void;
+  readonly #waiting = new Map<OwnStream, number>();
   /** Streams that wait only because the store has a revision that is not published yet. */
-  readonly #awaitingPublish = new Set<Owner>();
+  readonly #awaitingPublish = new Set<OwnStream>();
 
-  constructor(hub: WatchHub<Handle>, respond: (stream: Owner) => void) {
-    this.#hub = hub;
+  constructor(watchHub: WatchHub<Handle>, respond: (stream: OwnStream) => void) {
+    this.#watchHub = watchHub;
     this.#respond = respond;
   }
 
-  add(stream: Owner): void {
+  add(stream: OwnStream): void {
     this.#waiting.set(stream, Math.min((this.#waiting.get(stream) ?? 0) + 1, waitingMax));
     this.check(stream);
   }
 
   /** The stream's watchers may have caught up. */
-  check(stream: Owner): void {
+  check(stream: OwnStream): void {
     const requests = this.#waiting.size === 0 ? undefined : this.#waiting.get(stream);
-    if (requests === undefined || this.#hub.progressOf(stream.sink) !== "idle") return;
+    if (requests === undefined || this.#watchHub.progressOf(stream.sink) !== "idle") return;
     const state = this.#stateOf(stream);
     if (state === "unpublished") this.#awaitingPublish.add(stream);
     else this.forget(stream);
@@ -47,16 +47,16 @@ export class ProgressRequests<Handle, Owner extends Stream<Handle>> {
     for (const stream of streams) this.check(stream);
   }
 
-  forget(stream: Owner): void {
+  forget(stream: OwnStream): void {
     this.#waiting.delete(stream);
     this.#awaitingPublish.delete(stream);
   }
 
   /** As in etcd, a stream gets no response while it has no watcher, a compacted one, or one that starts in the future. */
-  #stateOf({ watches }: Owner): "synced" | "unpublished" | "ignored" {
+  #stateOf({ watches }: OwnStream): "synced" | "unpublished" | "ignored" {
     for (const { watcher } of watches.values()) {
       if (watcher === undefined) return "ignored";
-      if (!this.#hub.isSynced(watcher)) return this.#hub.isCatchingUp(watcher) ? "unpublished" : "ignored";
+      if (!this.#watchHub.isSynced(watcher)) return this.#watchHub.isCatchingUp(watcher) ? "unpublished" : "ignored";
     }
     return watches.size === 0 ? "ignored" : "synced";
   }

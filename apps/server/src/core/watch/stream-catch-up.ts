@@ -1,6 +1,6 @@
 import type { Clock, Timer, Tracer } from "@quorate/common";
 import type { Change, WatchHub, WatchProgress, WatchSink } from "@quorate/mvcc";
-import type { Account, Scheduler } from "../schedule/scheduler.js";
+import type { WorkAccount, Scheduler } from "../schedule/scheduler.js";
 import { CatchUpSpans, type TracedStream } from "../tracing/catch-up-spans.js";
 
 /** A stream can also regain capacity because other streams have drained, so full ones are polled this often. */
@@ -13,9 +13,9 @@ const stepMsMin = 0.01;
  */
 const keepUp = { stepBytes: 262_144, changeBytes: 128, stepsMax: 4 };
 
-type Stream<Handle> = Account & TracedStream & Readonly<{ sink: WatchSink<Handle> }>;
-type Parts<Handle> = Readonly<{
-  hub: WatchHub<Handle>;
+type Stream<Handle> = WorkAccount & TracedStream & Readonly<{ sink: WatchSink<Handle> }>;
+type Dependencies<Handle> = Readonly<{
+  watchHub: WatchHub<Handle>;
   scheduler: Scheduler;
   /** Bytes of one read of the history; undefined for the hub's own bound. */
   stepBytes(): number | undefined;
@@ -23,63 +23,69 @@ type Parts<Handle> = Readonly<{
 
 /** Catches up unsynced watchers from the history, in steps that are scheduled and charged as their client's work. */
 export class StreamCatchUp<Handle> {
-  readonly #parts: Parts<Handle>;
+  readonly #dependencies: Dependencies<Handle>;
   readonly #clock: Clock;
   readonly #spans: CatchUpSpans;
   readonly #scheduled = new Set<Stream<Handle>>();
-  readonly #full = new Set<Stream<Handle>>();
+  readonly #fullStreams = new Set<Stream<Handle>>();
   /** The bytes of changes applied while any stream was behind, and that total when each stream last ran. */
   #appliedBytes = 0;
-  readonly #appliedBytesAtTurn = new Map<Stream<Handle>, number>();
+  readonly #appliedBytesAtLastRun = new Map<Stream<Handle>, number>();
   #retry: Timer | undefined;
 
-  constructor(parts: Parts<Handle>, ports: { clock: Clock; tracer?: Tracer | undefined }) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies<Handle>, ports: { clock: Clock; tracer?: Tracer | undefined }) {
+    this.#dependencies = dependencies;
     this.#clock = ports.clock;
     this.#spans = new CatchUpSpans(ports.tracer);
   }
 
   /** A watcher of the stream has fallen behind, or the stream has space again. */
   wake(stream: Stream<Handle>): void {
-    if (stream.trace !== undefined && this.#parts.hub.progressOf(stream.sink) !== "idle") this.#spans.behind(stream);
+    if (stream.trace !== undefined && this.#dependencies.watchHub.progressOf(stream.sink) !== "idle")
+      this.#spans.behind(stream);
     if (this.#scheduled.has(stream)) return;
-    this.#full.delete(stream);
+    this.#fullStreams.delete(stream);
     this.#scheduled.add(stream);
     const { flow, request } = stream;
-    this.#parts.scheduler.enqueue("step", { flow, request, costMsMin: stepMsMin, run: () => this.#turn(stream) });
+    this.#dependencies.scheduler.enqueue("step", {
+      flow,
+      request,
+      costMsMin: stepMsMin,
+      run: () => this.#runSteps(stream),
+    });
   }
 
   applied(changes: readonly Change[]): void {
-    if (this.#appliedBytesAtTurn.size === 0) return;
+    if (this.#appliedBytesAtLastRun.size === 0) return;
     for (const { valueBytes = 0 } of changes) this.#appliedBytes += valueBytes + keepUp.changeBytes;
   }
 
   /** The stream has ended. */
   forget(stream: Stream<Handle>): void {
     this.#spans.end(stream);
-    this.#appliedBytesAtTurn.delete(stream);
-    this.#full.delete(stream);
+    this.#appliedBytesAtLastRun.delete(stream);
+    this.#fullStreams.delete(stream);
   }
 
   stop(): void {
     this.#retry?.cancel();
   }
 
-  #turn(stream: Stream<Handle>): void {
+  #runSteps(stream: Stream<Handle>): void {
     this.#scheduled.delete(stream);
-    const appliedBytes = this.#appliedBytes - (this.#appliedBytesAtTurn.get(stream) ?? this.#appliedBytes);
+    const appliedBytes = this.#appliedBytes - (this.#appliedBytesAtLastRun.get(stream) ?? this.#appliedBytes);
     const steps = Math.min(1 + Math.floor(appliedBytes / keepUp.stepBytes), keepUp.stepsMax);
     let progress: WatchProgress = "more";
     for (let step = 0; step < steps && progress === "more" && (step === 0 || !stream.sink.isFull); step++) {
-      progress = this.#parts.hub.advanceSink(stream.sink, this.#parts.stepBytes());
+      progress = this.#dependencies.watchHub.advanceSink(stream.sink, this.#dependencies.stepBytes());
       this.#spans.stepped(stream, progress);
     }
-    if (progress === "idle") this.#appliedBytesAtTurn.delete(stream);
-    else this.#appliedBytesAtTurn.set(stream, this.#appliedBytes);
+    if (progress === "idle") this.#appliedBytesAtLastRun.delete(stream);
+    else this.#appliedBytesAtLastRun.set(stream, this.#appliedBytes);
     if (progress === "idle") stream.sink.flush?.();
     else if (progress === "more") this.wake(stream);
     else if (progress === "waiting") {
-      this.#full.add(stream);
+      this.#fullStreams.add(stream);
       this.#retryLater();
     }
   }
@@ -87,8 +93,8 @@ export class StreamCatchUp<Handle> {
   #retryLater(): void {
     this.#retry ??= this.#clock.after(retryMs, () => {
       this.#retry = undefined;
-      for (const stream of this.#full) if (!stream.sink.isFull) this.wake(stream);
-      if (this.#full.size > 0) this.#retryLater();
+      for (const stream of this.#fullStreams) if (!stream.sink.isFull) this.wake(stream);
+      if (this.#fullStreams.size > 0) this.#retryLater();
     });
   }
 }

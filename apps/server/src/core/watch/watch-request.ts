@@ -24,16 +24,16 @@ export type WatchPlan = Readonly<{
  */
 export function planWatch(
   request: WatchCreateRequest,
-  findRefusal: (range: KeyRange) => string | undefined,
+  findRejection: (range: KeyRange) => string | undefined,
 ): WatchPlan | { reason: string } {
   if (request.startRevision < 0n) return { reason: "etcdserver: mvcc: required revision has been compacted" };
   const key = request.key.length === 0 ? zero : request.key.slice();
   const rangeEnd = request.rangeEnd.slice();
-  const isOpen = rangeEnd.length === 0 || compareBytes(rangeEnd, zero) === 0;
+  const isKeyOrUnbounded = rangeEnd.length === 0 || compareBytes(rangeEnd, zero) === 0;
   const range = keyRangeFromWire(key, rangeEnd);
-  const refusal = findRefusal(range);
-  if (refusal !== undefined) return { reason: refusal };
-  if (!isOpen && compareBytes(key, rangeEnd) >= 0) return { reason: "mvcc: watcher range is empty" };
+  const rejection = findRejection(range);
+  if (rejection !== undefined) return { reason: rejection };
+  if (!isKeyOrUnbounded && compareBytes(key, rangeEnd) >= 0) return { reason: "mvcc: watcher range is empty" };
   return {
     range,
     startRevision: requestedRevision(request.startRevision),

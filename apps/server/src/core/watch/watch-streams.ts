@@ -17,7 +17,7 @@ import { type CompactionRequest, WatchRequest, type WatchCreateRequest } from "@
 import { type ErrorDetail, lengthOf, type MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import { WatchAccess } from "../access/watch-access.js";
-import type { AnswerHeaders } from "../contract/answer-headers.js";
+import type { ResponseHeaders } from "../contract/response-headers.js";
 import type { ToCore, FromCore, Caller } from "../contract/core-link.js";
 import {
   grpcOverheadBytes,
@@ -28,25 +28,25 @@ import {
   watchStreamBytesMin,
 } from "../contract/core-options.js";
 import { describeClient } from "../respond/describe-client.js";
-import type { Pacer } from "../respond/pacer.js";
+import type { ResponsePacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { Flow, Flows, WatcherObserver } from "../schedule/flows.js";
 import type { Scheduler } from "../schedule/scheduler.js";
-import type { Delivered } from "../tracing/proposal-spans.js";
+import type { DeliveryStats } from "../tracing/proposal-spans.js";
 import { CompactionGrace } from "./compaction-grace.js";
 import { LargeDelivery } from "./large-delivery.js";
 import { ProgressRequests } from "./progress-requests.js";
 import { StreamCatchUp } from "./stream-catch-up.js";
-import { noWatcher, WatchReplies } from "./watch-reply.js";
+import { noWatcher, WatchResponseEncoder } from "./watch-response-encoder.js";
 import { planWatch } from "./watch-request.js";
-import type { Allotment, FairShare } from "../contract/fair-share.js";
+import type { Allocation, FairShare } from "../contract/fair-share.js";
 import { expectsProgress } from "../contract/expects-progress.js";
 import { watcherBytesOf, watcherShare } from "./watcher-memory.js";
 
 /** Bytes that one stream may have in flight (sent, but not yet written to its socket) before its watchers wait. */
 const inFlightBytesMax = 4_194_304;
 /** Upper bound of the bytes that a message has besides its events. */
-const headBytes = 64;
+const messageOverheadBytes = 64;
 /**
  * gRPC clients refuse messages above 4 MiB by default. A message of several revisions stays below that also as JSON,
  * which adds a third for base64, and field names to each event.
@@ -69,7 +69,7 @@ export type Watch = {
   readonly id: bigint;
   /** The ID, encoded as the `watch_id` field of a response. */
   readonly idField: Uint8Array;
-  readonly allotment: Allotment;
+  readonly allocation: Allocation;
   /** The user who created it; undefined if authentication was disabled then. */
   readonly user: string | undefined;
   readonly progressNotify: boolean;
@@ -78,7 +78,7 @@ export type Watch = {
   readonly observer: WatcherObserver | undefined;
   watcher: Watcher<Watch> | undefined;
   /** Events were sent since the last progress notification, so none is due. */
-  isFresh: boolean;
+  hasSentEvents: boolean;
   /** Its start revision, or the one after its last event. Without either it is 0. */
   nextRevision: number;
 };
@@ -101,7 +101,7 @@ type Stream = {
   /** Since when the stream has had a backlog of which the client has read nothing. */
   unreadSinceMs: number | undefined;
   /** The delivery of a revision that does not fit into memory. While it lasts, other responses wait in `held`. */
-  large: LargeDelivery | undefined;
+  largeDelivery: LargeDelivery | undefined;
   held: (readonly Uint8Array[])[];
   /** When progress is due next, in monotonic milliseconds. */
   progressAtMs: number;
@@ -118,9 +118,9 @@ type Stream = {
  * gets its events in order and without gaps, while the memory of a stream stays bounded.
  */
 export class WatchStreams {
-  readonly #hub: WatchHub<Watch>;
+  readonly #watchHub: WatchHub<Watch>;
   readonly #mvcc: Pick<Mvcc, "revision" | "compactedRevision">;
-  readonly #replies: WatchReplies;
+  readonly #responseEncoder: WatchResponseEncoder;
   readonly #access: WatchAccess;
   readonly #emit: (message: FromCore) => void;
   readonly #clock: Clock;
@@ -128,12 +128,12 @@ export class WatchStreams {
   readonly #progressMs: number;
   /** A response of this size is split, if its watcher has asked for fragments. */
   readonly #fragmentBytes: number;
-  readonly #heap: FairShare;
+  readonly #watcherMemory: FairShare;
   readonly #memory: ResponseMemory;
-  readonly #pacer: Pacer;
+  readonly #pacer: ResponsePacer;
   readonly #scheduler: Scheduler;
   readonly #flows: Flows;
-  readonly #refusals: RejectionLog;
+  readonly #rejectionLog: RejectionLog;
   readonly #streams = new Map<number, Stream>();
   #inFlightTotal = 0;
   /**
@@ -145,63 +145,66 @@ export class WatchStreams {
     return this.#memory.bounds.watchBytes;
   }
   readonly #inFlightBytesMin: number;
-  readonly #damaged: CorePorts["damaged"];
+  readonly #onCorruption: CorePorts["onCorruption"];
   readonly #deliveryBytes: number;
   /** Finite only while an entry is published. */
   #deliveryBytesLeft = Number.POSITIVE_INFINITY;
-  #delivered: Delivered | undefined;
+  #delivered: DeliveryStats | undefined;
   readonly #catchUp: StreamCatchUp<Watch>;
   readonly #grace: CompactionGrace<Watch>;
   readonly #progressRequests: ProgressRequests<Watch, Stream>;
-  #progress: Timer | undefined;
+  #progressTimer: Timer | undefined;
 
   constructor(
     parts: {
-      hub: WatchHub<Watch>;
+      watchHub: WatchHub<Watch>;
       state: Pick<MemberState, "mvcc" | "auth">;
-      headers: AnswerHeaders;
+      headers: ResponseHeaders;
       access: Access;
       memory: ResponseMemory;
-      pacer: Pacer;
+      pacer: ResponsePacer;
       scheduler: Scheduler;
       flows: Flows;
       emit(message: FromCore): void;
     },
     options: { limits: Limits } & Pick<SchedulingOptions, "deliveryBytes">,
-    ports: { clock: Clock; random: Random; logger: Logger } & Pick<CorePorts, "memoryGauge" | "damaged" | "tracer">,
+    ports: { clock: Clock; random: Random; logger: Logger } & Pick<
+      CorePorts,
+      "memoryGauge" | "onCorruption" | "tracer"
+    >,
   ) {
-    this.#damaged = ports.damaged;
+    this.#onCorruption = ports.onCorruption;
     this.#memory = parts.memory;
     this.#pacer = parts.pacer;
     this.#scheduler = parts.scheduler;
     this.#flows = parts.flows;
     this.#inFlightBytesMin = watchStreamBytesMin(parts.memory.bounds);
-    this.#hub = parts.hub;
+    this.#watchHub = parts.watchHub;
     const stepBytes = () => (this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : undefined);
-    this.#catchUp = new StreamCatchUp({ hub: parts.hub, scheduler: parts.scheduler, stepBytes }, ports);
+    this.#catchUp = new StreamCatchUp({ watchHub: parts.watchHub, scheduler: parts.scheduler, stepBytes }, ports);
     this.#grace = new CompactionGrace(
       {
-        hub: parts.hub,
+        watchHub: parts.watchHub,
         owner: parts.state.mvcc.owner,
         stalledMs: ({ stream }) => this.#stalledMs(stream),
         describeClient: ({ stream }) => describeClient(stream.flow),
       },
       ports.clock,
     );
-    this.#progressRequests = new ProgressRequests(parts.hub, (stream) =>
-      this.#sendAll(stream, [this.#replies.progress(noWatcher, this.#mvcc.revision)]),
+    this.#progressRequests = new ProgressRequests(parts.watchHub, (stream) =>
+      this.#sendOrHold(stream, [this.#responseEncoder.progress(noWatcher, this.#mvcc.revision)]),
     );
     this.#mvcc = parts.state.mvcc;
-    this.#replies = new WatchReplies(parts.headers);
+    this.#responseEncoder = new WatchResponseEncoder(parts.headers);
     this.#access = new WatchAccess(parts.state, parts.access);
     this.#emit = (message) => parts.emit(message);
     this.#deliveryBytes = options.deliveryBytes;
     this.#progressMs = options.limits.watchProgressMs;
     this.#fragmentBytes = Math.min(options.limits.requestBytesMax + grpcOverheadBytes, messageLimit.bytesMax);
-    this.#heap = watcherShare(options.limits, ports);
+    this.#watcherMemory = watcherShare(options.limits, ports);
     this.#clock = ports.clock;
     this.#random = ports.random;
-    this.#refusals = new RejectionLog("refused watchers", ports);
+    this.#rejectionLog = new RejectionLog("refused watchers", ports);
   }
 
   get streamCount(): number {
@@ -209,7 +212,7 @@ export class WatchStreams {
   }
 
   /** Handles a watch message from the API layer. */
-  take(message: Extract<ToCore, { kind: `watch-${string}` }>): void {
+  handle(message: Extract<ToCore, { kind: `watch-${string}` }>): void {
     switch (message.kind) {
       case "watch-open":
         return this.#open(message);
@@ -224,12 +227,12 @@ export class WatchStreams {
     }
   }
 
-  #open({ stream: id, caller, logsInAgain }: Extract<ToCore, { kind: "watch-open" }>): void {
+  #open({ stream: id, caller, reauthenticates }: Extract<ToCore, { kind: "watch-open" }>): void {
     const isFull = (): boolean => this.#isFull(stream);
     const stream: Stream = {
       id,
       caller,
-      needsLogin: logsInAgain === true ? this.#access.loginCheck(caller) : undefined,
+      needsLogin: reauthenticates === true ? this.#access.loginCheck(caller) : undefined,
       flow: this.#flows.of(caller),
       request: undefined,
       watches: new Map(),
@@ -248,13 +251,13 @@ export class WatchStreams {
       nextId: 0n,
       inFlightBytes: 0,
       unreadSinceMs: undefined,
-      large: undefined,
+      largeDelivery: undefined,
       held: [],
       progressAtMs: this.#nextProgress(),
       hasRequestedProgress: false,
     };
     this.#streams.set(id, stream);
-    this.#progress ??= this.#clock.after(this.#progressMs, () => this.#tickProgress(), "coarse");
+    this.#progressTimer ??= this.#clock.after(this.#progressMs, () => this.#tickProgress(), "coarse");
   }
 
   #close(id: number): void {
@@ -262,7 +265,7 @@ export class WatchStreams {
     if (stream === undefined) return;
     this.#streams.delete(id);
     this.#inFlightTotal -= stream.inFlightBytes;
-    stream.large?.cancel();
+    stream.largeDelivery?.cancel();
     this.#catchUp.forget(stream);
     this.#progressRequests.forget(stream);
     for (const watch of stream.watches.values()) this.#remove(watch);
@@ -271,21 +274,21 @@ export class WatchStreams {
   #remove(watch: Watch): void {
     if (!watch.stream.watches.delete(watch.id)) return;
     watch.observer?.removed();
-    this.#heap.release(watch.stream.flow, watch.allotment);
-    if (watch.watcher !== undefined) this.#hub.remove(watch.watcher);
+    this.#watcherMemory.release(watch.stream.flow, watch.allocation);
+    if (watch.watcher !== undefined) this.#watchHub.remove(watch.watcher);
   }
 
   /** The requests of a stream share one scheduler queue, so they keep their order. */
   #schedule(request: Extract<ToCore, { kind: "watch-request" }>): void {
     const flow = this.#streams.get(request.stream)?.flow;
     if (flow === undefined) return;
-    const task = { flow, request, run: () => this.#request(request) };
-    if (this.#scheduler.isFree) this.#scheduler.runNow(task);
+    const task = { flow, request, run: () => this.#handleRequest(request) };
+    if (this.#scheduler.canRunNow) this.#scheduler.runNow(task);
     else this.#scheduler.enqueue("watch", task);
   }
 
   /** Handles one `WatchRequest` of a client. */
-  #request(message: Extract<ToCore, { kind: "watch-request" }>): void {
+  #handleRequest(message: Extract<ToCore, { kind: "watch-request" }>): void {
     const { stream: id, request: bytes, trace } = message;
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
@@ -314,7 +317,7 @@ export class WatchStreams {
     stream.inFlightBytes -= drained;
     this.#inFlightTotal -= drained;
     stream.unreadSinceMs = stream.inFlightBytes < this.#inFlightBytesMin ? undefined : this.#clock.monotonicMs();
-    stream.large?.resume();
+    stream.largeDelivery?.resume();
     if (wasFull && !this.#isFull(stream)) this.#catchUp.wake(stream);
   }
 
@@ -323,8 +326,8 @@ export class WatchStreams {
     return this.#inFlightTotal;
   }
 
-  #isFull({ inFlightBytes, large }: Stream): boolean {
-    if (large !== undefined) return true;
+  #isFull({ inFlightBytes, largeDelivery }: Stream): boolean {
+    if (largeDelivery !== undefined) return true;
     return inFlightBytes >= (this.#inFlightTotal > this.#inFlightTotalMax ? this.#inFlightBytesMin : inFlightBytesMax);
   }
 
@@ -342,10 +345,10 @@ export class WatchStreams {
    * Delivers an entry's changes to the synced watchers. Watchers on full streams catch up later.
    * @param delivered is filled in, for an entry that is traced.
    */
-  publish(committed: Committed | LargeCommit, delivered?: Delivered): void {
+  publish(committed: Committed | LargeCommit, delivered?: DeliveryStats): void {
     this.#delivered = delivered;
     this.#deliveryBytesLeft = this.#deliveryBytes;
-    this.#hub.publish(committed);
+    this.#watchHub.publish(committed);
     this.#deliveryBytesLeft = Number.POSITIVE_INFINITY;
     this.#delivered = undefined;
     if ("changes" in committed) this.#catchUp.applied(committed.changes);
@@ -354,27 +357,28 @@ export class WatchStreams {
 
   /** @see WatchHub.announce */
   announce(changes: readonly Change[]): void {
-    this.#hub.announce(changes);
+    this.#watchHub.announce(changes);
   }
 
   /**
    * Users, roles or permissions may have changed. Cancels every watcher whose user may no longer read all its keys,
    * before the next change is delivered. etcd checks only when a watcher is created.
    */
-  rightsChanged(): void {
+  permissionsChanged(): void {
     if (!this.#access.hasChanged()) return;
     for (const stream of this.#streams.values()) {
       const watches = [...stream.watches.values()];
       // Watchers that were added while authentication was disabled belong to the same user as the others.
       const user = watches.find((watch) => watch.user !== undefined)?.user;
-      if (user === undefined && watches.length > 0 && this.#endsForLogin(stream)) continue;
+      if (user === undefined && watches.length > 0 && this.#endIfLoginNeeded(stream)) continue;
       // A proxy passes these on to its Go clients, which then log in and resume.
-      if (user === undefined && this.#access.isRefused(stream.caller))
-        this.#tellProgress(watches.filter(({ progressNotify }) => progressNotify));
+      if (user === undefined && this.#access.hasInvalidCredentials(stream.caller))
+        this.#sendResumeProgress(watches.filter(({ progressNotify }) => progressNotify));
       for (const watch of watches) {
         if (watch.watcher === undefined) continue;
-        const refusal = this.#access.findLoss(stream.caller, user, this.#hub.rangeOf(watch.watcher));
-        if (refusal !== undefined) this.#end(watch, this.#replies.ended(watch.id, this.#mvcc.revision, refusal));
+        const rejection = this.#access.findRevocationReason(stream.caller, user, this.#watchHub.rangeOf(watch.watcher));
+        if (rejection !== undefined)
+          this.#end(watch, this.#responseEncoder.ended(watch.id, this.#mvcc.revision, rejection));
       }
     }
   }
@@ -382,7 +386,7 @@ export class WatchStreams {
   stop(): void {
     this.#catchUp.stop();
     this.#grace.stop();
-    this.#progress?.cancel();
+    this.#progressTimer?.cancel();
     for (const id of [...this.#streams.keys()]) this.#close(id);
   }
 
@@ -391,11 +395,11 @@ export class WatchStreams {
    * fails, so this is only for a stream without a watcher that could continue.
    * @returns false if the stream stays open.
    */
-  #endsForLogin(stream: Stream): boolean {
+  #endIfLoginNeeded(stream: Stream): boolean {
     if (stream.needsLogin?.() !== true) return false;
     // Only a stream from before authentication was enabled has watches here. Without the notification, its client would
     // resume each from its last event, which may be compacted, or from before its start.
-    this.#tellProgress([...stream.watches.values()]);
+    this.#sendResumeProgress([...stream.watches.values()]);
     this.#fail(stream, { code: "server/stream-needs-login" });
     return true;
   }
@@ -404,69 +408,72 @@ export class WatchStreams {
    * Ends a stream so that its client moves to another member. It does nothing until the watches have all events,
    * because only then can they resume from this member's revision.
    */
-  #move({ stream: id, hasAsked }: Extract<ToCore, { kind: "watch-move" }>): void {
+  #move({ stream: id, hasOptedIn }: Extract<ToCore, { kind: "watch-move" }>): void {
     const stream = this.#streams.get(id);
-    if (stream === undefined || stream.large !== undefined) return;
+    if (stream === undefined || stream.largeDelivery !== undefined) return;
     const watches = [...stream.watches.values()];
-    if (!hasAsked && !expectsProgress(watches, stream.hasRequestedProgress)) return;
-    if (watches.some(({ watcher }) => watcher === undefined || this.#hub.isCatchingUp(watcher))) return;
-    this.#tellProgress(watches.filter(({ progressNotify }) => progressNotify || stream.hasRequestedProgress));
+    if (!hasOptedIn && !expectsProgress(watches, stream.hasRequestedProgress)) return;
+    if (watches.some(({ watcher }) => watcher === undefined || this.#watchHub.isCatchingUp(watcher))) return;
+    this.#sendResumeProgress(watches.filter(({ progressNotify }) => progressNotify || stream.hasRequestedProgress));
     this.#fail(stream, { code: "server/try-another-member" });
   }
 
   /** Sends a progress notification to watches that are about to end, so that they know where to resume. */
-  #tellProgress(watches: readonly Watch[]): void {
+  #sendResumeProgress(watches: readonly Watch[]): void {
     const { revision } = this.#mvcc;
     for (const watch of watches) {
       // Older Go clients resume at a notification's revision, and would receive an event of that revision again.
       if (watch.nextRevision <= revision && this.#isCaughtUp(watch))
-        this.#sendAll(watch.stream, [this.#replies.progress(watch.id, revision)]);
+        this.#sendOrHold(watch.stream, [this.#responseEncoder.progress(watch.id, revision)]);
     }
   }
 
-  #fail(stream: Stream, fault: ErrorDetail): void {
+  #fail(stream: Stream, errorDetail: ErrorDetail): void {
     this.#close(stream.id);
-    this.#emit({ kind: "fail", serial: stream.id, fault });
+    this.#emit({ kind: "fail", serial: stream.id, errorDetail });
   }
 
   #create(stream: Stream, request: WatchCreateRequest): void {
-    if (stream.watches.size === 0 && this.#endsForLogin(stream)) return;
+    if (stream.watches.size === 0 && this.#endIfLoginNeeded(stream)) return;
     let user: string | undefined;
     const plan = planWatch(request, (range) => {
-      const permission = this.#access.findWatcher(stream.caller, range, stream.trace);
-      if ("refusal" in permission) return permission.refusal;
+      const permission = this.#access.authorizeWatcher(stream.caller, range, stream.trace);
+      if ("rejection" in permission) return permission.rejection;
       user = permission.user;
       return undefined;
     });
-    if ("reason" in plan) return this.#refuse(stream, plan.reason);
-    const allotment = this.#heap.take(stream.flow, watcherBytesOf(plan.range, { isFirst: stream.watches.size === 0 }));
-    if (allotment === undefined) return this.#refuseForMemory(stream);
+    if ("reason" in plan) return this.#reject(stream, plan.reason);
+    const allocation = this.#watcherMemory.acquire(
+      stream.flow,
+      watcherBytesOf(plan.range, { isFirst: stream.watches.size === 0 }),
+    );
+    if (allocation === undefined) return this.#rejectForMemory(stream);
     const id = this.#chooseId(stream, request.watchId);
     if (id === undefined) {
-      this.#heap.release(stream.flow, allotment);
-      return this.#refuse(stream, "mvcc: duplicate watch ID provided on the WatchStream");
+      this.#watcherMemory.release(stream.flow, allocation);
+      return this.#reject(stream, "mvcc: duplicate watch ID provided on the WatchStream");
     }
     const { range, progressNotify, fragment } = plan;
-    const idField = this.#replies.idField(id);
+    const idField = this.#responseEncoder.idField(id);
     const observer = this.#flows.observer?.watcherAdded(stream.flow, range);
     const watch: Watch = {
       id,
       idField,
-      allotment,
+      allocation,
       user,
       progressNotify,
       fragment,
       observer,
       stream,
       watcher: undefined,
-      isFresh: false,
+      hasSentEvents: false,
       nextRevision: Number(request.startRevision),
     };
     stream.watches.set(id, watch);
-    this.#memory.allocated(allotment.bytes);
-    this.#sendAll(stream, [this.#replies.created(id, this.#mvcc.revision)]);
+    this.#memory.allocated(allocation.bytes);
+    this.#sendOrHold(stream, [this.#responseEncoder.created(id, this.#mvcc.revision)]);
     if (!this.#streams.has(stream.id)) return; // Sending may have ended the stream.
-    watch.watcher = this.#hub.add({
+    watch.watcher = this.#watchHub.add({
       handle: watch,
       range,
       startRevision: plan.startRevision,
@@ -477,38 +484,38 @@ export class WatchStreams {
   }
 
   /** A stream without watchers ends too, because a client that leaks streams would keep it open. */
-  #refuseForMemory(stream: Stream): void {
-    const { watchers } = this.#hub.stats();
+  #rejectForMemory(stream: Stream): void {
+    const { watchers } = this.#watchHub.stats();
     const advice = "cancel unused ones, spread watchers over more members, or raise --memory-limit";
     const reason = `too many watchers: this member has ${watchers} and no memory for more; ${advice}`;
-    this.#refusals.add(reason);
-    this.#refuse(stream, reason);
+    this.#rejectionLog.add(reason);
+    this.#reject(stream, reason);
     if (stream.watches.size > 0 || !this.#streams.has(stream.id)) return;
     this.#fail(stream, { code: "server/too-many-requests" });
   }
 
-  #refuse(stream: Stream, reason: string): void {
-    this.#sendAll(stream, [this.#replies.refused(this.#mvcc.revision, reason)]);
+  #reject(stream: Stream, reason: string): void {
+    this.#sendOrHold(stream, [this.#responseEncoder.rejected(this.#mvcc.revision, reason)]);
   }
 
   /**
    * Returns the ID that the client requested, or else the stream's next free one. Undefined if the requested ID is in
    * use.
    */
-  #chooseId(stream: Stream, wanted: bigint): bigint | undefined {
-    if (wanted !== 0n) return stream.watches.has(wanted) ? undefined : wanted;
+  #chooseId(stream: Stream, requestedId: bigint): bigint | undefined {
+    if (requestedId !== 0n) return stream.watches.has(requestedId) ? undefined : requestedId;
     while (stream.watches.has(stream.nextId)) stream.nextId++;
     return stream.nextId++;
   }
 
   #cancel(stream: Stream, id: bigint): void {
     const watch = stream.watches.get(id);
-    if (watch !== undefined) this.#end(watch, this.#replies.canceled(id, this.#mvcc.revision));
+    if (watch !== undefined) this.#end(watch, this.#responseEncoder.canceled(id, this.#mvcc.revision));
   }
 
-  #end(watch: Watch, reply: Uint8Array): void {
+  #end(watch: Watch, response: Uint8Array): void {
     this.#remove(watch);
-    this.#sendAll(watch.stream, [reply]);
+    this.#sendOrHold(watch.stream, [response]);
   }
 
   /**
@@ -519,15 +526,15 @@ export class WatchStreams {
     const { stream } = watch;
     if (this.#isFull(stream) || this.#deliveryBytesLeft <= 0) return false;
     this.#deliveryBytesLeft -= deliveryCost.baseBytes + Math.min(batch.byteLength, deliveryCost.eventBytesMax);
-    watch.isFresh = true;
+    watch.hasSentEvents = true;
     watch.nextRevision = batch.lastRevision + 1;
     watch.observer?.sent(batch.byteLength);
-    if (this.#delivered !== undefined) noteDelivery(this.#delivered, stream);
+    if (this.#delivered !== undefined) recordDelivery(this.#delivered, stream);
     const { revision } = batch;
     if (this.#isFragmented(watch, batch)) this.#sendFragments(watch, revision, batch.parts, { isLast: true });
     else {
       for (const events of splitBatch(batch, messageLimit))
-        this.#send(stream, [this.#replies.header(revision), watch.idField, events]);
+        this.#send(stream, [this.#responseEncoder.header(revision), watch.idField, events]);
     }
     return true;
   }
@@ -540,30 +547,30 @@ export class WatchStreams {
     if (this.#isFull(stream)) return false;
     const { revision } = batch;
     const isFragmented = this.#isFragmented(watch, batch);
-    if (!isFragmented && batch.byteLength + headBytes > messageBytesMax) {
+    if (!isFragmented && batch.byteLength + messageOverheadBytes > messageBytesMax) {
       batch.close();
       const reason = `the events of revision ${batch.firstRevision} exceed the largest gRPC message; watch with fragment`;
-      this.#end(watch, this.#replies.ended(watch.id, revision, reason));
+      this.#end(watch, this.#responseEncoder.ended(watch.id, revision, reason));
       return true;
     }
-    watch.isFresh = true;
+    watch.hasSentEvents = true;
     watch.nextRevision = batch.firstRevision + 1;
     watch.observer?.sent(batch.byteLength);
-    const head = [this.#replies.header(revision), watch.idField];
+    const prefix = [this.#responseEncoder.header(revision), watch.idField];
     const bytesMin = this.#inFlightBytesMin;
-    stream.large = new LargeDelivery({ pacer: this.#pacer, memory: this.#memory }, batch, {
+    stream.largeDelivery = new LargeDelivery({ pacer: this.#pacer, memory: this.#memory }, batch, {
       account: stream,
       stalledMs: () => this.#stalledMs(stream),
-      get hasRoom() {
+      get hasCapacity() {
         return stream.inFlightBytes < bytesMin;
       },
-      send: (events, restBytes) => {
-        if (isFragmented) this.#sendFragments(watch, revision, events, { isLast: restBytes === 0 });
-        else this.#send(stream, [...head.splice(0), joined(events)], restBytes);
+      send: (events, remainingBytes) => {
+        if (isFragmented) this.#sendFragments(watch, revision, events, { isLast: remainingBytes === 0 });
+        else this.#send(stream, [...prefix.splice(0), joined(events)], remainingBytes);
       },
-      ended: (fault) => this.#largeEnded(stream, fault),
+      ended: (errorDetail) => this.#largeEnded(stream, errorDetail),
     });
-    stream.large.start();
+    stream.largeDelivery.start();
     return true;
   }
 
@@ -572,25 +579,25 @@ export class WatchStreams {
    * would recur there, so it ends only the watcher.
    */
   #failed(watch: Watch, error: Error): void {
-    this.#damaged?.(error);
-    const fault: ErrorDetail =
+    this.#onCorruption?.(error);
+    const errorDetail: ErrorDetail =
       error instanceof MvccError ? error.fault : { code: "mvcc/corrupt", path: "", reason: error.message };
     if (isProbableBug(error)) {
       const reason = "an event of this watch has a record that cannot be decoded, which is probably a bug";
-      return this.#end(watch, this.#replies.ended(watch.id, this.#mvcc.revision, reason));
+      return this.#end(watch, this.#responseEncoder.ended(watch.id, this.#mvcc.revision, reason));
     }
-    this.#fail(watch.stream, fault);
+    this.#fail(watch.stream, errorDetail);
   }
 
-  #largeEnded(stream: Stream, fault: ErrorDetail | undefined): void {
-    stream.large = undefined;
-    if (fault !== undefined) return this.#fail(stream, fault);
+  #largeEnded(stream: Stream, errorDetail: ErrorDetail | undefined): void {
+    stream.largeDelivery = undefined;
+    if (errorDetail !== undefined) return this.#fail(stream, errorDetail);
     for (const parts of stream.held.splice(0)) this.#send(stream, parts);
     this.#catchUp.wake(stream);
   }
 
   #isFragmented(watch: Watch, batch: Pick<WatchBatch, "count" | "byteLength">): boolean {
-    return watch.fragment && batch.count > 1 && batch.byteLength + headBytes >= this.#fragmentBytes;
+    return watch.fragment && batch.count > 1 && batch.byteLength + messageOverheadBytes >= this.#fragmentBytes;
   }
 
   /** Splits events over messages below the bound, at least one in each. */
@@ -601,13 +608,15 @@ export class WatchStreams {
     { isLast }: { isLast: boolean },
   ): void {
     let parts: Uint8Array[] = [];
-    let bytes = headBytes;
+    let bytes = messageOverheadBytes;
     const flush = (isFragment: boolean): void => {
       const { id, idField, stream } = watch;
-      const head = isFragment ? [this.#replies.fragmentHead(id, revision)] : [this.#replies.header(revision), idField];
-      this.#send(stream, [...head, ...parts]);
+      const prefix = isFragment
+        ? [this.#responseEncoder.fragmentPrefix(id, revision)]
+        : [this.#responseEncoder.header(revision), idField];
+      this.#send(stream, [...prefix, ...parts]);
       parts = [];
-      bytes = headBytes;
+      bytes = messageOverheadBytes;
     };
     for (const event of events) {
       if (parts.length > 0 && bytes + event.length >= this.#fragmentBytes) flush(true);
@@ -618,11 +627,11 @@ export class WatchStreams {
   }
 
   #compacted(watch: Watch, compacted: Revision): void {
-    this.#sendAll(watch.stream, [this.#replies.compacted(watch.id, compacted)]);
+    this.#sendOrHold(watch.stream, [this.#responseEncoder.compacted(watch.id, compacted)]);
   }
 
   #isCaughtUp(watch: Watch): boolean {
-    return watch.watcher !== undefined && this.#hub.isSynced(watch.watcher);
+    return watch.watcher !== undefined && this.#watchHub.isSynced(watch.watcher);
   }
 
   #tickProgress(): void {
@@ -630,24 +639,24 @@ export class WatchStreams {
     let nextMs = this.#progressMs;
     for (const stream of this.#streams.values()) {
       if (stream.progressAtMs <= now) {
-        this.#notify(stream);
+        this.#sendPeriodicProgress(stream);
         stream.progressAtMs = this.#nextProgress();
       }
       nextMs = Math.min(nextMs, stream.progressAtMs - now);
     }
-    this.#progress = this.#clock.after(
+    this.#progressTimer = this.#clock.after(
       Math.max(1, nextMs, this.#progressBatchMs),
       () => this.#tickProgress(),
       "coarse",
     );
   }
 
-  #notify(stream: Stream): void {
+  #sendPeriodicProgress(stream: Stream): void {
     for (const watch of stream.watches.values()) {
-      if (watch.progressNotify && !watch.isFresh && this.#isCaughtUp(watch)) {
-        this.#sendAll(stream, [this.#replies.progress(watch.id, this.#mvcc.revision)]);
+      if (watch.progressNotify && !watch.hasSentEvents && this.#isCaughtUp(watch)) {
+        this.#sendOrHold(stream, [this.#responseEncoder.progress(watch.id, this.#mvcc.revision)]);
       }
-      watch.isFresh = false;
+      watch.hasSentEvents = false;
     }
   }
 
@@ -663,18 +672,18 @@ export class WatchStreams {
   }
 
   /** Sends a response without events, or holds it while the stream is delivering a large revision. */
-  #sendAll(stream: Stream, parts: readonly Uint8Array[]): void {
-    if (stream.large === undefined) this.#send(stream, parts);
-    else if (stream.held.push(parts) > heldMax) stream.large.abort({ code: "server/too-many-requests" });
+  #sendOrHold(stream: Stream, parts: readonly Uint8Array[]): void {
+    if (stream.largeDelivery === undefined) this.#send(stream, parts);
+    else if (stream.held.push(parts) > heldMax) stream.largeDelivery.abort({ code: "server/too-many-requests" });
   }
 
   /** @param restBytes is given when `parts` are only a chunk of a message. */
-  #send(stream: Stream, parts: readonly Uint8Array[], restBytes?: number): void {
+  #send(stream: Stream, parts: readonly Uint8Array[], remainingBytes?: number): void {
     const bytes = lengthOf(parts);
     stream.inFlightBytes += bytes;
     if (stream.inFlightBytes >= this.#inFlightBytesMin) stream.unreadSinceMs ??= this.#clock.monotonicMs();
     if (this.#streams.has(stream.id)) this.#inFlightTotal += bytes;
-    this.#emit({ kind: "watch", stream: stream.id, parts, restBytes });
+    this.#emit({ kind: "watch", stream: stream.id, parts, remainingBytes });
   }
 }
 
@@ -682,7 +691,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
   return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
 }
 
-function noteDelivery(delivered: Delivered, stream: Stream): void {
+function recordDelivery(delivered: DeliveryStats, stream: Stream): void {
   delivered.watchers += 1;
   if (stream.trace !== undefined) delivered.streams.push(stream.trace);
 }

@@ -5,7 +5,7 @@ import { FairShare } from "../contract/fair-share.js";
 /** The heap size of a watcher, excluding its keys. */
 const watcherBytes = 800;
 /** The heap size of a range in the interval tree, and that of a stream here and in the transport. */
-const spanBytes = 200;
+const intervalBytes = 200;
 const streamBytes = 4000;
 
 export function watcherShare(limits: Limits, { memoryGauge }: Pick<CorePorts, "memoryGauge">): FairShare {
@@ -19,6 +19,7 @@ export function watcherShare(limits: Limits, { memoryGauge }: Pick<CorePorts, "m
 
 /** The first watcher of a stream also pays for the stream. */
 export function watcherBytesOf(range: KeyRange, { isFirst }: { isFirst: boolean }): number {
-  const keyBytes = range.kind === "key" ? range.key.length : spanBytes + range.start.length + (range.end?.length ?? 0);
+  const keyBytes =
+    range.kind === "key" ? range.key.length : intervalBytes + range.start.length + (range.end?.length ?? 0);
   return watcherBytes + keyBytes + (isFirst ? streamBytes : 0);
 }

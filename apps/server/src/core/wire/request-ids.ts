@@ -2,12 +2,12 @@ import type { MemberId } from "@quorate/common";
 import type { RequestId } from "@quorate/state-machine";
 
 const serialBits = 48n;
-const serialSpan = 2 ** 48;
+const serialModulus = 2 ** 48;
 
 /** Identifies one of several API threads that generate IDs for the same member. */
-export type FrontPlace = Readonly<{ front: number; fronts: number }>;
+export type ApiThreadSlot = Readonly<{ threadIndex: number; threadCount: number }>;
 
-const onlyFront: FrontPlace = { front: 0, fronts: 1 };
+const singleThreadSlot: ApiThreadSlot = { threadIndex: 0, threadCount: 1 };
 
 /**
  * Generates request IDs as etcd does: the low 16 bits of the member ID (the proposer), then a 48-bit serial. The serial
@@ -19,30 +19,30 @@ const onlyFront: FrontPlace = { front: 0, fronts: 1 };
 export class RequestIds {
   /** The low 16 bits of this member's id: the same in all its request ids. */
   readonly proposer: number;
-  readonly #place: FrontPlace;
+  readonly #slot: ApiThreadSlot;
   readonly #first: number;
   #serial: number;
 
   /** @param startMs wall time of the start, in milliseconds since the Unix epoch; the same for all API threads. */
-  constructor(member: MemberId, startMs: number, place = onlyFront) {
+  constructor(member: MemberId, startMs: number, slot = singleThreadSlot) {
     this.proposer = Number(member & 0xffffn);
-    this.#place = place;
+    this.#slot = slot;
     const first = (Math.floor(startMs) % 2 ** 40) * 256;
-    this.#first = first - (first % place.fronts);
-    this.#serial = this.#first + place.front;
+    this.#first = first - (first % slot.threadCount);
+    this.#serial = this.#first + slot.threadIndex;
   }
 
   /** The next id's serial number. It wraps at 2^48, after some 35 years. */
   next(): number {
-    const { front, fronts } = this.#place;
-    const next = this.#serial + fronts;
-    this.#serial = next < serialSpan ? next : front;
+    const { threadIndex, threadCount } = this.#slot;
+    const next = this.#serial + threadCount;
+    this.#serial = next < serialModulus ? next : threadIndex;
     return this.#serial;
   }
 
   /** The index of the API thread that generated a serial. */
-  frontOf(serial: number): number {
-    return serial % this.#place.fronts;
+  threadIndexOf(serial: number): number {
+    return serial % this.#slot.threadCount;
   }
 
   /**
@@ -51,7 +51,7 @@ export class RequestIds {
   mayBeAwaited({ proposer, serial }: RequestId): boolean {
     if (proposer !== this.proposer) return false;
     const since = serial - this.#first;
-    return (since < 0 ? since + serialSpan : since) < serialSpan / 2;
+    return (since < 0 ? since + serialModulus : since) < serialModulus / 2;
   }
 
   /** A request's whole id, as 16 hexadecimal digits. */

@@ -2,25 +2,25 @@
 import type { LogIndex } from "@quorate/common";
 import { decodeConfChange, type MemoryLog, type RaftNode } from "@quorate/raft";
 import { addsThirdVoter, decodeMemberChanges, type MemberChange, type MemberState } from "@quorate/state-machine";
-import type { Progress } from "../contract/progress.js";
+import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { VoteDelay } from "../peers/vote-delay.js";
 import { readConfChange } from "../wire/conf-change-id.js";
 import type { ClaimFacts } from "./claims.js";
 
-export type FactParts = Readonly<{
+export type FactDependencies = Readonly<{
   state: MemberState;
   raft: RaftNode;
   log: Pick<MemoryLog, "at" | "term" | "lastIndex">;
-  progress: Pick<Progress, "applied">;
+  progress: Pick<ApplyProgress, "applied">;
   voteDelay: Pick<VoteDelay, "remainingMs">;
 }>;
 
 /** Call it only while no `Ready` is pending, so that the log has all of Raft's entries. */
-export function claimFactsOf(parts: FactParts): ClaimFacts {
-  const { state, raft, log, voteDelay } = parts;
+export function claimFactsOf(dependencies: FactDependencies): ClaimFacts {
+  const { state, raft, log, voteDelay } = dependencies;
   const { role, term, commit, confState, progress } = raft.status();
   const matches = progress.filter(({ isLearner }) => !isLearner).map(({ match }) => match);
-  const shared = (matches.length === 0 ? 0 : Math.min(...matches)) as LogIndex;
+  const storedByBoth = (matches.length === 0 ? 0 : Math.min(...matches)) as LogIndex;
   return {
     self: raft.id,
     role: role === "pre-candidate" ? "follower" : role,
@@ -30,13 +30,13 @@ export function claimFactsOf(parts: FactParts): ClaimFacts {
     stored: raft.lastStored ?? { term: 0, index: 0 },
     voters: confState.voters,
     witness: state.membership.witness?.id,
-    pending: pendingChanges(parts),
+    pending: pendingChanges(dependencies),
     commit,
-    shared: { term: log.term(shared) ?? 0, index: shared },
+    storedByBoth: { term: log.term(storedByBoth) ?? 0, index: storedByBoth },
   };
 }
 
-function pendingChanges({ state, raft, log, progress }: FactParts): ClaimFacts["pending"] {
+function pendingChanges({ state, raft, log, progress }: FactDependencies): ClaimFacts["pending"] {
   const changes: MemberChange[] = [];
   for (let index = progress.applied.index + 1; index <= log.lastIndex; index++) {
     const entry = log.at(index as LogIndex);

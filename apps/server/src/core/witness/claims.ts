@@ -38,7 +38,7 @@ export type ClaimFacts = Readonly<{
   pending: Readonly<{ count: number; outvotesSelf: boolean }>;
   /** On a leader: its commit index, and the last entry that both voters have stored. */
   commit: number;
-  shared: Position;
+  storedByBoth: Position;
 }>;
 
 export type ClaimState = Readonly<
@@ -70,13 +70,13 @@ export type ClaimObstacle = "not-current" | "behind-record" | "pending-change";
  * The intent of `ClaimPolicy`. `rest` does nothing, `watch` reads the witness often, and `may-release` releases only
  * before a stop.
  */
-export type ClaimWish = "rest" | "watch" | "claim" | "may-release" | "release";
+export type ClaimIntent = "rest" | "watch" | "claim" | "may-release" | "release";
 
 /**
  * The state at each start: a quorum needs both voters. A claim is never restored from the witness, because a release
  * may still be in flight.
  */
-export const together: ClaimState = { stage: "together" };
+export const sharedQuorumState: ClaimState = { stage: "together" };
 
 /** Whether this member is a quorum by itself, for elections, commits and reads. */
 export function actsAlone(state: ClaimState, { self, role, term, voters, witness, pending }: ClaimFacts): boolean {
@@ -96,17 +96,19 @@ export function stepClaims(state: ClaimState, input: ClaimInput, facts: ClaimFac
     }
     case "vote-stored": {
       if (state.stage !== "campaigning" || !facts.isVoteStored || facts.isBoundByLease) return { state };
-      return facts.role !== "follower" && facts.term === state.record.term ? create(state.record) : { state: together };
+      return facts.role !== "follower" && facts.term === state.record.term
+        ? create(state.record)
+        : { state: sharedQuorumState };
     }
     case "created": {
       if (state.stage !== "creating" || state.record !== input.record) return { state };
       const { members, term, witness } = state.record;
-      return { state: members.length === 1 ? { stage: "alone", term, witness } : together };
+      return { state: members.length === 1 ? { stage: "alone", term, witness } : sharedQuorumState };
     }
     case "failed":
-      return { state: state.stage === "creating" && state.record === input.record ? together : state };
+      return { state: state.stage === "creating" && state.record === input.record ? sharedQuorumState : state };
     case "rejoin":
-      return { state: state.stage === "alone" ? together : state };
+      return { state: state.stage === "alone" ? sharedQuorumState : state };
   }
 }
 
@@ -118,7 +120,7 @@ function isCurrent(latest: WitnessRecord, { self, term, voters, witness }: Claim
 }
 
 function begin(goal: "claim" | "release", latest: WitnessRecord, facts: ClaimFacts): ClaimStep | undefined {
-  const { self, role, term, stored, shared, voters } = facts;
+  const { self, role, term, stored, storedByBoth, voters } = facts;
   const next = { witness: latest.witness, number: latest.number + 1, term };
   if (goal === "claim") {
     if (findObstacle(latest, facts) !== undefined) return undefined;
@@ -129,8 +131,8 @@ function begin(goal: "claim" | "release", latest: WitnessRecord, facts: ClaimFac
   // A record without members is final.
   if (role !== "leader" || latest.members.length === 0) return undefined;
   // A new leader's commit index may be behind. All that earlier leaders have committed precedes its own entries.
-  const hasPeerAll = shared.term === term && shared.index >= facts.commit;
-  return hasPeerAll ? create({ ...next, position: shared, members: voters }) : undefined;
+  const hasPeerAll = storedByBoth.term === term && storedByBoth.index >= facts.commit;
+  return hasPeerAll ? create({ ...next, position: storedByBoth, members: voters }) : undefined;
 }
 
 /** Why this member cannot claim after this record. */

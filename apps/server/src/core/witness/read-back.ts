@@ -4,19 +4,19 @@ import { messageOf } from "@quorate/common/internal";
 import type { WitnessLink } from "./witness-link.js";
 
 /** `record` is the number of the latest record that the requesting member knows. */
-export type ReadBackQuestion = Readonly<{ name: string; text: string; record: number }>;
+export type ReadBackRequest = Readonly<{ name: string; text: string; record: number }>;
 
 /**
  * `outdated`: the name exists in the peer's store, but a read does not return the text. A cache can cause that.
  * `created`: the peer could create the same name, so both members could also create the same record.
  */
-export type ReadBackAnswer = Readonly<{ outcome: "read" | "outdated" | "created" } | { error: string }>;
+export type ReadBackResponse = Readonly<{ outcome: "read" | "outdated" | "created" } | { error: string }>;
 
 export const toJson = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
 export const fromJson = <T>(bytes: Uint8Array): T => JSON.parse(Buffer.from(bytes).toString()) as T;
 
 /** Serves a read-back request. It never rejects. */
-export async function readBack(link: WitnessLink, { name, text, record }: ReadBackQuestion): Promise<ReadBackAnswer> {
+export async function readBack(link: WitnessLink, { name, text, record }: ReadBackRequest): Promise<ReadBackResponse> {
   const { client } = link;
   if (!new RegExp(`^${client.address.id}/check-[0-9a-f-]+$`).test(name)) return { error: "it has another witness" };
   try {

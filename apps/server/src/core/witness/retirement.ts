@@ -11,7 +11,7 @@ const attemptsMax = 360;
  * a forced removal, then cannot claim the right to continue alone. A lost witness must be replaceable, so the removal
  * does not depend on this write.
  */
-export class Retirement {
+export class WitnessRetirement {
   /** The first attempt. Resolves to its error message, if it failed. */
   readonly outcome: Promise<string | undefined>;
   readonly #client: WitnessClient;

@@ -2,8 +2,8 @@ import type { MemberId } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import type { CorePorts } from "../contract/core-options.js";
 import type { OtherMembers } from "../peers/other-members.js";
-import { PeerQuestion } from "../peers/peer-questions.js";
-import { fromJson, type ReadBackAnswer, type ReadBackQuestion, readBack, toJson } from "./read-back.js";
+import { PeerRequestKind } from "../peers/peer-requests.js";
+import { fromJson, type ReadBackResponse, type ReadBackRequest, readBack, toJson } from "./read-back.js";
 import type { VerifiedStore } from "./verified-store.js";
 import type { WitnessLink } from "./witness-link.js";
 
@@ -11,20 +11,20 @@ import type { WitnessLink } from "./witness-link.js";
 const everyMs = 90_000;
 const validMs = 115_000;
 const retryMs = { min: 1000, max: 30_000 };
-const answerMs = 10_000;
+const responseTimeoutMs = 10_000;
 /** A request for the status accepts a check of this age, and waits this long for a new one. */
-const request = { ageMsMax: 10_000, waitMs: 2500 };
+const statusRequest = { ageMsMax: 10_000, waitMs: 2500 };
 /** Members may lack the permission to delete, so they overwrite. A new name also limits the versions of one object. */
 const renameEveryMs = 3_600_000;
 /** Larger than a claim's record, so that a quota with a few bytes left fails the check too. */
 const textBytes = 300;
 
-const notYet = "the first check with its peer has not finished";
-const noAnswer = "its peer has not answered";
+const notCheckedYetMessage = "the first check with its peer has not finished";
+const noResponseMessage = "its peer has not answered";
 export const differentStores = "its peer sees a different store at this URL";
 
-export type CheckParts = Readonly<{
-  others: Pick<OtherMembers, "ask">;
+export type CheckDependencies = Readonly<{
+  otherMembers: Pick<OtherMembers, "requestAll">;
 }>;
 type Ports = Pick<CorePorts, "clock" | "logger" | "random"> & Readonly<{ failed(): void }>;
 
@@ -43,13 +43,13 @@ export class StoreCheck {
   readonly #link: WitnessLink;
   readonly #verified: VerifiedStore;
   readonly #self: MemberId;
-  readonly #parts: CheckParts;
+  readonly #dependencies: CheckDependencies;
   readonly #ports: Ports;
   /** The other voter, while it is connected. */
   #peer: MemberId | undefined;
   /** The peer has reconnected since the last check began. */
-  #hasReturned = false;
-  #doubt: string | undefined = notYet;
+  #hasPeerReconnected = false;
+  #unverifiedReason: string | undefined = notCheckedYetMessage;
   /** Whether this member has seen what the peer stored last. */
   #hasReadPeer = false;
   #running: Promise<void> | undefined;
@@ -59,17 +59,26 @@ export class StoreCheck {
   #retryMs = retryMs.min;
   #object: Readonly<{ name: string; createdAtMs: number }> | undefined;
 
-  constructor(link: WitnessLink, verified: VerifiedStore, self: MemberId, parts: CheckParts, ports: Ports) {
+  constructor(
+    link: WitnessLink,
+    verified: VerifiedStore,
+    self: MemberId,
+    dependencies: CheckDependencies,
+    ports: Ports,
+  ) {
     this.#link = link;
     this.#verified = verified;
     this.#self = self;
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#ports = ports;
   }
 
   /** Why the peer is not known to see what this member stores. */
   get unverified(): string | undefined {
-    return this.#doubt ?? (this.#nowMs - this.#passedAtMs > validMs ? "no check has finished recently" : undefined);
+    return (
+      this.#unverifiedReason ??
+      (this.#nowMs - this.#passedAtMs > validMs ? "no check has finished recently" : undefined)
+    );
   }
 
   /** Whether a check has passed at the store that this member has read last, perhaps before a restart. */
@@ -77,15 +86,15 @@ export class StoreCheck {
     const { client } = this.#link;
     // Only 0.6.0, which did not record its verified store, can have made this claim. Its member may have no peer to ask.
     if (this.#verified.isUnknown) return client.latest?.members.join() === `${this.#self}`;
-    return this.#verified.is(client.marks);
+    return this.#verified.matches(client.fingerprints);
   }
 
   /** A peer that was away may have returned with other settings. It may also have been busy, so the last result stands. */
-  notePeer(peer: MemberId | undefined): void {
+  setPeer(peer: MemberId | undefined): void {
     if (peer === this.#peer) return;
     this.#peer = peer;
     if (peer === undefined) return;
-    this.#hasReturned = true;
+    this.#hasPeerReconnected = true;
     this.#retryMs = retryMs.min;
     this.#dueAtMs = this.#startedAtMs + retryMs.min;
   }
@@ -93,7 +102,7 @@ export class StoreCheck {
   /** No check runs while the link has a problem, because the link retries its own calls. */
   runIfDue(): void {
     // A shared directory may have been mounted from another source since the last check.
-    const hasMoved = this.#doubt === undefined && !this.isStoreVerified && this.#peer !== undefined;
+    const hasMoved = this.#unverifiedReason === undefined && !this.isStoreVerified && this.#peer !== undefined;
     if ((hasMoved || this.#nowMs >= this.#dueAtMs) && this.#link.problem === undefined) void this.#run();
   }
 
@@ -101,10 +110,10 @@ export class StoreCheck {
   runNow(): Promise<void> {
     if (this.#hasJustPassed) return Promise.resolve();
     return new Promise((resolve) => {
-      const timer = this.#ports.clock.after(request.waitMs, resolve);
+      const timer = this.#ports.clock.after(statusRequest.waitMs, resolve);
       // A check that began earlier may have missed the peer, or met a fault that has ended.
       const isJoined = this.#running !== undefined;
-      const again = () => ((isJoined || this.#hasReturned) && !this.#hasJustPassed ? this.#run() : undefined);
+      const again = () => ((isJoined || this.#hasPeerReconnected) && !this.#hasJustPassed ? this.#run() : undefined);
       void this.#run()
         .then(again)
         .then(() => {
@@ -115,22 +124,22 @@ export class StoreCheck {
   }
 
   /** Serves the read-back request of the peer's check. */
-  async answer(question: ReadBackQuestion, from: MemberId): Promise<ReadBackAnswer> {
-    const answer = await readBack(this.#link, question);
-    if ("error" in answer) return answer;
-    const error = answer.outcome === "read" ? await this.#leaveOtherStore() : undefined;
+  async respond(readBackRequest: ReadBackRequest, from: MemberId): Promise<ReadBackResponse> {
+    const response = await readBack(this.#link, readBackRequest);
+    if ("error" in response) return response;
+    const error = response.outcome === "read" ? await this.#invalidateOtherStore() : undefined;
     if (error !== undefined) return { error };
-    this.#hasReadPeer = answer.outcome === "read";
-    if (answer.outcome === "created") this.#differs(from);
+    this.#hasReadPeer = response.outcome === "read";
+    if (response.outcome === "created") this.#recordMismatch(from);
     this.#forgetMismatch();
-    return answer;
+    return response;
   }
 
   /**
    * The peer will claim at the store in which this member has read its object. So this member must not claim at
    * another one, even if it restarts with its old settings. @returns why that is not certain.
    */
-  async #leaveOtherStore(): Promise<string | undefined> {
+  async #invalidateOtherStore(): Promise<string | undefined> {
     if (this.#verified.isUnknown) return undefined;
     const { client } = this.#link;
     return client.identify().then(() => (this.isStoreVerified ? undefined : this.#verified.set([])), messageOf);
@@ -141,8 +150,8 @@ export class StoreCheck {
   }
 
   get #hasJustPassed(): boolean {
-    const hasPassed = this.#doubt === undefined && this.isStoreVerified;
-    return hasPassed && !this.#hasReturned && this.#nowMs - this.#passedAtMs < request.ageMsMax;
+    const hasPassed = this.#unverifiedReason === undefined && this.isStoreVerified;
+    return hasPassed && !this.#hasPeerReconnected && this.#nowMs - this.#passedAtMs < statusRequest.ageMsMax;
   }
 
   #run(): Promise<void> {
@@ -155,70 +164,73 @@ export class StoreCheck {
   async #check(): Promise<void> {
     const [link, peer] = [this.#link, this.#peer];
     this.#startedAtMs = this.#nowMs;
-    this.#hasReturned = false;
+    this.#hasPeerReconnected = false;
     // The call in progress may not test a write.
     if (link.isBusy) await link.read({ testsWrite: false });
     await link.read({ testsWrite: true });
-    const { marks } = link.client;
-    let doubt = link.problem;
-    if (doubt === undefined) {
+    const { fingerprints } = link.client;
+    let unverifiedReason = link.problem;
+    if (unverifiedReason === undefined) {
       try {
         void link.mismatch.save();
-        doubt = await this.#show(peer);
-        if (doubt === undefined && peer !== undefined) doubt = await this.#verified.set(marks);
+        unverifiedReason = await this.#writeAndConfirm(peer);
+        if (unverifiedReason === undefined && peer !== undefined)
+          unverifiedReason = await this.#verified.set(fingerprints);
         await link.client.checkSearch();
-        this.#noteProblem(undefined);
+        this.#recordProblem(undefined);
       } catch (error) {
-        doubt = messageOf(error);
-        this.#noteProblem(doubt);
+        unverifiedReason = messageOf(error);
+        this.#recordProblem(unverifiedReason);
       }
     }
-    const isSettled = doubt === undefined && !this.#hasReturned;
+    const isSettled = unverifiedReason === undefined && !this.#hasPeerReconnected;
     this.#dueAtMs = isSettled ? this.#startedAtMs + everyMs : this.#nowMs + this.#retryMs;
-    this.#retryMs = doubt === undefined ? retryMs.min : Math.min(2 * this.#retryMs, retryMs.max);
+    this.#retryMs = unverifiedReason === undefined ? retryMs.min : Math.min(2 * this.#retryMs, retryMs.max);
     if (peer === undefined) return;
-    this.#doubt = doubt;
+    this.#unverifiedReason = unverifiedReason;
     this.#passedAtMs = this.#startedAtMs;
     this.#forgetMismatch();
   }
 
   /** Stores a new text. @returns why the peer has not confirmed it. */
-  async #show(peer: MemberId | undefined): Promise<string | undefined> {
+  async #writeAndConfirm(peer: MemberId | undefined): Promise<string | undefined> {
     const { client, mismatch } = this.#link;
     const text = this.#randomHex(textBytes);
     const old = this.#object;
     // A store may refuse or cache an overwrite, and still accept a claim. Only a new name decides against it.
     if (old !== undefined && this.#nowMs - old.createdAtMs < renameEveryMs) {
-      const answer = await client.replace(old.name, Buffer.from(text)).then(
+      const response = await client.replace(old.name, Buffer.from(text)).then(
         () => this.#confirm(peer, { name: old.name, text }),
         () => undefined,
       );
-      if (answer !== undefined && (!answer.isOutdated || mismatch.isKnown(peer))) return answer.doubt;
+      if (response !== undefined && (!response.isOutdated || mismatch.isKnown(peer))) return response.unverifiedReason;
     }
     const name = `${client.address.id}/check-${this.#self.toString(16)}-${this.#randomHex(16)}`;
     if (!(await client.create(name, Buffer.from(text)))) throw new Error("it refuses a new name as if that existed");
     this.#object = { name, createdAtMs: this.#nowMs };
-    return (await this.#confirm(peer, { name, text })).doubt;
+    return (await this.#confirm(peer, { name, text })).unverifiedReason;
   }
 
   async #confirm(
     peer: MemberId | undefined,
-    object: Omit<ReadBackQuestion, "record">,
-  ): Promise<Readonly<{ doubt?: string | undefined; isOutdated?: true }>> {
+    object: Omit<ReadBackRequest, "record">,
+  ): Promise<Readonly<{ unverifiedReason?: string | undefined; isOutdated?: true }>> {
     if (peer === undefined) return {};
-    const { others } = this.#parts;
-    const question: ReadBackQuestion = { ...object, record: this.#link.client.latest?.number ?? 0 };
-    const codec = { decode: fromJson<ReadBackAnswer> };
-    const options = { members: [peer], timeoutMs: answerMs };
-    const answer = (await others.ask(PeerQuestion.witnessReadBack, toJson(question), codec, options))[0]?.answer;
-    if (answer === undefined) return { doubt: noAnswer };
-    if ("error" in answer) return { doubt: `its peer cannot read what it has stored: ${answer.error}` };
-    if (answer.outcome === "read") return {};
-    if (answer.outcome === "created") return { doubt: this.#differs(peer) };
-    return { doubt: "its peer does not get what it has just stored", isOutdated: true };
+    const { otherMembers } = this.#dependencies;
+    const readBackRequest: ReadBackRequest = { ...object, record: this.#link.client.latest?.number ?? 0 };
+    const codec = { decode: fromJson<ReadBackResponse> };
+    const options = { members: [peer], timeoutMs: responseTimeoutMs };
+    const respond = (
+      await otherMembers.requestAll(PeerRequestKind.witnessReadBack, toJson(readBackRequest), codec, options)
+    )[0]?.response;
+    if (respond === undefined) return { unverifiedReason: noResponseMessage };
+    if ("error" in respond) return { unverifiedReason: `its peer cannot read what it has stored: ${respond.error}` };
+    if (respond.outcome === "read") return {};
+    if (respond.outcome === "created") return { unverifiedReason: this.#recordMismatch(peer) };
+    return { unverifiedReason: "its peer does not get what it has just stored", isOutdated: true };
   }
 
-  #differs(peer: MemberId): string {
+  #recordMismatch(peer: MemberId): string {
     const { mismatch, client } = this.#link;
     if (!mismatch.isKnown(peer)) {
       const message = "the two voters see different stores at the witness's URL; this member will not claim";
@@ -228,7 +240,7 @@ export class StoreCheck {
     }
     mismatch.set(peer);
     this.#hasReadPeer = false;
-    this.#doubt = differentStores;
+    this.#unverifiedReason = differentStores;
     return differentStores;
   }
 
@@ -238,12 +250,12 @@ export class StoreCheck {
    */
   #forgetMismatch(): void {
     const { mismatch, client } = this.#link;
-    if (this.#doubt !== undefined || !this.#hasReadPeer || !mismatch.isKnown(this.#peer)) return;
+    if (this.#unverifiedReason !== undefined || !this.#hasReadPeer || !mismatch.isKnown(this.#peer)) return;
     mismatch.set(undefined);
     this.#ports.logger.info("both voters see the same witness again", { "witness-url": client.address.url });
   }
 
-  #noteProblem(error: string | undefined): void {
+  #recordProblem(error: string | undefined): void {
     const { logger, failed } = this.#ports;
     const fields = { "witness-url": this.#link.client.address.url };
     if (error !== undefined) failed();

@@ -17,7 +17,7 @@ export class WitnessClient {
   /** The newest record that this client has seen. */
   latest: StoredRecord | undefined;
   /** The store's last known fingerprints, which distinguish it from a copy. */
-  marks: readonly string[] = [];
+  fingerprints: readonly string[] = [];
   readonly #writer: Writer;
   readonly #timeoutMs: number;
   readonly #clock: Clock;
@@ -36,7 +36,7 @@ export class WitnessClient {
    * The known record is read again, because in an emptied store two members could each create their own successor.
    */
   async refresh(): Promise<StoredRecord> {
-    return this.#saw(await this.#search(this.latest?.number ?? 0));
+    return this.#updateLatest(await this.#search(this.latest?.number ?? 0));
   }
 
   /** Verifies that a restarted member, which searches from the first record, would still find the known one. */
@@ -44,7 +44,7 @@ export class WitnessClient {
     const known = this.latest?.number ?? 0;
     const found = await this.#search(0);
     if (found.number < known) throw this.#missing(found.number + 1);
-    this.#saw(found);
+    this.#updateLatest(found);
   }
 
   /** @returns false if another record has this number. After a rejection, the record may exist or still appear. */
@@ -57,7 +57,7 @@ export class WitnessClient {
     if (isClaim && (await this.#readRecord(record.number - 1)) === undefined) throw this.#missing(record.number - 1);
     // A copy may have been mounted in its place.
     if (isClaim) await this.identify();
-    this.#saw(stored);
+    this.#updateLatest(stored);
     return true;
   }
 
@@ -73,8 +73,8 @@ export class WitnessClient {
 
   /** Updates `marks`. The loss of the first record fails the check, but must not prevent a claim. */
   async identify(): Promise<void> {
-    const marks = await this.#call((store, signal) => store.identify(recordName(this.address.id, 0), signal));
-    if (marks.length > 0) this.marks = marks;
+    const fingerprints = await this.#call((store, signal) => store.identify(recordName(this.address.id, 0), signal));
+    if (fingerprints.length > 0) this.fingerprints = fingerprints;
   }
 
   read(name: string): Promise<Uint8Array | undefined> {
@@ -108,7 +108,7 @@ export class WitnessClient {
     return new Error(`its record ${recordName(this.address.id, number)} is missing`);
   }
 
-  #saw(record: StoredRecord): StoredRecord {
+  #updateLatest(record: StoredRecord): StoredRecord {
     if (this.latest === undefined || record.number > this.latest.number) this.latest = record;
     return this.latest;
   }

@@ -9,7 +9,7 @@ import type { WitnessClient } from "./witness-client.js";
  * In periods (about one election timeout each). The time between two reads grows within these bounds while nothing
  * changes.
  */
-const readEvery = { min: 0.25, troubledMax: 5, calmMax: 60 };
+const readIntervalPeriods = { min: 0.25, degradedMax: 5, healthyMax: 60 };
 
 /** Makes one call to the witness at a time, decides when to read it, and remembers how the last call ended. */
 export class WitnessLink {
@@ -47,7 +47,7 @@ export class WitnessLink {
 
   /** The latest record, if it was read so recently that creating its successor is likely to succeed. */
   get fresh(): StoredRecord | undefined {
-    const isRecent = this.#nowMs - this.#endedAtMs <= readEvery.min * this.#periodMs;
+    const isRecent = this.#nowMs - this.#endedAtMs <= readIntervalPeriods.min * this.#periodMs;
     return isRecent && !this.#isOutdated ? this.client.latest : undefined;
   }
 
@@ -55,11 +55,11 @@ export class WitnessLink {
   isReadDue(trouble: string, term: number): boolean {
     const name = `${term} ${trouble}`;
     if (name !== this.#situation.name) this.#situation = { name, sinceMs: this.#nowMs };
-    const { min, troubledMax, calmMax } = readEvery;
+    const { min, degradedMax, healthyMax } = readIntervalPeriods;
     const elapsed = (this.#nowMs - this.#situation.sinceMs) / this.#periodMs;
     // Reads continue afterwards, because a creation that has timed out may still take effect.
-    const isCalm = trouble === "" && this.problem === undefined;
-    const periods = isCalm ? Math.min(calmMax, elapsed / 2) : Math.min(troubledMax, elapsed / 10);
+    const isHealthy = trouble === "" && this.problem === undefined;
+    const periods = isHealthy ? Math.min(healthyMax, elapsed / 2) : Math.min(degradedMax, elapsed / 10);
     return this.#nowMs - this.#endedAtMs >= Math.max(min, periods) * this.#periodMs;
   }
 

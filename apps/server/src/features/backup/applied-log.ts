@@ -103,8 +103,11 @@ export class AppliedLog {
   ): Promise<Entry[] | undefined> {
     const place = this.#cursor !== undefined && this.#cursor.index < from ? this.#cursor.place : undefined;
     const limit = { bytesMax: readBytesMax, overheadBytes: entryOverheadBytes };
-    const found = await readWal({ directory: this.#directory, from, to, end, place, limit, signal }, this.#ports);
-    if (found !== undefined) this.#cursor = { index: end.index, place: found.place };
+    const found = await readWal(
+      { directory: this.#directory, from, to, end, position: place, limit, signal },
+      this.#ports,
+    );
+    if (found !== undefined) this.#cursor = { index: end.index, place: found.position };
     return found?.entries;
   }
 }

@@ -1,5 +1,5 @@
 import type { ChangeNote, ChangesResponse } from "@quorate/proto";
-import { lagMaxMs } from "../../core/condition/change-witness.js";
+import { lagMaxMs } from "../../core/condition/apply-monitor.js";
 import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 
 /** Members with correct clocks record times that differ by at most their apply lag plus the resolution of a second. */

@@ -1,12 +1,12 @@
 import type { Clock, MemberId } from "@quorate/common";
 import { ChangeNote as WireNote, ChangesRequest, ChangesResponse } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
-import type { Told } from "../../core/contract/rpc.js";
+import type { RpcResult } from "../../core/contract/rpc.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 import { agreedNotes } from "./change-agreement.js";
 import { type ChangeNotes, emptyRevision } from "./change-notes.js";
-import type { ChangeWitness } from "../../core/condition/change-witness.js";
+import type { ApplyMonitor } from "../../core/condition/apply-monitor.js";
 import type { KeepNotes } from "./keep-notes.js";
 
 const revisionsMax = 10_000;
@@ -15,9 +15,9 @@ type ChangeAnswerParts = Readonly<{
   state: Pick<MemberState, "mvcc">;
   notes: ChangeNotes;
   keepNotes: KeepNotes;
-  witness: ChangeWitness;
-  others: OtherMembers;
-  questions: PeerQuestions;
+  witness: ApplyMonitor;
+  otherMembers: OtherMembers;
+  peerRequests: PeerRequests;
 }>;
 
 /** The responses of this member and its peers, and the peers that responded. */
@@ -31,18 +31,18 @@ export class ChangeAnswers {
   constructor(parts: ChangeAnswerParts, ports: { clock: Clock }) {
     this.#parts = parts;
     this.#clock = ports.clock;
-    parts.questions.register(PeerQuestion.changes, async (body) =>
+    parts.peerRequests.register(PeerRequestKind.changes, async (body) =>
       ChangesResponse.encode(this.#own(ChangesRequest.decode(body))),
     );
   }
 
-  async tell(request: ChangesRequest): Promise<Told<ChangesResponse>> {
-    const { state, others, witness } = this.#parts;
+  async tell(request: ChangesRequest): Promise<RpcResult<ChangesResponse>> {
+    const { state, otherMembers: others, witness } = this.#parts;
     const newest = request.atUs > 0n && (await witness.catchUp()) ? BigInt(state.mvcc.revision) : undefined;
     const asked = request.local ? [] : others.ids;
     const gathered = await this.#gather(request, asked);
     return {
-      answer: ChangesResponse.create({
+      response: ChangesResponse.create({
         changes: [...agreedNotes(gathered.answers).values()],
         revisionAt: await this.#verifiedRevision(request.atUs, gathered, newest),
         silentMembers: asked.filter((id) => !gathered.heard.includes(id)),
@@ -75,9 +75,9 @@ export class ChangeAnswers {
 
   async #gather(request: ChangesRequest, members: readonly MemberId[]): Promise<Gathered> {
     const body = ChangesRequest.encode(request);
-    const told = await this.#parts.others.ask(PeerQuestion.changes, body, ChangesResponse, { members });
+    const told = await this.#parts.otherMembers.requestAll(PeerRequestKind.changes, body, ChangesResponse, { members });
     return {
-      answers: [this.#own(request), ...told.map(({ answer }) => answer)],
+      answers: [this.#own(request), ...told.map(({ response: answer }) => answer)],
       heard: told.map(({ member }) => member),
     };
   }

@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import { clientText } from "../../core/contract/client-text.js";
+import { encodeClientLabel } from "../../core/contract/client-text.js";
 import { encodeBlock, type NoteBlock, type Run } from "./note-blocks.js";
 
 /** When a revision was created, and by whom. An empty string means unknown. */
@@ -13,7 +13,7 @@ export type ChangeNote = Readonly<{
 }>;
 
 /** The pseudo-client that is recorded as the author of deletions caused by the end of a lease. */
-export const endOfLease = clientText("", "end of a lease");
+export const endOfLease = encodeClientLabel("", "end of a lease");
 
 /**
  * The size of the ring that maps request serials to clients. Reads use up serials too, so it exceeds the number of

@@ -9,7 +9,7 @@ import {
   type MemberCondition,
   TracesRequest,
 } from "@quorate/proto";
-import type { Told } from "../../core/contract/rpc.js";
+import type { RpcResult } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { explainImpact, withImpactInAdvice } from "./explain-impact.js";
 import { findCauses } from "./find-causes.js";
@@ -26,22 +26,32 @@ export type MoreFindings = (members: readonly MemberCondition[]) => Promise<Find
 
 /** Collects the conditions and slow requests of all members, and analyzes them. */
 export async function diagnose(
-  { state, leadership, conditions, options, ports }: KernelView<"state" | "leadership" | "conditions">,
+  {
+    state,
+    leadership,
+    memberConditions: conditions,
+    options,
+    ports,
+  }: KernelView<"state" | "leadership" | "memberConditions">,
   { relayed }: DiagnoseRequest,
   traces: TraceAnswers,
   moreFindings: MoreFindings,
-): Promise<Told<DiagnoseResponse>> {
+): Promise<RpcResult<DiagnoseResponse>> {
   const slow = TracesRequest.create({ minDurationUs: slowRequestUs, limit: 1000n });
   const [heard, told] = await Promise.all([conditions.all({ isPatient: true }), traces.list(slow)]);
   const members = mergeConditions(heard, relayed?.members ?? []);
   const sinceUs = (ports.clock.wallMs() - mentionedMs) * 1000;
-  const slowRequests = "fault" in told ? [] : told.answer.traces.filter(({ startUs }) => Number(startUs) >= sinceUs);
+  const slowRequests =
+    "errorDetail" in told ? [] : told.response.traces.filter(({ startUs }) => Number(startUs) >= sinceUs);
   const alarms = state.alarms.list(AlarmType.NONE);
   const hasLeader = leadership.leader !== undefined;
   const more = await moreFindings(members);
   const { heartbeatMs } = options.raft;
   return {
-    answer: judgeCluster({ members, hasLeader, alarms, heartbeatMs, slowRequests, nowMs: ports.clock.wallMs() }, more),
+    response: judgeCluster(
+      { members, hasLeader, alarms, heartbeatMs, slowRequests, nowMs: ports.clock.wallMs() },
+      more,
+    ),
   };
 }
 

@@ -34,7 +34,7 @@ export function partOf(
   const { write, committed, applied } = stages;
   if (write === undefined) return undefined;
   const facts = [{ name: "raft.index", value: String(index) }];
-  const { arrivedMs, handedMs, persistedMs, toldMs, isLeader } = write;
+  const { arrivedMs, submittedMs: handedMs, persistedMs, acknowledgedMs: toldMs, isLeader } = write;
   const pieces: Piece[] = [];
   if (isLeader) {
     const endMs = earliest(persistedMs, applied?.atMs);

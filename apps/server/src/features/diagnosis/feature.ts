@@ -1,6 +1,6 @@
 import { ChangesResponse, DiagnoseResponse, TraceResponse, TracesResponse } from "@quorate/proto";
 import type { ChangeRecorder, Feature } from "../../core/contract/feature.js";
-import { responding, routesOf } from "../../core/contract/rpc.js";
+import { unaryHandler, routesOf } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { ChangeAnswers } from "./change-answers.js";
 import { ChangeNotes } from "./change-notes.js";
@@ -17,16 +17,16 @@ type Kernel = KernelView<
   | "state"
   | "raft"
   | "log"
-  | "ids"
+  | "requestIds"
   | "requests"
   | "headers"
   | "leadership"
   | "stages"
   | "witness"
-  | "conditions"
+  | "memberConditions"
   | "availability"
-  | "questions"
-  | "others"
+  | "peerRequests"
+  | "otherMembers"
 >;
 
 /** Traces of slow and failed requests, the times and authors of changes, and `quoratectl diagnose`. */
@@ -40,19 +40,22 @@ export function openDiagnosis(
   const notes = new ChangeNotes();
   const keepNotes = new KeepNotes(notes, ports);
   const changeAnswers = new ChangeAnswers({ ...kernel, notes, keepNotes }, ports);
-  kernel.conditions.include(() => ({
+  kernel.memberConditions.include(() => ({
     ...slowClientOf(kernel.state.mvcc, ports.clock.monotonicMs()),
-    service: { cause: kernel.availability.service.cause, leaderChanges: [...kernel.conditions.leaders.changes] },
+    service: {
+      cause: kernel.availability.service.cause,
+      leaderChanges: [...kernel.memberConditions.leaderHistory.changes],
+    },
     expiringCertificates: selectExpiring(ports.certificates?.() ?? [], ports.clock.wallMs()),
   }));
   return {
     traces,
     changes: new NoteTaker({ notes, witness: kernel.witness }, ports),
     routes: routesOf(diagnosisRpcs, {
-      traces: responding(kernel, TracesResponse, (request) => traceAnswers.list(request)),
-      trace: responding(kernel, TraceResponse, (request, trace) => traceAnswers.show(request, trace)),
-      changes: responding(kernel, ChangesResponse, (request) => changeAnswers.tell(request)),
-      diagnose: responding(kernel, DiagnoseResponse, (request) =>
+      traces: unaryHandler(kernel, TracesResponse, (request) => traceAnswers.list(request)),
+      trace: unaryHandler(kernel, TraceResponse, (request, trace) => traceAnswers.show(request, trace)),
+      changes: unaryHandler(kernel, ChangesResponse, (request) => changeAnswers.tell(request)),
+      diagnose: unaryHandler(kernel, DiagnoseResponse, (request) =>
         diagnose(kernel, request, traceAnswers, moreFindings),
       ),
     }),

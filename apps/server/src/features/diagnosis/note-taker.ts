@@ -1,16 +1,16 @@
 import type { Clock } from "@quorate/common";
 import { type ApplyContext, EntryField, type EntryView } from "@quorate/state-machine";
-import type { ChangeWitness } from "../../core/condition/change-witness.js";
+import type { ApplyMonitor } from "../../core/condition/apply-monitor.js";
 import type { ChangeRecorder } from "../../core/contract/feature.js";
 import { type ChangeNotes, endOfLease } from "./change-notes.js";
 
 /** Records the time and author of each revision that this member applies promptly after its commit. */
 export class NoteTaker implements ChangeRecorder {
   readonly #notes: ChangeNotes;
-  readonly #witness: ChangeWitness;
+  readonly #witness: ApplyMonitor;
   readonly #clock: Clock;
 
-  constructor(parts: { notes: ChangeNotes; witness: ChangeWitness }, ports: { clock: Clock }) {
+  constructor(parts: { notes: ChangeNotes; witness: ApplyMonitor }, ports: { clock: Clock }) {
     this.#notes = parts.notes;
     this.#witness = parts.witness;
     this.#clock = ports.clock;

@@ -6,10 +6,10 @@ import { type MemberState, viewEntry } from "@quorate/state-machine";
 import type { Limits } from "../../core/contract/core-options.js";
 import { currentVoters } from "../../core/contract/quorum.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 import { type Interruption, interruptionKinds, type KnownLeader } from "../../core/tracing/interruptions.js";
 import { traceField } from "../../core/tracing/sampled.js";
-import type { Stages } from "../../core/tracing/stages.js";
+import type { StageRecorder } from "../../core/tracing/stages.js";
 import type { RequestIds } from "../../core/wire/request-ids.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import type { EndedCall } from "../../api/grpc/call-recorder.js";
@@ -49,10 +49,10 @@ type Parts = Readonly<{
   state: MemberState;
   raft: RaftNode;
   log: MemoryLog;
-  ids: RequestIds;
-  stages: Stages;
-  others: OtherMembers;
-  questions: PeerQuestions;
+  requestIds: RequestIds;
+  stages: StageRecorder;
+  otherMembers: OtherMembers;
+  peerRequests: PeerRequests;
 }>;
 
 /**
@@ -80,7 +80,9 @@ export class RequestTraces {
     this.#slowMs = slowRequestMs;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
-    parts.questions.register(PeerQuestion.entryParts, (body) => this.#answerParts(EntryPartsRequest.decode(body)));
+    parts.peerRequests.register(PeerRequestKind.entryParts, (body) =>
+      this.#answerParts(EntryPartsRequest.decode(body)),
+    );
   }
 
   /** Whether a successful call is among the slowest of its method. This runs for every call. */
@@ -103,7 +105,7 @@ export class RequestTraces {
   /** Passes this member's spans of a call that is about to be answered to `take`, for the response's trailers. */
   stagesNow(call: EndedCall, take: (stages: { id: string; spans: readonly TraceSpan[] }) => void): void {
     const request = this.#requestOf(call);
-    take({ id: request.id, spans: spansOf(request, this.#parts.state.member, this.#parts.others.nameOf) });
+    take({ id: request.id, spans: spansOf(request, this.#parts.state.member, this.#parts.otherMembers.nameOf) });
   }
 
   /** Collects at once for the pending requests, and again for the slowest ones that lack a peer's report. */
@@ -157,7 +159,7 @@ export class RequestTraces {
       traceId,
       method: path.slice(1),
       memberId: member,
-      memberName: this.#parts.others.nameOf(member),
+      memberName: this.#parts.otherMembers.nameOf(member),
       startUs: microseconds(startWallMs),
       durationUs: microseconds(tookMs),
       code,
@@ -167,7 +169,11 @@ export class RequestTraces {
   }
 
   spansOf(request: KeptRequest, { exportedNames }: { exportedNames: boolean }): TraceSpan[] {
-    return (exportedNames ? exportedSpansOf : spansOf)(request, this.#parts.state.member, this.#parts.others.nameOf);
+    return (exportedNames ? exportedSpansOf : spansOf)(
+      request,
+      this.#parts.state.member,
+      this.#parts.otherMembers.nameOf,
+    );
   }
 
   stop(): void {
@@ -176,17 +182,17 @@ export class RequestTraces {
   }
 
   get #members(): readonly MemberId[] {
-    return [this.#parts.state.member, ...this.#parts.others.ids];
+    return [this.#parts.state.member, ...this.#parts.otherMembers.ids];
   }
 
   #explain(request: KeptRequest): Explanation {
-    const { state, raft, others } = this.#parts;
+    const { state, raft, otherMembers: others } = this.#parts;
     return explainRequest(request, { self: state.member, voters: currentVoters(raft), nameOf: others.nameOf });
   }
 
   #requestOf(call: EndedCall): KeptRequest {
     const { path, question, startMs, endMs, code, refusal, clientTrace, traceId } = call;
-    const { state, ids } = this.#parts;
+    const { state, requestIds: ids } = this.#parts;
     const serial = question !== undefined && "serial" in question ? question.serial : ids.next();
     // A trace that began here has only this request, so one ID serves for both.
     const isRoot = traceId !== "" && traceId !== clientTrace;
@@ -228,7 +234,7 @@ export class RequestTraces {
     if (question.kind === "range" || question.kind === "read-txn") {
       const servedMs = this.#parts.stages.findServed(question.serial)?.atMs;
       const isTxn = question.kind === "read-txn";
-      const isAlone = this.#parts.others.ids.length === 0;
+      const isAlone = this.#parts.otherMembers.ids.length === 0;
       return { kind: "read", isLinearizable: !question.serializable, isTxn, isAlone, servedMs };
     }
     if (question.kind !== "propose") return { kind: "none" };
@@ -258,7 +264,7 @@ export class RequestTraces {
       requests.flatMap(({ work }) => (work.kind === "write" && work.index === undefined ? [[work.serial, work]] : [])),
     );
     if (lost.size === 0) return;
-    const { log, ids } = this.#parts;
+    const { log, requestIds: ids } = this.#parts;
     const end = Math.max(log.firstIndex, log.lastIndex - tailMax);
     for (let index = log.lastIndex; index >= end; index--) {
       const entry = log.at(index);
@@ -293,8 +299,8 @@ export class RequestTraces {
     }
     if (wanted.size === 0 && !requests.some((request) => isUnexplained(request, members.length))) return;
     const question = EntryPartsRequest.encode({ indexes: [...wanted.keys()].map((index) => BigInt(index)) });
-    const answers = await this.#parts.others.ask(PeerQuestion.entryParts, question, EntryPartsResponse);
-    for (const { member: from, answer, roundTripMs } of answers) {
+    const answers = await this.#parts.otherMembers.requestAll(PeerRequestKind.entryParts, question, EntryPartsResponse);
+    for (const { member: from, response: answer, roundTripMs } of answers) {
       // Assume that the peer responded half a round trip ago.
       const answeredMs = this.#clock.monotonicMs() - roundTripMs / 2;
       const interruptions = receivedInterruptions(answer.interruptions, answeredMs);

@@ -7,9 +7,9 @@ import {
   TracesResponse,
   type TraceSummary,
 } from "@quorate/proto";
-import type { Told } from "../../core/contract/rpc.js";
+import type { RpcResult } from "../../core/contract/rpc.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 import type { RequestTraces } from "./request-traces.js";
 
 const limitDefault = 100;
@@ -17,42 +17,42 @@ const limitMax = 1000;
 /** Allows for the peer to collect spans from the other members before it responds. */
 const showMs = 3000;
 
-const unknown = { fault: { code: "server/unknown-trace" } } as const;
+const unknown = { errorDetail: { code: "server/unknown-trace" } } as const;
 
 /** Serves `Traces` and `Trace`: lists the requests that all members retain, and shows one with all its spans. */
 export class TraceAnswers {
   readonly #traces: RequestTraces;
   readonly #others: OtherMembers;
 
-  constructor(parts: { traces: RequestTraces; others: OtherMembers; questions: PeerQuestions }) {
+  constructor(parts: { traces: RequestTraces; otherMembers: OtherMembers; peerRequests: PeerRequests }) {
     this.#traces = parts.traces;
-    this.#others = parts.others;
-    parts.questions.register(PeerQuestion.traces, async (body) =>
+    this.#others = parts.otherMembers;
+    parts.peerRequests.register(PeerRequestKind.traces, async (body) =>
       TracesResponse.encode({ traces: await this.#own(TracesRequest.decode(body)) }),
     );
-    parts.questions.register(PeerQuestion.trace, async (body) =>
+    parts.peerRequests.register(PeerRequestKind.trace, async (body) =>
       TraceResponse.encode((await this.#find(TraceRequest.decode(body))) ?? {}),
     );
   }
 
   /** The traces of all members in one list. */
-  async list(request: TracesRequest): Promise<Told<TracesResponse>> {
+  async list(request: TracesRequest): Promise<RpcResult<TracesResponse>> {
     const others = this.#others;
     const asked = request.local ? [] : others.ids;
     // Peers return everything up to `limitMax`, since pagination applies to the merged list.
     const question = TracesRequest.encode({ ...request, local: true, after: "", limit: BigInt(limitMax) });
     const [own, answers] = await Promise.all([
       this.#own(request),
-      others.ask(PeerQuestion.traces, question, TracesResponse, { members: asked, timeoutMs: showMs }),
+      others.requestAll(PeerRequestKind.traces, question, TracesResponse, { members: asked, timeoutMs: showMs }),
     ]);
-    const all = [...own, ...answers.flatMap(({ answer }) => answer.traces)];
+    const all = [...own, ...answers.flatMap(({ response: answer }) => answer.traces)];
     all.sort(request.order === Order.NEWEST ? newestFirst : slowestFirst);
     const start = request.after === "" ? 0 : all.findIndex(({ id }) => id === request.after) + 1;
     if (start === 0 && request.after !== "") return unknown;
     const limit = request.limit <= 0n ? limitDefault : Math.min(limitMax, Number(request.limit));
     const heard = new Set<MemberId>(answers.map(({ member }) => member));
     return {
-      answer: TracesResponse.create({
+      response: TracesResponse.create({
         traces: all.slice(start, start + limit),
         more: start + limit < all.length,
         count: BigInt(all.length),
@@ -64,12 +64,15 @@ export class TraceAnswers {
   /**
    * Finds a request at any member. For the ID of a client's trace, returns its slowest request and lists the others.
    */
-  async show(asked: TraceRequest, trace?: SpanContext): Promise<Told<TraceResponse>> {
+  async show(asked: TraceRequest, trace?: SpanContext): Promise<RpcResult<TraceResponse>> {
     const own = await this.#find(asked);
-    if (own?.trace?.id === asked.id) return { answer: own };
+    if (own?.trace?.id === asked.id) return { response: own };
     const question = TraceRequest.encode(asked);
-    const answers = await this.#others.ask(PeerQuestion.trace, question, TraceResponse, { timeoutMs: showMs, trace });
-    const found = [...(own === undefined ? [] : [own]), ...answers.map(({ answer }) => answer)];
+    const answers = await this.#others.requestAll(PeerRequestKind.trace, question, TraceResponse, {
+      timeoutMs: showMs,
+      trace,
+    });
+    const found = [...(own === undefined ? [] : [own]), ...answers.map(({ response: answer }) => answer)];
     const all = found.flatMap((one) => (one.trace === undefined ? [] : [one.trace, ...one.related]));
     const [slowest] = found.flatMap((one) => one.trace ?? []).sort(slowestFirst);
     const shown = slowest && found.find((one) => one.trace === slowest);
@@ -77,7 +80,7 @@ export class TraceAnswers {
       .filter((one) => one !== slowest)
       .sort(slowestFirst)
       .slice(0, limitDefault);
-    return shown === undefined ? unknown : { answer: { ...shown, related } };
+    return shown === undefined ? unknown : { response: { ...shown, related } };
   }
 
   async #own({ method, failed, minDurationUs, order }: TracesRequest): Promise<TraceSummary[]> {

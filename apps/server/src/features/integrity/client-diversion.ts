@@ -3,7 +3,7 @@ import { electionTimeoutMs } from "../../core/contract/core-options.js";
 import type { KernelView } from "../../core/kernel.js";
 import { hasApplyingVoter } from "./repair-survey.js";
 
-type Kernel = KernelView<"state" | "others" | "progress">;
+type Kernel = KernelView<"state" | "otherMembers" | "progress">;
 
 /** Closes the connections of gRPC clients and refuses new ones, or accepts them again. HTTP/1.1 is still served. */
 export type DivertClients = (isDiverted: boolean) => void;

@@ -5,11 +5,11 @@ import { isCorruptionError } from "@quorate/mvcc/internal";
 import { AlarmType } from "@quorate/proto";
 import { loadConfState } from "@quorate/state-machine";
 import type { KernelView } from "../../core/kernel.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import type { DamageResponse } from "./damage-response.js";
 import { decodeCopyRequest, encodeCopyHeader, whyNot } from "./repair-protocol.js";
 
-type Kernel = KernelView<"state" | "raft" | "questions" | "copies">;
+type Kernel = KernelView<"state" | "raft" | "peerRequests" | "storeInternals">;
 
 const pieceBytes = 1_048_576;
 const empty = new Uint8Array(0);
@@ -28,12 +28,14 @@ export class CopySource {
   constructor(kernel: Kernel, damage: DamageResponse) {
     this.#kernel = kernel;
     this.#damage = damage;
-    kernel.questions.register(PeerQuestion.repairOffer, async (_, from) => {
+    kernel.peerRequests.register(PeerRequestKind.repairOffer, async (_, from) => {
       this.#offer(from);
-      await kernel.copies.checkSpaceForPeer().catch((error) => Promise.reject(new Error(whyNot(error))));
+      await kernel.storeInternals.checkSpaceForPeer().catch((error) => Promise.reject(new Error(whyNot(error))));
       return empty;
     });
-    kernel.questions.register(PeerQuestion.repairCopy, async (body, from) => this.#copy(from, decodeCopyRequest(body)));
+    kernel.peerRequests.register(PeerRequestKind.repairCopy, async (body, from) =>
+      this.#copy(from, decodeCopyRequest(body)),
+    );
   }
 
   stop(): void {
@@ -76,7 +78,7 @@ export class CopySource {
   }
 
   async #send(to: MemberId): Promise<void> {
-    const { copies } = this.#kernel;
+    const { storeInternals: copies } = this.#kernel;
     const { signal } = this.#stopping;
     // The receiver may delete its own database to free space as soon as the transfer begins. So check first that there
     // is space for the fallback below, which copies the database file.
@@ -97,7 +99,7 @@ export class CopySource {
     const { applied, sizeBytes } = copy;
     const snapshot = { ...applied, confState: loadConfState(copy) ?? raft.confState, data: empty };
     const token = random.integer(0, 2 ** 47);
-    const header = encodeCopyHeader({ token, message: { kind: "snapshot", term: raft.term, snapshot } });
+    const header = encodeCopyHeader({ copyId: token, message: { kind: "snapshot", term: raft.term, snapshot } });
     logger.info("sending a copy of the database for a repair", {
       "remote-peer-id": to.toString(16),
       "snapshot-index": applied.index,

@@ -14,7 +14,7 @@ import { type Departure, findSources, isNeeded, isSoleVoter } from "./repair-sur
 import { checkWal } from "./wal-scrub.js";
 
 type Kernel = KernelView<
-  "state" | "claims" | "progress" | "leadership" | "others" | "walDirectory" | "disk" | "files" | "pacing"
+  "state" | "witness" | "progress" | "leadership" | "otherMembers" | "walDirectory" | "disk" | "files" | "pacing"
 >;
 
 /**
@@ -121,7 +121,7 @@ export class DamageResponse {
    */
   found(error: Error, { halts } = { halts: false }): void {
     // A halted member rejects requests with the error that halted it, which is not a new detection.
-    if (error instanceof MvccError && error.fault === this.#kernel.progress.halt?.fault) return;
+    if (error instanceof MvccError && error.fault === this.#kernel.progress.halt?.errorDetail) return;
     this.findings++;
     const isBug = isProbableBug(error) || this.#hasSurvivedRepair(error);
     if (isBug) this.#reportBug(error);
@@ -187,7 +187,9 @@ export class DamageResponse {
     if (!mayLeave) {
       const state = this.isCorrupt ? "" : "its data is not known to be corrupt, and ";
       const why =
-        sources.length < this.#kernel.others.ids.length ? refusals : "another member is leaving; repair one at a time";
+        sources.length < this.#kernel.otherMembers.ids.length
+          ? refusals
+          : "another member is leaving; repair one at a time";
       throw new Error(`${state}the quorum depends on it (${why})`);
     }
     const cause = new Error("an operator has requested the repair");
@@ -254,9 +256,12 @@ export class DamageResponse {
 
   #halt(error: Error, { refusesReads }: { refusesReads: boolean }): void {
     const { progress, files, options, ports } = this.#kernel;
-    if (progress.halt?.refusesReads === true || (progress.halt !== undefined && !refusesReads)) return;
+    if (progress.halt?.rejectsReads === true || (progress.halt !== undefined && !refusesReads)) return;
     const reason = reasonOfDamage(error);
-    progress.halt = { fault: { code: "mvcc/corrupt", path: options.databasePath, reason }, refusesReads };
+    progress.halt = {
+      errorDetail: { code: "mvcc/corrupt", path: options.databasePath, reason },
+      rejectsReads: refusesReads,
+    };
     const fields = { error: reason, "applied-index": progress.applied.index, "serves-reads": !refusesReads };
     ports.logger.error("stopped applying entries, which could depend on corrupt data; this member still votes", fields);
     this.#diversion.halted();
@@ -306,7 +311,7 @@ export class DamageResponse {
   #logObstacle(obstacle: string): void {
     if (this.#corruption === undefined || obstacle === this.#loggedObstacle) return;
     this.#loggedObstacle = obstacle;
-    const { options, state, others, ports } = this.#kernel;
+    const { options, state, otherMembers: others, ports } = this.#kernel;
     const repair = others.ids.length > 0 ? `Run "quoratectl member repair ${state.member.toString(16)}". ` : "";
     ports.logger.error("the database is not repaired automatically; requests for corrupt records fail", {
       path: options.databasePath,
@@ -365,7 +370,7 @@ export class DamageResponse {
   #handOverAndRestart(cause: Error): void {
     const { leadership, ports } = this.#kernel;
     ports.logger.warn("restarting to repair the database", { reason: reasonOfDamage(cause) });
-    void leadership.handOver().then(() => this.#restart?.(cause));
+    void leadership.transferBeforeStop().then(() => this.#restart?.(cause));
   }
 
   /** True if the WAL is intact from its first entry. A negative result is permanent, so it is cached. */

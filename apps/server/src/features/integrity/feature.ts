@@ -1,9 +1,9 @@
 import type { MemberId } from "@quorate/common";
 import { IntegrityCondition, IntegrityResponse } from "@quorate/proto";
 import type { Feature } from "../../core/contract/feature.js";
-import { responding, routesOf, type Told } from "../../core/contract/rpc.js";
+import { unaryHandler, routesOf, type RpcResult } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
-import { encodeQuestion, PeerQuestion } from "../../core/peers/peer-questions.js";
+import { encodePeerRequest, PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { CopySource } from "./copy-source.js";
 import { type DamagePorts, DamageResponse } from "./damage-response.js";
 import { IntegrityFile } from "./integrity-file.js";
@@ -15,7 +15,7 @@ import { Scrubber } from "./scrubber.js";
 type Kernel = KernelView<
   | "state"
   | "progress"
-  | "claims"
+  | "witness"
   | "raft"
   | "wal"
   | "walDirectory"
@@ -25,10 +25,10 @@ type Kernel = KernelView<
   | "requests"
   | "headers"
   | "leadership"
-  | "conditions"
-  | "questions"
-  | "others"
-  | "copies"
+  | "memberConditions"
+  | "peerRequests"
+  | "otherMembers"
+  | "storeInternals"
 >;
 
 export type IntegrityParts = DamagePorts & Readonly<{ checkpointLog(): Promise<void> }>;
@@ -45,7 +45,7 @@ export function openIntegrity(
   kernel: Kernel,
   { restart, divertClients, checkpointLog }: IntegrityParts,
 ): Feature<keyof typeof integrityRpcs> & Integrity {
-  const { state, conditions, questions, others, ports } = kernel;
+  const { state, memberConditions: conditions, peerRequests: questions, otherMembers: others, ports } = kernel;
   const file = new IntegrityFile(kernel.files, ports);
   const damage = new DamageResponse(kernel, file, { restart, divertClients });
   const scrubber = new Scrubber(kernel, { file, damage, peers: new PeerComparison(kernel), checkpointLog });
@@ -57,32 +57,34 @@ export function openIntegrity(
       ...damage.condition(),
     });
   conditions.include(() => ({ integrity: condition() }));
-  questions.register(PeerQuestion.repairRequest, () => damage.request().then(() => empty));
+  questions.register(PeerRequestKind.repairRequest, () => damage.request().then(() => empty));
 
-  const status = async () => ({ answer: { members: [...(await conditions.all())] } });
-  const repair = async (member: MemberId): Promise<Told<Partial<IntegrityResponse>>> => {
-    if (state.membership.get(member) === undefined) return { fault: { code: "server/member-not-found" } };
+  const status = async () => ({ response: { members: [...(await conditions.all())] } });
+  const repair = async (member: MemberId): Promise<RpcResult<Partial<IntegrityResponse>>> => {
+    if (state.membership.get(member) === undefined) return { errorDetail: { code: "server/member-not-found" } };
     const before = await status();
     try {
       if (member === state.member) await damage.request();
       else
-        await ports.network?.ask(member, encodeQuestion(PeerQuestion.repairRequest, empty), { timeoutMs: requestMs });
+        await ports.network?.ask(member, encodePeerRequest(PeerRequestKind.repairRequest, empty), {
+          timeoutMs: requestMs,
+        });
       return before;
     } catch (error) {
-      return { fault: { code: "server/repair-refused", reason: `${others.nameOf(member)}: ${whyNot(error)}` } };
+      return { errorDetail: { code: "server/repair-refused", reason: `${others.nameOf(member)}: ${whyNot(error)}` } };
     }
   };
   return {
     damage,
     condition,
     routes: routesOf(integrityRpcs, {
-      status: responding(kernel, IntegrityResponse, status),
-      scrub: responding(kernel, IntegrityResponse, async (_, trace) => {
+      status: unaryHandler(kernel, IntegrityResponse, status),
+      scrub: unaryHandler(kernel, IntegrityResponse, async (_, trace) => {
         const before = conditions.own();
         scrubber.run(trace);
-        return { answer: { members: [before] } };
+        return { response: { members: [before] } };
       }),
-      repair: responding(kernel, IntegrityResponse, ({ memberId }) => repair(memberId as MemberId)),
+      repair: unaryHandler(kernel, IntegrityResponse, ({ memberId }) => repair(memberId as MemberId)),
     }),
     start() {
       damage.start();

@@ -7,9 +7,9 @@ import { loadAuth, loadLeases, type MemberState } from "@quorate/state-machine";
 import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 import type { KernelView } from "../../core/kernel.js";
 import { compareHashes, ownHash, peerHashes } from "../../core/peers/history-hash.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 
-type Kernel = KernelView<"state" | "questions" | "others">;
+type Kernel = KernelView<"state" | "peerRequests" | "otherMembers">;
 
 /** A part of the state has had this digest after each entry from `since` to the member's applied index. */
 type Digest = Readonly<{ since: number; digest: number }>;
@@ -52,7 +52,7 @@ export class PeerComparison {
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel;
-    kernel.questions.register(PeerQuestion.stateDigests, async () =>
+    kernel.peerRequests.register(PeerRequestKind.stateDigests, async () =>
       Buffer.from(JSON.stringify(digestsOf(kernel.state))),
     );
   }
@@ -78,7 +78,7 @@ export class PeerComparison {
   }
 
   async #findDifference(): Promise<Difference | undefined> {
-    const { state, others, ports } = this.#kernel;
+    const { state, otherMembers: others, ports } = this.#kernel;
     const copies = state.membership.list().length;
     let undecided: Difference | undefined;
     for (const { what, own, peers } of await this.#compare()) {
@@ -104,24 +104,29 @@ export class PeerComparison {
   }
 
   async #compare(): Promise<Comparison[]> {
-    const { state, others } = this.#kernel;
+    const { state, otherMembers: others } = this.#kernel;
     if (others.ids.length === 0 || state.compatibility.isMigrating) return [];
     const decode = (bytes: Uint8Array): Digests => JSON.parse(Buffer.from(bytes).toString()) as Digests;
-    const answers = await others.ask(PeerQuestion.stateDigests, new Uint8Array(0), { decode }, { timeoutMs: answerMs });
+    const answers = await others.requestAll(
+      PeerRequestKind.stateDigests,
+      new Uint8Array(0),
+      { decode },
+      { timeoutMs: answerMs },
+    );
     if (answers.length === 0) return [];
     const own = digestsOf(state);
     const comparisons = Object.entries(own.parts as Record<string, Digest>).map(([what, { since, digest }]) => ({
       what,
       own: digest,
-      peers: answers.flatMap(({ member, answer }) => {
+      peers: answers.flatMap(({ member, response: answer }) => {
         const theirs = answer.parts[what];
         const overlaps = theirs !== undefined && Math.max(since, theirs.since) <= Math.min(own.applied, answer.applied);
         return overlaps ? [{ member, digest: theirs.digest }] : [];
       }),
     }));
-    const current = answers.filter(({ answer }) => answer.revision >= (state.mvcc.compactedRevision ?? 0));
+    const current = answers.filter(({ response: answer }) => answer.revision >= (state.mvcc.compactedRevision ?? 0));
     if (current.length === 0) return comparisons;
-    const revision = Math.min(own.revision, ...current.map(({ answer }) => answer.revision)) as Revision;
+    const revision = Math.min(own.revision, ...current.map(({ response: answer }) => answer.revision)) as Revision;
     const timeoutMs = answerMs + Math.ceil(state.mvcc.size().inUseBytes / hashedBytesPerMs);
     const [hash, hashes] = await Promise.all([
       // The revision may have been compacted meanwhile. The store reports corruption itself.

@@ -9,7 +9,7 @@ type AutoCompactionParts = Readonly<{
   state: { mvcc: Pick<MemberState["mvcc"], "revision" | "compactedRevision"> };
   /** Only the leader compacts: one proposal is enough for all members. */
   leadership: Pick<Leadership, "isLeader">;
-  proposals: Pick<Proposals, "proposeOwn">;
+  proposals: Pick<Proposals, "proposeInternal">;
 }>;
 
 const hourMs = 3_600_000;
@@ -105,7 +105,7 @@ export class AutoCompaction {
     this.#logger.info(`starting auto ${this.#options.mode} compaction`, { revision, ...fields });
     this.#asked = { revision, atMs: this.#clock.monotonicMs() };
     const request = CompactionRequest.encode({ revision: BigInt(revision) });
-    this.#parts.proposals.proposeOwn(EntryField.compaction, request);
+    this.#parts.proposals.proposeInternal(EntryField.compaction, request);
   }
 
   /** Logs the outcome of the last proposal. @returns true if that revision has been compacted, by any member. */

@@ -14,7 +14,7 @@ import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 import type { Leadership } from "../../core/lead/leadership.js";
 import { compareHashes, type HistoryHash, ownHash, peerHashes } from "../../core/peers/history-hash.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 import type { Proposals } from "../../core/propose/proposals.js";
 
 type CheckIntervals = Pick<MaintenanceOptions, "corruptCheckMs" | "compactHashCheckMs">;
@@ -23,8 +23,8 @@ type CorruptionParts = Readonly<{
   state: MemberState;
   leadership: Leadership;
   proposals: Proposals;
-  questions: PeerQuestions;
-  others: OtherMembers;
+  peerRequests: PeerRequests;
+  otherMembers: OtherMembers;
 }>;
 
 type MemberHash = HistoryHash & Readonly<{ member: MemberId }>;
@@ -59,7 +59,7 @@ export class CorruptionCheck {
     this.#options = maintenance ?? { corruptCheckMs: 0, compactHashCheckMs: 0 };
     this.#clock = ports.clock;
     this.#logger = ports.logger;
-    parts.questions.register(PeerQuestion.hashKv, (body) => this.#answer(body));
+    parts.peerRequests.register(PeerRequestKind.hashKv, (body) => this.#answer(body));
   }
 
   start(): void {
@@ -147,14 +147,14 @@ export class CorruptionCheck {
 
   /** Returns this member's hash first, then those of the peers that could provide one. */
   async #gather(revision: Revision): Promise<readonly MemberHash[]> {
-    const { state, others } = this.#parts;
+    const { state, otherMembers: others } = this.#parts;
     const { member, mvcc, compatibility } = state;
     // An etcd member applies no entries while it computes a hash, so automatic checks skip it.
     const members = others.ids.filter((id) => !compatibility.isMigrating || compatibility.peer(id)?.kind !== "etcd");
     const failed = (id: MemberId, error: unknown): undefined => this.#notNow(id, error);
     const [own, heard] = await Promise.all([
       ownHash(mvcc, revision).catch((error: unknown) => failed(member, error)),
-      peerHashes(others, revision, { members, timeoutMs: answerMs, failed }),
+      peerHashes(others, revision, { members, timeoutMs: answerMs, onFailure: failed }),
     ]);
     return own === undefined ? [] : [{ ...own, member }, ...heard];
   }
@@ -192,7 +192,7 @@ export class CorruptionCheck {
       "corrupted-member-id": memberID.toString(16),
     });
     const alarm = { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT };
-    this.#parts.proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode(alarm));
+    this.#parts.proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode(alarm));
   }
 }
 

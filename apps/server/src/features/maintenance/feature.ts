@@ -22,8 +22,8 @@ type Kernel = KernelView<
   | "leadership"
   | "report"
   | "proposals"
-  | "questions"
-  | "others"
+  | "peerRequests"
+  | "otherMembers"
   | "flows"
   | "gate"
 >;

@@ -2,9 +2,9 @@ import type { Logger } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
 import type { MemberState } from "@quorate/state-machine";
 import type { StoreOptions } from "../../core/contract/core-options.js";
-import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 
-type Parts = Readonly<{ state: MemberState; files: MemberFiles; questions: PeerQuestions }>;
+type Parts = Readonly<{ state: MemberState; files: MemberFiles; peerRequests: PeerRequests }>;
 
 /** Upgrades this member's database from format 1 to format 2. Every supported release reads both. */
 export class FormatUpgrade {
@@ -20,7 +20,7 @@ export class FormatUpgrade {
     this.#logger = ports.logger;
     this.#isRecorded = parts.files.has("format");
     // Before 0.6.0 upgrades its own database, it asks every member for the newest format that it accepts, and the one that it has.
-    parts.questions.register(PeerQuestion.dataFormat, async () =>
+    parts.peerRequests.register(PeerRequestKind.dataFormat, async () =>
       Uint8Array.of(this.#accepted, parts.state.mvcc.format),
     );
   }

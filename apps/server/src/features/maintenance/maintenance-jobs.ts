@@ -3,13 +3,13 @@ import { formatGoDuration, messageOf, toError } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType, HashKVResponse } from "@quorate/proto";
 import { type MemberState, MessageBuilder, requestedRevision } from "@quorate/state-machine";
-import type { AnswerHeaders } from "../../core/contract/answer-headers.js";
+import type { ResponseHeaders } from "../../core/contract/response-headers.js";
 import type { CoreObserver } from "../../core/contract/core-options.js";
-import type { Progress } from "../../core/contract/progress.js";
-import type { Requests, RequestOwner } from "../../core/contract/requests.js";
-import type { FrontReport } from "../../core/lead/front-report.js";
+import type { ApplyProgress } from "../../core/contract/apply-progress.js";
+import type { PendingRequests, RequestOwner } from "../../core/contract/pending-requests.js";
+import type { ApiStateReporter } from "../../core/lead/api-state-reporter.js";
 import type { Leadership } from "../../core/lead/leadership.js";
-import type { ReadGate, WaitingRead } from "../../core/lead/read-gate.js";
+import type { ReadIndexQueue, WaitingRead } from "../../core/lead/read-index-queue.js";
 import type { Turn } from "../../ports/turn.js";
 import { encodeStatus } from "./status.js";
 import { ClientSnapshot } from "./client-snapshot.js";
@@ -23,17 +23,17 @@ const catchUpMsMax = 2000;
 
 type MaintenanceParts = Readonly<{
   state: MemberState;
-  progress: Progress;
-  requests: Requests;
-  headers: AnswerHeaders;
+  progress: ApplyProgress;
+  requests: PendingRequests;
+  headers: ResponseHeaders;
   leadership: Leadership;
-  report: FrontReport;
-  gate: ReadGate;
+  report: ApiStateReporter;
+  gate: ReadIndexQueue;
 }>;
 type Options = Readonly<{
   version: string;
   storageVersion: string;
-  quotaShown: number;
+  reportedQuotaBytes: number;
   memory?: { limitBytes?: number } | undefined;
 }>;
 
@@ -79,7 +79,7 @@ export class MaintenanceJobs implements RequestOwner {
   }
 
   status(serial: number): void {
-    this.#parts.requests.reply(serial, [this.#status()]);
+    this.#parts.requests.respond(serial, [this.#status()]);
   }
 
   hash(serial: number, trace?: SpanContext): void {
@@ -120,12 +120,12 @@ export class MaintenanceJobs implements RequestOwner {
 
   #status(): Uint8Array {
     const { state, progress, headers, leadership } = this.#parts;
-    const { version, storageVersion, quotaShown } = this.#options;
+    const { version, storageVersion, reportedQuotaBytes: quotaShown } = this.#options;
     const { clusterVersion, downgrade } = state.membership;
     // During a downgrade the store is that of the older version, as far as clients can tell.
     const storage = downgrade !== undefined && clusterVersion === downgrade.target ? clusterVersion : storageVersion;
     return encodeStatus(state.mvcc.size(), state.alarms.list(AlarmType.NONE), {
-      header: headers.now(),
+      header: headers.current(),
       version,
       storageVersion: clusterVersion === undefined ? "" : storage,
       downgradeTarget: downgrade?.target,
@@ -141,7 +141,7 @@ export class MaintenanceJobs implements RequestOwner {
   async #hash(serial: number, trace?: SpanContext): Promise<void> {
     const { state, requests, headers } = this.#parts;
     const hash = await this.#timed("hash", () => state.mvcc.hash(trace));
-    requests.reply(serial, [headers.now(), new MessageBuilder().number(2, hash).take()]);
+    requests.respond(serial, [headers.current(), new MessageBuilder().number(2, hash).take()]);
   }
 
   async #hashKv(serial: number, revision: Revision | undefined, echo: bigint, trace?: SpanContext): Promise<void> {
@@ -151,7 +151,7 @@ export class MaintenanceJobs implements RequestOwner {
       // A negative revision is no error in etcd: it hashes nothing.
       const compactRevision = BigInt(mvcc.compactedRevision ?? -1);
       const body = HashKVResponse.encode({ hash: emptyHash, compactRevision, hashRevision: echo });
-      return requests.reply(serial, [headers.now(), body]);
+      return requests.respond(serial, [headers.current(), body]);
     }
     const result = await this.#timed("hash-kv", () => mvcc.hashKv(revision, trace));
     const compactRevision = BigInt(result.compactRevision ?? -1);
@@ -160,7 +160,7 @@ export class MaintenanceJobs implements RequestOwner {
       compactRevision,
       hashRevision: BigInt(result.hashRevision),
     });
-    requests.reply(serial, [headers.at(result.revision), body]);
+    requests.respond(serial, [headers.atRevision(result.revision), body]);
   }
 
   async #defragment(serial: number, trace?: SpanContext): Promise<void> {
@@ -181,7 +181,7 @@ export class MaintenanceJobs implements RequestOwner {
     } catch (error) {
       if (this.#isStopped) return;
       this.#logger.warn("failed to defragment", { error: (error as Error).message });
-      report.tell(); // A failed defragmentation may still have freed some space.
+      report.report(); // A failed defragmentation may still have freed some space.
       throw error;
     }
     const after = state.mvcc.size();
@@ -192,8 +192,8 @@ export class MaintenanceJobs implements RequestOwner {
       took: formatGoDuration(this.#clock.monotonicMs() - startMs),
     });
     // Update the API layer's view of the quota before responding, since the caller may write again at once.
-    report.tell();
-    requests.reply(serial, [new Uint8Array(0)]);
+    report.report();
+    requests.respond(serial, [new Uint8Array(0)]);
   }
 
   /** A compaction that another member has just acknowledged may not be applied here yet. */
@@ -205,9 +205,9 @@ export class MaintenanceJobs implements RequestOwner {
         timer.cancel();
         resolve();
       };
-      const read: WaitingRead = { isBackground: true, serve: end, refuse: end };
+      const read: WaitingRead = { isBackground: true, serve: end, reject: end };
       const timer = this.#clock.after(catchUpMsMax, () => {
-        gate.forget(read);
+        gate.remove(read);
         resolve();
       });
       gate.wait(read);
@@ -215,7 +215,7 @@ export class MaintenanceJobs implements RequestOwner {
   }
 
   async #timed<Result>(kind: "hash" | "hash-kv" | "defragment", work: () => Promise<Result>): Promise<Result> {
-    const ended = this.#observe.maintenanceBegins?.(kind);
+    const ended = this.#observe.maintenanceStarted?.(kind);
     const startMs = this.#clock.monotonicMs();
     try {
       return await work();
@@ -225,7 +225,7 @@ export class MaintenanceJobs implements RequestOwner {
   }
 
   async #openSnapshot(serial: number, format: SnapshotFormat, client: string, trace?: SpanContext): Promise<void> {
-    this.#parts.requests.enter(serial, this);
+    this.#parts.requests.register(serial, this);
     const making = new AbortController();
     this.#snapshots.set(serial, making);
     const span = startChildSpan(this.#tracer, "core.snapshot", trace);
@@ -234,7 +234,7 @@ export class MaintenanceJobs implements RequestOwner {
     const { compatibility, membership } = this.#parts.state;
     const olderVersion = format === "etcd" && compatibility.isMigrating ? membership.clusterVersion : undefined;
     const storageVersion = olderVersion ?? this.#options.storageVersion;
-    const { quotaShown } = this.#options;
+    const { reportedQuotaBytes: quotaShown } = this.#options;
     if (format === "etcd" && quotaShown > 0 && backup.sizeBytes > quotaShown) {
       this.#logger.warn(
         "the snapshot is larger than the quota, because etcd's format is not compressed; an etcd that restores it needs a larger --quota-backend-bytes",
@@ -259,7 +259,7 @@ export class MaintenanceJobs implements RequestOwner {
     if (!(job instanceof ClientSnapshot)) return;
     const { message, isLast } = await job.next();
     if (isLast) this.cancel(serial);
-    this.#parts.requests.replyPiece(serial, message, { isLast });
+    this.#parts.requests.respondStreamMessage(serial, message, { isLast });
   }
 
   /** Runs `work`, and rejects the request if it throws an `MvccError`. Any other error is fatal to the member. */

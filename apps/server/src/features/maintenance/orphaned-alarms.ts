@@ -12,7 +12,7 @@ const retryMs = 1000;
 type OrphanParts = Readonly<{
   state: Pick<MemberState, "alarms" | "membership" | "compatibility">;
   leadership: Pick<Leadership, "isLeader">;
-  proposals: Pick<Proposals, "proposeOwn">;
+  proposals: Pick<Proposals, "proposeInternal">;
   origin: DataOrigin | undefined;
 }>;
 
@@ -50,7 +50,10 @@ export class OrphanedAlarms {
     for (const { memberID, alarm } of orphans) {
       const fields = { "member-id": memberID.toString(16) };
       this.#ports.logger.warn("disarming the alarm of a member that is not in the cluster", fields);
-      proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode({ action: AlarmAction.DEACTIVATE, memberID, alarm }));
+      proposals.proposeInternal(
+        EntryField.alarm,
+        AlarmRequest.encode({ action: AlarmAction.DEACTIVATE, memberID, alarm }),
+      );
     }
   }
 

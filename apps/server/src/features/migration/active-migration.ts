@@ -20,9 +20,9 @@ import {
 import type { ToCore } from "../../core/contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../../core/contract/core-options.js";
 import { isQuorum, listedVoters, toleratesFailure } from "../../core/contract/quorum.js";
-import type { WaitingRead } from "../../core/lead/read-gate.js";
+import type { WaitingRead } from "../../core/lead/read-index-queue.js";
 import type { MigrationParts, MigrationWork } from "./feature.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { DivergenceCheck } from "./divergence-check.js";
 import type { Comparison } from "./known-comparisons.js";
 import { EntryWatch } from "./entry-watch.js";
@@ -57,7 +57,7 @@ export class ActiveMigration implements MigrationWork {
     this.#parts = parts;
     this.#options = options;
     this.#ports = ports;
-    const { state, others, questions } = parts;
+    const { state, otherMembers: others, peerRequests: questions } = parts;
     const halt = (reason: string): void => this.#halt(reason);
     const caughtUp = async (): Promise<boolean> => (await this.#catchUp()) === undefined;
     this.#entries = new EntryWatch(state, ports.logger);
@@ -70,7 +70,7 @@ export class ActiveMigration implements MigrationWork {
       compareAll: (isWanted: () => boolean) => this.#divergence.compareAll(isWanted),
     };
     this.#finishRequests = new FinishRequests({ ...parts, ...steps }, options.limits, ports.clock);
-    parts.questions.register(PeerQuestion.etcdFacts, async () =>
+    parts.peerRequests.register(PeerRequestKind.etcdFacts, async () =>
       Buffer.from(JSON.stringify(state.compatibility.etcdFacts)),
     );
   }
@@ -95,7 +95,7 @@ export class ActiveMigration implements MigrationWork {
    * the release, and a member that has replaced an etcd in place gets entries before it has asked any peer.
    */
   delayOf(entry: Entry): Wait | undefined {
-    const { state, others } = this.#parts;
+    const { state, otherMembers: others } = this.#parts;
     const { clock } = this.#ports;
     const isOver = (): boolean =>
       state.compatibility.etcdReleases.length > 0 || this.#isStopped || clock.monotonicMs() >= this.#releaseDeadlineMs;
@@ -119,7 +119,7 @@ export class ActiveMigration implements MigrationWork {
    */
   snapshotDelivered(to: MemberId): void {
     if (!this.#isEtcd(to)) return;
-    this.#parts.proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode({ action: AlarmAction.GET }));
+    this.#parts.proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode({ action: AlarmAction.GET }));
   }
 
   status(serial: number, comparesHashes: boolean): void {
@@ -161,7 +161,7 @@ export class ActiveMigration implements MigrationWork {
     const fault = await this.#catchUp();
     if (fault !== undefined) return requests.fail(serial, fault);
     const status = { enabled: state.auth.isEnabled, authRevision: BigInt(state.auth.revision) };
-    requests.reply(serial, [headers.now(), AuthStatusResponse.encode(status)]);
+    requests.respond(serial, [headers.current(), AuthStatusResponse.encode(status)]);
   }
 
   async #status(serial: number, comparesHashes: boolean): Promise<void> {
@@ -181,11 +181,11 @@ export class ActiveMigration implements MigrationWork {
       canFinish: obstacle === undefined,
       nextStep: obstacle?.nextStep ?? 'Run "quoratectl migration finish". After that, etcd cannot join again.',
     });
-    requests.reply(serial, [headers.now(), status]);
+    requests.respond(serial, [headers.current(), status]);
   }
 
   #survey(comparison: Comparison) {
-    const { state, others, leadership } = this.#parts;
+    const { state, otherMembers: others, leadership } = this.#parts;
     return surveyMembers({ state, others, version: this.#options.version, leader: leadership.leader }, comparison);
   }
 
@@ -197,9 +197,9 @@ export class ActiveMigration implements MigrationWork {
         limit.cancel();
         resolve(fault);
       };
-      const read: WaitingRead = { serve: () => end(), refuse: end };
+      const read: WaitingRead = { serve: () => end(), reject: end };
       const limit = this.#ports.clock.after(this.#options.limits.requestTimeoutMs, () => {
-        gate.forget(read);
+        gate.remove(read);
         resolve({ code: "server/timed-out" });
       });
       gate.wait(read);
@@ -257,12 +257,12 @@ export class ActiveMigration implements MigrationWork {
    * same release, also when no etcd member is left.
    */
   async #learnFacts(): Promise<void> {
-    const { state, others } = this.#parts;
+    const { state, otherMembers: others } = this.#parts;
     const { compatibility, membership } = state;
     if (compatibility.etcdReleases.length > 0 && !membership.list().some(({ isLearner }) => isLearner)) return;
     const json = { decode: (bytes: Uint8Array): EtcdFacts => JSON.parse(Buffer.from(bytes).toString()) };
-    const answers = await others.ask(PeerQuestion.etcdFacts, new Uint8Array(0), json);
-    if (!this.#isStopped) for (const { answer } of answers) compatibility.mergeEtcdFacts(answer);
+    const answers = await others.requestAll(PeerRequestKind.etcdFacts, new Uint8Array(0), json);
+    if (!this.#isStopped) for (const { response: answer } of answers) compatibility.mergeEtcdFacts(answer);
   }
 
   #hasEtcdMember(): boolean {

@@ -1,7 +1,7 @@
 import type { Clock, Logger, MemberId, Revision } from "@quorate/common";
 import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 import { compareHashes, type HistoryHash, type PeerHash } from "../../core/peers/history-hash.js";
-import { PeerQuestion, type PeerQuestions } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 import { type Hashes, type HashSources, hashesOfLeader, recordedHashes, scannedHashes } from "./gather-hashes.js";
 import { type Comparison, KnownComparisons, unchecked } from "./known-comparisons.js";
 
@@ -15,7 +15,7 @@ const comparable = ({ hash, compacted }: HistoryHash): HistoryHash => ({ hash, c
 
 type CheckParts = Omit<HashSources, "pause"> &
   Readonly<{
-    questions: PeerQuestions;
+    questions: PeerRequests;
     /** Resolves to true once every entry that is committed now is applied, or to false if the ReadIndex fails. */
     caughtUp(): Promise<boolean>;
     halt(reason: string): void;
@@ -42,11 +42,11 @@ export class DivergenceCheck {
     this.#parts = { ...parts, pause: () => this.#pause() };
     this.#ports = ports;
     this.known = new KnownComparisons(parts.others, ports.clock.wallMs());
-    parts.questions.register(PeerQuestion.catchUp, async () => {
+    parts.questions.register(PeerRequestKind.catchUp, async () => {
       if (!(await parts.caughtUp())) throw new Error("the member has not caught up");
       return new Uint8Array(0);
     });
-    parts.questions.register(PeerQuestion.outvoted, async (reason) => {
+    parts.questions.register(PeerRequestKind.outvoted, async (reason) => {
       if (!this.#isStopped) parts.halt(Buffer.from(reason).toString());
       return new Uint8Array(0);
     });
@@ -127,7 +127,12 @@ export class DivergenceCheck {
     const reason = `its data differs from that of ${majority.map(others.nameOf).join(", ")} at revision ${revision}`;
     if (this.#isStopped) return;
     if (member === state.member) return halt(reason);
-    await others.ask(PeerQuestion.outvoted, Buffer.from(reason), { decode: () => true }, { members: [member] });
+    await others.requestAll(
+      PeerRequestKind.outvoted,
+      Buffer.from(reason),
+      { decode: () => true },
+      { members: [member] },
+    );
   }
 
   /** The Quorate members that a majority of the voters contradicts, each with that majority. */

@@ -13,22 +13,22 @@ import type { CoreOptions, CorePorts } from "../../core/contract/core-options.js
 import type { Feature, LogGuard } from "../../core/contract/feature.js";
 import { routesOf } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { migrationRpcs } from "./rpcs.js";
 
 type Parts = KernelView<
   | "state"
   | "raft"
   | "log"
-  | "ids"
+  | "requestIds"
   | "requests"
   | "headers"
   | "gate"
   | "leadership"
   | "proposals"
   | "publishMember"
-  | "questions"
-  | "others"
+  | "peerRequests"
+  | "otherMembers"
 >;
 
 /** The dependencies of a `MigrationWork`. */
@@ -59,12 +59,12 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
   #work: MigrationWork | undefined;
 
   constructor(parts: Parts, open: OpenMigration | undefined) {
-    const { state, raft, questions, options, ports } = parts;
+    const { state, raft, peerRequests: questions, options, ports } = parts;
     const { compatibility } = state;
     this.departures = new EtcdDeviationLog(Math.min(compatibility.unreplayableIndex, state.mvcc.applied.index));
     this.#parts = parts;
     this.#version = options.version;
-    questions.register(PeerQuestion.migration, () => Promise.resolve(Buffer.from(options.version)));
+    questions.register(PeerRequestKind.migration, () => Promise.resolve(Buffer.from(options.version)));
     if (!compatibility.isMigrating) return;
     this.#work = open?.({ ...parts, dropUnreplayable: () => this.#dropUnreplayable() }, options, ports);
     raft.foretellCommits(compatibility.mayNotifyCommitEarly);
@@ -120,7 +120,7 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
   #finish(serial: number): void {
     const { state, requests, headers } = this.#parts;
     if (state.compatibility.isFinished)
-      requests.reply(serial, [headers.now(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
+      requests.respond(serial, [headers.current(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
     else requests.fail(serial, { code: "server/migration-not-ready", reason: "no migration is in progress" });
   }
 
@@ -138,7 +138,7 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
       members,
       nextStep: isFinished ? "None. The setting --migrate-from-etcd can be removed." : "None.",
     });
-    requests.reply(serial, [headers.now(), status]);
+    requests.respond(serial, [headers.current(), status]);
   }
 
   /** A member that joins later gets a snapshot instead of an entry that it might apply differently. */

@@ -5,7 +5,7 @@ import { type Comparison, unchecked } from "./known-comparisons.js";
 import type { MigrationParts } from "./feature.js";
 import { findObstacle, findUnchecked } from "./migration-survey.js";
 
-type Parts = Pick<MigrationParts, "state" | "requests" | "headers" | "ids" | "proposals"> &
+type Parts = Pick<MigrationParts, "state" | "requests" | "headers" | "requestIds" | "proposals"> &
   Readonly<{
     /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
     catchUp(): Promise<ErrorDetail | undefined>;
@@ -21,7 +21,7 @@ export function enterAbandonable(requests: Parts["requests"], serial: number): (
   const cancel = (): void => {
     isWanted = false;
   };
-  requests.enter(serial, { isAbandonable: true, cancel });
+  requests.register(serial, { isAbandonable: true, cancel });
   return () => isWanted;
 }
 
@@ -45,7 +45,7 @@ export class FinishRequests {
     const outcome = await this.#check(isWanted);
     if (!isWanted()) return;
     if (state.compatibility.isFinished) {
-      return requests.reply(serial, [headers.now(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
+      return requests.respond(serial, [headers.current(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
     }
     if ("code" in outcome) return requests.fail(serial, outcome);
     const refusal = requests.recheckPermission(serial);
@@ -77,12 +77,16 @@ export class FinishRequests {
 
   /** The request has no timeout of its own, so the proposal gets the usual one here. */
   #propose(serial: number, members: readonly MemberId[], trace: SpanContext | undefined): void {
-    const { requests, ids, proposals } = this.#parts;
+    const { requests, requestIds: ids, proposals } = this.#parts;
     const cancel = (): void => proposals.cancel(serial);
-    requests.enter(serial, { isAbandonable: true, cancel, giveUp: () => proposals.giveUp(serial, this.#timeoutMs) });
+    requests.register(serial, {
+      isAbandonable: true,
+      cancel,
+      timeOut: () => proposals.timeOut(serial, this.#timeoutMs),
+    });
     const timer = this.#clock.after(this.#timeoutMs, () => {
       this.#timers.delete(timer);
-      requests.giveUp(serial, this.#timeoutMs);
+      requests.timeOut(serial, this.#timeoutMs);
     });
     this.#timers.add(timer);
     proposals.propose(serial, encodeMigrationFinish(members, { proposer: ids.proposer, serial }), trace);

@@ -5,7 +5,7 @@ import { MvccError } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
 import { type HistoryHash, ownHash, type PeerHash, peerHashes } from "../../core/peers/history-hash.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 
 export type Hashes = Readonly<{
   revision: Revision;
@@ -117,7 +117,7 @@ async function scan(
     const failed = (_: MemberId, error: unknown): void => {
       reason = String(error);
     };
-    const [hash] = await peerHashes(others, at as Revision, { members: [member], timeoutMs, failed });
+    const [hash] = await peerHashes(others, at as Revision, { members: [member], timeoutMs, onFailure: failed });
     if (reason.includes("mvcc/future-revision")) return "future";
     return hash ?? (reason.includes("mvcc/compacted") ? "not-scanned" : "unknown");
   };
@@ -136,7 +136,7 @@ async function scan(
 /** Those of the members that confirm to have applied every entry that is committed now. */
 async function caughtUpAmong(others: OtherMembers, members: readonly MemberId[]): Promise<MemberId[]> {
   const options = { members, timeoutMs: shortMs };
-  const answers = await others.ask(PeerQuestion.catchUp, new Uint8Array(0), { decode: () => true }, options);
+  const answers = await others.requestAll(PeerRequestKind.catchUp, new Uint8Array(0), { decode: () => true }, options);
   return answers.map(({ member }) => member);
 }
 

@@ -2,7 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { MigrationMember_Hash as Hash, MigrationMember_Kind as Kind, type MigrationMember } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
 import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import type { Comparison } from "./known-comparisons.js";
 
 type SurveyParts = Readonly<{
@@ -17,7 +17,7 @@ const text = { decode: (bytes: Uint8Array): string => Buffer.from(bytes).toStrin
 /** Finds out what each member runs. A member counts as Quorate only if it responds as such to this query. */
 export async function surveyMembers(parts: SurveyParts, comparison: Comparison): Promise<MigrationMember[]> {
   const { state, others, version, leader } = parts;
-  const answers = await others.ask(PeerQuestion.migration, new Uint8Array(0), text);
+  const answers = await others.requestAll(PeerRequestKind.migration, new Uint8Array(0), text);
   return state.membership.list().map(({ id, name, isLearner }) => {
     const member = { ID: id, name, isLearner, isLeader: id === leader };
     if (id === state.member) {
@@ -25,7 +25,7 @@ export async function surveyMembers(parts: SurveyParts, comparison: Comparison):
     }
     const compared = comparison.members.get(id);
     const hash = compared === undefined ? Hash.UNCHECKED : compared.isEqual ? Hash.EQUAL : Hash.DIFFERENT;
-    const answer = answers.find((one) => one.member === id)?.answer;
+    const answer = answers.find((one) => one.member === id)?.response;
     if (answer !== undefined) return { ...member, kind: Kind.QUORATE, version: answer, hash };
     const peer = state.compatibility.peer(id);
     if (peer?.kind === "etcd") return { ...member, kind: Kind.ETCD, version: peer.version, hash };

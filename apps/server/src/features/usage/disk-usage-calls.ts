@@ -2,7 +2,7 @@ import type { SpanContext } from "@quorate/common";
 import { usageMessageOf } from "@quorate/datadir/internal";
 import { MvccError, type UsageQuery } from "@quorate/mvcc";
 import { type DiskUsageRequest, DiskUsageResponse } from "@quorate/proto";
-import type { RequestOwner } from "../../core/contract/requests.js";
+import type { RequestOwner } from "../../core/contract/pending-requests.js";
 import type { KernelView } from "../../core/kernel.js";
 import { startChildSpan } from "../../core/tracing/child-span.js";
 
@@ -56,10 +56,11 @@ export class DiskUsageCalls implements RequestOwner {
     const scan = new AbortController();
     const { signal } = scan;
     this.#scans.set(serial, scan);
-    requests.enter(serial, this);
+    requests.register(serial, this);
     const send = (response: Partial<DiskUsageResponse>): void => {
       const isLast = response.report !== undefined;
-      if (!signal.aborted) requests.replyPiece(serial, [headers.now(), DiskUsageResponse.encode(response)], { isLast });
+      if (!signal.aborted)
+        requests.respondStreamMessage(serial, [headers.current(), DiskUsageResponse.encode(response)], { isLast });
     };
     let sentPercent = -1;
     const onProgress = (fraction: number): void => {

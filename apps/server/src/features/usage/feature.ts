@@ -1,6 +1,6 @@
 import { type Finding, type MemberCondition, TopResponse } from "@quorate/proto";
 import type { Feature } from "../../core/contract/feature.js";
-import { responding, routesOf } from "../../core/contract/rpc.js";
+import { unaryHandler, routesOf } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { DiskUsageCalls } from "./disk-usage-calls.js";
 import { LoadFindings } from "./load-findings.js";
@@ -12,7 +12,7 @@ import { usageRpcs } from "./rpcs.js";
 import { TopReports } from "./top-reports.js";
 
 type Kernel = KernelView<
-  "state" | "gate" | "requests" | "headers" | "flows" | "scheduler" | "questions" | "others" | "capabilities"
+  "state" | "gate" | "requests" | "headers" | "flows" | "scheduler" | "peerRequests" | "otherMembers" | "capabilities"
 >;
 
 type Usage = Readonly<{
@@ -38,7 +38,7 @@ export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usa
     addLoad: (period) => history.add(period),
     routes: routesOf(usageRpcs, {
       diskUsage: ({ serial, request, trace }) => diskUsage.open(serial, request, trace),
-      top: responding(kernel, TopResponse, (request) => top.report(request)),
+      top: unaryHandler(kernel, TopResponse, (request) => top.report(request)),
     }),
     start: () => history.start(),
     stop() {

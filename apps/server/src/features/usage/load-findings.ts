@@ -3,12 +3,12 @@ import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
 import { DiagnoseResponse, type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
 import type { KernelView } from "../../core/kernel.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { identityOf } from "./client-identity.js";
 import { type DominantClient, findDominantClients } from "./dominant-clients.js";
 import type { LoadHistory } from "./load-history.js";
 
-type Kernel = KernelView<"state" | "questions" | "others">;
+type Kernel = KernelView<"state" | "peerRequests" | "otherMembers">;
 
 /** The scheduler protects the other clients, so only this much time in a minute is worth a warning. */
 const warningMs = 30_000;
@@ -23,18 +23,20 @@ export class LoadFindings {
   constructor(kernel: Kernel, history: LoadHistory) {
     this.#kernel = kernel;
     this.#history = history;
-    kernel.questions.register(PeerQuestion.loadFindings, async () =>
+    kernel.peerRequests.register(PeerRequestKind.loadFindings, async () =>
       DiagnoseResponse.encode({ findings: this.#own() }),
     );
   }
 
   async find(conditions: readonly MemberCondition[]): Promise<Finding[]> {
-    const { state, others } = this.#kernel;
+    const { state, otherMembers: others } = this.#kernel;
     const members = conditions
       .filter(({ memberId, silent }) => !silent && memberId !== state.member)
       .map(({ memberId }) => memberId as MemberId);
-    const answers = await others.ask(PeerQuestion.loadFindings, new Uint8Array(0), DiagnoseResponse, { members });
-    return [...this.#own(), ...answers.flatMap(({ answer }) => answer.findings)];
+    const answers = await others.requestAll(PeerRequestKind.loadFindings, new Uint8Array(0), DiagnoseResponse, {
+      members,
+    });
+    return [...this.#own(), ...answers.flatMap(({ response: answer }) => answer.findings)];
   }
 
   #own(): Finding[] {
@@ -42,7 +44,7 @@ export class LoadFindings {
   }
 
   #describe({ key, counts, share, prefix, firstAgoSeconds, agoSeconds }: DominantClient): Finding {
-    const { state, others } = this.#kernel;
+    const { state, otherMembers: others } = this.#kernel;
     const member = others.nameOf(state.member);
     const { name, address, userAgent } = identityOf(key);
     const { requests, receivedBytes, sentBytes, timeMs } = counts;

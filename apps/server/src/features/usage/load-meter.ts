@@ -3,7 +3,7 @@ import type { KeyRange } from "@quorate/mvcc";
 import { lengthOf } from "@quorate/state-machine";
 import type { Caller, FromCore, ToCore } from "../../core/contract/core-link.js";
 import type { Flow, FlowObserver, Flows, WatcherObserver } from "../../core/schedule/flows.js";
-import type { Account } from "../../core/schedule/scheduler.js";
+import type { WorkAccount } from "../../core/schedule/scheduler.js";
 import { parentOfPrefix, prefixOf, startOf } from "./key-prefix.js";
 import { bytesOf, LoadCounter, rowsMax } from "./load-counter.js";
 import type { Period } from "./load-period.js";
@@ -82,7 +82,7 @@ export class LoadMeter implements FlowObserver {
       return;
     }
     const bytes = lengthOf(response.parts);
-    const isLast = kind === "reply" || (kind === "chunk" ? response.last : response.restBytes === 0);
+    const isLast = kind === "reply" || (kind === "chunk" ? response.last : response.remainingBytes === 0);
     if (isLatest) {
       this.#latestLoad.isOpen = !isLast;
       this.#latestLoad.sentBytes += bytes;
@@ -99,7 +99,7 @@ export class LoadMeter implements FlowObserver {
     this.#counter.add(this.#flows.of(call.caller), call, 0, 0, bytes, 0);
   }
 
-  readonly worked = ({ flow, request }: Account, ms: number): void => {
+  readonly worked = ({ flow, request }: WorkAccount, ms: number): void => {
     if (flow === this.#flows.internal) return;
     const isWrite = request?.kind === "propose";
     const timeMs = ms <= stepMsMax || (isWrite && request.coversRange === true) ? ms : stepMsMax;

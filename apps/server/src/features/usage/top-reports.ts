@@ -1,15 +1,15 @@
 import type { MemberId } from "@quorate/common";
 import { Load, MemberLoad, TopRequest, TopResponse } from "@quorate/proto";
-import type { Told } from "../../core/contract/rpc.js";
+import type { RpcResult } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import { byOwner, clientKey, findOwners, identityOf } from "./client-identity.js";
 import { historySeconds, type LoadHistory } from "./load-history.js";
 import { mainPrefixes } from "./load-period.js";
 import { addCounts, type Counts, noCounts, ranked, weightOf } from "./load-table.js";
 
-type Kernel = KernelView<"state" | "questions" | "others" | "capabilities">;
+type Kernel = KernelView<"state" | "peerRequests" | "otherMembers" | "capabilities">;
 
 const defaults = { windowSeconds: 60, limit: 10 } as const;
 const limitMax = 100;
@@ -22,13 +22,13 @@ export class TopReports {
   constructor(kernel: Kernel, history: LoadHistory) {
     this.#kernel = kernel;
     this.#history = history;
-    kernel.questions.register(PeerQuestion.load, async (body) =>
+    kernel.peerRequests.register(PeerRequestKind.load, async (body) =>
       TopResponse.encode(this.#own(TopRequest.decode(body))),
     );
   }
 
-  async report(given: TopRequest): Promise<Told<TopResponse>> {
-    const { others, capabilities } = this.#kernel;
+  async report(given: TopRequest): Promise<RpcResult<TopResponse>> {
+    const { otherMembers: others, capabilities } = this.#kernel;
     const request = { ...given, windowSeconds: given.windowSeconds || defaults.windowSeconds };
     const limit = given.limit || defaults.limit;
     if (limit > limitMax) return refused(`limit must be at most ${limitMax}`);
@@ -42,13 +42,15 @@ export class TopReports {
       const notReporting = isOlder ? "etcd or an older release" : "no response";
       absent.push(MemberLoad.create({ memberId, memberName: others.nameOf(memberId), notReporting }));
     };
-    const answers = await others.ask(PeerQuestion.load, TopRequest.encode(request), TopResponse, { failed });
-    const reports = [own, ...answers.map(({ answer }) => answer)];
+    const answers = await others.requestAll(PeerRequestKind.load, TopRequest.encode(request), TopResponse, {
+      onFailure: failed,
+    });
+    const reports = [own, ...answers.map(({ response: answer }) => answer)];
     const members = [...reports.flatMap((one) => one.members), ...absent];
     const clients = reports.flatMap((one) => one.clients);
     const prefixes = reports.flatMap((one) => one.prefixes);
     return {
-      answer: {
+      response: {
         ...own,
         windowUs: BigInt(Math.max(...reports.map(({ windowUs }) => Number(windowUs)))),
         members: members.sort((one, other) => (one.memberName < other.memberName ? -1 : 1)),
@@ -59,7 +61,7 @@ export class TopReports {
   }
 
   #own({ windowSeconds: seconds, agoSeconds }: TopRequest): TopResponse {
-    const { state, others, ports } = this.#kernel;
+    const { state, otherMembers: others, ports } = this.#kernel;
     const memberName = others.nameOf(state.member);
     const { period, lengthMs } = this.#history.window({ seconds, agoSeconds }, limitMax);
     const loadOf = (counts: Counts): Load =>
@@ -82,8 +84,8 @@ export class TopReports {
   }
 }
 
-function refused(reason: string): Told<never> {
-  return { fault: { code: "server/bad-usage-request", reason } };
+function refused(reason: string): RpcResult<never> {
+  return { errorDetail: { code: "server/bad-usage-request", reason } };
 }
 
 /** Work in other threads, such as password checks, can add up to more than the whole time. */

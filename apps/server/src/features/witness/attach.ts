@@ -4,7 +4,7 @@ import { MemberCondition, WitnessAddResponse, WitnessRemoveResponse } from "@quo
 import { type ErrorDetail, findWitnessError, type WitnessAddress } from "@quorate/state-machine";
 import type { RpcCall } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { fromJson, toJson } from "../../core/witness/read-back.js";
 import { WitnessClient } from "../../core/witness/witness-client.js";
 import { judgeProbes, type ProbeResult, probe } from "./probe.js";
@@ -26,11 +26,11 @@ export type AttachKernel = KernelView<
   | "requests"
   | "headers"
   | "witness"
-  | "claims"
+  | "witness"
   | "changeMembers"
   | "capabilities"
-  | "questions"
-  | "others"
+  | "peerRequests"
+  | "otherMembers"
 >;
 type Plan = Readonly<{ witness: WitnessAddress | undefined } | { fault: ErrorDetail }>;
 
@@ -44,7 +44,7 @@ export class AttachWitness {
   constructor(kernel: AttachKernel, status: Pick<WitnessStatus, "check">) {
     this.#kernel = kernel;
     this.#status = status;
-    kernel.questions.register(PeerQuestion.witnessProbe, async (body) => {
+    kernel.peerRequests.register(PeerRequestKind.witnessProbe, async (body) => {
       const address = fromJson<WitnessAddress>(body);
       if (!/^[0-9a-f]{32}$/.test(address.id)) throw new Error("the witness's ID is malformed");
       // The members can disagree about the witness if one of them has meanwhile run a release without witnesses.
@@ -63,7 +63,7 @@ export class AttachWitness {
 
   remove(call: RpcCall<unknown>): void {
     this.#change(call, this.#planRemoval(), async () => {
-      const error = await this.#kernel.claims.retired;
+      const error = await this.#kernel.witness.retired;
       const warning =
         error === undefined ? "" : `the witness is removed, but its final record is not written: ${error}`;
       return WitnessRemoveResponse.encode({ warning });
@@ -77,14 +77,14 @@ export class AttachWitness {
       isWanted = false;
       changeMembers.cancel(serial);
     };
-    requests.enter(serial, { isAbandonable: true, cancel });
+    requests.register(serial, { isAbandonable: true, cancel });
     void planning.then((plan) => {
       if (!isWanted) return;
       if ("fault" in plan) return requests.fail(serial, plan.fault);
       const applied = async (outcome: Readonly<{ kind: "done" } | { errorDetail: ErrorDetail }>): Promise<void> => {
         if ("errorDetail" in outcome) return requests.fail(serial, outcome.errorDetail);
         const response = await respond();
-        if (isWanted) requests.reply(serial, [headers.now(), response]);
+        if (isWanted) requests.respond(serial, [headers.current(), response]);
       };
       changeMembers.propose(serial, { kind: "witness", ...plan }, (outcome) => void applied(outcome), trace);
     });
@@ -105,7 +105,7 @@ export class AttachWitness {
   }
 
   async #planAddition(url: string): Promise<Plan> {
-    const { state, progress, witness, others, ports } = this.#kernel;
+    const { state, progress, witness, otherMembers: others, ports } = this.#kernel;
     if (url.length > urlLengthMax) return refuse(`its URL is longer than ${urlLengthMax} characters`);
     if (state.compatibility.isMigrating) return refuse("the migration from etcd is not finished");
     if (!(await witness.catchUp())) return refuse("the cluster has no quorum; both members must be running");
@@ -135,7 +135,7 @@ export class AttachWitness {
   }
 
   async #planRemoval(): Promise<Plan> {
-    const { state, progress, witness, capabilities, others, ports } = this.#kernel;
+    const { state, progress, witness, capabilities, otherMembers: others, ports } = this.#kernel;
     if (!(await witness.catchUp())) return refuse("the cluster has no quorum");
     if (state.membership.witness === undefined) return refuse("the cluster has no witness");
     const [older] = capabilities.ofAll("witness").lacking;
@@ -143,9 +143,9 @@ export class AttachWitness {
     if (older !== undefined) return refuse(this.#whyLacking(older));
     const { index } = progress.applied;
     await new Promise<void>((resolve) => ports.clock.after(keepUpMs, resolve));
-    const conditions = await others.ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition);
+    const conditions = await others.requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition);
     for (const { id } of state.membership.voters()) {
-      const applied = conditions.find(({ member }) => member === id)?.answer.appliedIndex;
+      const applied = conditions.find(({ member }) => member === id)?.response.appliedIndex;
       if (id === state.member || (applied ?? -1) >= index) continue;
       const fault = applied === undefined ? "does not respond" : "is behind";
       return refuse(
@@ -156,14 +156,14 @@ export class AttachWitness {
   }
 
   #whyUnsupported(): string | undefined {
-    const { capabilities, others } = this.#kernel;
+    const { capabilities, otherMembers: others } = this.#kernel;
     const { lacking, unknown } = capabilities.ofAll("witness");
     if (lacking[0] !== undefined) return this.#whyLacking(lacking[0]);
     return unknown[0] === undefined ? undefined : `member ${others.nameOf(unknown[0])} is not connected`;
   }
 
   #whyLacking(member: MemberId): string {
-    return `member ${this.#kernel.others.nameOf(member)} is being repaired, or runs a release before 0.6.0`;
+    return `member ${this.#kernel.otherMembers.nameOf(member)} is being repaired, or runs a release before 0.6.0`;
   }
 
   #probe(client: WitnessClient): Promise<ProbeResult> {
@@ -173,8 +173,13 @@ export class AttachWitness {
   async #probeAt(member: MemberId, address: WitnessAddress): Promise<ProbeResult> {
     const options = { members: [member], timeoutMs: probeTimeoutMs };
     const decode = fromJson<ProbeResult>;
-    const [found] = await this.#kernel.others.ask(PeerQuestion.witnessProbe, toJson(address), { decode }, options);
-    return found?.answer ?? { error: `the member did not report within ${formatGoDuration(probeTimeoutMs)}` };
+    const [found] = await this.#kernel.otherMembers.requestAll(
+      PeerRequestKind.witnessProbe,
+      toJson(address),
+      { decode },
+      options,
+    );
+    return found?.response ?? { error: `the member did not report within ${formatGoDuration(probeTimeoutMs)}` };
   }
 
   async #using<T>(address: WitnessAddress, work: (client: WitnessClient) => Promise<T>): Promise<T> {

@@ -1,6 +1,6 @@
 import { WitnessStatusResponse } from "@quorate/proto";
 import type { Feature } from "../../core/contract/feature.js";
-import { responding, routesOf } from "../../core/contract/rpc.js";
+import { unaryHandler, routesOf } from "../../core/contract/rpc.js";
 import { type AttachKernel, AttachWitness } from "./attach.js";
 import { witnessRpcs } from "./rpcs.js";
 import { type StatusKernel, WitnessStatus } from "./status.js";
@@ -19,7 +19,7 @@ export function openWitnessFeature(
     routes: routesOf(witnessRpcs, {
       add: (call) => attach.add(call),
       remove: (call) => attach.remove(call),
-      status: responding(kernel, WitnessStatusResponse, async () => ({ answer: await status.check() })),
+      status: unaryHandler(kernel, WitnessStatusResponse, async () => ({ response: await status.check() })),
     }),
     start: () => {},
   };

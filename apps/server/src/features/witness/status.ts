@@ -1,7 +1,7 @@
 import { type Finding, MemberCondition, WitnessCondition, type WitnessStatusResponse } from "@quorate/proto";
 import { canClaim } from "../../core/contract/reported-witness.js";
 import type { KernelView } from "../../core/kernel.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import type { WitnessReport } from "../../core/witness/claim-keeper.js";
 import { assessWitness } from "./assess.js";
@@ -9,7 +9,9 @@ import { assessWitness } from "./assess.js";
 /** A peer that takes longer to read the witness is judged by its previous read. */
 const checkTimeoutMs = 3000;
 
-export type StatusKernel = KernelView<"state" | "claims" | "conditions" | "leadership" | "questions" | "others">;
+export type StatusKernel = KernelView<
+  "state" | "witness" | "memberConditions" | "leadership" | "peerRequests" | "otherMembers"
+>;
 
 /** Reports whether the cluster would survive the next failure, for `witness status`, `diagnose` and the metrics. */
 export class WitnessStatus {
@@ -17,12 +19,12 @@ export class WitnessStatus {
 
   constructor(kernel: StatusKernel) {
     this.#kernel = kernel;
-    const { claims, conditions, questions } = kernel;
+    const { witness: claims, memberConditions: conditions, peerRequests: questions } = kernel;
     conditions.include(() => {
       const report = claims.report();
       return report === undefined ? {} : { witness: conditionOf(report) };
     });
-    questions.register(PeerQuestion.witnessCheck, async () => {
+    questions.register(PeerRequestKind.witnessCheck, async () => {
       await claims.check();
       return MemberCondition.encode(conditions.own());
     });
@@ -30,16 +32,16 @@ export class WitnessStatus {
 
   /** Makes all voters check the witness, then assesses it. A silent voter is awaited only as long as in a diagnosis. */
   async check(): Promise<WitnessStatusResponse> {
-    const { claims, conditions, others } = this.#kernel;
+    const { witness: claims, memberConditions: conditions, otherMembers: others } = this.#kernel;
     const checking = claims.check();
     const [, ...peers] = await conditions.all();
     const members = peers.flatMap(({ memberId, witness, learner }) =>
       witness === undefined || learner ? [] : others.ids.filter((id) => id === memberId),
     );
     const options = { members, timeoutMs: checkTimeoutMs };
-    const answers = await others.ask(PeerQuestion.witnessCheck, new Uint8Array(0), MemberCondition, options);
+    const answers = await others.requestAll(PeerRequestKind.witnessCheck, new Uint8Array(0), MemberCondition, options);
     await checking;
-    const checked = peers.map((peer) => answers.find(({ member }) => member === peer.memberId)?.answer ?? peer);
+    const checked = peers.map((peer) => answers.find(({ member }) => member === peer.memberId)?.response ?? peer);
     return this.#assess([conditions.own(), ...checked]);
   }
 
@@ -49,12 +51,12 @@ export class WitnessStatus {
 
   /** For a metrics scrape. It does not read the witness, and queries the other voter only if this one could claim. */
   async isRedundant(): Promise<boolean> {
-    const { state, conditions, others } = this.#kernel;
+    const { state, memberConditions: conditions, otherMembers: others } = this.#kernel;
     const own = conditions.own();
     if (!own.learner && (own.witness?.alone === true || !canClaim(own, [own]))) return false;
     const members = others.ids.filter((id) => state.membership.get(id)?.isLearner === false);
-    const answers = await others.ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition, { members });
-    return this.#assess([own, ...answers.map(({ answer }) => answer)]).redundant;
+    const answers = await others.requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition, { members });
+    return this.#assess([own, ...answers.map(({ response: answer }) => answer)]).redundant;
   }
 
   #assess(members: readonly MemberCondition[]): WitnessStatusResponse {

@@ -29,6 +29,6 @@ export class FrontRouter {
     }
     if (this.#fronts.length === 1) return this.#fronts[0]?.(message);
     const id = message.kind === "watch" ? message.stream : message.serial;
-    this.#fronts[this.#ids.frontOf(id)]?.(message);
+    this.#fronts[this.#ids.threadIndexOf(id)]?.(message);
   }
 }

@@ -52,7 +52,7 @@ export class FrontServices {
     // These are the checks of /readyz. An ordinary election does not fail them, because a read waits for its end.
     const { failover, state } = this.#front;
     const canRead = failover.canServe && !state.service.endsLeaderStreams && !state.isImpaired;
-    this.#health.report(readiness === "ready" && canRead && !state.isLearner && state.hasRoom);
+    this.#health.report(readiness === "ready" && canRead && !state.isLearner && state.hasFreeSpace);
   }
 
   /** Ends all streams, and makes the health service report NOT_SERVING. Unary calls continue. */

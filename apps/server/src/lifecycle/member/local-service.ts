@@ -1,7 +1,7 @@
 import type { LogIndex } from "@quorate/common";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, fieldOf, type MemberState } from "@quorate/state-machine";
-import type { Service } from "../../core/contract/service-level.js";
+import type { ServiceStatus } from "../../core/contract/service-level.js";
 import type { OriginRecord } from "../../origin/driver/origin-check.js";
 import { isVerified } from "../../origin/machine.js";
 
@@ -13,7 +13,7 @@ type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; orig
  * might not know yet that authentication is enabled.
  * @param recoveredIndex the end of its log when it started.
  */
-export function canServeLocally(parts: Parts, { cause }: Service, recoveredIndex: LogIndex): boolean {
+export function canServeLocally(parts: Parts, { cause }: ServiceStatus, recoveredIndex: LogIndex): boolean {
   const { state, raft, log } = parts;
   // Over a faulty link, a member can know a leader and yet be unable to catch up. A long backlog also delays the
   // leader's reports and looks the same, but in that case the first entries have arrived.

@@ -14,7 +14,7 @@ import type {
   CoreOptions,
   CorePorts,
   MemoryGauge,
-  PasswordWork,
+  PasswordHasher,
 } from "../../core/contract/core-options.js";
 import type { Turn } from "../../ports/turn.js";
 import type { CpuLimit } from "../../ports/cpu-limit.js";
@@ -72,7 +72,7 @@ export type MemberPorts = Readonly<{
   /** Issues and verifies authentication tokens. Absent: simple tokens with etcd's defaults. */
   tokens?: TokenProvider | undefined;
   /** Hashes and compares passwords; bcrypt with etcd's cost when absent. */
-  passwords?: PasswordWork | undefined;
+  passwords?: PasswordHasher | undefined;
   /** The peer network. Absent, with `connect`: the member can never have peers. */
   network?: PeerNetwork | undefined;
   /** Creates the peer network once the member's IDs are known. */
@@ -105,7 +105,7 @@ export type MemberPorts = Readonly<{
   /** Persists the time and user of revisions across restarts. Absent: they are kept only in memory. */
   noteFile?: NoteFile | undefined;
   /** Whether the disk has enough free space for writes. Absent: always. */
-  hasRoom?: (() => boolean) | undefined;
+  hasFreeSpace?: (() => boolean) | undefined;
   /** Free space on the disk of the database, if it is known. */
   freeDiskBytes?: (() => number | undefined) | undefined;
   /** Measures that space now. Absent: there is enough for every copy of the database. */

@@ -17,7 +17,7 @@ import { checkpointIntervalMinSeconds } from "../../core/lease/lease-log.js";
 import type { CorePorts } from "../../core/contract/core-options.js";
 import { MemberCore } from "../../core/member-core.js";
 import type { Watch } from "../../core/watch/watch-streams.js";
-import { layerTracer } from "../../core/tracing/layer-tracer.js";
+import { packageTracer } from "../../core/tracing/package-tracer.js";
 import { RequestIds } from "../../core/wire/request-ids.js";
 import { writeDamageNoteNow } from "../../features/integrity/damage-note.js";
 import { type DamageResponse, reasonOfDamage } from "../../features/integrity/damage-response.js";
@@ -87,18 +87,18 @@ export async function startMember(
     if (isCorruptionError(error)) writeDamageNoteNow(given.files, { reason: reasonOfDamage(error) });
     given.fatal(error);
   };
-  const damaged: NonNullable<CorePorts["damaged"]> = (error, options) => damage?.found(error, options);
+  const damaged: NonNullable<CorePorts["onCorruption"]> = (error, options) => damage?.found(error, options);
   const storeFailed = (error: Error): void => {
     if (damage?.storeFailed(error) !== true) fatal(error);
   };
   const pacing = new Pacing(given);
-  const ports = { ...given, fatal, storeFailed, pacing, damaged };
+  const ports = { ...given, fatal, storeFailed, pacing, onCorruption: damaged };
   const { recovered, state } = await recoverState(settings, ports, options);
   const openMigration = state.compatibility.isMigrating ? await importMigration() : undefined;
   const { member, cluster } = recovered.identity;
   const recoveredIndex = recovered.log.lastIndex;
   const startMs = ports.clock.wallMs();
-  const ids = new RequestIds(member, startMs, { front: 0, fronts: 1 + (settings.frontThreads ?? 0) });
+  const ids = new RequestIds(member, startMs, { threadIndex: 0, threadCount: 1 + (settings.frontThreads ?? 0) });
   const hub = new WatchHub<Watch>(recovered.mvcc, {
     bytesMax: Math.min(historyBytesMax, responseBoundsOf(settings).watchBytes / 4),
     revisionBytesMax: responseBoundsOf(settings).watchRevisionBytes,
@@ -107,7 +107,7 @@ export async function startMember(
   const network = ports.network ?? ports.connect?.({ member, cluster }, state);
   // A write that has failed for lack of space counts, whatever the file system reports.
   const hasRoom = (): boolean =>
-    (ports.hasRoom?.() ?? true) && recovered.wal.stats().isDiskFull !== true && !recovered.mvcc.isDiskFull();
+    (ports.hasFreeSpace?.() ?? true) && recovered.wal.stats().isDiskFull !== true && !recovered.mvcc.isDiskFull();
   const { createBackup } = ports;
   const archived = {
     files: ports.files,
@@ -118,9 +118,9 @@ export async function startMember(
   const backup = createBackup && ((source: BackupSource) => createBackup(source, archived, ports));
   const { files, logDisk: disk } = ports;
   const kernel = openKernel(
-    { ...recovered, state, hub, ids, walDirectory: settings.walDirectory, disk, files, pacing },
+    { ...recovered, state, watchHub: hub, requestIds: ids, walDirectory: settings.walDirectory, disk, files, pacing },
     settings,
-    { ...ports, network, hasRoom, passwords: ports.passwords ?? new Passwords() },
+    { ...ports, network, hasFreeSpace: hasRoom, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(screenDamage(message, state, ports)),
   );
   const { features, access } = openFeatures(kernel, {
@@ -152,7 +152,7 @@ export async function startMember(
     reportReadiness: (readiness) => clients.reportReadiness(readiness),
     register: (services) => clients.register(services),
     endStreams: () => clients.endStreams(),
-    handOver: () => core.handOver(),
+    handOver: () => core.transferLeadership(),
     fail: fatal,
     stop: async () => {
       await core.stop();
@@ -184,11 +184,11 @@ async function recoverState(
 /**
  * Reports corruption that a request has hit. With authentication enabled, it hides the details, which may name keys.
  */
-function screenDamage(message: FromCore, state: MemberState, ports: { damaged(error: Error): void }): FromCore {
-  if (message.kind !== "fail" || message.fault.code !== "mvcc/corrupt") return message;
-  ports.damaged(new MvccError(message.fault));
+function screenDamage(message: FromCore, state: MemberState, ports: { onCorruption(error: Error): void }): FromCore {
+  if (message.kind !== "fail" || message.errorDetail.code !== "mvcc/corrupt") return message;
+  ports.onCorruption(new MvccError(message.errorDetail));
   return state.auth.isEnabled
-    ? { ...message, fault: { ...message.fault, reason: "its log has the details" } }
+    ? { ...message, errorDetail: { ...message.errorDetail, reason: "its log has the details" } }
     : message;
 }
 
@@ -203,7 +203,7 @@ function stateOf(
 ): MemberState {
   const { mvcc, identity } = recovered;
   const minTtlSeconds = minLeaseTtlSeconds(settings);
-  const [authTracer, leaseTracer] = [layerTracer(ports, "auth"), layerTracer(ports, "lease")];
+  const [authTracer, leaseTracer] = [packageTracer(ports, "auth"), packageTracer(ports, "lease")];
   const leaseSpans = leaseTracer && new LeaseSpans(leaseTracer);
   const lessor = new Lessor(
     { minTtlSeconds, retryMs: settings.limits.requestTimeoutMs, checkpointIntervalMinSeconds },

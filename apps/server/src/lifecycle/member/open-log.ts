@@ -1,6 +1,6 @@
 import { Metadata } from "@quorate/proto";
 import { openWal } from "@quorate/wal";
-import { layerTracer } from "../../core/tracing/layer-tracer.js";
+import { packageTracer } from "../../core/tracing/package-tracer.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 
 type LogPorts = Pick<MemberPorts, "clock" | "random" | "logger" | "meter" | "disk" | "fatal" | "tracer">;
@@ -37,6 +37,6 @@ export function openLog(
       unsafeNoSync: settings.store.unsafeNoSync,
       isWhole,
     },
-    { ...ports, tracer: layerTracer(ports, "wal") },
+    { ...ports, tracer: packageTracer(ports, "wal") },
   );
 }

@@ -24,7 +24,7 @@ import type { OriginRecord } from "../../origin/driver/origin-check.js";
 import { purgeReceived } from "../../core/snapshot/received-file.js";
 import { isRecovered } from "../../origin/machine.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
-import { layerTracer } from "../../core/tracing/layer-tracer.js";
+import { packageTracer } from "../../core/tracing/package-tracer.js";
 import { openLog, uncommittedBytesMax } from "./open-log.js";
 import { findExpelled, forceNewCluster } from "./force-new-cluster.js";
 import { loadOrigin } from "./load-origin.js";
@@ -66,7 +66,7 @@ export async function recoverMember(
     const mark = recovered.snapshot === undefined ? undefined : decodeSnapshotRecord(recovered.snapshot);
     purgeReceived(settings.databasePath, ports.logger);
     const origin = await loadOrigin({ log: recovered, mark }, ports);
-    const headBytesMax = settings.store.headBytesMax ?? settings.memory?.writeBufferBytes;
+    const headBytesMax = settings.store.writeBufferBytesMax ?? settings.memory?.writeBufferBytes;
     const migration = migrationOf(ports.files);
     const isMigrating = migration !== undefined && migration.isFinished !== true;
     const mvcc = openMemberStore(
@@ -87,7 +87,7 @@ export async function recoverMember(
         compactionRewriteBytes: settings.store.compactionRewriteBytes,
         compactionVerifyBytes: settings.store.compactionVerifyBytes,
       },
-      { ...ports, fatal: ports.storeFailed ?? ports.fatal, tracer: layerTracer(ports, "mvcc") },
+      { ...ports, fatal: ports.storeFailed ?? ports.fatal, tracer: packageTracer(ports, "mvcc") },
     );
     try {
       await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);

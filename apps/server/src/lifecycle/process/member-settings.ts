@@ -46,7 +46,7 @@ export function memberSettings(
     hasStoreThread: true,
     version: serverVersion,
     storageVersion,
-    quotaShown: shownQuota(config),
+    reportedQuotaBytes: shownQuota(config),
     raft,
     store,
     memory: memoryOptionsOf(config, directories.member),

@@ -2,16 +2,16 @@ import { dirname, join } from "node:path";
 import { type Clock, type MemberId, PeerError, type PeerNetwork } from "@quorate/common";
 import type { SnapshotSink } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
-import { encodeQuestion, PeerQuestion } from "../../core/peers/peer-questions.js";
+import { encodePeerRequest, PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { CopyReceiver } from "../../core/snapshot/copy-receiver.js";
-import type { FileWork } from "../../core/snapshot/file-work.js";
+import type { FileOperationQueue } from "../../core/snapshot/file-operation-queue.js";
 import type { SnapshotMessage } from "../../core/snapshot/snapshot-header.js";
 import { decodeCopyHeader, encodeCopyRequest, whyNot } from "../../features/integrity/repair-protocol.js";
 import type { RepairLog } from "./repair-log.js";
 
 type Parts = Readonly<{
   log: RepairLog;
-  work: FileWork;
+  work: FileOperationQueue;
   files: MemberFiles;
   /** Called before a copy of this size is written. @throws when it does not fit. */
   makeRoom(bytes: number): Promise<void>;
@@ -47,7 +47,7 @@ export class CopyFetch {
 
   /** Undefined until the transfer begins. */
   get percent(): number | undefined {
-    const { arriving } = this.#receiver;
+    const { incoming: arriving } = this.#receiver;
     return arriving && Math.floor((100 * arriving.bytes) / arriving.sizeBytes);
   }
 
@@ -72,7 +72,7 @@ export class CopyFetch {
     const sink = this.#receiver.accept(
       { from: this.source, header, sizeBytes, path: this.#path },
       {
-        makeRoom: () => this.#parts.makeRoom(sizeBytes),
+        ensureFreeSpace: () => this.#parts.makeRoom(sizeBytes),
         failed: (error) => this.#outcome.reject(new Error(`its copy was discarded here: ${whyNot(error)}`)),
       },
     );
@@ -88,10 +88,13 @@ export class CopyFetch {
 
   async #keepAsking(): Promise<void> {
     const { network, clock } = this.#ports;
-    const question = encodeQuestion(PeerQuestion.repairCopy, encodeCopyRequest(Math.max(1, this.#parts.log.indexMin)));
+    const question = encodePeerRequest(
+      PeerRequestKind.repairCopy,
+      encodeCopyRequest(Math.max(1, this.#parts.log.indexMin)),
+    );
     let hasAnswered = false;
     for (let silences = 0; !this.#isOver; ) {
-      const bytes = this.#receiver.arriving?.bytes;
+      const bytes = this.#receiver.incoming?.bytes;
       try {
         await network.ask(this.source, question, { timeoutMs: answerMs });
         hasAnswered = true;
@@ -99,7 +102,7 @@ export class CopyFetch {
       } catch (error) {
         if (this.#isOver) return;
         const isRefusal = error instanceof PeerError && error.fault.code === "peer/refused";
-        silences = this.#receiver.arriving?.bytes === bytes ? silences + 1 : 0;
+        silences = this.#receiver.incoming?.bytes === bytes ? silences + 1 : 0;
         if (isRefusal || !hasAnswered || silences >= silencesMax) throw error;
       }
       await new Promise<void>((resolve) => clock.after(askEveryMs, resolve));

@@ -69,7 +69,7 @@ export class JoinSteps {
     });
     joined.catch(() => {}); // `ready` reports it too.
     // A member that is removed while it serves has not been replaced.
-    const removed = member.core.cluster.removed.then(() => (wasReady ? undefined : this.rejoinIfReplaced(member)));
+    const removed = member.core.removal.removed.then(() => (wasReady ? undefined : this.rejoinIfReplaced(member)));
     removed.catch(() => {}); // Not every caller waits for it.
     const stop = (): Promise<void> => {
       stopping.abort();

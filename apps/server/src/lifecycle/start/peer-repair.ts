@@ -4,9 +4,9 @@ import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
 import { databaseFilesOf, latestCorruptPath } from "@quorate/datadir/internal";
 import { isProbableBug, openMvcc } from "@quorate/mvcc";
 import { IntegrityCondition, MemberCondition } from "@quorate/proto";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { spaceForCopy } from "@quorate/mvcc/internal";
-import { FileWork } from "../../core/snapshot/file-work.js";
+import { FileOperationQueue } from "../../core/snapshot/file-operation-queue.js";
 import { receivedPath } from "../../core/snapshot/received-file.js";
 import { type DamageNote, readDamageNote } from "../../features/integrity/damage-note.js";
 import { restoreAdvice } from "../../features/integrity/damage-response.js";
@@ -42,7 +42,7 @@ export class PeerRepair {
   readonly #cause: DamageNote;
   readonly #givesUp: boolean;
   readonly #file: IntegrityFile;
-  readonly #work: FileWork;
+  readonly #work: FileOperationQueue;
   /** The possible sources, each with the reason for its last failure. */
   readonly #sources: Map<MemberId, string>;
   /** Undefined if every caller may be a source. */
@@ -62,7 +62,7 @@ export class PeerRepair {
     this.#cause = { ...readDamageNote(ports.files), reason };
     this.#givesUp = givesUp;
     this.#file = new IntegrityFile(ports.files, ports);
-    this.#work = new FileWork(settings);
+    this.#work = new FileOperationQueue(settings);
     this.#sources = new Map(others.map((member) => [member, ""]));
     this.#allowed = isComplete ? others : undefined;
   }
@@ -251,7 +251,7 @@ export class PeerRepair {
       linkLost: () => {},
       snapshot: (from, header, bytes) => (from === this.#fetch?.source ? this.#fetch.accept(header, bytes) : undefined),
       answer: async (_, question) => {
-        if (question[0] !== PeerQuestion.condition) throw new Error("it is being repaired");
+        if (question[0] !== PeerRequestKind.condition) throw new Error("it is being repaired");
         const names = { memberId: member, memberName: this.#settings.name, version: buildVersion() };
         return MemberCondition.encode({ ...names, integrity: this.condition() });
       },

@@ -12,7 +12,7 @@ export const simulatedOptions: Omit<MemberOptions, Identifying> = {
   requestBytesMax: 1_572_864,
   txnOperationsMax: 128,
   quotaBytes: 2_147_483_648,
-  quotaShown: 2_147_483_648,
+  reportedQuotaBytes: 2_147_483_648,
   snapshotCount: 10_000,
   catchUpEntries: 5000,
   segmentsKept: 1,

@@ -1,15 +1,15 @@
 import { type Clock, type LogIndex, type MemberId, PeerError, type Revision } from "@quorate/common";
 import { type Mvcc, MvccError } from "@quorate/mvcc";
 import { MemberCondition } from "@quorate/proto";
-import type { Progress } from "../../core/contract/progress.js";
+import type { ApplyProgress } from "../../core/contract/apply-progress.js";
 import { compareHashes, type HistoryHash, ownHash, peerHashes } from "../../core/peers/history-hash.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerQuestion } from "../../core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 
 /** "unknown": the peer is unreachable or lags, or a compaction intervened. Try again later. */
 export type Verdict = "equal" | "different" | "unknown";
 
-type CompareParts = Readonly<{ mvcc: Mvcc; progress: Progress; others: OtherMembers; clock: Clock }>;
+type CompareParts = Readonly<{ mvcc: Mvcc; progress: ApplyProgress; others: OtherMembers; clock: Clock }>;
 
 /** Hashing a large database takes minutes. */
 const hashMs = 300_000;
@@ -58,8 +58,10 @@ async function hasReached(peer: MemberId, index: LogIndex, parts: CompareParts):
 }
 
 async function appliedAt(peer: MemberId, { others }: CompareParts): Promise<LogIndex | undefined> {
-  const [found] = await others.ask(PeerQuestion.condition, new Uint8Array(0), MemberCondition, { members: [peer] });
-  return found && (Number(found.answer.appliedIndex) as LogIndex);
+  const [found] = await others.requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition, {
+    members: [peer],
+  });
+  return found && (Number(found.response.appliedIndex) as LogIndex);
 }
 
 async function compareAt(peer: MemberId, revision: Revision, parts: CompareParts) {
@@ -85,7 +87,7 @@ async function hashAt(
   const failed = (_member: MemberId, error: unknown): void => {
     if (error instanceof PeerError && error.fault.code === "peer/refused") reason = error.fault.reason;
   };
-  const [found] = await peerHashes(others, revision, { members: [peer], timeoutMs: hashMs, failed });
+  const [found] = await peerHashes(others, revision, { members: [peer], timeoutMs: hashMs, onFailure: failed });
   if (found !== undefined) return found;
   if (reason === "mvcc/future-revision") return "future";
   return reason === "mvcc/compacted" ? "incomparable" : "unknown";

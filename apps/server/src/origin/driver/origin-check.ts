@@ -4,7 +4,7 @@ import type { DataOrigin, MemberFiles, MemberRecord } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, type MemberState } from "@quorate/state-machine";
-import type { Progress } from "../../core/contract/progress.js";
+import type { ApplyProgress } from "../../core/contract/apply-progress.js";
 import { isQuorum, isQuorumWithout, listedVoters, type Voters } from "../../core/contract/quorum.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import type { Proposals } from "../../core/propose/proposals.js";
@@ -37,9 +37,9 @@ type OriginParts = Readonly<{
   log: MemoryLog;
   raft: RaftNode;
   files: MemberFiles;
-  progress: Progress;
+  progress: ApplyProgress;
   proposals: Proposals;
-  others: OtherMembers;
+  otherMembers: OtherMembers;
   origin: OriginRecord;
 }>;
 type OriginPorts = Readonly<{ clock: Clock; logger: Logger; fatal: (error: Error) => void }>;
@@ -275,14 +275,14 @@ export class OriginCheck implements OriginChecker {
 
   #unverified(): readonly MemberId[] {
     const listed = this.#state.record?.unverified;
-    return this.#parts.others.ids.filter((peer) => !this.#equal.has(peer) && (listed?.includes(peer) ?? true));
+    return this.#parts.otherMembers.ids.filter((peer) => !this.#equal.has(peer) && (listed?.includes(peer) ?? true));
   }
 
   async #compare(peer: MemberId): Promise<void> {
     const sinceMs = this.#ports.clock.monotonicMs() - (this.#differedAtMs.get(peer) ?? 0);
     const isStarting = !isVerified(this.#state.record);
     if (this.#differing.has(peer) && (!isStarting || sinceMs < retryMs.differing)) return;
-    const { state, progress, others } = this.#parts;
+    const { state, progress, otherMembers: others } = this.#parts;
     const verdict = await compareData(peer, { mvcc: state.mvcc, progress, others, clock: this.#ports.clock });
     if (this.#state.isStopped || verdict === "unknown") return;
     if (verdict === "equal") return this.#equals(peer);
@@ -335,7 +335,7 @@ export class OriginCheck implements OriginChecker {
         continue;
       }
       const alarm = { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT };
-      proposals.proposeOwn(EntryField.alarm, AlarmRequest.encode(alarm));
+      proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode(alarm));
     }
   }
 

@@ -5,7 +5,7 @@ import { divideMemory } from "../../../src/config/memory-budget.js";
 const tlsBytes = 65_536;
 
 function begin(bytes = 100 * tlsBytes) {
-  const world = { bytes, nowMs: 0, hasMemory: true, hasPressure: false, queued: 0, check() {} };
+  const world = { bytes, nowMs: 0, hasMemory: true, hasMemoryPressure: false, queued: 0, check() {} };
   const share = new ConnectionShare({
     clock: {
       monotonicMs: () => world.nowMs,
@@ -45,7 +45,7 @@ it.each([
   [1024, 10_000],
 ])("keeps the connections that %i MiB promise, also under pressure", (mebibytes, count) => {
   const { world, connect, closed } = begin(divideMemory(mebibytes * 2 ** 20, { frontThreads: 0 }).connectionBytes);
-  world.hasPressure = true;
+  world.hasMemoryPressure = true;
   untilRefused(() => connect());
   expect(closed[0]).toBeGreaterThanOrEqual(count);
 });
@@ -113,7 +113,7 @@ it("refuses streams under pressure to the connections that have many", () => {
   const admitted = (total: number) => [3, 30, 5000].map((own) => share.admitsStream(own, total));
   expect(admitted(50_000)).toEqual([true, true, true]);
   expect(admitted(750_000)).toEqual([true, true, false]);
-  world.hasPressure = true;
+  world.hasMemoryPressure = true;
   expect(admitted(9999)).toEqual([true, true, true]);
   expect(admitted(10_000)).toEqual([true, true, false]);
   world.queued = 20_000;

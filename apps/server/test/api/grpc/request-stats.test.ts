@@ -16,7 +16,7 @@ import { logRequestStats, notePiece } from "../../../src/api/grpc/request-stats.
 import { FakeUnary } from "../../support/fake-call.js";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
-const caller = { token: undefined, certifiedName: undefined };
+const caller = { token: undefined, certificateName: undefined };
 const put = PutRequest.create({ key: bytes("k"), value: bytes("secret") });
 const range = RangeRequest.create({ key: bytes("a") });
 

@@ -7,7 +7,7 @@ import { type Mvcc, openMvcc, type RangeQuery } from "@quorate/mvcc";
 import { RangeResponse } from "@quorate/proto";
 import { SimulatedClock } from "@quorate/testkit";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { anybody, type FromCore, type ToCore } from "../../../src/core/contract/core-link.js";
+import { anonymousCaller, type FromCore, type ToCore } from "../../../src/core/contract/core-link.js";
 import { OwnReads } from "../../../src/api/threads/own-reads.js";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -64,7 +64,7 @@ class Rig {
   /** A client reads. @returns the number of the question. */
   range(query: RangeQuery, { serializable = false } = {}): number {
     const serial = ++this.#serial;
-    const range = { kind: "range", serial, caller: anybody, query, serializable, trace: undefined } as const;
+    const range = { kind: "range", serial, caller: anonymousCaller, query, serializable, trace: undefined } as const;
     if (!this.reads.take(range)) this.asked.push(range);
     return serial;
   }
@@ -81,7 +81,7 @@ class Rig {
     const at = this.asked.findIndex(({ kind }) => kind === "store-news");
     const [question] = this.asked.splice(at, 1) as [Extract<ToCore, { kind: "store-news" }>];
     const header = bytes("");
-    const news = Buffer.concat([Uint8Array.of(header.length), header, ...this.mvcc.news(question.seen)]);
+    const news = Buffer.concat([Uint8Array.of(header.length), header, ...this.mvcc.news(question.replicaState)]);
     expect(this.reads.receive({ kind: "reply", serial: question.serial, parts: [news] })).toBe(true);
   }
 
@@ -184,7 +184,7 @@ describe("own reads", () => {
     const serials = manyReads();
     rig.turn();
     const [question] = rig.asked.splice(0) as [Extract<ToCore, { kind: "store-news" }>];
-    rig.reads.receive({ kind: "fail", serial: question.serial, fault: { code: "auth/permission-denied" } });
+    rig.reads.receive({ kind: "fail", serial: question.serial, errorDetail: { code: "auth/permission-denied" } });
     expect(rig.asked.map((message) => "serial" in message && message.serial)).toEqual(serials);
   });
 

@@ -16,8 +16,8 @@ const revision = fc.option(
   },
 );
 const caller = fc.oneof(
-  fc.record({ token: fc.option(text, { nil: undefined }), certifiedName: fc.constant(undefined) }),
-  fc.record({ token: fc.constant(undefined), certifiedName: text }),
+  fc.record({ token: fc.option(text, { nil: undefined }), certificateName: fc.constant(undefined) }),
+  fc.record({ token: fc.constant(undefined), certificateName: text }),
 );
 const trace = fc.option(
   fc.record({ traceId: fc.constant("a".repeat(32)), spanId: fc.constant("b".repeat(16)), traceFlags: fc.nat(255) }),
@@ -62,7 +62,7 @@ const question: fc.Arbitrary<ToCore> = fc.oneof(
     kind: kind("store-news"),
     serial,
     serializable: fc.boolean(),
-    seen: fc.record({ file: fc.integer({ min: -1, max: 99 }), flushedRowId: serial, lastRowId: serial }),
+    replicaState: fc.record({ file: fc.integer({ min: -1, max: 99 }), flushedRowId: serial, lastRowId: serial }),
   }),
   fc.record({ kind: kind("pull"), serial }),
   fc.record({ kind: kind("watch-drained"), stream: serial, bytes: fc.nat() }),
@@ -74,7 +74,7 @@ const answer: fc.Arbitrary<FromCore> = fc.oneof(
   fc.record({ kind: kind("reply"), serial, parts: fc.tuple(bytes) }),
   fc.record({ kind: kind("chunk"), serial, parts: fc.tuple(bytes), last: fc.boolean() }),
   fc.record({ kind: kind("watch"), stream: serial, parts: fc.tuple(bytes) }),
-  fc.record({ kind: kind("fail"), serial, fault: fc.constant({ code: "server/empty-key" as const }) }),
+  fc.record({ kind: kind("fail"), serial, errorDetail: fc.constant({ code: "server/empty-key" as const }) }),
   fc.record({
     kind: kind("state"),
     state: fc.record({
@@ -83,12 +83,12 @@ const answer: fc.Arbitrary<FromCore> = fc.oneof(
         { nil: undefined },
       ),
       isLearner: fc.boolean(),
-      needsCallers: fc.boolean(),
+      isAuthEnabled: fc.boolean(),
       databaseBytes: fc.maxSafeNat(),
       quotaBytes: fc.option(fc.maxSafeNat(), { nil: undefined }),
       applyBacklog: fc.nat(),
-      hasRoom: fc.boolean(),
-      hasPressure: fc.boolean(),
+      hasFreeSpace: fc.boolean(),
+      hasMemoryPressure: fc.boolean(),
       isImpaired: fc.boolean(),
       hasMemory: fc.boolean(),
       service: fc.record({
@@ -164,7 +164,7 @@ describe("messages between threads", () => {
   it("keep the names of many clients apart", () => {
     const packer = new QuestionPacker();
     const unpacker = new QuestionUnpacker();
-    const caller = { token: undefined, certifiedName: undefined };
+    const caller = { token: undefined, certificateName: undefined };
     const send = (client: string): string | undefined => {
       packer.add({ kind: "propose", serial: 1, caller, entry: Uint8Array.of(1), trace: undefined, client });
       let heard: ToCore | undefined;

@@ -15,7 +15,7 @@ it.each([
   ["a cancellation", (serial: number) => ({ kind: "cancel", serial })],
 ])("an API thread reads nothing from a flooding connection until %s ends its calls", (_, ending) => {
   const turns: (() => void)[] = [];
-  const ports = { clock: new SimulatedClock(), turn: (run: () => void) => void turns.push(run), waited() {} };
+  const ports = { clock: new SimulatedClock(), turn: (run: () => void) => void turns.push(run), recordWait() {} };
   const flows = new Flows();
   const pending = new PendingCalls(flows);
   const scheduler = new Scheduler({ ...schedulingOf({}), queuedMax: 5000 }, ports);
@@ -30,7 +30,7 @@ it.each([
 
   const read: string[] = [];
   const endTurn = (): void => {
-    scheduler.writesLeft();
+    scheduler.writesDequeued();
     while (turns.length > 0) turns.shift()?.();
   };
   work.defer(flooding, () => read.push("flooding"));

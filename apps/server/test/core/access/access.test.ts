@@ -7,7 +7,7 @@ import { WatchAccess } from "../../../src/core/access/watch-access.js";
 import type { Caller } from "../../../src/core/contract/core-link.js";
 
 const key = (name: string): KeyRange => ({ kind: "key", key: Buffer.from(name) });
-const certified = (certifiedName: string, token?: string) => ({ certifiedName, token }) as Caller;
+const certified = (certificateName: string, token?: string) => ({ certificateName, token }) as Caller;
 
 /** Authentication is enabled, and ann may read the key "a". */
 function build() {
@@ -34,7 +34,7 @@ describe("a caller", () => {
 
   it("with an invalid token is refused, even with root's certificate", () => {
     const { access } = build();
-    expect(access.identify(certified("root", "forged.1"))).toEqual({ fault: { code: "auth/invalid-token" } });
+    expect(access.identify(certified("root", "forged.1"))).toEqual({ errorDetail: { code: "auth/invalid-token" } });
   });
 });
 
@@ -43,13 +43,13 @@ describe("a watcher", () => {
 
   it("is created only for keys that its user may read", () => {
     const { watches } = build();
-    expect(watches.findWatcher(certified("ann"), key("a"))).toEqual({ user: "ann" });
-    expect(watches.findWatcher(certified("ann"), key("b"))).toEqual({ refusal: denied });
+    expect(watches.authorizeWatcher(certified("ann"), key("a"))).toEqual({ user: "ann" });
+    expect(watches.authorizeWatcher(certified("ann"), key("b"))).toEqual({ rejection: denied });
   });
 
   it("is checked again after a change of permissions, and ends if it has lost its own", () => {
     const { auth, watches } = build();
-    const check = () => [watches.hasChanged(), watches.findLoss(certified("ann"), "ann", key("a"))];
+    const check = () => [watches.hasChanged(), watches.findRevocationReason(certified("ann"), "ann", key("a"))];
     expect(check()).toEqual([false, undefined]);
     auth.addRole("unrelated");
     expect(check()).toEqual([true, undefined]);

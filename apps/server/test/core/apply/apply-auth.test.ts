@@ -13,7 +13,7 @@ it("takes a password as etcd 3.4 wrote it into its log, and keeps only a hash of
     const request = AuthUserAddRequest.encode({ name: "old", password: "pw" });
     const serial = harness.member.front.ids.next();
     const entry = encodeEntry(EntryField.userAdd, request, { proposer: harness.member.front.ids.proposer, serial });
-    const caller = { token: undefined, certifiedName: undefined };
+    const caller = { token: undefined, certificateName: undefined };
     harness.member.core.send({ kind: "propose", serial, caller, entry, trace: undefined });
     await harness.advance(100);
     kept.push(harness.member.state.auth.user("old")?.passwordHash);

@@ -24,7 +24,7 @@ function buildQueue(options: { costMs?: number; steps?: WaitingSteps<void> } = {
   const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs, after: () => ({ cancel: () => {} }) };
   const queue = new ApplyQueue(
     {
-      damaged: () => {},
+      onCorruption: () => {},
       finished: () => {},
       apply: (entry) => {
         applied.push(entry.index);
@@ -32,11 +32,11 @@ function buildQueue(options: { costMs?: number; steps?: WaitingSteps<void> } = {
         nowMs += options.costMs ?? 0;
         return options.steps;
       },
-      hasRoom: () => world.room > 0,
-      onRoom: (run) => waiting.push(run),
+      hasBufferSpace: () => world.room > 0,
+      onBufferSpace: (run) => waiting.push(run),
       applied: (entry) => runs.push(entry.index),
     },
-    new Scheduler(schedulingOf({}), { clock, turn: (run) => turns.push(run), waited: () => {} }),
+    new Scheduler(schedulingOf({}), { clock, turn: (run) => turns.push(run), recordWait: () => {} }),
     { clock },
   );
   return { queue, turns, waiting, applied, runs, world };

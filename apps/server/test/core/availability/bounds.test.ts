@@ -50,7 +50,8 @@ it("reports a lag of any length until the last entry is applied", () => {
 
 it("accepts the requests that it could not recognize when they return", () => {
   const requests = new RefusedRequests();
-  const judge = (content: number, nowMs: number) => requests.judge({ content, deadlineMs: 7000, nowMs }, "none");
+  const judge = (checksum: number, nowMs: number) =>
+    requests.judge({ content: checksum, deadlineMs: 7000, nowMs }, "none");
   expect(Array.from({ length: 20_000 }, (_, content) => judge(content, 0)).indexOf("accepted")).toBe(16_384);
   expect(judge(-1, 2000)).toBe("refused");
 });

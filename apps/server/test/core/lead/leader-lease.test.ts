@@ -11,60 +11,60 @@ function buildLease() {
   const lease = new LeaderLease(
     {
       raft: { isLeader: true, singleVoterReadIndex: undefined },
-      inbox: { stepNow: (input) => void (input?.kind === "read-index" && asked.push(input.context)) },
+      inputQueue: { stepNow: (input) => void (input?.kind === "read-index" && asked.push(input.context)) },
     },
     { heartbeatMs: 100, electionTicks: 10 },
     { clock, turn: (run) => run() },
   );
   const confirm = (): void => lease.confirm((isConfirmed) => told.push(isConfirmed));
-  const answer = (): boolean => lease.answered({ index: 1 as LogIndex, context: asked.at(-1) as Uint8Array });
-  return { clock, lease, told, confirm, answer };
+  const respond = (): boolean => lease.handleReadState({ index: 1 as LogIndex, context: asked.at(-1) as Uint8Array });
+  return { clock, lease, told, confirm, answer: respond };
 }
 
 describe("LeaderLease", () => {
   it("reuses a quorum's confirmation for half a heartbeat, and then waits for a new one", async () => {
-    const { clock, lease, told, confirm, answer } = buildLease();
+    const { clock, lease, told, confirm, answer: response } = buildLease();
     confirm();
     expect(told).toEqual([]);
-    answer();
+    response();
     await clock.advance(49);
     confirm();
     expect(told).toEqual([true, true]);
     await clock.advance(1);
-    expect(lease.check()).toBe(false);
+    expect(lease.isValid()).toBe(false);
     confirm();
     expect(told).toEqual([true, true]);
-    answer();
+    response();
     expect(told).toEqual([true, true, true]);
   });
 
   it("times a confirmation from its request, so that a late answer starts no lease", async () => {
-    const { clock, lease, told, confirm, answer } = buildLease();
+    const { clock, lease, told, confirm, answer: response } = buildLease();
     confirm();
     await clock.advance(50);
-    answer();
+    response();
     expect(told).toEqual([true]);
-    expect(lease.check()).toBe(false);
+    expect(lease.isValid()).toBe(false);
   });
 
   it.each(["leaderChanged", "transferStarted"] as const)("ends at once after %s", (event) => {
-    const { lease, confirm, answer } = buildLease();
+    const { lease, confirm, answer: response } = buildLease();
     confirm();
-    answer();
-    expect(lease.check()).toBe(true);
+    response();
+    expect(lease.isValid()).toBe(true);
     lease[event]();
-    expect(lease.check()).toBe(false);
+    expect(lease.isValid()).toBe(false);
   });
 
   it("refuses after an election timeout without a quorum, and ignores a later answer", async () => {
-    const { clock, lease, told, confirm, answer } = buildLease();
+    const { clock, lease, told, confirm, answer: response } = buildLease();
     confirm();
     await clock.advance(1000);
     lease.ticked();
     expect(told).toEqual([]);
     await clock.advance(1);
     lease.ticked();
-    expect(answer()).toBe(false);
+    expect(response()).toBe(false);
     expect(told).toEqual([false]);
   });
 });

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { MemberChange } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
-import { findObstacle, mayPromote } from "../../../src/core/members/reconfig-guard.js";
+import { checkReconfig, mayPromote } from "../../../src/core/members/reconfig-guard.js";
 import type { MemberRecord } from "@quorate/datadir";
 
 /** `1` is a member that has started, `1?` one that has not, `1L` a learner; `1!` is not connected. */
@@ -18,8 +18,8 @@ const remove = (id: bigint): MemberChange => ({ kind: "remove", id: id as Member
 function judge(members: string, change: MemberChange): string {
   const known = members.split(" ").map(buildMember);
   const isHealthy = (id: MemberId): boolean => known.some((member) => member.id === id && !member.isDown);
-  const obstacle = findObstacle(change, { members: known, isConnected: isHealthy, isHealthy });
-  return obstacle?.fault.code ?? "allowed";
+  const obstacle = checkReconfig(change, { members: known, isConnected: isHealthy, isHealthy });
+  return obstacle?.errorDetail.code ?? "allowed";
 }
 
 describe("findObstacle", () => {

@@ -2,24 +2,24 @@ import type { MemberId, PeerStatus } from "@quorate/common";
 import { expect, it } from "vitest";
 import { Capabilities } from "../../../src/core/peers/capabilities.js";
 import { OtherMembers } from "../../../src/core/peers/other-members.js";
-import { PeerQuestion, PeerQuestions } from "../../../src/core/peers/peer-questions.js";
+import { PeerRequestKind, PeerRequests } from "../../../src/core/peers/peer-requests.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
 
 const [self, peer] = [1n, 2n] as [MemberId, MemberId];
 
 function build(status: Partial<PeerStatus>) {
-  const questions = new PeerQuestions();
+  const requests = new PeerRequests();
   const network = { status: () => status as PeerStatus };
-  const parts = { member: self, others: { ids: [peer] }, questions };
-  return { capabilities: new Capabilities(parts, { store: {} }, { network }), questions };
+  const parts = { member: self, otherMembers: { ids: [peer] }, peerRequests: requests };
+  return { capabilities: new Capabilities(parts, { store: {} }, { network }), questions: requests };
 }
 
 it("declares and answers all that 0.6.0 looks for", async () => {
-  const { capabilities, questions } = build({});
+  const { capabilities, questions: requests } = build({});
   expect(capabilities.own.join()).toBe(
     "leader-lease,load-reports,large-deletions,data-format-2,witness,witness-read-back",
   );
-  expect(await questions.answer(peer, Uint8Array.of(PeerQuestion.largeEntries))).toHaveLength(0);
+  expect(await requests.handle(peer, Uint8Array.of(PeerRequestKind.largeEntries))).toHaveLength(0);
 });
 
 it.each<[string, Partial<PeerStatus>, string]>([
@@ -40,8 +40,12 @@ it("names the learner that lacks a capability, and forgets a declaration when it
   });
   const learner = await harness.join(self, { isLearner: true });
   const ports = { clock: harness.cluster.clock, network: harness.networks.get(self) };
-  const others = new OtherMembers(harness.member(self).state, ports);
-  const capabilities = new Capabilities({ member: self, others, questions: new PeerQuestions() }, { store: {} }, ports);
+  const otherMembers = new OtherMembers(harness.member(self).state, ports);
+  const capabilities = new Capabilities(
+    { member: self, otherMembers, peerRequests: new PeerRequests() },
+    { store: {} },
+    ports,
+  );
   expect(capabilities.ofAll("leader-lease")).toEqual({ support: "yes", lacking: [], unknown: [] });
   expect(capabilities.ofAll("data-format-2")).toEqual({ support: "no", lacking: [peer, learner], unknown: [] });
 

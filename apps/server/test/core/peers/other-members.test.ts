@@ -3,7 +3,7 @@ import { HashKVResponse } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
 import { expect, it } from "vitest";
 import { OtherMembers } from "../../../src/core/peers/other-members.js";
-import { PeerQuestion } from "../../../src/core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../../src/core/peers/peer-requests.js";
 
 it("leaves out members that are away, and those whose answers cannot be read", async () => {
   const [own, good, garbled, away] = [1n, 2n, 3n, 4n] as MemberId[];
@@ -15,8 +15,8 @@ it("leaves out members that are away, and those whose answers cannot be read", a
   };
   const others = new OtherMembers(state, { clock: new RealClock(), network: { ask } as unknown as PeerNetwork });
   const missed: unknown[] = [];
-  const failed = (member: MemberId): unknown => missed.push(member);
-  const answers = await others.ask(PeerQuestion.hashKv, new Uint8Array(0), HashKVResponse, { failed });
-  expect(answers).toMatchObject([{ member: good, answer: { hash: 7 } }]);
+  const onFailure = (member: MemberId): unknown => missed.push(member);
+  const responses = await others.requestAll(PeerRequestKind.hashKv, new Uint8Array(0), HashKVResponse, { onFailure });
+  expect(responses).toMatchObject([{ member: good, response: { hash: 7 } }]);
   expect(missed.sort()).toEqual([garbled, away]);
 });

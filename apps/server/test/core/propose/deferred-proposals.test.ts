@@ -9,7 +9,7 @@ function queueOf(bytesMax: number) {
     add: (name: string, { bytes = 0, term = 1, atMs = 0 } = {}) =>
       queue.add({ name } as unknown as RaftInput, [{ data: new Uint8Array(bytes) }], term as Term, atMs),
     take: ({ term = 1, atMs = 0 } = {}) =>
-      queue.take(term as Term, atMs).map(({ input }) => (input as unknown as { name: string }).name),
+      queue.takeAll(term as Term, atMs).map(({ input }) => (input as unknown as { name: string }).name),
   };
 }
 

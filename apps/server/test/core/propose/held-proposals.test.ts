@@ -36,7 +36,7 @@ describe("HeldProposals", () => {
     const { held } = buildHeld();
     held.hold(own(1));
     held.hold(confChange);
-    expect([held.giveUp(1), held.giveUp(1), held.giveUp(9), held.size]).toEqual([true, false, true, 0]);
+    expect([held.remove(1), held.remove(1), held.remove(9), held.size]).toEqual([true, false, true, 0]);
   });
 
   it("gives up the proposals of a backlog without searching it", () => {
@@ -52,7 +52,7 @@ describe("HeldProposals", () => {
         },
       });
     }
-    for (let serial = 1999; serial >= 0; serial--) held.giveUp(serial);
+    for (let serial = 1999; serial >= 0; serial--) held.remove(serial);
     expect(held.size).toBe(0);
     expect(looks).toBeLessThan(3 * 2000);
   });
@@ -79,6 +79,6 @@ describe("HeldProposals", () => {
     const { held } = buildHeld();
     const mebibyte = 1_048_576;
     for (let serial = 0; serial < 63; serial++) expect(held.hold(own(serial, mebibyte))).toBe(true);
-    expect([held.hold(own(63, mebibyte)), held.giveUp(5), held.hold(own(64, mebibyte))]).toEqual([false, true, true]);
+    expect([held.hold(own(63, mebibyte)), held.remove(5), held.hold(own(64, mebibyte))]).toEqual([false, true, true]);
   });
 });

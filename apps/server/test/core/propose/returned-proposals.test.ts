@@ -20,12 +20,12 @@ function sendChecked() {
     checkAgain: attempt("checked again"),
   };
   const forwarded = new ForwardedProposals(parts as never, { raft: {} } as never, { clock: new SimulatedClock() });
-  forwarded.expect(proposal);
+  forwarded.register(proposal);
   expect(forwarded.bindChecked(proposal, { to: 1n, parts: [] } as never)).toBe(true);
   const events = {
     return: () => forwarded.returned({ kind: "propose", entries: [{ kind: "normal", data }] }),
     "later term": () => forwarded.applied(2 as never),
-    "unsent frame": () => forwarded.held(proposal),
+    "unsent frame": () => forwarded.markUnsent(proposal),
   };
   return { events, attempts };
 }

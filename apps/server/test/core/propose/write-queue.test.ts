@@ -1,18 +1,18 @@
 import { expect, it } from "vitest";
-import { BufferHold } from "../../../src/core/propose/buffer-hold.js";
-import { type Write, WriteQueue, type WriteRequest } from "../../../src/core/propose/write-queue.js";
+import { WriteBufferThrottle } from "../../../src/core/propose/write-buffer-throttle.js";
+import { type QueuedWrite, WriteQueue, type WriteRequest } from "../../../src/core/propose/write-queue.js";
 import { createFlow } from "../../../src/core/schedule/flows.js";
 
 const requestTimeoutMs = 7000;
 
 /** A queue whose time and apply the test controls. A simulated cluster's apply takes no time. */
 function openQueue() {
-  const [scheduler, applied] = [{ recentMs: 0, workTime: (ms: number) => ms, writesLeft() {} }, { index: 0 }];
+  const [scheduler, applied] = [{ recentMs: 0, workTime: (ms: number) => ms, writesDequeued() {} }, { index: 0 }];
   const proposed: number[] = [];
   const parts = {
     scheduler,
     waits: { record() {} },
-    requests: { enter() {}, leave() {} },
+    requests: { register() {}, unregister() {} },
     mvcc: { writeBufferBytes: () => 0 },
     log: { lastIndex: 0 },
     progress: { backlog: 0, applied },
@@ -37,7 +37,7 @@ function runBurst(given: { writes: number; bytes: number; applyMs: number; syncM
   let largestBatch = 0;
   while (proposed.length > 0) {
     light();
-    const batch = proposed.splice(0).map((one) => queue.find(one) as Write);
+    const batch = proposed.splice(0).map((one) => queue.find(one) as QueuedWrite);
     const writes = batch.filter(({ flow }) => flow.connection.id === 1).length;
     largestBatch = Math.max(largestBatch, writes);
     scheduler.recentMs += given.syncMs(writes);
@@ -70,7 +70,7 @@ it("learns from a few expensive writes in a row, and not from a single one", () 
     const write = writer(1, new Uint8Array(1));
     for (const applyMs of applyTimes) {
       write();
-      queue.applied(queue.find(proposed.pop() as number) as Write, applyMs, 0, 0);
+      queue.applied(queue.find(proposed.pop() as number) as QueuedWrite, applyMs, 0, 0);
     }
     for (let i = 0; i < 100; i++) write();
     return proposed.length;
@@ -93,8 +93,8 @@ it("holds writes back again each time that the write buffer has drained", () => 
   const onHeadDrained = (run: () => void): void => {
     drained = run;
   };
-  const hold = new BufferHold({ writeBufferBytes: () => 90, onHeadDrained }, 100, () => {});
-  expect([0, 1999, 2000].map((nowMs) => hold.holds(0, nowMs))).toEqual([true, true, false]);
+  const hold = new WriteBufferThrottle({ writeBufferBytes: () => 90, onHeadDrained }, 100, () => {});
+  expect([0, 1999, 2000].map((nowMs) => hold.isThrottling(0, nowMs))).toEqual([true, true, false]);
   drained();
-  expect(hold.holds(0, 5000)).toBe(true);
+  expect(hold.isThrottling(0, 5000)).toBe(true);
 });

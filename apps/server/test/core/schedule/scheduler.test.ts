@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type SchedulingOptions, schedulingOf } from "../../../src/core/contract/core-options.js";
 import { createFlow, type Flow } from "../../../src/core/schedule/flows.js";
-import { type Lane, Scheduler } from "../../../src/core/schedule/scheduler.js";
+import { type QueueKind, Scheduler } from "../../../src/core/schedule/scheduler.js";
 
 const flowOf = (address: string, id = 1): Flow => createFlow({ id, address, certificateName: "", userAgent: `${id}` });
 
@@ -12,7 +12,7 @@ function build(scheduling: Partial<SchedulingOptions> = {}, workTime = (elapsedM
   const scheduler = new Scheduler(schedulingOf({ scheduling }), {
     clock,
     turn: (run) => turns.push(run),
-    waited: () => {},
+    recordWait: () => {},
     workTime,
   });
   const spent = new Map<string, number>();
@@ -28,7 +28,7 @@ function build(scheduling: Partial<SchedulingOptions> = {}, workTime = (elapsedM
       then();
     },
   });
-  const loop = (flow: () => Flow, ms: number, lane: Lane = "request"): void =>
+  const loop = (flow: () => Flow, ms: number, lane: QueueKind = "request"): void =>
     void scheduler.enqueue(
       lane,
       task(flow(), ms, () => loop(flow, ms, lane)),
@@ -67,7 +67,7 @@ describe("Scheduler", () => {
     loop(() => flowOf("busy"), 1);
     for (let i = 0; i < 2000; i++) {
       time.nowMs += 0.125;
-      scheduler.accepted();
+      scheduler.connectionAccepted();
       iterate(1);
     }
     expect(share("busy")).toBeCloseTo(0.5, 1);
@@ -96,7 +96,7 @@ describe("Scheduler", () => {
   it("keeps the order in a lane, lets other lanes pass, and skips what is cancelled", () => {
     const { scheduler, task, iterate } = build();
     const order: unknown[] = [];
-    const add = (lane: Lane, name: unknown) =>
+    const add = (lane: QueueKind, name: unknown) =>
       scheduler.enqueue(
         lane,
         task(flowOf("a"), 1, () => void order.push(name)),
@@ -106,13 +106,13 @@ describe("Scheduler", () => {
     for (const [at, ticket] of tickets.entries()) if (at === 0 || at === 3 || at === 5) scheduler.cancel(ticket);
     add("request", 6);
     iterate(3);
-    expect([order, scheduler.size, scheduler.isFree]).toEqual([[1, "get", 2, 4, 6], 0, true]);
+    expect([order, scheduler.size, scheduler.canRunNow]).toEqual([[1, "get", 2, 4, 6], 0, true]);
   });
 
   it("starves neither apply nor clients", () => {
     const { scheduler, time, loop, iterate, share } = build();
     const apply = (): void => {
-      for (; scheduler.mayApply; time.nowMs++) scheduler.applied(1);
+      for (; scheduler.mayApply; time.nowMs++) scheduler.chargeApply(1);
       scheduler.continueApply(apply);
     };
     scheduler.continueApply(apply);

@@ -27,7 +27,7 @@ function buildKeeper(
   const keeper = new LogCompaction(
     {
       log,
-      markedIndex: 0 as LogIndex,
+      snapshotRecordIndex: 0 as LogIndex,
       raft: {
         confState: { ...emptyConfState, voters },
         isLeader: options.matches !== undefined,

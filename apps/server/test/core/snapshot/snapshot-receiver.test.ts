@@ -7,7 +7,7 @@ import { type Mvcc, openMvcc } from "@quorate/mvcc";
 import { emptyConfState, type RaftInput } from "@quorate/raft";
 import { SimulatedClock } from "@quorate/testkit";
 import { afterEach, describe, expect, it } from "vitest";
-import { silentObserver } from "../../../src/core/contract/core-options.js";
+import { noopObserver } from "../../../src/core/contract/core-options.js";
 import { encodeSnapshotHeader } from "../../../src/core/snapshot/snapshot-header.js";
 import { SnapshotReceiver } from "../../../src/core/snapshot/snapshot-receiver.js";
 
@@ -41,15 +41,15 @@ async function buildImage(index: number): Promise<Buffer> {
   transaction.put({ key: Buffer.from("k"), value: Buffer.alloc(5000, "v"), lease: undefined });
   transaction.commit();
   const backup = await store.backup();
-  const pieces: Uint8Array[] = [];
-  for await (const piece of backup.chunks(65_536)) pieces.push(piece);
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of backup.chunks(65_536)) chunks.push(chunk);
   backup.close();
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
-const headerOf = (index: number, token = 1): Uint8Array =>
+const headerOf = (index: number, copyId = 1): Uint8Array =>
   encodeSnapshotHeader({
-    token,
+    copyId,
     message: {
       kind: "snapshot",
       term: 4 as Term,
@@ -76,10 +76,10 @@ function buildReceiver(writesHere: boolean) {
           return known.committed as LogIndex;
         },
       },
-      inbox: { push: (input) => pushed.push(input) },
+      inputQueue: { push: (input) => pushed.push(input) },
     },
     { databasePath, hasStoreThread: !writesHere },
-    { clock, logger: silentLogger, observe: silentObserver, measureFreeBytes: async () => known.freeBytes },
+    { clock, logger: silentLogger, observe: noopObserver, measureFreeBytes: async () => known.freeBytes },
   );
   const begin = (header: Uint8Array, size: number, from = two): SnapshotSink => {
     const sink = receiver.begin(from, header, size);

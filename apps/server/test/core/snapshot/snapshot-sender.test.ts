@@ -41,8 +41,8 @@ function buildSender(options: { copyBytes?: number; isBroken?: boolean; isLive?:
       revision: 1 as Revision,
       bucket: () => new Map(),
       async *chunks(bytes: number, fromByte = 0) {
-        const piece = new Uint8Array(bytes);
-        for (let at = fromByte; at < sizeBytes; at += bytes) yield piece.subarray(0, Math.min(bytes, sizeBytes - at));
+        const chunk = new Uint8Array(bytes);
+        for (let at = fromByte; at < sizeBytes; at += bytes) yield chunk.subarray(0, Math.min(bytes, sizeBytes - at));
       },
       close: () => {
         copy.isClosed = true;
@@ -56,7 +56,7 @@ function buildSender(options: { copyBytes?: number; isBroken?: boolean; isLive?:
       copies: { backup, backupForPeer: options.isLive === true ? liveBackup : backup },
       log,
       raft: { term: 7 as Term, confState },
-      inbox: { push: (input) => void pushed.push(input) },
+      inputQueue: { push: (input) => void pushed.push(input) },
     },
     {
       clock,

@@ -38,41 +38,41 @@ describe("ProposalSpans", () => {
   it("is quiet again when a follower has acknowledged and applied", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, 3, 5)];
-    spans.arrived(peer, append(entries), traces);
-    expect(spans.isQuiet).toBe(false);
+    spans.received(peer, append(entries), traces);
+    expect(spans.isIdle).toBe(false);
     spans.persisting(entries);
     spans.persisted(entries);
     spans.sent();
     expect(ended()).toEqual(["core.receive", "core.sync", "core.acknowledge"]);
-    expect(spans.isQuiet).toBe(false);
+    expect(spans.isIdle).toBe(false);
     spans.applying(1 as LogIndex, undefined)?.end({ committed: undefined });
     expect(ended().at(-1)).toBe("core.apply");
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.isIdle).toBe(true);
   });
 
   it("ends the span of a request that the leader returns", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, 3, 5)];
-    spans.arrived(peer, { kind: "propose", entries }, traces);
-    expect(spans.isQuiet).toBe(false);
+    spans.received(peer, { kind: "propose", entries }, traces);
+    expect(spans.isIdle).toBe(false);
     spans.returned(entries);
-    expect([spans.isQuiet, ended()]).toEqual([true, ["core.propose"]]);
+    expect([spans.isIdle, ended()]).toEqual([true, ["core.propose"]]);
   });
 
   it("does not wait for the apply of what a snapshot brought, nor of what another leader may replace", () => {
     const { spans, ended } = buildSpans();
     const store = (entries: readonly Entry[]): void => {
-      spans.arrived(peer, append(entries), traces);
+      spans.received(peer, append(entries), traces);
       spans.persisting(entries);
       spans.persisted(entries);
       spans.sent();
     };
     store([buildEntry(1, 3, 5)]);
     expect(spans.applying(2 as LogIndex, undefined)).toBeUndefined();
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.isIdle).toBe(true);
     store([buildEntry(3, 3, 6)]);
     spans.leaderChanged();
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.isIdle).toBe(true);
     expect(ended()).not.toContain("core.apply");
   });
 
@@ -80,31 +80,31 @@ describe("ProposalSpans", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, here, 5)];
     spans.proposed(5, caller);
-    spans.arrived(peer, append(entries), traces);
+    spans.received(peer, append(entries), traces);
     spans.persisting(entries);
     spans.persisted(entries);
     spans.sent();
     spans.applying(1 as LogIndex, 5)?.end({ committed: undefined });
     expect(ended().filter((name) => name === "core.apply")).toHaveLength(1);
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.isIdle).toBe(true);
   });
 
   it("lets go of entries that came again when they are committed, and of all others when the leader changes", () => {
     const { spans } = buildSpans();
-    spans.arrived(peer, append([buildEntry(1, 3, 5)]), traces);
+    spans.received(peer, append([buildEntry(1, 3, 5)]), traces);
     spans.committed(1 as LogIndex, undefined);
     spans.sent();
-    expect(spans.isQuiet).toBe(true);
-    spans.arrived(peer, append([buildEntry(2, 3, 6)]), traces);
-    spans.arrived(peer, { kind: "propose", entries: [buildEntry(3, 3, 7)] }, traces);
+    expect(spans.isIdle).toBe(true);
+    spans.received(peer, append([buildEntry(2, 3, 6)]), traces);
+    spans.received(peer, { kind: "propose", entries: [buildEntry(3, 3, 7)] }, traces);
     spans.leaderChanged();
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.isIdle).toBe(true);
   });
 
   it("follows an entry to the disk that is known to be committed before", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, 3, 5)];
-    spans.arrived(peer, append(entries), traces);
+    spans.received(peer, append(entries), traces);
     spans.committed(1 as LogIndex, undefined);
     spans.persisting(entries);
     spans.sent();
@@ -116,8 +116,8 @@ describe("ProposalSpans", () => {
   it("follows a forwarded proposal until a quorum has it", () => {
     const { spans, ended } = buildSpans();
     const entries = [buildEntry(1, 3, 5)];
-    spans.arrived(peer, { kind: "propose", entries }, traces);
-    const left = spans.leaving(append(entries), peer);
+    spans.received(peer, { kind: "propose", entries }, traces);
+    const left = spans.sending(append(entries), peer);
     expect(left?.get(0)?.traceId).toBe(caller.traceId);
     spans.persisting(entries);
     spans.persisted(entries);
@@ -125,13 +125,13 @@ describe("ProposalSpans", () => {
     expect(ended()).toEqual(["core.propose", "core.replicate"]);
     spans.applying(1 as LogIndex, undefined)?.end({ committed: undefined });
     expect(ended().at(-1)).toBe("core.apply");
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.isIdle).toBe(true);
   });
 
   it("does not follow what its caller does not sample", () => {
     const { spans } = buildSpans();
     spans.proposed(5, { ...caller, traceFlags: TraceFlags.NONE });
-    expect(spans.leaving(append([buildEntry(1, here, 5)]), peer)).toBeUndefined();
-    expect(spans.isQuiet).toBe(true);
+    expect(spans.sending(append([buildEntry(1, here, 5)]), peer)).toBeUndefined();
+    expect(spans.isIdle).toBe(true);
   });
 });

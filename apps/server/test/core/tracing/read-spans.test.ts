@@ -2,7 +2,7 @@ import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "
 import type { LogIndex, Term } from "@quorate/common";
 import { SimulatedRandom, SimulatedClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
-import { ReadGate } from "../../../src/core/lead/read-gate.js";
+import { ReadIndexQueue } from "../../../src/core/lead/read-index-queue.js";
 import { ReadSpans } from "../../../src/core/tracing/read-spans.js";
 
 const caller = { traceId: "1".repeat(32), spanId: "2".repeat(16), traceFlags: 1 };
@@ -16,20 +16,20 @@ it.each([
   const spans = new ReadSpans({ clock: { wallMs: () => 0 }, tracer: provider.getTracer("test") });
   const progress = { applied: { index: 5 as LogIndex, term: 1 as Term } };
   let context: Uint8Array = new Uint8Array();
-  const inbox = {
+  const inputQueue = {
     stepNow: (input: unknown) => {
       ({ context } = input as { context: Uint8Array });
     },
   };
   const observe = { readIndexSlow: () => {}, readIndexFailed: () => {} };
-  const gate = new ReadGate(
-    { raft: { singleVoterReadIndex: undefined }, inbox, progress, spans },
+  const gate = new ReadIndexQueue(
+    { raft: { singleVoterReadIndex: undefined }, inputQueue, progress, spans },
     { clock: new SimulatedClock(), random: new SimulatedRandom(1), turn: (run) => run(), observe },
   );
   spans.waiting(1, caller);
-  gate.wait({ serial: 1, serve: () => spans.waited(1), refuse: () => {} });
-  gate.allowed({ context, index: index as LogIndex });
-  expect(spans.isQuiet).toBe(index === 5);
+  gate.wait({ serial: 1, serve: () => spans.endWait(1), reject: () => {} });
+  gate.handleReadState({ context, index: index as LogIndex });
+  expect(spans.isIdle).toBe(index === 5);
   progress.applied.index = 6 as LogIndex;
   gate.applied();
   const ended = exporter.getFinishedSpans();

@@ -9,9 +9,9 @@ import { StreamCatchUp } from "../../../src/core/watch/stream-catch-up.js";
 function laggingStream(roomSteps = Number.POSITIVE_INFINITY) {
   const tasks: Task[] = [];
   let steps = 0;
-  const hub = { advanceSink: () => ++steps && "more" } as unknown as WatchHub<unknown>;
+  const watchHub = { advanceSink: () => ++steps && "more" } as unknown as WatchHub<unknown>;
   const scheduler = { enqueue: (_: string, task: Task) => tasks.push(task) } as unknown as Scheduler;
-  const catchUp = new StreamCatchUp({ hub, scheduler, stepBytes: () => undefined }, { clock: {} as Clock });
+  const catchUp = new StreamCatchUp({ watchHub, scheduler, stepBytes: () => undefined }, { clock: {} as Clock });
   const sink = {
     get isFull() {
       return steps >= roomSteps;

@@ -25,12 +25,12 @@ describe("RequestIds", () => {
 
   it("gives several fronts ids of their own, and knows whose they are", () => {
     for (const startMs of [1_767_225_600_000, 2 ** 40 - 1]) {
-      const fronts = [0, 1, 2].map((front) => new RequestIds(member, startMs, { front, fronts: 3 }));
+      const fronts = [0, 1, 2].map((threadIndex) => new RequestIds(member, startMs, { threadIndex, threadCount: 3 }));
       const given = fronts.map((ids) => Array.from({ length: 600 }, () => ids.next()));
       expect(new Set(given.flat()).size).toBe(1800);
       const [core] = fronts as [RequestIds];
       given.forEach((serials, front) => {
-        expect(new Set(serials.map((serial) => core.frontOf(serial)))).toEqual(new Set([front]));
+        expect(new Set(serials.map((serial) => core.threadIndexOf(serial)))).toEqual(new Set([front]));
         expect(serials.every((serial) => core.mayBeAwaited({ proposer: core.proposer, serial }))).toBe(true);
       });
     }

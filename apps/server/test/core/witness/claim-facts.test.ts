@@ -44,7 +44,7 @@ it("describes a follower with an empty log", () => {
     witness: "w",
     pending: { count: 0, outvotesSelf: false },
     commit: 9,
-    shared: { term: 0, index: 0 },
+    storedByBoth: { term: 0, index: 0 },
   });
   expect(factsOf({ witness: null }).witness).toBeUndefined();
   expect(factsOf({ status: { role: "pre-candidate" } }).role).toBe("follower");
@@ -62,7 +62,7 @@ it("finds the last entry that both voters have stored, whatever a learner has", 
   const lastStored = { term: 3, index: 9 };
   expect(factsOf({ status: { role: "leader", progress }, raft: { lastStored } })).toMatchObject({
     stored: lastStored,
-    shared: { term: 2, index: 7 },
+    storedByBoth: { term: 2, index: 7 },
   });
 });
 

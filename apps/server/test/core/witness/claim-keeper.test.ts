@@ -27,7 +27,7 @@ describe("a claim", () => {
   it("makes the leader a quorum by itself", async () => {
     const site = await Site.started();
     const { a, b, store } = site;
-    expect([a.keeper.voters, a.keeper.standing]).toEqual([{ ids: [idA, idB] }, { namesOnlySelf: false }]);
+    expect([a.keeper.voters, a.keeper.policyFacts]).toEqual([{ ids: [idA, idB] }, { namesOnlySelf: false }]);
     a.wish = "claim";
     await site.run(2000);
     expect([store.records, a.raft.inputs]).toEqual([["a,b", "a"], [{ kind: "act-alone", term: 2 }]]);
@@ -38,8 +38,12 @@ describe("a claim", () => {
       { name: "core.witness-claim", root: true, "witness.record": 1, "raft.term": 2, outcome: "created" },
     ]);
     expect(a.report).toMatchObject({ ...address, isAlone: true, record: { number: 1 }, lastIndex: 10 });
-    expect([a.keeper.standing, b.keeper.standing]).toEqual([{ namesOnlySelf: true }, { namesOnlySelf: false }]);
-    expect([a.keeper.voters.alone, b.keeper.voters.alone, b.report.obstacle]).toEqual([idA, idA, "not-current"]);
+    expect([a.keeper.policyFacts, b.keeper.policyFacts]).toEqual([{ namesOnlySelf: true }, { namesOnlySelf: false }]);
+    expect([a.keeper.voters.soloVoter, b.keeper.voters.soloVoter, b.report.obstacle]).toEqual([
+      idA,
+      idA,
+      "not-current",
+    ]);
   });
 
   it("that is lost to the peer does not count", async () => {
@@ -77,10 +81,10 @@ describe("a claim", () => {
     await site.run(1000);
     expect(store.records).toEqual(["a,b"]);
     b.raft.isOwnVoteStored = true;
-    b.keeper.noted({ kind: "became-candidate" } as never);
+    b.keeper.handleRaftEvent({ kind: "became-candidate" } as never);
     await clock.advance(1);
     expect(store.records).toEqual(["a,b"]);
-    b.keeper.noted({ kind: "vote-counted" } as never);
+    b.keeper.handleRaftEvent({ kind: "vote-counted" } as never);
     await clock.advance(1);
     expect([store.records, b.raft.inputs.at(-1)]).toEqual([["a,b", "b"], { kind: "act-alone", term: 3 }]);
     expect(b.spans).toHaveLength(1);
@@ -105,7 +109,7 @@ describe("a claim", () => {
       ...[{ kind: "tick" }, { kind: "campaign" }, message("vote-response", false)],
       ...[{ kind: "propose" }, message("vote-response", true), message("append", false)],
     ];
-    const dropped = ({ keeper }: typeof a) => inputs.filter((input) => keeper.drops(input as never));
+    const dropped = ({ keeper }: typeof a) => inputs.filter((input) => keeper.shouldDrop(input as never));
     expect(dropped(b)).toEqual(inputs.slice(0, 3));
     [a.raft.role, b.raft.role] = ["candidate", "follower"];
     expect([dropped(a), dropped(b)]).toEqual([[], []]);
@@ -232,7 +236,12 @@ describe("a stop", () => {
     store.fault = (request) => void (isRecord(request) && a.keeper.stop());
     a.wish = "claim";
     await site.run(1000);
-    expect([a.raft.inputs, a.openStores, a.keeper.report(), a.keeper.standing]).toEqual([[], 0, undefined, undefined]);
+    expect([a.raft.inputs, a.openStores, a.keeper.report(), a.keeper.policyFacts]).toEqual([
+      [],
+      0,
+      undefined,
+      undefined,
+    ]);
     expect(a.spans).toMatchObject([{ outcome: "failed" }]);
     a.keeper.stop();
     await a.keeper.check();
@@ -245,12 +254,12 @@ describe("the member that may be acting alone", () => {
     [{ isLinked: true, isCutOff: true, role: "follower" }, undefined],
     [{ isLinked: false, isCutOff: false, role: "follower" }, undefined],
     [{ isLinked: false, isCutOff: true, role: "leader" }, undefined],
-  ])("for a member with %o is %s", async ({ isLinked, isCutOff, role }, alone) => {
+  ])("for a member with %o is %s", async ({ isLinked, isCutOff, role }, soloVoter) => {
     const site = await Site.started();
     if (isCutOff) site.store.cutOff.add(idB);
     Object.assign(site, { isLinked }).b.raft.role = role;
     await site.run(2000);
-    expect(site.b.keeper.voters).toEqual({ ids: [idA, idB], alone });
+    expect(site.b.keeper.voters).toEqual({ ids: [idA, idB], soloVoter });
   });
 
   it.each([[[idA]], [[idA, 0xcn]], [[idA, idB, 0xcn]]])(
@@ -259,7 +268,7 @@ describe("the member that may be acting alone", () => {
       const site = await servingAlone();
       Object.assign(site.b.raft.confState, { voters });
       await site.run(2000);
-      expect([site.b.keeper.voters.alone, site.b.report.unverified]).toEqual([undefined, undefined]);
+      expect([site.b.keeper.voters.soloVoter, site.b.report.unverified]).toEqual([undefined, undefined]);
     },
   );
 });

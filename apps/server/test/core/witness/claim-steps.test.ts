@@ -8,7 +8,7 @@ import {
   finalRecord,
   findObstacle,
   stepClaims,
-  together,
+  sharedQuorumState,
   type WitnessRecord,
 } from "../../../src/core/witness/claims.js";
 
@@ -31,12 +31,12 @@ const leader: ClaimFacts = {
   witness: "w",
   pending: { count: 0, outvotesSelf: false },
   commit: 25,
-  shared: { term: 3, index: 25 },
+  storedByBoth: { term: 3, index: 25 },
 };
 const follower: ClaimFacts = { ...leader, role: "follower" };
 const candidate: ClaimFacts = { ...leader, role: "candidate", term: 4 };
 const claim = { witness: "w", number: 5, term: 3, position: leader.stored, members: [self] };
-const release = { ...claim, position: leader.shared, members: [self, peer] };
+const release = { ...claim, position: leader.storedByBoth, members: [self, peer] };
 const alone: ClaimState = { stage: "alone", term: 3, witness: "w" };
 const campaigning: ClaimState = { stage: "campaigning", record: { ...claim, term: 4 } };
 const creates = (record: WitnessRecord) => ({
@@ -47,11 +47,11 @@ const pending = (count: number, outvotesSelf = false) => ({ pending: { count, ou
 
 describe("a claim", () => {
   it("is created at once by a leader", () => {
-    expect(stepClaims(together, { kind: "claim", latest }, leader)).toEqual(creates(claim));
+    expect(stepClaims(sharedQuorumState, { kind: "claim", latest }, leader)).toEqual(creates(claim));
   });
 
   it("is created by a follower after its vote for a new term is stored and the lease has ended", () => {
-    expect(stepClaims(together, { kind: "claim", latest }, follower)).toEqual({
+    expect(stepClaims(sharedQuorumState, { kind: "claim", latest }, follower)).toEqual({
       state: campaigning,
       action: { kind: "campaign" },
     });
@@ -61,7 +61,7 @@ describe("a claim", () => {
     expect(step({ isBoundByLease: true })).toEqual({ state: campaigning });
     expect(step({})).toEqual(creates({ ...claim, term: 4 }));
     expect(step({ role: "follower" })).toEqual({ state: { stage: "together" } });
-    expect(step({ term: 5 })).toEqual({ state: together });
+    expect(step({ term: 5 })).toEqual({ state: sharedQuorumState });
     expect(stepClaims(alone, { kind: "vote-stored" }, candidate)).toEqual({ state: alone });
   });
 
@@ -89,7 +89,7 @@ describe("a claim", () => {
       { ...leader, ...facts },
     ];
     expect(findObstacle(given, known)).toBe(obstacle);
-    expect(stepClaims(together, { kind: "claim", latest: given }, known).action === undefined).toBe(
+    expect(stepClaims(sharedQuorumState, { kind: "claim", latest: given }, known).action === undefined).toBe(
       obstacle !== undefined,
     );
   });
@@ -97,13 +97,13 @@ describe("a claim", () => {
 
 describe("a release", () => {
   it("names both voters, and what both have stored", () => {
-    expect(stepClaims(together, { kind: "release", latest }, leader)).toEqual(creates(release));
+    expect(stepClaims(sharedQuorumState, { kind: "release", latest }, leader)).toEqual(creates(release));
   });
 
   it.each<[Partial<WitnessRecord>, Partial<ClaimFacts>]>([
     [{}, { role: "follower" }],
     [{}, { commit: 26 }],
-    [{}, { shared: { term: 2, index: 25 } }],
+    [{}, { storedByBoth: { term: 2, index: 25 } }],
     [{}, { witness: "other" }],
     [{}, { voters: [self] }],
     [{}, { voters: [self, peer, third] }],
@@ -112,11 +112,11 @@ describe("a release", () => {
     [{ members: [] }, {}],
   ])("does not follow a record with %o at a member with %o", (record, facts) => {
     const input = { kind: "release", latest: { ...latest, ...record } } as const;
-    expect(stepClaims(together, input, { ...leader, ...facts })).toEqual({ state: together });
+    expect(stepClaims(sharedQuorumState, input, { ...leader, ...facts })).toEqual({ state: sharedQuorumState });
   });
 
   it("begins with the end of acting alone", () => {
-    expect(stepClaims(alone, { kind: "rejoin" }, leader)).toEqual({ state: together });
+    expect(stepClaims(alone, { kind: "rejoin" }, leader)).toEqual({ state: sharedQuorumState });
     expect(stepClaims(campaigning, { kind: "rejoin" }, leader)).toEqual({ state: campaigning });
   });
 });
@@ -125,8 +125,8 @@ it("takes only the outcome of the creation that it awaits", () => {
   const after = (kind: "created" | "failed", awaited: WitnessRecord, record = awaited) =>
     stepClaims({ stage: "creating", record: awaited }, { kind, record }, leader).state;
   expect(after("created", claim)).toEqual(alone);
-  expect(after("created", release)).toEqual(together);
-  expect(after("failed", claim)).toEqual(together);
+  expect(after("created", release)).toEqual(sharedQuorumState);
+  expect(after("failed", claim)).toEqual(sharedQuorumState);
   for (const kind of ["created", "failed"] as const) {
     expect(after(kind, claim, { ...claim })).toEqual({ stage: "creating", record: claim });
     expect(stepClaims(campaigning, { kind, record: campaigning.record }, leader)).toEqual({ state: campaigning });
@@ -145,7 +145,7 @@ it.each<[Partial<ClaimFacts>, boolean]>([
   [{ role: "follower" }, false],
 ])("whether a claim holds for a member with %o is %s", (facts, holds) => {
   expect(actsAlone(alone, { ...leader, ...facts })).toBe(holds);
-  expect(actsAlone(together, { ...leader, ...facts })).toBe(false);
+  expect(actsAlone(sharedQuorumState, { ...leader, ...facts })).toBe(false);
 });
 
 it("follows any record but a final one with a final one", () => {

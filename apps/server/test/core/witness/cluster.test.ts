@@ -1,7 +1,7 @@
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerMail } from "../../../src/core/peers/peer-mail.js";
+import { PeerMessenger } from "../../../src/core/peers/peer-messenger.js";
 import type { MemberOptions } from "../../../src/lifecycle/start/open-member.js";
 import { clusters } from "../../support/clusters.js";
 import { MemoryWitness } from "../../support/memory-witness.js";
@@ -25,8 +25,8 @@ async function build({ members = 2, isReconfigStrict = true } = {}) {
   const leader = await harness.led();
   const follower = harness.founders.find((id) => id !== leader) as MemberId;
   const errorOf = async (at: MemberId, method: string, request = {}): Promise<string | undefined> => {
-    const answer = await harness.ask(at, method, request);
-    return "error" in answer ? answer.error.message : undefined;
+    const response = await harness.ask(at, method, request);
+    return "error" in response ? response.error.message : undefined;
   };
   return { harness, cluster: harness.cluster, store, storeOf, leader, follower, errorOf, options, exporter };
 }
@@ -87,7 +87,7 @@ describe("two voters with a witness", () => {
     harness.launch(follower);
     await cluster.advance(20_000);
     expect(await errorOf(follower, "KV/Range", { key: "a" })).toBeDefined();
-    expect(harness.member(follower).core.claims.report()).toMatchObject({ obstacle: "not-current" });
+    expect(harness.member(follower).core.witness.report()).toMatchObject({ obstacle: "not-current" });
     cluster.crash(follower, "process");
     await harness.start(leader);
     expect(await read(leader)).toMatchObject([{ value: "1" }]);
@@ -111,7 +111,7 @@ describe("two voters with a witness", () => {
     const { harness, cluster, store, leader, follower, put, errorOf } = await witnessed();
     spoil(store, leader);
     await cluster.advance(125_000);
-    expect(harness.member(leader).core.claims.report()?.problem).toContain(problem);
+    expect(harness.member(leader).core.witness.report()?.problem).toContain(problem);
     await put(leader);
     cluster.crash(follower, "power");
     expect(await errorOf(leader, "KV/Put", { key: "a" })).toContain("timed out");
@@ -151,7 +151,7 @@ describe("two voters with a witness", () => {
     storeOf.set(follower, copy);
     await cluster.finished(cluster.start(follower));
     await cluster.advance(30_000);
-    expect([copy.records.length, harness.member(follower).core.claims.report()?.obstacle]).toEqual([
+    expect([copy.records.length, harness.member(follower).core.witness.report()?.obstacle]).toEqual([
       1,
       "unverified-store",
     ]);
@@ -168,7 +168,7 @@ describe("two voters with a witness", () => {
     await cluster.advance(4000);
     store.delay = () => new Promise((resolve) => cluster.clock.after(50, resolve));
     store.cutOff.delete(follower);
-    await cluster.until(() => harness.member(follower).core.claims.report()?.problem === undefined);
+    await cluster.until(() => harness.member(follower).core.witness.report()?.problem === undefined);
     cluster.network.heal();
     expect(await put(follower)).toBeLessThan(500);
     expect(store.records.slice(0, 2)).toEqual(["1,2", `${follower}`]);
@@ -177,7 +177,7 @@ describe("two voters with a witness", () => {
   it("leave the claim to the follower while the leader's own removal is pending", async () => {
     const { harness, cluster, store, leader, follower, put } = await witnessed({ isReconfigStrict: false });
     harness.begin(leader, "Cluster/MemberRemove", { ID: `${leader}` });
-    await cluster.until(() => harness.member(leader).core.claims.report()?.obstacle === "pending-change");
+    await cluster.until(() => harness.member(leader).core.witness.report()?.obstacle === "pending-change");
     cluster.network.partition([[leader]]);
     await cluster.advance(1500);
     await put(follower);
@@ -195,7 +195,7 @@ describe("two voters with a witness", () => {
     const { harness, cluster, leader, follower, put } = await witnessed();
     cluster.crash(follower, "power");
     await put(leader);
-    const lastIndex = () => harness.member(leader).core.claims.report()?.lastIndex ?? 0;
+    const lastIndex = () => harness.member(leader).core.witness.report()?.lastIndex ?? 0;
     const before = lastIndex();
     cluster.machine(leader).syncMs = { min: 50, max: 50 };
     harness.begin(leader, "Cluster/MemberRemove", { ID: `${follower}` });
@@ -208,11 +208,11 @@ describe("two voters with a witness", () => {
 
   it("refuse a third voter, also through the follower, but no learner", async () => {
     const { harness, follower, errorOf } = await witnessed();
-    const refusal = "cannot have a third voter";
-    expect(await errorOf(follower, "Cluster/MemberAdd", { peerURLs: ["http://10.0.0.9:2380"] })).toContain(refusal);
+    const rejection = "cannot have a third voter";
+    expect(await errorOf(follower, "Cluster/MemberAdd", { peerURLs: ["http://10.0.0.9:2380"] })).toContain(rejection);
     const learner = await harness.join(follower, { isLearner: true });
     await harness.level();
-    expect(await errorOf(follower, "Cluster/MemberPromote", { ID: `${learner}` })).toContain(refusal);
+    expect(await errorOf(follower, "Cluster/MemberPromote", { ID: `${learner}` })).toContain(rejection);
   });
 
   it("keep a follower that is slow but makes progress", async () => {
@@ -290,8 +290,8 @@ describe("witness add", () => {
 
   it("refuses an unfinished migration", async () => {
     const { harness } = await migratingCluster(mustStart, "3.7.1");
-    const answer = await harness.ask(first, "Witness/Add", { url });
-    expect(answer).toMatchObject({
+    const response = await harness.ask(first, "Witness/Add", { url });
+    expect(response).toMatchObject({
       error: { message: expect.stringContaining("migration from etcd is not finished") },
     });
   });
@@ -314,7 +314,7 @@ describe("witness add", () => {
   });
 
   it("refuses a member that declares no support", async () => {
-    const undeclared = vi.spyOn(PeerMail.prototype, "capabilities", "get").mockReturnValue(["leader-lease"]);
+    const undeclared = vi.spyOn(PeerMessenger.prototype, "capabilities", "get").mockReturnValue(["leader-lease"]);
     onTestFinished(() => undeclared.mockRestore());
     const { errorOf, leader, follower } = await build();
     expect(await errorOf(leader, "Witness/Add", { url })).toContain(

@@ -336,13 +336,13 @@ describe("a store that a member has not verified with its peer", () => {
   it("is confirmed to the peer only after the member has given up its old one", async () => {
     const site = await Site.started();
     const { b } = site;
-    const question = { name: `${address.id}/check-a-1`, text: "new", record: 0 };
+    const request = { name: `${address.id}/check-a-1`, text: "new", record: 0 };
     b.store = copyOf(site.store);
-    b.store.objects.set(question.name, Buffer.from("new"));
+    b.store.objects.set(request.name, Buffer.from("new"));
     b.isDiskFull = true;
-    expect(await b.askReadBack(question, idA)).toEqual({ error: expect.stringContaining("ENOSPC") });
+    expect(await b.askReadBack(request, idA)).toEqual({ error: expect.stringContaining("ENOSPC") });
     b.isDiskFull = false;
-    expect(await b.askReadBack(question, idA)).toEqual({ outcome: "read" });
+    expect(await b.askReadBack(request, idA)).toEqual({ outcome: "read" });
     expect(await aloneAt(site, site.store)).toBe(false);
   });
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { clientText } from "../../../src/core/contract/client-text.js";
+import { encodeClientLabel } from "../../../src/core/contract/client-text.js";
 import { ChangeNotes } from "../../../src/features/diagnosis/change-notes.js";
 import { decodeBlocks } from "../../../src/features/diagnosis/note-blocks.js";
 
-const ann = { user: "ann", client: clientText("10.0.0.7", "grpc-go/1.80.0") };
+const ann = { user: "ann", client: encodeClientLabel("10.0.0.7", "grpc-go/1.80.0") };
 const nobody = { user: "", client: "" };
 
 describe("ChangeNotes", () => {
@@ -26,7 +26,10 @@ describe("ChangeNotes", () => {
       revision % 3 === 0 ? "10.0.0.7" : `10.1.${revision >> 8}.${revision & 255}`;
     const revisions = Array.from({ length: 20_000 }, (_, at) => at + 2);
     for (const revision of revisions) {
-      notes.changed(revision, revision * 1000, { user: "ann", client: clientText(addressOf(revision), "program") });
+      notes.changed(revision, revision * 1000, {
+        user: "ann",
+        client: encodeClientLabel(addressOf(revision), "program"),
+      });
       if (revision % 100 !== 1) continue;
       for (const block of decodeBlocks(notes.takeUnwritten() as Uint8Array)) restored.restore(block);
     }

@@ -11,7 +11,7 @@ type Fault = "suspended" | "killed" | "cut off" | "one cut link" | "slow links" 
 /** A cluster whose first leader suffers the faults. */
 async function started() {
   const full = new Set<MemberId>();
-  const parts = await faulty(await mustStart({ ports: ({ member }) => ({ hasRoom: () => !full.has(member) }) }));
+  const parts = await faulty(await mustStart({ ports: ({ member }) => ({ hasFreeSpace: () => !full.has(member) }) }));
   const { harness, cluster, leader, followers, around, between } = parts;
   const machine = cluster.machine(leader);
   let suspended: MemberId | undefined;

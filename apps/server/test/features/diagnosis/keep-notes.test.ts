@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { clientText } from "../../../src/core/contract/client-text.js";
+import { encodeClientLabel } from "../../../src/core/contract/client-text.js";
 import { ChangeNotes } from "../../../src/features/diagnosis/change-notes.js";
 import { KeepNotes } from "../../../src/features/diagnosis/keep-notes.js";
 import { decodeBlocks } from "../../../src/features/diagnosis/note-blocks.js";
@@ -11,8 +11,8 @@ import { openNoteFile } from "../../../src/ports/note-file.js";
 const directory = mkdtempSync(join(tmpdir(), "quorate-notes-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const ann = { user: "ann", client: clientText("10.0.0.7", "grpc-go") };
-const bob = { user: "", client: clientText("10.0.0.8", "quoratectl") };
+const ann = { user: "ann", client: encodeClientLabel("10.0.0.7", "grpc-go") };
+const bob = { user: "", client: encodeClientLabel("10.0.0.8", "quoratectl") };
 
 function keep(notes: ChangeNotes, path: string, warnings: string[] = []): KeepNotes {
   const clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel() {} }) };

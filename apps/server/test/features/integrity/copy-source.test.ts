@@ -1,6 +1,6 @@
 import { type SnapshotSource, silentLogger } from "@quorate/common";
 import { expect, it, vi } from "vitest";
-import { PeerQuestion } from "../../../src/core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../../src/core/peers/peer-requests.js";
 import { CopySource } from "../../../src/features/integrity/copy-source.js";
 import { encodeCopyRequest } from "../../../src/features/integrity/repair-protocol.js";
 
@@ -28,8 +28,8 @@ it("continues a repair with a copy when the store needs its file back", async ()
   const kernel = {
     state: { mvcc: { applied }, membership: new Map([[2n, {}]]), alarms: { list: () => [] }, compatibility: {} },
     raft: { term: 1, confState },
-    questions: { register: handlers.set.bind(handlers) },
-    copies: {
+    peerRequests: { register: handlers.set.bind(handlers) },
+    storeInternals: {
       checkSpaceForPeer: async () => {},
       backupForPeer: async () => ({ ...backupOf(new Error("too much was written")), verified: Promise.resolve() }),
       backup: async () => backupOf(),
@@ -37,6 +37,6 @@ it("continues a repair with a copy when the store needs its file back", async ()
     ports: { network: { sendSnapshot }, random: { integer: () => outcomes.length }, logger: silentLogger },
   };
   new CopySource(kernel as never, {} as never);
-  await handlers.get(PeerQuestion.repairCopy)?.(encodeCopyRequest(1), 2n);
+  await handlers.get(PeerRequestKind.repairCopy)?.(encodeCopyRequest(1), 2n);
   await vi.waitFor(() => expect(outcomes).toEqual(["rejected", "fulfilled"]));
 });

@@ -81,7 +81,7 @@ describe("a member with a corrupt database", () => {
     await makeLeader(harness, m2);
     rmSync(databaseOf(harness, m3));
     await harness.cluster.finished(harness.cluster.start(m3));
-    expect(harness.member(m3).core.facts().term).toBe(harness.member(m2).core.facts().term);
+    expect(harness.member(m3).core.raftStatus().term).toBe(harness.member(m2).core.raftStatus().term);
     await expectRepaired(harness, m3);
     expect(existsSync(`${databaseOf(harness, m3)}.damaged`)).toBe(false);
   });

@@ -33,7 +33,7 @@ function build(options: AutoCompactionOptions, more: { isLeader?: () => boolean;
         },
       },
       proposals: {
-        proposeOwn: (_, body) => {
+        proposeInternal: (_, body) => {
           const { revision } = CompactionRequest.decode(body);
           log.push(`${Math.round(clock.monotonicMs() / minuteMs)}: ${revision}`);
           if (more.isLost?.() !== true) compacted = Number(revision);

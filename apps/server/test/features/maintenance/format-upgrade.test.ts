@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerQuestion } from "../../../src/core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../../src/core/peers/peer-requests.js";
 import { FormatUpgrade } from "../../../src/features/maintenance/format-upgrade.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
 
@@ -31,7 +31,7 @@ describe("the data format", () => {
 
     // A member of 0.6.0 asks for the accepted and the present format.
     const ask = (from: MemberId, to: MemberId) =>
-      harness.networks.get(from)?.ask(to, Uint8Array.of(PeerQuestion.dataFormat), { timeoutMs: 1000 });
+      harness.networks.get(from)?.ask(to, Uint8Array.of(PeerRequestKind.dataFormat), { timeoutMs: 1000 });
     const answers = await harness.cluster.finished(Promise.all([ask(second, first), ask(first, second)]));
     expect(answers.map((bytes) => [...(bytes ?? [])].join())).toEqual(["2,2", "1,1"]);
     await harness.dispose();

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { compareData } from "../../../src/origin/driver/compare-data.js";
 import { decodeClaim, encodeClaim, isConflict, type OriginClaim } from "../../../src/origin/claim.js";
 import { OtherMembers } from "../../../src/core/peers/other-members.js";
-import { PeerQuestion } from "../../../src/core/peers/peer-questions.js";
+import { PeerRequestKind } from "../../../src/core/peers/peer-requests.js";
 
 const restored = (digest: string, isMixed = false): OriginClaim => ({
   kind: "restored",
@@ -56,7 +56,8 @@ function compare(own: Side, theirs: Side | undefined, caughtUp: Side = own) {
   const peer = 2n as MemberId;
   const ask = async (_to: MemberId, question: Uint8Array): Promise<Uint8Array> => {
     if (theirs === undefined) throw new PeerError({ code: "peer/unreachable", member: peer, reason: "no link" });
-    if (question[0] === PeerQuestion.condition) return MemberCondition.encode({ appliedIndex: BigInt(theirs.index) });
+    if (question[0] === PeerRequestKind.condition)
+      return MemberCondition.encode({ appliedIndex: BigInt(theirs.index) });
     const revision = Number(HashKVRequest.decode(question.subarray(1)).revision);
     if (revision > theirs.history.length + 1) {
       throw new PeerError({ code: "peer/refused", member: peer, reason: "mvcc/future-revision" });

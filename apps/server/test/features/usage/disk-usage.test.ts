@@ -9,7 +9,7 @@ const mustStart = clusters();
 const quotaBytes = 400_000;
 
 async function started() {
-  const harness = await mustStart({ members: 1, options: { quotaBytes, quotaShown: quotaBytes } });
+  const harness = await mustStart({ members: 1, options: { quotaBytes, reportedQuotaBytes: quotaBytes } });
   const { cluster } = harness;
   const member = await harness.led();
   const { mvcc } = harness.member(member).state;

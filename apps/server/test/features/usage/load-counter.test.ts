@@ -1,6 +1,6 @@
 import { PutRequest, TxnRequest } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { anybody } from "../../../src/core/contract/core-link.js";
+import { anonymousCaller } from "../../../src/core/contract/core-link.js";
 import { createFlow, type Flow } from "../../../src/core/schedule/flows.js";
 import { identityOf } from "../../../src/features/usage/client-identity.js";
 import { findDominantClients } from "../../../src/features/usage/dominant-clients.js";
@@ -34,7 +34,13 @@ describe("prefixes", () => {
     const put = { kind: "requestPut", value: PutRequest.create({ key: Buffer.from("/a/b") }) } as const;
     const inner = { kind: "requestTxn", value: TxnRequest.create({ failure: [{ request: put }] }) } as const;
     const whole = TxnRequest.encode({ success: [{ request: inner }] });
-    const rest = { serial: 1, caller: anybody, serializable: true, newestRevision: undefined, trace: undefined };
+    const rest = {
+      serial: 1,
+      caller: anonymousCaller,
+      serializable: true,
+      newestRevision: undefined,
+      trace: undefined,
+    };
     const keyOf = (request: Uint8Array) =>
       Buffer.from(firstKeyOf({ kind: "read-txn", request, ...rest }) ?? []).toString();
     expect(keyOf(whole)).toBe("/a/b");

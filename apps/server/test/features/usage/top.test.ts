@@ -2,8 +2,8 @@ import type { MemberId } from "@quorate/common";
 import { DiagnoseResponse, TopResponse, WatchCreateRequest, WatchRequest } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerMail } from "../../../src/core/peers/peer-mail.js";
-import { PeerQuestion, PeerQuestions } from "../../../src/core/peers/peer-questions.js";
+import { PeerMessenger } from "../../../src/core/peers/peer-messenger.js";
+import { PeerRequestKind, PeerRequests } from "../../../src/core/peers/peer-requests.js";
 import { createFlow } from "../../../src/core/schedule/flows.js";
 import { LoadCounter } from "../../../src/features/usage/load-counter.js";
 import { clusters } from "../../support/clusters.js";
@@ -137,13 +137,13 @@ describe("Top", () => {
   });
 
   it("lists unreachable members, and those without the capability, as not reporting", async () => {
-    const { register } = PeerQuestions.prototype;
-    const older = vi.spyOn(PeerQuestions.prototype, "register");
+    const { register } = PeerRequests.prototype;
+    const older = vi.spyOn(PeerRequests.prototype, "register");
     onTestFinished(() => older.mockRestore());
-    older.mockImplementation(function (this: PeerQuestions, kind, answer) {
-      if (kind !== PeerQuestion.load) register.call(this, kind, answer);
+    older.mockImplementation(function (this: PeerRequests, kind, answer) {
+      if (kind !== PeerRequestKind.load) register.call(this, kind, answer);
     });
-    const undeclared = vi.spyOn(PeerMail.prototype, "capabilities", "get").mockReturnValue(["leader-lease"]);
+    const undeclared = vi.spyOn(PeerMessenger.prototype, "capabilities", "get").mockReturnValue(["leader-lease"]);
     onTestFinished(() => undeclared.mockRestore());
     const { harness, follower, top } = await started(3);
     harness.cluster.crash(follower, "process");

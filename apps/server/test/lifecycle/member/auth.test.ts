@@ -3,7 +3,7 @@ import { JwtTokens } from "@quorate/auth";
 import { type Logger, silentLogger } from "@quorate/common";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
-import type { PasswordWork } from "../../../src/core/contract/core-options.js";
+import type { PasswordHasher } from "../../../src/core/contract/core-options.js";
 import type { CallOptions, FakeStream } from "../../support/fake-call.js";
 import { guard, logIn, READ, READWRITE, withToken, WRITE } from "../../support/guarded.js";
 import type { Harness, HarnessOptions } from "../../support/harness.js";
@@ -208,7 +208,7 @@ describe("an open watcher", () => {
   });
 
   it("of somebody unknown ends when authorization is turned on; one with a certificate goes on", async () => {
-    const harness = await mustStart({ options: { auth: { takesCertificateNames: true } } });
+    const harness = await mustStart({ options: { auth: { authenticatesByCertificate: true } } });
     const must = harness.must.bind(harness);
     const anonymous = watch(harness, {}, { key: "mine/1" });
     const certified = watch(harness, { certificateName: "ann" }, { key: "mine/1" });
@@ -229,7 +229,7 @@ describe("an open watcher", () => {
 });
 
 describe("certificates", () => {
-  const asked = { options: { auth: { takesCertificateNames: true } } };
+  const asked = { options: { auth: { authenticatesByCertificate: true } } };
 
   it("name the user, unless there is a token or a gateway in between", async () => {
     const { harness } = await mustGuard(asked);
@@ -276,7 +276,7 @@ describe("users", () => {
 
   it("wait for their turn longer than a request may wait for the cluster, and hold up nobody", async () => {
     const turns: (() => void)[] = [];
-    const slow: PasswordWork = {
+    const slow: PasswordHasher = {
       ...plainPasswords,
       matches: async (password, hash) => {
         if (password === "annann") await new Promise<void>((turn) => turns.push(turn));

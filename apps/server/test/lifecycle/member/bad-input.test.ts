@@ -257,7 +257,7 @@ describe("requests beyond the limits", () => {
   });
 
   it("stops writes that need space when the database is full, and goes on with all else", async () => {
-    const harness = await mustStart({ options: { quotaBytes: 150_000, quotaShown: 150_000 } });
+    const harness = await mustStart({ options: { quotaBytes: 150_000, reportedQuotaBytes: 150_000 } });
     await harness.must("Lease/LeaseGrant", { ID: 9n, TTL: 1000n });
     let last = await harness.ask("KV/Put", { key: "k0", value: "x".repeat(10_000) });
     for (let i = 1; "ok" in last && i < 100; i++) {

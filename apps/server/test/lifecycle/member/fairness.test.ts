@@ -21,7 +21,7 @@ const ended = (calls: readonly FakeUnary[]): number => calls.filter(({ isOver })
 /** A member with 100 keys on lease 1. A sync and an iteration take a millisecond, and the latter has time for one step of a response. */
 async function start(given: HarnessOptions = {}): Promise<Harness> {
   const options = {
-    memory: memoryWith({ pieceBytes: 4000 }),
+    memory: memoryWith({ chunkBytes: 4000 }),
     scheduling: { budgetMs: 0.01, writeWindowMs: 0.1 },
     ...given.options,
   };

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { Milestones } from "../../../src/core/milestones.js";
+import { RaftHooks } from "../../../src/core/raft-hooks.js";
 import { harnesses } from "../../support/harnesses.js";
 
 const mustStart = harnesses();
@@ -8,7 +8,7 @@ afterEach(() => vi.restoreAllMocks());
 it("ticks twice per election timeout while it is idle and alone, and at each heartbeat under memory pressure", async () => {
   let pressure: "none" | "high" = "none";
   const harness = await mustStart({ memoryGauge: { pressure: () => pressure, unsentBytes: () => 0, allocated() {} } });
-  const ticked = vi.spyOn(Milestones.prototype, "ticked");
+  const ticked = vi.spyOn(RaftHooks.prototype, "ticked");
   const countTicks = async () => {
     await harness.advance(1000);
     ticked.mockClear();

@@ -14,7 +14,7 @@ const putOf = (value: PlainMessage) => ({ request: { kind: "requestPut", value }
 /** A member whose keys are all on lease 1, and for which a few dozen of them are a large entry. */
 async function begin() {
   const world = { turnMs: 0, freeBytes: 1e9 };
-  const memory = memoryWith({ transactionBytes: 4000, pieceBytes: 2000, leaseKeysBytes: 5000 });
+  const memory = memoryWith({ transactionBytes: 4000, chunkBytes: 2000, leaseKeysBytes: 5000 });
   const harness = await mustStart({
     // With this budget, apply takes one step in each iteration of the event loop.
     options: { memory, scheduling: { budgetMs: 0.1 } },

@@ -12,7 +12,7 @@ const mustStart = harnesses();
 const everything = { key: "\0", rangeEnd: "\0" };
 const keyOf = (i: number): string => `k${String(i).padStart(3, "0")}`;
 const value = "v".repeat(10_000);
-const small = { responseBytes: 400_000, rangeBytes: 100_000, pieceBytes: 20_000, sortBytes: 100_000 };
+const small = { responseBytes: 400_000, rangeBytes: 100_000, chunkBytes: 20_000, sortBytes: 100_000 };
 
 /** A member with 2 MB of values, whose clients' unread bytes count against its memory. */
 async function begin(shares: Partial<MemoryOptions> = {}) {
@@ -68,7 +68,7 @@ describe("a response that is larger than its memory", () => {
     expect(await harness.must("KV/Range", everything)).toMatchObject({ count: 0n });
     await harness.must("KV/Compact", { revision: 202n });
     await harness.advance(10_000);
-    expect([deleting.isOver, heldBytes() < 3 * small.pieceBytes]).toEqual([false, true]);
+    expect([deleting.isOver, heldBytes() < 3 * small.chunkBytes]).toEqual([false, true]);
     for (let i = 0; i < 1000 && !deleting.isOver; i++) {
       deleting.drain();
       await harness.settle();
@@ -238,7 +238,7 @@ describe("many responses at once", () => {
       await harness.advance(3000);
       expect(withoutRevisions(await harness.must(method, request))).toBe(expected);
       if (method === "KV/Txn") expect(release.mock.calls.length).toBeGreaterThan(count);
-      else expect(heldBytes()).toBeLessThan(count * 2 * small.pieceBytes + small.sortBytes);
+      else expect(heldBytes()).toBeLessThan(count * 2 * small.chunkBytes + small.sortBytes);
       for (let round = 0; round < 200 && !calls.every(({ isOver }) => isOver); round++) {
         for (const call of calls) call.drain();
         await harness.advance(round < 3 ? 2000 : 10);

@@ -51,7 +51,7 @@ const littleMemory = { memory: memoryWith({ watchBytes: 1000 }) };
 
 describe.each<[string, NonNullable<HarnessOptions["options"]>]>([
   ["the bound on deliveries for one entry", { scheduling: { ...scheduling, deliveryBytes: 1 } }],
-  ["large revisions", { scheduling, memory: memoryWith({ watchRevisionBytes: 500, pieceBytes: 500 }) }],
+  ["large revisions", { scheduling, memory: memoryWith({ watchRevisionBytes: 500, chunkBytes: 500 }) }],
   ["the memory of all streams", { scheduling, ...littleMemory }],
 ])("watchers that are postponed by %s", (_, options) => {
   async function start() {
@@ -163,7 +163,7 @@ describe("a watcher that lags because of its client", () => {
 
 describe.each([
   { where: "between revisions", bounds: {}, last: ["canceled, compacted at 41"], code: undefined },
-  { where: "within a large revision", bounds: { watchRevisionBytes: 500, pieceBytes: 500 }, last: [], code: 14 },
+  { where: "within a large revision", bounds: { watchRevisionBytes: 500, chunkBytes: 500 }, last: [], code: 14 },
 ])("a watcher that is paused $where", ({ bounds, last, code }) => {
   it.each([0, 20_000])("is named, and yields to a defragmentation %i ms after the compaction", async (afterMs) => {
     const harness = await mustStart({ options: { memory: memoryWith({ watchBytes: 1000, ...bounds }) } });
@@ -186,7 +186,7 @@ describe.each([
 });
 
 it("answers a progress request at each step of a large deletion", async () => {
-  const memory = memoryWith({ transactionBytes: 200, watchRevisionBytes: 500, pieceBytes: 500 });
+  const memory = memoryWith({ transactionBytes: 200, watchRevisionBytes: 500, chunkBytes: 500 });
   const harness = await mustStart({ turnMs: () => 1, options: { scheduling, memory } });
   write(harness);
   await harness.advance(500);

@@ -9,7 +9,7 @@ import { emptyConfState, encodeHardState } from "@quorate/raft";
 import { SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit";
 import { openWal } from "@quorate/wal";
 import { afterEach, describe, expect, it } from "vitest";
-import { silentObserver } from "../../../src/core/contract/core-options.js";
+import { noopObserver } from "../../../src/core/contract/core-options.js";
 import { receivedPath } from "../../../src/core/snapshot/received-file.js";
 import { openMember } from "../../../src/lifecycle/start/open-member.js";
 import { clusterId, defaultOptions, memberId } from "../../support/harness.js";
@@ -52,7 +52,7 @@ async function buildInterrupted() {
         {
           ...ports,
           turn: (run) => void clock.after(0, run),
-          observe: silentObserver,
+          observe: noopObserver,
         },
       ),
     );
@@ -80,7 +80,7 @@ describe("a start after a crash in the middle of an install", () => {
     await receive(30, receivedPath(`${directory}/db`, 30 as LogIndex));
     writeFileSync(`${directory}/monday.snap.db`, "an operator's snapshot");
     const member = await recover();
-    expect([member.state.mvcc.applied, member.core.facts().commit]).toEqual([{ index: 40, term }, 40]);
+    expect([member.state.mvcc.applied, member.core.raftStatus().commit]).toEqual([{ index: 40, term }, 40]);
     expect(readdirSync(directory).filter((name) => name.includes("snap.db"))).toEqual(["monday.snap.db"]);
     await finished(member.stop());
   });

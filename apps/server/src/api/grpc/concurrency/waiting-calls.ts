@@ -37,7 +37,7 @@ export class WaitingCalls {
     this.#clock = ports.clock;
     const bounds = {
       shareBytes: () => front.limits.heapShareBytes,
-      hasPressure: () => front.state.hasPressure,
+      hasPressure: () => front.state.hasMemoryPressure,
       countMax: options.waitingMax ?? waitingMaxDefault,
       itemBytes: waitingBytes,
     };
@@ -94,7 +94,7 @@ export class WaitingCalls {
   ): void {
     const { remoteAddress, remotePort, commonName = "" } = call.peer;
     const holder = { client: `${remoteAddress} ${commonName}`, connection: { id: remotePort } };
-    const allotment = share.take(holder, waitingBytes);
+    const allotment = share.acquire(holder, waitingBytes);
     if (allotment === undefined) return this.#front.fail(call as UnaryCall, { code: "server/too-many-requests" });
     this.#waiting++;
     const controller = new AbortController();

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import type { FrontState, ToCore } from "../../../core/contract/core-link.js";
+import type { ApiState, ToCore } from "../../../core/contract/core-link.js";
 import { ServiceLevel } from "../../../core/contract/service-level.js";
 import { type FailoverPorts, type RefusableCall, Refusals } from "./refusals.js";
 import { RefusedRequests } from "./refused-requests.js";
@@ -17,7 +17,7 @@ export class ClientFailover {
   readonly #refusals: Refusals;
   #requests = new RefusedRequests();
 
-  constructor(front: Readonly<{ state: FrontState }>, ports: FailoverPorts) {
+  constructor(front: Readonly<{ state: ApiState }>, ports: FailoverPorts) {
     this.#refusals = new Refusals(front, ports);
     this.streams = new StreamFailover(this.#refusals, ports.clock);
   }

@@ -2,9 +2,9 @@ import type { Clock } from "@quorate/common";
 import { type ErrorDetail, publicError } from "@quorate/state-machine";
 import type { PeerInfo, StreamCall } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
-import type { FrontState } from "../../../core/contract/core-link.js";
+import type { ApiState } from "../../../core/contract/core-link.js";
 import type { CoreObserver } from "../../../core/contract/core-options.js";
-import { type Service, type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";
+import { type ServiceStatus, type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";
 import { RefusedConnection } from "./refused-connection.js";
 import type { Prospect } from "./refused-requests.js";
 import { retryHabitOf } from "./retry-habit.js";
@@ -14,28 +14,28 @@ export const tryAnother: ErrorDetail = { code: "server/try-another-member" };
 const blockingCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "disk-stalled"]);
 
 export type RefusableCall = CallInfo & Pick<StreamCall, "isOver" | "fail">;
-export type FailoverPorts = Readonly<{ clock: Clock; observe?: Pick<CoreObserver, "refused"> }>;
+export type FailoverPorts = Readonly<{ clock: Clock; observe?: Pick<CoreObserver, "rejected"> }>;
 
 /**
  * Rejects calls so that their clients fail over, and keeps each connection's rejection history for unary calls and
  * streams.
  */
 export class Refusals {
-  readonly #front: Readonly<{ state: FrontState }>;
+  readonly #front: Readonly<{ state: ApiState }>;
   readonly #ports: FailoverPorts;
   #connections = new WeakMap<PeerInfo, RefusedConnection>();
 
-  constructor(front: Readonly<{ state: FrontState }>, ports: FailoverPorts) {
+  constructor(front: Readonly<{ state: ApiState }>, ports: FailoverPorts) {
     this.#front = front;
     this.#ports = ports;
   }
 
-  get service(): Service {
+  get service(): ServiceStatus {
     return this.#front.state.service;
   }
 
   get hasDiskSpace(): boolean {
-    return this.#front.state.hasRoom;
+    return this.#front.state.hasFreeSpace;
   }
 
   get isImpaired(): boolean {
@@ -72,7 +72,7 @@ export class Refusals {
   }
 
   trace(call: RefusableCall): void {
-    this.#ports.observe?.refused?.(this.service.cause);
+    this.#ports.observe?.rejected?.(this.service.cause);
     call.span?.setAttribute("quorate.refusal.cause", this.service.cause);
   }
 

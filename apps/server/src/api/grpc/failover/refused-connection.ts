@@ -1,7 +1,7 @@
 import { thresholds } from "../../../core/contract/thresholds.js";
 import type { Verdict } from "./refused-requests.js";
 
-const { memoryMs, streamRefusals } = thresholds.client;
+const { memoryMs, streamRejections: streamRefusals } = thresholds.client;
 /** How long a connection stays pinned, which means that its requests are served without further rejections. */
 const pinnedMs = 3 * memoryMs;
 

@@ -1,6 +1,13 @@
 import { thresholds } from "../../../core/contract/thresholds.js";
 
-const { returnMs, degradedReturnMs, deadlineStepMs, retryGapMs, memoryMs, refusalsInRow } = thresholds.client;
+const {
+  returnMs,
+  degradedReturnMs,
+  deadlineStepMs,
+  retryGapMs,
+  memoryMs,
+  consecutiveRejectionsMax: refusalsInRow,
+} = thresholds.client;
 /** The limit on tracked requests. Beyond it, requests are accepted instead of rejected. */
 const requestsMax = 16_384;
 

@@ -131,12 +131,12 @@ export class Member {
   }
 
   #note(event: Readonly<{ kind: RaftEvent["kind"] }> & Record<string, unknown>): void {
-    this.machine.noted(event as RaftEvent, this.#nowMs);
+    this.machine.handleRaftEvent(event as RaftEvent, this.#nowMs);
   }
 
   #drops(from: MemberId, message: object): boolean {
     const { election } = this.machine;
-    return election.isFiltering && election.drops({ kind: "message", from, message } as RaftInput, this.facts());
+    return election.isFiltering && election.shouldDrop({ kind: "message", from, message } as RaftInput, this.facts());
   }
 
   #follow(leader: MemberId | undefined): void {
@@ -199,7 +199,7 @@ export class Member {
     this.term = term;
     this.#follow(from.id);
     this.#silentTicks = 0;
-    this.machine.election.leaderHeard(from.id, term);
+    this.machine.election.leaderContacted(from.id, term);
     this.#log.last = last;
     this.#log.commit = Math.max(this.#log.commit, Math.min(commit, last));
     return true;

@@ -81,7 +81,7 @@ export class MachineRunner implements ScriptRunner {
         isMasking: options.get("masking") !== "off",
         isPreVoteOn: options.get("pre-vote") !== "off",
         advancesFirstElection: options.has("tick-advance"),
-        leavesSlowDisk: options.has("slow-disk"),
+        transfersFromSlowDisk: options.has("slow-disk"),
       };
       const member = new Member(settings, this.#world);
       member.release = ["0.4", "0.5"].find((release) => options.get(release)?.split(",").includes(`${id}`));

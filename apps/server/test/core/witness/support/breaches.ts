@@ -52,7 +52,7 @@ export const breaches: Readonly<Record<string, readonly [Bounds, Breach]>> = {
   "a leader releases before the peer has all committed entries": [plain, told(() => ({ commit: 0 }))],
   "a leader releases before the peer has an entry of its term": [
     { terms: 3, writes: 1, hasPromptWitness: true },
-    told(({ shared, term }) => ({ shared: { ...shared, term } })),
+    told(({ storedByBoth, term }) => ({ storedByBoth: { ...storedByBoth, term } })),
   ],
   "a deposed leader releases": [
     plain,

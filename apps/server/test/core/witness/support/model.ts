@@ -6,7 +6,7 @@ import {
   type ClaimInput,
   finalRecord,
   stepClaims,
-  together,
+  sharedQuorumState,
   type WitnessRecord,
 } from "../../../../src/core/witness/claims.js";
 import type { Model } from "./search.js";
@@ -96,7 +96,14 @@ export function witnessModel(bounds: Bounds, breach: Breach = {}): Model<World> 
 
     const givenUp = member.claims.stage === "creating" ? withLate(world, member.claims.record) : world;
     const lost = { log: log.slice(0, stored), commit: Math.min(commit, stored), applied: Math.min(applied, stored) };
-    const restart = { role: "follower", ...onDisk, onDisk: undefined, match: [], claims: together, ...lost } as const;
+    const restart = {
+      role: "follower",
+      ...onDisk,
+      onDisk: undefined,
+      match: [],
+      claims: sharedQuorumState,
+      ...lost,
+    } as const;
     yield ["crashes", withMember(givenUp, member, restart)];
     const { V: record } = world.latest;
     const isNewer = record !== undefined && (record.term > 1 || record.position.index > 1 || !record.members.length);
@@ -249,7 +256,8 @@ export function witnessModel(bounds: Bounds, breach: Breach = {}): Model<World> 
       const indexes = bounds.changes === undefined &&
         role !== "leader" &&
         member.commit > 1 && { commit: 1, applied: 1 };
-      if (isVoid || indexes) result = withMember(result, member, { ...(isVoid && { claims: together }), ...indexes });
+      if (isVoid || indexes)
+        result = withMember(result, member, { ...(isVoid && { claims: sharedQuorumState }), ...indexes });
     }
     return result;
   }

@@ -2,10 +2,10 @@
 import { type MemberId, silentLogger } from "@quorate/common";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { settled } from "@quorate/testkit/internal";
-import { encodeQuestion, PeerQuestion, PeerQuestions } from "../../../../src/core/peers/peer-questions.js";
+import { encodePeerRequest, PeerRequestKind, PeerRequests } from "../../../../src/core/peers/peer-requests.js";
 import { OtherMembers } from "../../../../src/core/peers/other-members.js";
 import { ClaimKeeper } from "../../../../src/core/witness/claim-keeper.js";
-import type { ClaimWish } from "../../../../src/core/witness/claims.js";
+import type { ClaimIntent } from "../../../../src/core/witness/claims.js";
 import { encodeRecord, recordName } from "../../../../src/core/witness/record-format.js";
 import { MemoryWitness } from "../../../support/memory-witness.js";
 
@@ -56,7 +56,7 @@ class ScriptedRaft {
 
 export class SiteMember {
   readonly raft: ScriptedRaft;
-  readonly questions = new PeerQuestions();
+  readonly questions = new PeerRequests();
   readonly membership: { witness: typeof address | undefined } = { witness: address };
   readonly voteDelay = { remainingMs: 0 };
   readonly progress = { applied: { index: 10 } };
@@ -65,7 +65,7 @@ export class SiteMember {
   readonly told: string[] = [];
   readonly spans: object[] = [];
   readonly keeper: ClaimKeeper;
-  wish: ClaimWish = "rest";
+  wish: ClaimIntent = "rest";
   /** Like a member of the previous release, it does not read objects back. */
   store: MemoryWitness;
   openStores = 0;
@@ -79,10 +79,10 @@ export class SiteMember {
     this.store = store;
     this.raft = new ScriptedRaft(id);
     const network = {
-      ask: (_: MemberId, question: Uint8Array, { timeoutMs }: { timeoutMs: number }) =>
+      ask: (_: MemberId, request: Uint8Array, { timeoutMs }: { timeoutMs: number }) =>
         new Promise((resolve, reject) => {
           clock.after(timeoutMs, () => reject(new Error("timeout")));
-          if (site.isLinked && !site.losesQuestions) peer().questions.answer(id, question).then(resolve, reject);
+          if (site.isLinked && !site.losesQuestions) peer().questions.handle(id, request).then(resolve, reject);
         }),
     };
     const state = { member: id, cluster: 7n, membership: this.membership };
@@ -92,9 +92,9 @@ export class SiteMember {
       log: { lastIndex: 10, term: () => 2 },
       progress: this.progress,
       voteDelay: this.voteDelay,
-      inbox: { push: ({ kind }: { kind: string }) => this.told.push(kind), stepNow: () => this.told.push("step") },
+      inputQueue: { push: ({ kind }: { kind: string }) => this.told.push(kind), stepNow: () => this.told.push("step") },
       machine: {
-        get claimWish() {
+        get claimIntent() {
           return self.wish;
         },
         get peers() {
@@ -104,8 +104,8 @@ export class SiteMember {
           ];
         },
       },
-      others: new OtherMembers(state as never, { clock, network: network as never }),
-      questions: this.questions,
+      otherMembers: new OtherMembers(state as never, { clock, network: network as never }),
+      peerRequests: this.questions,
       files: {
         read: () => site.notes.get(id),
         write: async (_: string, text: string) => {
@@ -153,9 +153,9 @@ export class SiteMember {
     return [problem, obstacle, unverified].every((one) => one === undefined);
   }
 
-  async askReadBack(question: object, from: MemberId): Promise<unknown> {
-    const body = encodeQuestion(PeerQuestion.witnessReadBack, Buffer.from(JSON.stringify(question)));
-    return JSON.parse(Buffer.from(await this.questions.answer(from, body)).toString());
+  async askReadBack(request: object, from: MemberId): Promise<unknown> {
+    const body = encodePeerRequest(PeerRequestKind.witnessReadBack, Buffer.from(JSON.stringify(request)));
+    return JSON.parse(Buffer.from(await this.questions.handle(from, body)).toString());
   }
 }
 

@@ -1,6 +1,11 @@
 // The state of a model of Raft with the members A, B and C, and the witnesses V and W.
 import type { MemberId } from "@quorate/common";
-import { type ClaimFacts, type ClaimState, together, type WitnessRecord } from "../../../../src/core/witness/claims.js";
+import {
+  type ClaimFacts,
+  type ClaimState,
+  sharedQuorumState,
+  type WitnessRecord,
+} from "../../../../src/core/witness/claims.js";
 
 /** Adds or removes a voter or a witness. */
 export type Change = `${"+" | "-"}${"A" | "B" | "C" | "V" | "W"}`;
@@ -50,7 +55,7 @@ export function firstMember(name: string): Member {
   const log = name === "C" ? [] : firstLog;
   const indexes = { stored: log.length, commit: log.length, applied: log.length };
   const raft = { role: "follower", term: 1, vote: "A", onDisk: undefined, match: [] } as const;
-  return { name, ...raft, log, ...indexes, claims: together, isRestored: false };
+  return { name, ...raft, log, ...indexes, claims: sharedQuorumState, isRestored: false };
 }
 
 /** A leads B, and the witness V names both. */
@@ -102,7 +107,7 @@ export function factsOf(world: World, member: Member): ClaimFacts {
     witness,
     pending: { count: pending.length, outvotesSelf: pending.includes(`-${name}` as Change) || addsThird },
     commit,
-    shared: at(Math.min(...voters.map((voter) => (voter === name ? stored : (match[placeOf(voter)] ?? 0))))),
+    storedByBoth: at(Math.min(...voters.map((voter) => (voter === name ? stored : (match[placeOf(voter)] ?? 0))))),
   };
 }
 

@@ -387,7 +387,7 @@ export const simulatedRemedies: Remedies = {
   "slow-client": async (kind) => {
     const site = await start({
       members: 1,
-      options: { memory: memoryWith({ rangeBytes: 100_000, pieceBytes: 20_000 }) },
+      options: { memory: memoryWith({ rangeBytes: 100_000, chunkBytes: 20_000 }) },
     });
     const readSlowly = async (limit: bigint): Promise<void> => {
       await site.fill(200, 10_000);

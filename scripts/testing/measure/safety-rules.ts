@@ -156,7 +156,7 @@ export const safetyRules: readonly SafetyRule[] = [
   },
   {
     rule: "A linearizable read waits until its read index is applied.",
-    file: "apps/server/src/core/lead/read-gate.ts",
+    file: "apps/server/src/core/lead/read-index-queue.ts",
     breach: [" || batch.index > index) return;", ") return;"],
     test: "core/lead/read-gate",
   },

@@ -201,7 +201,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     needsLiveness: true,
   },
   "proposal-twice": {
-    file: "/apps/server/dist/core/peers/peer-mail.js",
+    file: "/apps/server/dist/core/peers/peer-messenger.js",
     from: ".window.take(head.life, head.number))",
     to: ".window.take(head.life, head.number) && false)",
     why: "a forwarded write that the network repeats is carried out twice",

@@ -315,7 +315,7 @@ class Run {
         const needsRequest = probableBug !== "" || (corruption !== "" && state.membership.voters().length <= 2);
         if (needsRequest && this.#nemesis.corruptions.has(id) && this.#world.nowMs() >= requestAtMs) {
           requestAtMs = this.#world.nowMs() + 3000;
-          cluster.enter(id, () => void core.integrity.damage.request().catch(() => {}));
+          cluster.enter(id, () => void core.integrity.corruptionHandler.requestRepair().catch(() => {}));
         }
         times.set(id, (times.get(id) ?? new Set<bigint>()).add(scrubTimeUs));
       }

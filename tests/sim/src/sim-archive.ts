@@ -36,7 +36,11 @@ export class SimArchive {
     const heldBytesMax = this.#random.pick([2000, 1_000_000]);
     return {
       createBackup: (source, member, ports) =>
-        new ContinuousBackup(source, { ...member, ...this.#settings, heldBytesMax }, { ...ports, disk, store }),
+        new ContinuousBackup(
+          source,
+          { ...member, ...this.#settings, retainedBytesMax: heldBytesMax },
+          { ...ports, disk, store },
+        ),
     };
   }
 

@@ -84,8 +84,8 @@ export type Kernel = CoreParts &
     flows: Flows;
     queueWaits: QueueWaits;
     scheduler: Scheduler;
-    report: ApiStateReporter;
-    gate: ReadIndexQueue;
+    apiStateReporter: ApiStateReporter;
+    readIndexQueue: ReadIndexQueue;
     leadership: Leadership;
     leaderLease: LeaderLease;
     voteDelay: VoteDelay;
@@ -100,7 +100,7 @@ export type Kernel = CoreParts &
     deletionGuard: DeletionGuard;
     leaseExpiry: LeaseExpiry;
     leaseMemory: LeaseMemory;
-    witness: ApplyMonitor;
+    applyMonitor: ApplyMonitor;
     memberConditions: MemberConditions;
     availability: Availability;
     witness: ClaimKeeper;
@@ -233,8 +233,8 @@ export function openKernel(
     flows,
     queueWaits,
     scheduler,
-    report: apiStateReporter,
-    gate: readIndexQueue,
+    apiStateReporter,
+    readIndexQueue,
     leadership,
     leaderLease,
     voteDelay,
@@ -249,7 +249,7 @@ export function openKernel(
     deletionGuard,
     leaseExpiry,
     leaseMemory: new LeaseMemory(state.lessor, options.limits, ports),
-    witness: applyMonitor,
+    applyMonitor,
     memberConditions,
     availability,
     witness,

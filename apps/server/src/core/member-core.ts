@@ -74,7 +74,7 @@ export class MemberCore implements CoreLink {
   }
 
   async #keepCatchingUp(): Promise<void> {
-    const { gate: readIndexQueue, ports, options } = this.#kernel;
+    const { readIndexQueue, ports, options } = this.#kernel;
     while (!readIndexQueue.hasCaughtUp && !this.#isStopped) {
       await new Promise<void>((resolve) => ports.clock.after(options.raft.heartbeatMs, resolve));
       if (!this.#isStopped) await this.#catchUp();
@@ -82,7 +82,7 @@ export class MemberCore implements CoreLink {
   }
 
   async #catchUp(): Promise<void> {
-    const { gate: readIndexQueue, options } = this.#kernel;
+    const { readIndexQueue, options } = this.#kernel;
     await readIndexQueue.caughtUp(catchUpElectionTimeouts * electionTimeoutMs(options.raft));
   }
 
@@ -151,7 +151,7 @@ export class MemberCore implements CoreLink {
     this.#tick();
     this.#kernel.availability.start();
     this.#requestParts.downgrade.start();
-    this.#kernel.witness.start();
+    this.#kernel.applyMonitor.start();
     this.#features.start();
   }
 
@@ -287,12 +287,12 @@ export class MemberCore implements CoreLink {
       parts.leaseExpiry,
       parts.watches,
       parts.leadership,
-      parts.witness,
+      parts.applyMonitor,
       parts.leaderLease,
       parts.availability,
       parts.witness,
       parts.forwarded,
-      parts.gate,
+      parts.readIndexQueue,
       parts.reads,
       parts.responses.pacer,
       parts.leaseForwarding,
@@ -379,7 +379,7 @@ export class MemberCore implements CoreLink {
     if (isCounted) this.#kernel.inputQueue.push({ kind: "tick" });
     this.#kernel.proposals.releaseHeld();
     this.#requestParts.writes.ticked();
-    this.#kernel.report.report();
+    this.#kernel.apiStateReporter.report();
     this.#kernel.ports.clock.after(nextMs, () => this.#tick());
   }
 

@@ -49,16 +49,7 @@ export function openReplicationParts(
     requests,
     spans,
   } = kernel;
-  const {
-    stages,
-    report: apiStateReporter,
-    gate: readIndexQueue,
-    leadership,
-    leaderLease,
-    voteDelay,
-    stall,
-    heartbeats,
-  } = kernel;
+  const { stages, apiStateReporter, readIndexQueue, leadership, leaderLease, voteDelay, stall, heartbeats } = kernel;
   const { proposals, forwarded, peerRequests, publishMember, leaseExpiry, availability, witness, changeMembers } =
     kernel;
   const { responses, logins, spaceAlarm, watches, leaveCluster, clusterVersion } = requestParts;

@@ -60,7 +60,7 @@ export function openRequestParts(
     readSpans,
     stages,
   } = kernel;
-  const { gate: readIndexQueue, leadership, proposals, forwarded, peerRequests, leaseExpiry } = kernel;
+  const { readIndexQueue, leadership, proposals, forwarded, peerRequests, leaseExpiry } = kernel;
   const { scheduler, flows, queueWaits, changeMembers } = kernel;
   const { member } = state;
 

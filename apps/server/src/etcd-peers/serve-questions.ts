@@ -11,7 +11,7 @@ export function serveQuestions(peers: EtcdPeers): void {
     cluster: member.cluster,
     answer: (question) => peers.receiver.answer(member.id, question),
     revision: () => member.state.mvcc.revision,
-    vouchesFor: (revision) => peers.member.core.migration.vouchesFor(revision),
+    vouchesFor: (revision) => peers.member.core.migration.mayRevealHash(revision),
   };
   for (const served of Object.values(questionPaths)) {
     peers.route(served, ({ method, path, headers, body }) =>

@@ -8,7 +8,7 @@ import { migrationRpcs } from "./migration/rpcs.js";
 import { usageRpcs } from "./usage/rpcs.js";
 import { witnessRpcs } from "./witness/rpcs.js";
 
-const declared = {
+const rpcsByFeature = {
   maintenance: maintenanceRpcs,
   diagnosis: diagnosisRpcs,
   backup: backupRpcs,
@@ -19,7 +19,9 @@ const declared = {
 };
 
 /** The features that a member must open, so that every declared RPC has a handler. */
-export type OpenedFeatures = { [Name in keyof typeof declared]: Feature<keyof (typeof declared)[Name] & string> };
+export type OpenedFeatures = {
+  [Name in keyof typeof rpcsByFeature]: Feature<keyof (typeof rpcsByFeature)[Name] & string>;
+};
 
 /** The RPCs of all features. API threads load this file, but not the handlers. */
-export const featureRpcs: readonly Rpc[] = Object.values(declared).flatMap((rpcs) => Object.values<Rpc>(rpcs));
+export const featureRpcs: readonly Rpc[] = Object.values(rpcsByFeature).flatMap((rpcs) => Object.values<Rpc>(rpcs));

@@ -3,18 +3,18 @@ import type { OriginChecker } from "@quorate/common/internal";
 import type { Features } from "../core/contract/feature.js";
 import type { Kernel } from "../core/kernel.js";
 import type { MemberBackup } from "./backup/backup-port.js";
-import { type BackupParts, openBackupFeature } from "./backup/feature.js";
+import { type BackupDependencies, openBackupFeature } from "./backup/feature.js";
 import { openDiagnosis } from "./diagnosis/feature.js";
 import type { RequestTraces } from "./diagnosis/request-traces.js";
 import type { OpenedFeatures } from "./feature-rpcs.js";
-import { type Integrity, type IntegrityParts, openIntegrity } from "./integrity/feature.js";
+import { type Integrity, type IntegrityDependencies, openIntegrity } from "./integrity/feature.js";
 import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "../origin/driver/origin-check.js";
 import type { PeerHistory } from "../origin/claim.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";
-import type { Period } from "./usage/load-period.js";
+import type { LoadPeriod } from "./usage/load-period.js";
 import { openWitnessFeature } from "./witness/feature.js";
 import type { WitnessStatus } from "./witness/status.js";
 
@@ -23,7 +23,7 @@ export type FeatureAccess = Readonly<{
   /** The description of this member's log history, for a peer that suspects that its own log is stale or foreign. */
   history(): PeerHistory;
   /** Decides what to do when the peer port has rejected a call because the two members' data has different origins. */
-  refusedCall: NonNullable<OriginChecker["mismatch"]>;
+  onOriginMismatch: NonNullable<OriginChecker["mismatch"]>;
   /** Whether this member should exit, now that the given peer reports that it was removed from the cluster. */
   believesRemoval(by: MemberId): boolean;
   /** Compares the data of this member with that of the others. */
@@ -38,42 +38,45 @@ export type FeatureAccess = Readonly<{
   integrity: Integrity;
   witnessStatus: Pick<WitnessStatus, "isRedundant">;
   /** Counts the reads that an API thread has served itself. */
-  addLoad(period: Period): void;
+  addLoad(period: LoadPeriod): void;
 }>;
 
-type Given = Readonly<{
+type FeatureDependencies = Readonly<{
   origin: OriginRecord;
   /** Present for a member that is migrating from etcd. */
   openMigration: OpenMigration | undefined;
-  createBackup: BackupParts["create"];
+  createBackup: BackupDependencies["create"];
 }> &
-  IntegrityParts;
+  IntegrityDependencies;
 
 /** Creates the features of a member. They do not import each other: what one needs of another is passed here. */
-export function openFeatures(kernel: Kernel, given: Given): Readonly<{ features: Features; access: FeatureAccess }> {
-  const maintenance = openMaintenance(kernel, given.origin);
-  const migration = new Migration(kernel, given.openMigration);
+export function openFeatures(
+  kernel: Kernel,
+  dependencies: FeatureDependencies,
+): Readonly<{ features: Features; access: FeatureAccess }> {
+  const maintenance = openMaintenance(kernel, dependencies.origin);
+  const migration = new Migration(kernel, dependencies.openMigration);
   const usage = openUsage(kernel);
   const witness = openWitnessFeature(kernel);
   const diagnosis = openDiagnosis(kernel, async (members) => [
     ...witness.status.findings(members),
     ...(await usage.findings(members)),
   ]);
-  const backup = openBackupFeature(kernel, { create: given.createBackup, departures: migration.departures });
-  const integrity = openIntegrity(kernel, given);
+  const backup = openBackupFeature(kernel, { create: dependencies.createBackup, departures: migration.departures });
+  const integrity = openIntegrity(kernel, dependencies);
   const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage, witness };
-  const { origins, corruptionCheck } = maintenance;
+  const { originCheck, corruptionCheck } = maintenance;
   kernel.memberConditions.include(() => {
-    const { generation = "", isMixed } = origins.history().claim;
+    const { generation = "", isMixed } = originCheck.history().claim;
     return { store: { generation: isMixed === true ? "" : generation } };
   });
   const { changes, traces } = diagnosis;
   return {
-    features: { all: Object.values(opened), origins, logGuard: migration, changes },
+    features: { all: Object.values(opened), origins: originCheck, logGuard: migration, changes },
     access: {
-      history: () => origins.history(),
-      refusedCall: origins.mismatch,
-      believesRemoval: (by) => origins.believesRemoval(by),
+      history: () => originCheck.history(),
+      onOriginMismatch: originCheck.mismatch,
+      believesRemoval: (by) => originCheck.believesRemoval(by),
       corruptionCheck,
       migration,
       traces,

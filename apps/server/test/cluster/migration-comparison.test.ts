@@ -116,7 +116,7 @@ describe("without an operator's command", () => {
     if (leader !== third) await harness.must(leader, "Maintenance/MoveLeader", { targetID: third });
     await harness.level();
     const vouches = (revision: number) =>
-      harness.cluster.finished(harness.member(second).core.migration.vouchesFor(revision));
+      harness.cluster.finished(harness.member(second).core.migration.mayRevealHash(revision));
     const [older, newest] = [await compact(harness), await compact(harness)];
     expect([await vouches(older), await vouches(newest)]).toEqual([true, true]);
     await harness.must(second, "KV/Put", { key: "later" });
@@ -270,7 +270,12 @@ describe("a full comparison stops no member", () => {
       membership: { get: (id: MemberId) => ({ isLearner: id === learner }), voters: () => ids },
       compatibility: { peer: () => ({ kind: "etcd", version: "3.7.1" }) },
     };
-    const parts = { state, others: { ids, requestAll: ask, nameOf: String }, questions: new PeerRequests(), halt };
+    const parts = {
+      state,
+      otherMembers: { ids, requestAll: ask, nameOf: String },
+      peerRequests: new PeerRequests(),
+      stopMember: halt,
+    };
     const check = new DivergenceCheck(
       { ...parts, leader: () => third, isConnected: () => true, caughtUp: async () => true } as never,
       { clock: { wallMs: () => 0, after: (_: number, run: () => void) => run() }, logger: { error() {} } } as never,

@@ -15,7 +15,7 @@ import {
 } from "@quorate/state-machine";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { EntryWatch } from "../../src/features/migration/entry-watch.js";
+import { EntryExaminer } from "../../src/features/migration/entry-examiner.js";
 import { readConfChange } from "../../src/core/wire/conf-change-id.js";
 import { ClusterHarness } from "../support/cluster-harness.js";
 
@@ -64,7 +64,7 @@ async function joiner(release: string) {
   const confState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const ports = { random: new SimulatedRandom(1), log: new MemoryLog({ entries: [] }) };
   const raft = new RaftNode({ id, start: { kind: "restart", hardState: undefined, confState } }, ports);
-  const watch = new EntryWatch(state, { error: (message) => expect.fail(message) });
+  const watch = new EntryExaminer(state, { error: (message) => expect.fail(message) });
   const apply = (entry: Entry): string => {
     const { kind, data, term } = entry;
     const index = (state.mvcc.applied.index + 1) as Entry["index"];

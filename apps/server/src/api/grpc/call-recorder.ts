@@ -38,7 +38,7 @@ export type EndedCall = Readonly<{
 /** Retains the traces of selected requests for diagnostics. */
 export interface RequestMemory {
   isSlow(path: string, endMs: number, tookMs: number): boolean;
-  keep(call: EndedCall): void;
+  retain(call: EndedCall): void;
   /** Passes the stage timings of a call that is about to be answered to `take`, possibly asynchronously. */
   stagesNow(call: EndedCall, take: (stages: RequestStages) => void): void;
 }
@@ -86,7 +86,7 @@ export class CallRecorder {
       if (!isAsked && !(isUnary && this.#memory.isSlow(call.path, endMs, endMs - startMs))) return;
     } else if (code === Code.Canceled && !isUnary) return; // Clients normally end streams by cancelling.
     if (call.path.startsWith(insightPath) || call.metadata.get(pollKey) !== undefined) return;
-    this.#memory.keep({ ...this.#describe(call, startMs, endMs), code, isAsked });
+    this.#memory.retain({ ...this.#describe(call, startMs, endMs), code, isAsked });
   }
 
   /** Whether the client wants the stage timings of this call in the response's trailers. */

@@ -76,7 +76,7 @@ function reportEtcdCall(headers: Headers, member: Member | undefined): void {
     .map((text) => (/^[0-9a-f]{1,16}$/.test(text) ? (BigInt(`0x${text}`) as MemberId) : undefined));
   if (member === undefined || from === undefined || to === undefined) return;
   const isSameCluster = headers.get("x-etcd-cluster-id") === member.cluster.toString(16);
-  member.core.refusedCall({ from, to, isSameCluster, claim: undefined });
+  member.core.onOriginMismatch({ from, to, isSameCluster, claim: undefined });
 }
 
 function versionPage(ports: PeerPorts, migration: EtcdPages | undefined, member: Member | undefined): Response {

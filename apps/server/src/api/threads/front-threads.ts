@@ -244,7 +244,7 @@ export class FrontThreads {
   #remember(call: EndedCall): void {
     const traces = this.#member?.core.traces;
     const { path, startMs, endMs, code, isAsked } = call;
-    if (code !== 0 || isAsked || traces?.isSlow(path, endMs, endMs - startMs) === true) traces?.keep(call);
+    if (code !== 0 || isAsked || traces?.isSlow(path, endMs, endMs - startMs) === true) traces?.retain(call);
   }
 
   async #answerPage(thread: Thread, id: number, request: PageRequest): Promise<void> {

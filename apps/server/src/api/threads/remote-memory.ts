@@ -1,5 +1,5 @@
 import type { ToCore } from "../../core/contract/core-link.js";
-import { type EndedRequest, RequestShelves } from "../../features/diagnosis/request-shelves.js";
+import { type EndedRequest, RetainedRequests } from "../../features/diagnosis/retained-requests.js";
 import type { EndedCall, RequestMemory, RequestStages } from "../grpc/call-recorder.js";
 
 const noBytes = new Uint8Array(0);
@@ -9,7 +9,7 @@ const noBytes = new Uint8Array(0);
  * also among the slowest of its own, so of the successful calls only those need to be sent.
  */
 export class RemoteMemory implements RequestMemory {
-  readonly #slowest = new RequestShelves<EndedRequest>();
+  readonly #slowest = new RetainedRequests<EndedRequest>();
   readonly #waiting = new Map<number, (stages: RequestStages) => void>();
   readonly #tell: (call: EndedCall) => void;
   readonly #ask: (id: number, call: EndedCall) => void;
@@ -24,7 +24,7 @@ export class RemoteMemory implements RequestMemory {
     return this.#slowest.isSlow(path, endMs, tookMs);
   }
 
-  keep(call: EndedCall): void {
+  retain(call: EndedCall): void {
     const { path, startMs, endMs, code } = call;
     const tookMs = endMs - startMs;
     if (code === 0 && this.isSlow(path, endMs, tookMs)) {

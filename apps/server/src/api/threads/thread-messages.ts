@@ -9,7 +9,7 @@ import type { Config, ListenerPlan } from "../../config/config.js";
 import type { EndedCall, RequestStages } from "../grpc/call-recorder.js";
 import type { ApiThreadSlot } from "../../core/wire/request-ids.js";
 import type { StartFailure } from "../../failure/start-failure.js";
-import type { Period } from "../../features/usage/load-period.js";
+import type { LoadPeriod } from "../../features/usage/load-period.js";
 import type { Readiness } from "../grpc/health-service.js";
 import type { ClientLoad } from "../../metrics/collect-traffic.js";
 
@@ -80,6 +80,6 @@ export type FromFrontThread =
   | { kind: "ended"; call: EndedCall }
   | { kind: "stages"; id: number; call: EndedCall }
   /** The reads that the thread has served itself. */
-  | { kind: "load"; period: Period }
+  | { kind: "load"; period: LoadPeriod }
   | { kind: "client-certificate"; sighting: ClientSighting }
   | { kind: "stopped" };

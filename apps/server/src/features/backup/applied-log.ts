@@ -5,9 +5,13 @@ import { type EtcdDeviationLog, withoutCredentials } from "@quorate/state-machin
 import type { ScanPosition } from "@quorate/wal/internal";
 import { readWal } from "../../core/snapshot/read-wal.js";
 import { isChange } from "./is-change.js";
-import { entryOverheadBytes, type Journal, type Point } from "./journal.js";
+import { entryOverheadBytes, type Journal, type JournalPoint } from "./journal.js";
 
-export type EntryBatch = Readonly<{ entries: readonly Entry[]; marks: readonly Point[]; departures?: EtcdDeviations }>;
+export type EntryBatch = Readonly<{
+  entries: readonly Entry[];
+  marks: readonly JournalPoint[];
+  departures?: EtcdDeviations;
+}>;
 
 const batchBytes = 4_194_304;
 /**
@@ -16,7 +20,7 @@ const batchBytes = 4_194_304;
  */
 const readBytesMax = 33_554_432;
 /** The most entries that `latest` goes back to find one with data. */
-const lookBackEntries = 256;
+const lookBackEntriesMax = 256;
 
 /** Reads applied entries from memory, or else from the WAL. It never delays the deletion of a WAL file. */
 export class AppliedLog {
@@ -25,7 +29,7 @@ export class AppliedLog {
   readonly #directory: string;
   readonly #ports: Readonly<{ clock: Clock; disk: Disk }>;
   /** The last entry of the previous WAL read and the position of its batch, from which the next read can continue. */
-  #cursor: Readonly<{ index: number; place: ScanPosition }> | undefined;
+  #cursor: Readonly<{ index: number; scanPosition: ScanPosition }> | undefined;
 
   constructor(
     { journal, departures }: Readonly<{ journal: Journal; departures: EtcdDeviationLog }>,
@@ -50,7 +54,7 @@ export class AppliedLog {
   async after(index: number, signal: AbortSignal): Promise<EntryBatch | undefined> {
     const journal = this.#journal;
     const marks = journal.pointsAfter(index, batchBytes);
-    const end = marks.at(-1) as Point;
+    const end = marks.at(-1) as JournalPoint;
     const recent: Entry[] = [];
     for (
       let entry = journal.at(end.index);
@@ -60,11 +64,11 @@ export class AppliedLog {
       recent.push(entry);
     }
     const oldest = recent.at(-1);
-    if (oldest?.index === index + 1) return this.#replayable(batchOf(recent.reverse(), marks));
+    if (oldest?.index === index + 1) return this.#toReplayable(batchOf(recent.reverse(), marks));
     // The newest entries may be applied before this member's WAL has them.
     const until = oldest ?? end;
     const older = await this.#readWal(index + 1, until.index, until, signal);
-    return older && this.#replayable(batchOf(older.concat(recent.reverse().slice(1)), marks));
+    return older && this.#toReplayable(batchOf(older.concat(recent.reverse().slice(1)), marks));
   }
 
   /** The last entries, back to one with data, by which the next uploader recognizes this history in the archive. */
@@ -73,11 +77,11 @@ export class AppliedLog {
     const entries: Entry[] = [];
     for (let entry = this.#journal.at(last.index); entry !== undefined; entry = this.#journal.at(entry.index - 1)) {
       if (entry.index <= this.#departures.unknownThrough) break;
-      if (entries.unshift(entry) === lookBackEntries || (entry.kind === "normal" && entry.data.length > 0)) break;
+      if (entries.unshift(entry) === lookBackEntriesMax || (entry.kind === "normal" && entry.data.length > 0)) break;
     }
     const found = entries.length > 0 ? entries : await this.#readWal(last.index, last.index, last, signal);
     if (found === undefined) throw new Error(`entry ${last.index} is neither in memory nor in the WAL`);
-    const batch = this.#replayable({ entries: found, marks: [last] });
+    const batch = this.#toReplayable({ entries: found, marks: [last] });
     if (batch === undefined)
       throw new Error(`entry ${last.index} depends on the etcd release, and no later one follows yet`);
     return batch;
@@ -87,7 +91,7 @@ export class AppliedLog {
    * Removes credentials, and adds the departures: the cases in which a migrating member applied an entry as an older
    * etcd does, which a restore must repeat. Undefined if those are unknown for these entries.
    */
-  #replayable(batch: EntryBatch): EntryBatch | undefined {
+  #toReplayable(batch: EntryBatch): EntryBatch | undefined {
     const [first, last] = [batch.entries[0]?.index ?? 0, batch.entries.at(-1)?.index ?? 0];
     if (first <= this.#departures.unknownThrough) return undefined;
     const departures = this.#departures.between(first, last);
@@ -98,22 +102,23 @@ export class AppliedLog {
   async #readWal(
     from: number,
     to: number,
-    end: Pick<Point, "index" | "term">,
+    end: Pick<JournalPoint, "index" | "term">,
     signal: AbortSignal,
   ): Promise<Entry[] | undefined> {
-    const place = this.#cursor !== undefined && this.#cursor.index < from ? this.#cursor.place : undefined;
+    const scanPosition =
+      this.#cursor !== undefined && this.#cursor.index < from ? this.#cursor.scanPosition : undefined;
     const limit = { bytesMax: readBytesMax, overheadBytes: entryOverheadBytes };
     const found = await readWal(
-      { directory: this.#directory, from, to, end, position: place, limit, signal },
+      { directory: this.#directory, from, to, end, position: scanPosition, limit, signal },
       this.#ports,
     );
-    if (found !== undefined) this.#cursor = { index: end.index, place: found.position };
+    if (found !== undefined) this.#cursor = { index: end.index, scanPosition: found.position };
     return found?.entries;
   }
 }
 
 /** Clears `isUntimed` on points whose entries change nothing, since an unreliable time does not matter for them. */
-function batchOf(entries: readonly Entry[], points: readonly Point[]): EntryBatch {
+function batchOf(entries: readonly Entry[], points: readonly JournalPoint[]): EntryBatch {
   const first = entries[0]?.index ?? 0;
   const marks = points.map((point, n) => {
     const from = (points[n - 1]?.index ?? first - 1) + 1 - first;

@@ -1,6 +1,6 @@
 import { ArchiveError, type ArchiveWriter, readVerification, type VerificationRecord } from "@quorate/backup";
 import { readObjectMetadata } from "@quorate/backup/internal";
-import { type BackupContext, reporter } from "./backup-context.js";
+import { type BackupContext, createJobReporter } from "./backup-context.js";
 import { RetriedJob } from "./retried-job.js";
 
 const checkEveryMs = 5000;
@@ -8,7 +8,7 @@ const checkEveryMs = 5000;
  * How often the newest segment and base snapshot are read again. A read takes up to 1 MiB, as a base nearly always
  * does.
  */
-const readEveryMs = { tail: 60_000, base: 900_000 };
+const rereadIntervalMs = { tail: 60_000, base: 900_000 };
 /**
  * Objects count as lost only after this long, so that a briefly unmounted volume gets no new timeline in its mount
  * point.
@@ -29,12 +29,12 @@ export class ArchiveCheck {
     base: { dueMs: 0 },
   };
   #missingSinceMs: number | undefined;
-  #isDamaged = false;
+  #isCorrupt = false;
   #loggedCompetitor: string | undefined;
 
   constructor(context: BackupContext) {
     this.#context = context;
-    const report = reporter(context, "check");
+    const report = createJobReporter(context, "check");
     this.#job = new RetriedJob({ timeoutMs: 30_000, retryMs: [500, checkEveryMs], report }, context.ports);
   }
 
@@ -48,7 +48,7 @@ export class ArchiveCheck {
    * again.
    */
   get isLost(): boolean {
-    if (this.#isDamaged) return true;
+    if (this.#isCorrupt) return true;
     return this.#missingSinceMs !== undefined && this.#nowMs() - this.#missingSinceMs >= missingMsMax;
   }
 
@@ -58,7 +58,7 @@ export class ArchiveCheck {
     this.#job.attempt(async (signal) => {
       const { source, ports, options } = this.#context;
       this.#dueMs = this.#nowMs() + checkEveryMs;
-      await this.requireEnd(writer, signal);
+      await this.assertEndExists(writer, signal);
       const isCurrent = async (): Promise<boolean> => (await source.catchUp()) && source.leadership.isLeader;
       const competitor = await writer.meetOthers(isCurrent, signal);
       if (competitor !== undefined && competitor !== this.#loggedCompetitor)
@@ -84,34 +84,34 @@ export class ArchiveCheck {
       if (name === last.name) await readObjectMetadata({ store: ports.store, key: options.key, signal }, name);
     } catch (error) {
       const code = error instanceof ArchiveError ? error.fault.code : undefined;
-      if (code === "archive/corrupt") this.#isDamaged = true;
+      if (code === "archive/corrupt") this.#isCorrupt = true;
       // Retention may have deleted the object. A real loss is detected by `requireEnd`.
       if (code !== "archive/missing") throw error;
     }
-    this.#lastRead[kind] = { name, dueMs: this.#nowMs() + readEveryMs[kind] };
+    this.#lastRead[kind] = { name, dueMs: this.#nowMs() + rereadIntervalMs[kind] };
   }
 
   /** @throws unless the target has the objects that the next segment would continue. */
-  async requireEnd(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
-    this.#require(await writer.findMissing(signal));
+  async assertEndExists(writer: ArchiveWriter, signal: AbortSignal): Promise<void> {
+    this.#throwIfMissing(await writer.findMissing(signal));
   }
 
   /**
    * For a new uploader that has not found its timeline. @throws until the timeline has been missing for `missingMsMax`.
    */
-  awaitReturn(lastObject: string): void {
-    if (!this.isLost) this.#require(lastObject);
+  throwUntilConsideredLost(lastObject: string): void {
+    if (!this.isLost) this.#throwIfMissing(lastObject);
   }
 
-  #require(missing: string | undefined): void {
+  #throwIfMissing(missing: string | undefined): void {
     this.#missingSinceMs = missing === undefined ? undefined : (this.#missingSinceMs ?? this.#nowMs());
     if (missing !== undefined) throw new Error(`object ${missing} has disappeared from the backup target`);
   }
 
   /** Clears the loss, once the uploader has found its position again. */
-  restart(): void {
+  reset(): void {
     this.#missingSinceMs = undefined;
-    this.#isDamaged = false;
+    this.#isCorrupt = false;
     this.#job.skipDelay();
   }
 

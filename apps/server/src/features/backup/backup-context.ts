@@ -22,20 +22,20 @@ export type BackupOptions = Pick<BackupSettings, "url" | "lagMaxMs" | "baseEvery
     /** Called once the cluster has its first timeline, or the one that `startsTimeline` asked for. */
     onOwnTimeline?(): void;
     /** The most bytes of entries that the uploader retains in memory. Beyond this it reads the WAL. */
-    heldBytesMax: number;
+    retainedBytesMax: number;
   }>;
 
 export type BackupPorts = Readonly<{ clock: Clock; logger: Logger; disk: Disk; store: ObjectStore }>;
 
 /** What a member knows about the archive, from its own uploads or from the leader. */
-export type Knowledge = {
+export type ArchiveState = {
   checkpoint: WriterCheckpoint | undefined;
   /** When the checkpoint was current, on the monotonic clock. */
   checkpointMs: number;
   /** The segment name that `RecordedEnd` has saved on disk, possibly before a restart. */
   recordedEnd: string | undefined;
   /** The last entry that can be restored; 0 if that is unknown. */
-  restorable: number;
+  restorableIndex: number;
   startsTimeline: boolean;
   isEstablished: boolean;
   gap: { afterRevision: number; beforeRevision: number } | undefined;
@@ -48,24 +48,28 @@ export type BackupContext = Readonly<{
   ports: BackupPorts;
   journal: Journal;
   log: AppliedLog;
-  known: Knowledge;
+  archiveState: ArchiveState;
   totals: { bytes: number; segments: number; bases: number; failures: number; gaps: number };
 }>;
 
 /** Records the position in the archive that the uploader, whichever member that is, had at `atMs`. */
-export function learn({ known, journal, options }: BackupContext, checkpoint: WriterCheckpoint, atMs: number): void {
-  known.checkpoint = checkpoint;
-  known.checkpointMs = atMs;
-  if (known.startsTimeline || !known.isEstablished) options.onOwnTimeline?.();
-  known.isEstablished = true;
-  known.startsTimeline = false;
+export function recordCheckpoint(
+  { archiveState, journal, options }: BackupContext,
+  checkpoint: WriterCheckpoint,
+  atMs: number,
+): void {
+  archiveState.checkpoint = checkpoint;
+  archiveState.checkpointMs = atMs;
+  if (archiveState.startsTimeline || !archiveState.isEstablished) options.onOwnTimeline?.();
+  archiveState.isEstablished = true;
+  archiveState.startsTimeline = false;
   if (checkpoint.needsBase) return;
-  known.restorable = checkpoint.tail.at.index;
-  journal.forget(known.restorable);
+  archiveState.restorableIndex = checkpoint.tail.at.index;
+  journal.dropPointsBefore(archiveState.restorableIndex);
 }
 
 /** Counts the failures of a job, and logs each different one and the recovery. */
-export function reporter({ ports, options, totals }: BackupContext, step: string) {
+export function createJobReporter({ ports, options, totals }: BackupContext, step: string) {
   return (error: string | undefined, isRepeated: boolean): void => {
     if (error === undefined) return ports.logger.info("backup has recovered", { step, url: options.url });
     totals.failures++;

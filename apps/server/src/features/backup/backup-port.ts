@@ -17,9 +17,9 @@ export type BackupSource = Readonly<{
   /** Resolves to true once everything committed by now is applied, to false without a quorum. */
   catchUp(): Promise<boolean>;
   /** Called when making a copy finds the database corrupt. */
-  damaged?: ((error: Error) => void) | undefined;
+  onCorruption?: ((error: Error) => void) | undefined;
   /** Calls `MemberBackup.answer` at another member. Undefined if it does not respond, or has no backup configured. */
-  ask(member: MemberId, question: Uint8Array): Promise<Uint8Array | undefined>;
+  sendPeerRequest(member: MemberId, request: Uint8Array): Promise<Uint8Array | undefined>;
 }>;
 
 /** Continuous backup, as a core drives it. The implementation is loaded only with `--backup-url`. */
@@ -27,7 +27,7 @@ export interface MemberBackup {
   start(): void;
   /** Called after a batch of entries has been applied, while they are still in the in-memory log. */
   applied(): void;
-  answer(question: Uint8Array): Uint8Array;
+  handlePeerRequest(request: Uint8Array): Uint8Array;
   /** Asks the uploader, whichever member that is, for a base snapshot. False: there is no uploader. */
   requestBase(): Promise<boolean>;
   condition(): BackupCondition;

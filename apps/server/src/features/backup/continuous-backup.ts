@@ -4,15 +4,21 @@ import type { Timer } from "@quorate/common";
 import { BackupCondition } from "@quorate/proto";
 import { type BackupSource, backupStopMsMax, type MemberBackup } from "./backup-port.js";
 import { AppliedLog } from "./applied-log.js";
-import { type BackupContext, type BackupOptions, type BackupPorts, learn, reporter } from "./backup-context.js";
+import {
+  type BackupContext,
+  type BackupOptions,
+  type BackupPorts,
+  recordCheckpoint,
+  createJobReporter,
+} from "./backup-context.js";
 import { Journal } from "./journal.js";
-import { RecordedEnd } from "./recorded-end.js";
+import { ArchiveEndFile } from "./archive-end-file.js";
 import { RetriedJob } from "./retried-job.js";
 import { Uploader } from "./uploader.js";
 
 /** The first byte of a request to the leader. */
-const Question = { checkpoint: 0, base: 1 } as const;
-type Answer = Readonly<{
+const LeaderRequestKind = { checkpoint: 0, base: 1 } as const;
+type LeaderResponse = Readonly<{
   isUploader: boolean;
   checkpoint?: WriterCheckpoint | undefined;
   /** The last entry that the member has applied. */
@@ -20,7 +26,7 @@ type Answer = Readonly<{
 }>;
 
 const tickMsMax = 100;
-const askEveryMs = 1000;
+const leaderPollIntervalMs = 1000;
 const probeEveryMs = 30_000;
 /** Each trial write leaves a version in a versioned bucket. */
 const probeWriteEveryMs = 900_000;
@@ -40,10 +46,10 @@ export class ContinuousBackup implements MemberBackup {
   readonly totals = { bytes: 0, segments: 0, bases: 0, failures: 0, gaps: 0 };
   readonly #context: BackupContext;
   readonly #probeJob: RetriedJob;
-  readonly #recordedEnd: RecordedEnd;
+  readonly #archiveEndFile: ArchiveEndFile;
   #uploader: Uploader | undefined;
   #timer: Timer | undefined;
-  #askDueMs = 0;
+  #pollDueMs = 0;
   #probeDueMs = 0;
   /** The base snapshot with which the encryption key and the permissions were last tested. */
   #probedBase: string | undefined;
@@ -54,53 +60,54 @@ export class ContinuousBackup implements MemberBackup {
     const journal = new Journal(source, ports);
     const log = new AppliedLog({ journal, departures: source.departures }, options.walDirectory, ports);
     const { startsTimeline, isEstablished = false } = options;
-    const known = {
+    const archiveState = {
       checkpoint: undefined,
       checkpointMs: Number.NEGATIVE_INFINITY,
       recordedEnd: options.files.read("archived"),
-      restorable: 0,
+      restorableIndex: 0,
       startsTimeline,
       isEstablished,
       gap: undefined,
     };
-    this.#context = { source, options, ports, journal, log, known, totals: this.totals };
-    this.#recordedEnd = new RecordedEnd(this.#context);
-    const report = reporter(this.#context, "standby");
+    this.#context = { source, options, ports, journal, log, archiveState, totals: this.totals };
+    this.#archiveEndFile = new ArchiveEndFile(this.#context);
+    const report = createJobReporter(this.#context, "standby");
     this.#probeJob = new RetriedJob({ timeoutMs: 30_000, retryMs: [1000, 10_000], report }, ports);
   }
 
   start(): void {
-    const { source, options, ports, known } = this.#context;
+    const { source, options, ports, archiveState } = this.#context;
     this.#timer = ports.clock.after(Math.min(tickMsMax, options.lagMaxMs / 10), () => this.start());
     if (source.leadership.isLeader) this.#uploader ??= new Uploader(this.#context);
     else if (!this.#isStopping) {
       this.#uploader?.stop();
       this.#uploader = undefined;
-      known.gap = undefined;
+      archiveState.gap = undefined;
     }
     if (this.#uploader !== undefined) this.#uploader.tick();
     else this.#standBy();
-    this.#recordedEnd.tick();
+    this.#archiveEndFile.tick();
   }
 
   applied(): void {
     this.#context.journal.applied();
   }
 
-  answer(question: Uint8Array): Uint8Array {
-    if (question[0] === Question.base) this.#uploader?.requestBase();
-    const { known, ports, journal } = this.#context;
-    const isCurrent = ports.clock.monotonicMs() - known.checkpointMs < askEveryMs;
-    const answer: Answer = {
+  handlePeerRequest(request: Uint8Array): Uint8Array {
+    if (request[0] === LeaderRequestKind.base) this.#uploader?.requestBase();
+    const { archiveState, ports, journal } = this.#context;
+    const isCurrent = ports.clock.monotonicMs() - archiveState.checkpointMs < leaderPollIntervalMs;
+    const handlePeerRequest: LeaderResponse = {
       isUploader: this.#uploader !== undefined,
-      checkpoint: isCurrent ? known.checkpoint : undefined,
+      checkpoint: isCurrent ? archiveState.checkpoint : undefined,
       applied: journal.last.index,
     };
-    return Buffer.from(JSON.stringify(answer));
+    return Buffer.from(JSON.stringify(handlePeerRequest));
   }
 
   async requestBase(): Promise<boolean> {
-    if (!this.#context.source.leadership.isLeader) return (await this.#askLeader(Question.base))?.isUploader === true;
+    if (!this.#context.source.leadership.isLeader)
+      return (await this.#requestFromLeader(LeaderRequestKind.base))?.isUploader === true;
     this.#uploader?.requestBase();
     return this.#uploader !== undefined;
   }
@@ -121,11 +128,11 @@ export class ContinuousBackup implements MemberBackup {
   }
 
   async stop(): Promise<void> {
-    const { journal, known, ports, source } = this.#context;
+    const { journal, archiveState, ports, source } = this.#context;
     this.#timer?.cancel();
     this.#probeJob.stop();
     // When a whole cluster stops, no successor may get to upload, so every member sends what it has.
-    const archived = known.checkpoint?.tail.at.index;
+    const archived = archiveState.checkpoint?.tail.at.index;
     const isBehind =
       archived === undefined ? source.leadership.isLeader : journal.firstChangeAfter(archived) !== undefined;
     const uploader = this.#uploader ?? (isBehind ? new Uploader(this.#context) : undefined);
@@ -139,7 +146,7 @@ export class ContinuousBackup implements MemberBackup {
       uploader.stop();
     }
     this.#uploader = undefined;
-    this.#recordedEnd.write();
+    this.#archiveEndFile.write();
     ports.store.close?.();
   }
 
@@ -162,12 +169,14 @@ export class ContinuousBackup implements MemberBackup {
 
   #standBy(): void {
     const nowMs = this.#context.ports.clock.monotonicMs();
-    if (nowMs < this.#askDueMs || this.#context.source.leadership.leader === undefined) return;
-    this.#askDueMs = nowMs + askEveryMs;
-    void this.#askLeader(Question.checkpoint).then((answer) => {
+    if (nowMs < this.#pollDueMs || this.#context.source.leadership.leader === undefined) return;
+    this.#pollDueMs = nowMs + leaderPollIntervalMs;
+    void this.#requestFromLeader(LeaderRequestKind.checkpoint).then((handlePeerRequest) => {
       if (this.#uploader !== undefined) return;
-      if (answer?.isUploader && answer.applied !== undefined) this.#context.journal.heard(answer.applied, nowMs);
-      if (answer?.checkpoint !== undefined) learn(this.#context, answer.checkpoint, nowMs);
+      if (handlePeerRequest?.isUploader && handlePeerRequest.applied !== undefined)
+        this.#context.journal.recordLeaderPosition(handlePeerRequest.applied, nowMs);
+      if (handlePeerRequest?.checkpoint !== undefined)
+        recordCheckpoint(this.#context, handlePeerRequest.checkpoint, nowMs);
       if (nowMs < this.#probeDueMs && this.#probeJob.error === undefined) return;
       this.#probeJob.attempt((signal) => this.#probe(signal));
     });
@@ -176,7 +185,8 @@ export class ContinuousBackup implements MemberBackup {
   /** Finds out, before this member has to take over, whether it can read and write the leader's archive. */
   async #probe(signal: AbortSignal): Promise<void> {
     const { ports, options } = this.#context;
-    const baseOfLeader = async () => (await this.#askLeader(Question.checkpoint))?.checkpoint?.base?.name;
+    const baseOfLeader = async () =>
+      (await this.#requestFromLeader(LeaderRequestKind.checkpoint))?.checkpoint?.base?.name;
     const base = await baseOfLeader();
     // Retention deletes a base only after the leader has moved on to a newer one.
     if (base === undefined) return;
@@ -197,9 +207,10 @@ export class ContinuousBackup implements MemberBackup {
     this.#probeDueMs = ports.clock.monotonicMs() + probeEveryMs;
   }
 
-  async #askLeader(question: number): Promise<Answer | undefined> {
-    const { leadership, ask } = this.#context.source;
-    const answer = leadership.leader === undefined ? undefined : await ask(leadership.leader, Uint8Array.of(question));
-    return answer && (JSON.parse(Buffer.from(answer).toString()) as Answer);
+  async #requestFromLeader(request: number): Promise<LeaderResponse | undefined> {
+    const { leadership, sendPeerRequest } = this.#context.source;
+    const handlePeerRequest =
+      leadership.leader === undefined ? undefined : await sendPeerRequest(leadership.leader, Uint8Array.of(request));
+    return handlePeerRequest && (JSON.parse(Buffer.from(handlePeerRequest).toString()) as LeaderResponse);
   }
 }

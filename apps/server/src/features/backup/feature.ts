@@ -13,7 +13,7 @@ type Kernel = KernelView<
   | "requests"
   | "headers"
   | "leadership"
-  | "witness"
+  | "applyMonitor"
   | "memberConditions"
   | "peerRequests"
   | "otherMembers"
@@ -21,27 +21,19 @@ type Kernel = KernelView<
 >;
 
 /** Without `create`, the member has no `--backup-url`, and only reports on the backup of the others. */
-export type BackupParts = Pick<BackupSource, "departures"> &
+export type BackupDependencies = Pick<BackupSource, "departures"> &
   Readonly<{ create: ((source: BackupSource) => MemberBackup) | undefined }>;
 
 /** Connects continuous backup to the kernel and to the other members. The uploader's code is loaded by the daemon. */
 export function openBackupFeature(
   kernel: Kernel,
-  { create, departures }: BackupParts,
+  { create, departures }: BackupDependencies,
 ): Feature<keyof typeof backupRpcs> & Readonly<{ backup: MemberBackup | undefined }> {
-  const {
-    state,
-    log,
-    leadership,
-    witness,
-    memberConditions: conditions,
-    peerRequests: questions,
-    otherMembers: others,
-  } = kernel;
-  const ask = async (member: MemberId, question: Uint8Array): Promise<Uint8Array | undefined> => {
-    const [found] = await others.requestAll(
+  const { state, log, leadership, applyMonitor, memberConditions, peerRequests, otherMembers } = kernel;
+  const sendPeerRequest = async (member: MemberId, request: Uint8Array): Promise<Uint8Array | undefined> => {
+    const [found] = await otherMembers.requestAll(
       PeerRequestKind.backup,
-      question,
+      request,
       { decode: (bytes) => bytes },
       { members: [member] },
     );
@@ -53,21 +45,21 @@ export function openBackupFeature(
     copies: kernel.storeInternals,
     departures,
     leadership,
-    catchUp: () => witness.catchUp(),
-    ask,
+    catchUp: () => applyMonitor.catchUp(),
+    sendPeerRequest,
     tracer: kernel.ports.tracer,
-    damaged: kernel.ports.onCorruption,
+    onCorruption: kernel.ports.onCorruption,
   });
   if (backup !== undefined) {
-    questions.register(PeerRequestKind.backup, async (question) => backup.answer(question));
-    conditions.include(() => ({ backup: backup.condition() }));
+    peerRequests.register(PeerRequestKind.backup, async (request) => backup.handlePeerRequest(request));
+    memberConditions.include(() => ({ backup: backup.condition() }));
   }
   const status = async (): Promise<RpcResult<BackupResponse>> => {
-    const members = [...(await conditions.all())];
+    const members = [...(await memberConditions.all())];
     if (members.every((member) => member.backup === undefined)) return { errorDetail: { code: "server/no-backup" } };
     return { response: BackupResponse.create({ members }) };
   };
-  const now = async (): Promise<RpcResult<BackupResponse>> => {
+  const backUpNow = async (): Promise<RpcResult<BackupResponse>> => {
     if (backup === undefined) return { errorDetail: { code: "server/no-backup" } };
     return (await backup.requestBase()) ? status() : { errorDetail: { code: "server/no-uploader" } };
   };
@@ -75,7 +67,7 @@ export function openBackupFeature(
     backup,
     routes: routesOf(backupRpcs, {
       status: unaryHandler(kernel, BackupResponse, status),
-      now: unaryHandler(kernel, BackupResponse, now),
+      now: unaryHandler(kernel, BackupResponse, backUpNow),
     }),
     start: () => backup?.start(),
     applied: () => backup?.applied(),

@@ -5,13 +5,13 @@ import type { BackupSource } from "./backup-port.js";
 import { isChange } from "./is-change.js";
 
 /** The index, revision and time after a batch of entries was applied. */
-export type Point = Mark &
+export type JournalPoint = Mark &
   Readonly<{
     term: number;
     /** Size of all entries since the member started. */
     bytes: number;
     /** The index of the last entry so far that is, or may be, worth an upload (see `isChange`). */
-    changed: number;
+    lastChangeIndex: number;
     monotonicMs: number;
     /** The entries since the previous point may have been acknowledged much earlier than `timeMs`. */
     isUntimed: boolean;
@@ -35,15 +35,15 @@ const jumpMsMin = 1000;
  */
 export class Journal {
   /** Entries up to here are known to need no upload, although `changed` may say so. */
-  quietThrough = 0;
+  unchangedThroughIndex = 0;
   readonly #source: Pick<BackupSource, "state" | "log" | "leadership">;
   readonly #clock: Clock;
-  #points: Point[];
+  #points: JournalPoint[];
   /** The last two applied indexes that the leader has reported, with their times. */
-  #heard: Readonly<{ index: number; monotonicMs: number }>[] = [];
-  #held: Entry[] = [];
-  #heldBytes = 0;
-  #heldBytesMax = 0;
+  #leaderPositions: Readonly<{ index: number; monotonicMs: number }>[] = [];
+  #retained: Entry[] = [];
+  #retainedBytes = 0;
+  #retainedBytesMax = 0;
 
   constructor(source: Pick<BackupSource, "state" | "log" | "leadership">, ports: { clock: Clock }) {
     this.#source = source;
@@ -51,8 +51,8 @@ export class Journal {
     this.#points = [this.#pointNow(0, source.state.mvcc.applied.index, true)];
   }
 
-  get last(): Point {
-    return this.#points.at(-1) as Point;
+  get last(): JournalPoint {
+    return this.#points.at(-1) as JournalPoint;
   }
 
   applied(): void {
@@ -62,63 +62,64 @@ export class Journal {
     if (index <= last.index) return;
     const first = Math.max(last.index + 1, log.firstIndex);
     // Entries before `first` were replaced by a snapshot, so assume that they held a change.
-    let changed = first > last.index + 1 ? first - 1 : last.changed;
+    let lastChangeIndex = first > last.index + 1 ? first - 1 : last.lastChangeIndex;
     let bytes = 0;
-    const isHeld = this.#heldBytes < this.#heldBytesMax && (this.#held.at(-1)?.index ?? first - 1) === first - 1;
+    const isRetained =
+      this.#retainedBytes < this.#retainedBytesMax && (this.#retained.at(-1)?.index ?? first - 1) === first - 1;
     for (let at = index; at >= first; at--) {
       const entry = log.at(at as LogIndex) as Entry;
       bytes += entry.data.length + entryOverheadBytes;
-      if (changed < at && isChange(entry)) changed = at;
+      if (lastChangeIndex < at && isChange(entry)) lastChangeIndex = at;
     }
-    if (isHeld) {
-      for (let at = first; at <= index; at++) this.#held.push(log.at(at as LogIndex) as Entry);
-      this.#heldBytes += bytes;
+    if (isRetained) {
+      for (let at = first; at <= index; at++) this.#retained.push(log.at(at as LogIndex) as Entry);
+      this.#retainedBytes += bytes;
     }
-    const isTimed = first === last.index + 1 && this.#isRecent(first);
-    const now = this.#pointNow(last.bytes + bytes, changed, !isTimed);
+    const isTimed = first === last.index + 1 && this.#wasAppliedPromptly(first);
+    const now = this.#pointNow(last.bytes + bytes, lastChangeIndex, !isTimed);
     const hasJumped = Math.abs(now.timeMs - last.timeMs - (now.monotonicMs - last.monotonicMs)) > jumpMsMin;
     const before = this.#points.at(-2);
     const isSameMs = before !== undefined && now.timeMs === last.timeMs && now.bytes - before.bytes < pointEveryBytes;
     if (isSameMs) this.#points.pop();
     const point = hasJumped || (isSameMs && last.isUntimed) ? { ...now, isUntimed: true } : now;
-    if (this.#points.push(point) >= pointsMax) this.#thin();
+    if (this.#points.push(point) >= pointsMax) this.#downsample();
   }
 
   /** The leader had applied no entry after `index` at that time on the monotonic clock. */
-  heard(index: number, monotonicMs: number): void {
-    this.#heard = [...this.#heard.slice(-1), { index, monotonicMs }];
+  recordLeaderPosition(index: number, monotonicMs: number): void {
+    this.#leaderPositions = [...this.#leaderPositions.slice(-1), { index, monotonicMs }];
   }
 
   /** Retains applied entries from now on, up to this size. With 0 it drops them. */
-  hold(bytesMax: number): void {
-    this.#heldBytesMax = bytesMax;
+  retainEntries(bytesMax: number): void {
+    this.#retainedBytesMax = bytesMax;
     if (bytesMax === 0) this.release(Number.POSITIVE_INFINITY);
   }
 
   /** Drops the entries up to `index`. */
   release(index: number): void {
-    const count = Math.max(0, index + 1 - (this.#held[0]?.index ?? 0));
-    for (const { data } of this.#held.splice(0, count)) this.#heldBytes -= data.length + entryOverheadBytes;
+    const count = Math.max(0, index + 1 - (this.#retained[0]?.index ?? 0));
+    for (const { data } of this.#retained.splice(0, count)) this.#retainedBytes -= data.length + entryOverheadBytes;
   }
 
   /** Drops the points before entry `index`, which can be restored from the archive. */
-  forget(index: number): void {
+  dropPointsBefore(index: number): void {
     this.#points.splice(0, Math.max(0, this.#search((point) => point.index > index) - 1));
-    this.#points[0] = { ...(this.#points[0] as Point), isUntimed: true };
+    this.#points[0] = { ...(this.#points[0] as JournalPoint), isUntimed: true };
   }
 
   /** An applied entry, if it is in memory. */
   at(index: number): Entry | undefined {
     if (index > this.last.index) return undefined;
     const { log } = this.#source;
-    const held = this.#held[index - (this.#held[0]?.index ?? 0)];
+    const held = this.#retained[index - (this.#retained[0]?.index ?? 0)];
     return held ?? (index < log.firstIndex ? undefined : log.at(index as LogIndex));
   }
 
   /** The points after entry `index` that span about `bytesMax`; at least one, if there is any. */
-  pointsAfter(index: number, bytesMax: number): readonly Point[] {
+  pointsAfter(index: number, bytesMax: number): readonly JournalPoint[] {
     const first = this.#search((point) => point.index > index);
-    const bytes = (this.#points[Math.max(0, first - 1)] as Point).bytes + bytesMax;
+    const bytes = (this.#points[Math.max(0, first - 1)] as JournalPoint).bytes + bytesMax;
     return this.#points.slice(
       first,
       Math.max(
@@ -131,56 +132,68 @@ export class Journal {
   /** Size of the entries after `index`, as far as they were applied since the start. */
   bytesAfter(index: number): number {
     const before = Math.max(0, this.#search((point) => point.index > index) - 1);
-    return this.last.bytes - (this.#points[before] as Point).bytes;
+    return this.last.bytes - (this.#points[before] as JournalPoint).bytes;
   }
 
   /** The point at which the first change after entry `index` was applied. */
-  firstChangeAfter(index: number): Point | undefined {
-    const after = Math.max(index, this.quietThrough);
-    return this.#points[this.#search(({ changed }) => changed > after)];
+  firstChangeAfter(index: number): JournalPoint | undefined {
+    const after = Math.max(index, this.unchangedThroughIndex);
+    return this.#points[this.#search(({ lastChangeIndex }) => lastChangeIndex > after)];
   }
 
   /** False for an entry that is replayed after a restart, or that comes late to a member that was behind. */
-  #isRecent(index: number): boolean {
+  #wasAppliedPromptly(index: number): boolean {
     const { log, leadership } = this.#source;
     if (leadership.isLeader && log.at(index as LogIndex)?.term === log.at(log.lastIndex)?.term) return true;
     const nowMs = this.#clock.monotonicMs();
-    return this.#heard.some((heard) => heard.index < index && nowMs - heard.monotonicMs <= lateMsMax);
+    return this.#leaderPositions.some(
+      (recordLeaderPosition) =>
+        recordLeaderPosition.index < index && nowMs - recordLeaderPosition.monotonicMs <= lateMsMax,
+    );
   }
 
-  #pointNow(bytes: number, changed: number, isUntimed: boolean): Point {
+  #pointNow(bytes: number, lastChangeIndex: number, isUntimed: boolean): JournalPoint {
     const { applied, revision } = this.#source.state.mvcc;
     const [timeMs, monotonicMs] = [Math.floor(this.#clock.wallMs()), this.#clock.monotonicMs()];
-    return { index: applied.index, term: applied.term, revision, timeMs, monotonicMs, bytes, changed, isUntimed };
+    return {
+      index: applied.index,
+      term: applied.term,
+      revision,
+      timeMs,
+      monotonicMs,
+      bytes,
+      lastChangeIndex,
+      isUntimed,
+    };
   }
 
   /** The position of the first point that passes a test which all later ones pass, too. */
-  #search(passes: (point: Point) => boolean): number {
+  #search(passes: (point: JournalPoint) => boolean): number {
     let [low, high] = [0, this.#points.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (passes(this.#points[middle] as Point)) high = middle;
+      if (passes(this.#points[middle] as JournalPoint)) high = middle;
       else low = middle + 1;
     }
     return low;
   }
 
-  #thin(): void {
+  #downsample(): void {
     const older = this.#points.slice(0, pointsMax / 2);
     // Keeps about a thousand points evenly over the time, and those that bound a segment's size.
-    const everyMs = ((older.at(-1) as Point).monotonicMs - (older[0] as Point).monotonicMs) / 1024;
+    const everyMs = ((older.at(-1) as JournalPoint).monotonicMs - (older[0] as JournalPoint).monotonicMs) / 1024;
     const kept = older.slice(0, 1);
     let isUntimed = false;
     for (const [n, point] of older.entries()) {
-      const { bytes, monotonicMs } = kept.at(-1) as Point;
+      const { bytes, monotonicMs } = kept.at(-1) as JournalPoint;
       isUntimed ||= n > 0 && point.isUntimed;
       const isLast = n === older.length - 1;
       if (!isLast && point.bytes - bytes < pointEveryBytes && point.monotonicMs - monotonicMs <= everyMs) continue;
-      const hasAbsorbed = (older[n - 1]?.monotonicMs ?? 0) > monotonicMs;
-      kept.push({ ...point, isUntimed: isUntimed || (hasAbsorbed && point.monotonicMs - monotonicMs > lateMsMax) });
+      const hasMergedPoints = (older[n - 1]?.monotonicMs ?? 0) > monotonicMs;
+      kept.push({ ...point, isUntimed: isUntimed || (hasMergedPoints && point.monotonicMs - monotonicMs > lateMsMax) });
       isUntimed = false;
     }
     const [oldest, ...rest] = kept.slice(-pointsMax / 4);
-    this.#points = [{ ...(oldest as Point), isUntimed: true }, ...rest, ...this.#points.slice(pointsMax / 2)];
+    this.#points = [{ ...(oldest as JournalPoint), isUntimed: true }, ...rest, ...this.#points.slice(pointsMax / 2)];
   }
 }

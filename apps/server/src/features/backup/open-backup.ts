@@ -15,7 +15,7 @@ import { readDataLocation } from "./data-location.js";
  */
 export function openBackup(
   settings: BackupSettings,
-  { backupBytes: heldBytesMax }: MemoryBudget,
+  { backupBytes: retainedBytesMax }: MemoryBudget,
   peerUrls: readonly string[],
 ): CreateBackup | string {
   const { url, keyFile, s3 } = settings;
@@ -35,7 +35,7 @@ export function openBackup(
           ...settings,
           ...member,
           key,
-          heldBytesMax,
+          retainedBytesMax,
           startsTimeline,
           isEstablished: location.isRecorded,
           onOwnTimeline: location.confirm,

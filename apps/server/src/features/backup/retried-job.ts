@@ -2,7 +2,7 @@ import type { Clock, Timer } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
 
 /** @param progressed restarts the time limit. */
-type Work = (signal: AbortSignal, progressed: () => void) => Promise<void>;
+type Work = (signal: AbortSignal, onProgress: () => void) => Promise<void>;
 
 type JobOptions = Readonly<{
   /** An attempt is aborted after this long without progress. */
@@ -58,7 +58,7 @@ export class RetriedJob {
     const abort = new AbortController();
     this.#abort = abort;
     let timer: Timer | undefined;
-    const progressed = (): void => {
+    const onProgress = (): void => {
       timer?.cancel();
       if (abort.signal.aborted) return;
       timer = this.#clock.after(timeoutMs, () => {
@@ -67,8 +67,8 @@ export class RetriedJob {
     };
     const before = this.error;
     try {
-      progressed();
-      await work(abort.signal, progressed);
+      onProgress();
+      await work(abort.signal, onProgress);
       this.error = undefined;
       this.skipDelay();
       if (before !== undefined) report(undefined, false);

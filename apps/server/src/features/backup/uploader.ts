@@ -7,17 +7,17 @@ import type { BackupCondition } from "@quorate/proto";
 import { withoutCredentials } from "@quorate/state-machine";
 import type { EntryBatch } from "./applied-log.js";
 import { ArchiveCheck, competitorMessage } from "./archive-check.js";
-import { type BackupContext, learn, reporter } from "./backup-context.js";
+import { type BackupContext, recordCheckpoint, createJobReporter } from "./backup-context.js";
 import { isChange } from "./is-change.js";
 import { RetriedJob } from "./retried-job.js";
-import { pacedNote, UploadPace } from "./upload-pace.js";
+import { backoffMessageSuffix, UploadBackoff } from "./upload-backoff.js";
 import { withSpan } from "./with-span.js";
 
 /**
  * A change is held back for this share of the allowed lag, to batch uploads. The rest of the lag allows for an election
  * and the upload.
  */
-const waitShare = 0.45;
+const batchingDelayShare = 0.45;
 /** This many bytes are uploaded without waiting, even if they change nothing. */
 const flushBytes = 2_097_152;
 const chunkBytes = 262_144;
@@ -25,7 +25,7 @@ const chunkBytes = 262_144;
  * Compression and encryption leave several dead buffers for each MiB of a base snapshot, and V8 would let tens of
  * megabytes accumulate. A young-generation collection for each MiB frees them before they are promoted.
  */
-const collectEveryChunks = 4;
+const gcEveryChunks = 4;
 /** An older checkpoint may be far behind the archive, so the archive is listed instead. */
 const checkpointAgeMaxMs = 30_000;
 const firstPruneMs = 5000;
@@ -35,7 +35,7 @@ const pruneMsPerObject = 100;
 const pruneEveryMsMin = 10_000;
 /** At a stop, the last segment includes a hash if the database is at most this large: a fraction of a second's work. */
 const quickHashBytesMax = 33_554_432;
-const lossMessage = `the backup target has lost objects, so a new base snapshot is needed; if that happens again, ${pacedNote}`;
+const lossMessage = `the backup target has lost objects, so a new base snapshot is needed; if that happens again, ${backoffMessageSuffix}`;
 
 /**
  * Exists while this member is the uploader. It runs three independent jobs: uploading log segments, uploading base
@@ -47,11 +47,11 @@ export class Uploader {
   readonly #baseJob: RetriedJob;
   readonly #pruneJob: RetriedJob;
   readonly #check: ArchiveCheck;
-  readonly #logPace: UploadPace;
-  readonly #basePace: UploadPace;
+  readonly #logBackoff: UploadBackoff;
+  readonly #baseBackoff: UploadBackoff;
   #writer: ArchiveWriter | undefined;
   /** True from a loss of objects until the archive can be restored again. */
-  #hasLost = false;
+  #hasLostObjects = false;
   #basesRequested = 0;
   #basesServed = 0;
   #pruneDueMs = 0;
@@ -62,14 +62,14 @@ export class Uploader {
     this.#context = context;
     const { options, ports, journal } = context;
     const job = (step: string, timeoutMs: number, retryMs: [number, number]): RetriedJob =>
-      new RetriedJob({ timeoutMs, retryMs, report: reporter(context, step) }, ports);
+      new RetriedJob({ timeoutMs, retryMs, report: createJobReporter(context, step) }, ports);
     this.#logJob = job("log", 30_000, [100, 2000]);
     this.#baseJob = job("base", 120_000, [2000, 300_000]);
     this.#pruneJob = job("retention", 120_000, [5000, 300_000]);
-    this.#logPace = new UploadPace([2000, 60_000], ports.clock);
-    this.#basePace = new UploadPace([10_000, 900_000], ports.clock);
+    this.#logBackoff = new UploadBackoff([2000, 60_000], ports.clock);
+    this.#baseBackoff = new UploadBackoff([10_000, 900_000], ports.clock);
     this.#check = new ArchiveCheck(context);
-    journal.hold(options.heldBytesMax);
+    journal.retainEntries(options.retainedBytesMax);
   }
 
   /** Starts the jobs that are due. */
@@ -77,27 +77,27 @@ export class Uploader {
     const { tracer } = this.#context.source;
     const writer = this.#writer;
     if (writer === undefined)
-      return void this.#logJob.attempt((signal, progressed) =>
-        withSpan(tracer, "core.backup-open", () => this.#open(signal, progressed)),
+      return void this.#logJob.attempt((signal, onProgress) =>
+        withSpan(tracer, "core.backup-open", () => this.#open(signal, onProgress)),
       );
-    if (this.#check.isLost || writer.isOvertaken) return this.#leave(writer);
-    this.#remember(writer);
-    if (!writer.needsBase) this.#hasLost = false;
+    if (this.#check.isLost || writer.isOvertaken) return this.#discardWriter(writer);
+    this.#recordCheckpoint(writer);
+    if (!writer.needsBase) this.#hasLostObjects = false;
     if (!this.#isDraining && !writer.needsBase) this.#check.tick(writer);
     if (this.#isLogDue(writer)) this.#uploadLog(writer);
     // A copy of the database is costly, so none is made for a target that is known to fail.
     if (writer.last === undefined || this.#logJob.error !== undefined) return;
-    if (this.#hasLost && this.#basePace.isPaused && this.#baseJob.error === undefined) return;
+    if (this.#hasLostObjects && this.#baseBackoff.isPaused && this.#baseJob.error === undefined) return;
     const isBaseDue = this.#isBaseDue(writer);
     // A jump of the clock can make a failed base unnecessary, and then no attempt would clear its error.
     if (!isBaseDue) this.#baseJob.error = undefined;
     if (isBaseDue)
-      this.#baseJob.attempt((signal, progressed) =>
-        withSpan(tracer, "core.backup-base", (span) => this.#writeBase(writer, signal, progressed, span)),
+      this.#baseJob.attempt((signal, onProgress) =>
+        withSpan(tracer, "core.backup-base", (span) => this.#writeBase(writer, signal, onProgress, span)),
       );
     else if (!this.#isDraining && (this.#nowMs() >= this.#pruneDueMs || this.#pruneJob.error !== undefined)) {
-      this.#pruneJob.attempt((signal, progressed) =>
-        withSpan(tracer, "core.backup-retention", (span) => this.#prune(writer, signal, progressed, span)),
+      this.#pruneJob.attempt((signal, onProgress) =>
+        withSpan(tracer, "core.backup-retention", (span) => this.#prune(writer, signal, onProgress, span)),
       );
     }
   }
@@ -106,20 +106,20 @@ export class Uploader {
     this.#basesRequested++;
     if (this.#baseJob.running === undefined) this.#baseJob.error = undefined;
     this.#baseJob.skipDelay();
-    this.#basePace.skipPause();
+    this.#baseBackoff.skipPause();
   }
 
   condition(): Partial<BackupCondition> {
-    const { journal, known, options } = this.#context;
+    const { journal, archiveState, options } = this.#context;
     const writer = this.#writer;
     const { last, base } = writer ?? {};
     const oldest = writer?.oldest;
-    const waiting = journal.firstChangeAfter(known.restorable);
+    const waiting = journal.firstChangeAfter(archiveState.restorableIndex);
     const { verification } = this.#check;
     const competitor = writer?.competitor && competitorMessage(options.url, writer.timeline, writer.competitor);
     const uploadError = this.#logJob.error ?? this.#baseJob.error;
     const archiveError =
-      this.#pruneJob.error ?? this.#check.error ?? competitor ?? (this.#hasLost ? lossMessage : undefined);
+      this.#pruneJob.error ?? this.#check.error ?? competitor ?? (this.#hasLostObjects ? lossMessage : undefined);
     const us = (ms = 0): bigint => BigInt(Math.round(ms * 1000));
     return {
       uploader: true,
@@ -135,8 +135,8 @@ export class Uploader {
       oldestRevision: BigInt(oldest?.revision ?? 0),
       oldestTimeUs: us(oldest?.timeMs),
       basePending: writer === undefined || this.#isBaseDue(writer) || (base?.index ?? 0) > (last?.index ?? 0),
-      gapAfterRevision: BigInt(known.gap?.afterRevision ?? 0),
-      gapBeforeRevision: BigInt(known.gap?.beforeRevision ?? 0),
+      gapAfterRevision: BigInt(archiveState.gap?.afterRevision ?? 0),
+      gapBeforeRevision: BigInt(archiveState.gap?.beforeRevision ?? 0),
       verifiedTimeUs: us(verification?.timeMs),
       verificationFailure: verification?.failure ?? "",
     };
@@ -147,8 +147,8 @@ export class Uploader {
     this.#drainIndex = this.#context.journal.last.index;
     this.#logJob.skipDelay();
     this.#baseJob.skipDelay();
-    this.#logPace.skipPause();
-    this.#basePace.skipPause();
+    this.#logBackoff.skipPause();
+    this.#baseBackoff.skipPause();
     for (;;) {
       const writer = this.#writer;
       if (writer !== undefined && !writer.needsBase && !this.#isLogDue(writer)) return true;
@@ -161,7 +161,7 @@ export class Uploader {
 
   stop(): void {
     for (const job of [this.#logJob, this.#baseJob, this.#pruneJob, this.#check]) job.stop();
-    this.#context.journal.hold(0);
+    this.#context.journal.retainEntries(0);
   }
 
   get #isDraining(): boolean {
@@ -182,16 +182,16 @@ export class Uploader {
     });
   }
 
-  async #open(signal: AbortSignal, progressed: () => void): Promise<void> {
-    const { source, options, ports, journal, log, known } = this.#context;
+  async #open(signal: AbortSignal, onProgress: () => void): Promise<void> {
+    const { source, options, ports, journal, log, archiveState } = this.#context;
     const { state, leadership } = source;
-    const isFresh = this.#nowMs() - known.checkpointMs < checkpointAgeMaxMs;
+    const isFresh = this.#nowMs() - archiveState.checkpointMs < checkpointAgeMaxMs;
     const open = (startsTimeline: boolean): Promise<ArchiveWriter> =>
       ArchiveWriter.open(
         {
           store: ports.store,
           // Listing a large archive takes longer than the job's time limit.
-          onProgress: progressed,
+          onProgress,
           key: options.key,
           cluster: state.cluster,
           restoredFrom: state.mvcc.bucket("cluster").get(restoredFromKey),
@@ -199,11 +199,11 @@ export class Uploader {
           minLeaseTtlSeconds: options.minLeaseTtlSeconds,
           entryAt: (index) => log.entryAt(index, signal),
           applied: () => journal.last,
-          isEstablished: known.isEstablished,
+          isEstablished: archiveState.isEstablished,
           archivedForm: withoutCredentials,
-          knownTimeline: known.checkpoint?.timeline,
-          knownEnd: known.recordedEnd,
-          resume: isFresh && !startsTimeline ? known.checkpoint : undefined,
+          knownTimeline: archiveState.checkpoint?.timeline,
+          knownEnd: archiveState.recordedEnd,
+          resume: isFresh && !startsTimeline ? archiveState.checkpoint : undefined,
           startsTimeline,
         },
         ports,
@@ -212,15 +212,15 @@ export class Uploader {
     // A leader that lags, or has been deposed, would not find the archive's end in its log.
     const isCurrent = async (): Promise<boolean> => (await source.catchUp()) && leadership.isLeader;
     if (!isFresh && !(await isCurrent())) throw new Error("the leader has no quorum");
-    const writer = await open(known.startsTimeline);
+    const writer = await open(archiveState.startsTimeline);
     if (writer.isNew && !(await isCurrent())) throw new Error("the leader has no quorum");
-    if (writer.isNew && known.checkpoint !== undefined && !writer.hasSeen(known.checkpoint.timeline))
-      this.#check.awaitReturn(known.checkpoint.tail.name);
-    if (writer.isNew) known.gap = undefined;
-    known.restorable = writer.isNew ? 0 : Math.min(known.restorable, writer.last?.index ?? 0);
-    this.#check.restart();
+    if (writer.isNew && archiveState.checkpoint !== undefined && !writer.hasSeen(archiveState.checkpoint.timeline))
+      this.#check.throwUntilConsideredLost(archiveState.checkpoint.tail.name);
+    if (writer.isNew) archiveState.gap = undefined;
+    archiveState.restorableIndex = writer.isNew ? 0 : Math.min(archiveState.restorableIndex, writer.last?.index ?? 0);
+    this.#check.reset();
     this.#writer = writer;
-    this.#remember(writer);
+    this.#recordCheckpoint(writer);
     this.#pruneDueMs = this.#nowMs() + firstPruneMs;
     journal.release(writer.last?.index ?? 0);
     ports.logger.info("uploading backups", {
@@ -234,28 +234,29 @@ export class Uploader {
     const { journal, options } = this.#context;
     const { last } = writer;
     if (last === undefined) return journal.last.index > 0;
-    if (isIncomplete(writer) && journal.last.index > last.index) return true;
+    if (needsSegment(writer) && journal.last.index > last.index) return true;
     const waiting = journal.firstChangeAfter(last.index);
     if (this.#drainIndex !== undefined) return waiting !== undefined && last.index < this.#drainIndex;
     if (journal.bytesAfter(last.index) >= flushBytes && journal.last.index > last.index) return true;
     if (waiting === undefined) return false;
     return (
-      this.#basesRequested > this.#basesServed || this.#nowMs() - waiting.monotonicMs >= options.lagMaxMs * waitShare
+      this.#basesRequested > this.#basesServed ||
+      this.#nowMs() - waiting.monotonicMs >= options.lagMaxMs * batchingDelayShare
     );
   }
 
   async #append(writer: ArchiveWriter, signal: AbortSignal, span?: Span): Promise<void> {
     const { log, source } = this.#context;
     const { last } = writer;
-    await this.#check.requireEnd(writer, signal);
-    if (await this.#logPace.resume(signal)) return;
+    await this.#check.assertEndExists(writer, signal);
+    if (await this.#logBackoff.resume(signal)) return;
     const next = last && (await log.after(last.index, signal));
-    if (next !== undefined && !isIncomplete(writer) && this.#isQuiet(next)) return;
+    if (next !== undefined && !needsSegment(writer) && this.#skipIfUnchanged(next)) return;
     const batch = next ?? (await log.latest(signal));
     const isHashed = this.#isDraining && source.state.mvcc.size().totalBytes <= quickHashBytesMax;
     const hash = isHashed ? await this.#hash() : undefined;
     const first = batch.entries[0]?.index ?? 0;
-    await this.#logPace.track(writer.append({ ...batch, hashes: hash && [hash] }, signal), signal, ({ bytes }) => {
+    await this.#logBackoff.track(writer.append({ ...batch, hashes: hash && [hash] }, signal), signal, ({ bytes }) => {
       span?.setAttributes({ "backup.bytes": bytes, "mvcc.revision": writer.last?.revision });
       this.#appended(writer, bytes, last !== undefined && first > last.index + 1 ? last : undefined);
     });
@@ -263,14 +264,14 @@ export class Uploader {
 
   /** @param gapAfter the previous end of the log, if the segment does not continue it. */
   #appended(writer: ArchiveWriter, bytes: number, gapAfter: Mark | undefined): void {
-    const { journal, totals, known, ports } = this.#context;
+    const { journal, totals, archiveState, ports } = this.#context;
     totals.segments++;
     totals.bytes += bytes;
     journal.release(writer.last?.index ?? 0);
     if (this.#logJob.error !== undefined) this.#baseJob.skipDelay();
     if (gapAfter !== undefined) {
       totals.gaps++;
-      known.gap = { afterRevision: gapAfter.revision, beforeRevision: 0 };
+      archiveState.gap = { afterRevision: gapAfter.revision, beforeRevision: 0 };
       ports.logger.warn(
         "the backup has a gap, because the entries are no longer in the WAL or cannot be replayed; a new base snapshot will close it",
         {
@@ -278,19 +279,19 @@ export class Uploader {
         },
       );
     }
-    this.#remember(writer);
+    this.#recordCheckpoint(writer);
   }
 
   /**
    * Skips a batch that turns out to hold no change. That is unknown for entries from before the start until they are
    * read.
    */
-  #isQuiet({ entries }: EntryBatch): boolean {
+  #skipIfUnchanged({ entries }: EntryBatch): boolean {
     const { journal } = this.#context;
     const [first, last] = [entries[0]?.index ?? 0, entries.at(-1)?.index ?? 0];
-    if (last < journal.last.changed || journal.bytesAfter(first - 1) >= flushBytes || entries.some(isChange))
+    if (last < journal.last.lastChangeIndex || journal.bytesAfter(first - 1) >= flushBytes || entries.some(isChange))
       return false;
-    journal.quietThrough = last;
+    journal.unchangedThroughIndex = last;
     return true;
   }
 
@@ -299,34 +300,34 @@ export class Uploader {
     if (this.#isDraining) return false;
     if (this.#basesRequested > this.#basesServed) return true;
     const { options, ports, journal } = this.#context;
-    const hasChanged = Math.min(last?.index ?? 0, journal.last.changed) > base.index;
+    const hasChanged = Math.min(last?.index ?? 0, journal.last.lastChangeIndex) > base.index;
     return hasChanged && Math.abs(ports.clock.wallMs() - base.timeMs) >= options.baseEveryMs;
   }
 
-  async #writeBase(writer: ArchiveWriter, signal: AbortSignal, progressed: () => void, span?: Span): Promise<void> {
-    const { source, ports, totals, known } = this.#context;
+  async #writeBase(writer: ArchiveWriter, signal: AbortSignal, onProgress: () => void, span?: Span): Promise<void> {
+    const { source, ports, totals, archiveState } = this.#context;
     const requested = this.#basesRequested;
-    await this.#check.requireEnd(writer, signal);
-    if (await this.#basePace.resume(signal)) return;
+    await this.#check.assertEndExists(writer, signal);
+    if (await this.#baseBackoff.resume(signal)) return;
     // Keep the job from timing out: hashing and copying a large database is slow, but does not involve the target.
-    const stayAlive = (): void => {
-      progressed();
-      timer = ports.clock.after(10_000, stayAlive);
+    const keepAlive = (): void => {
+      onProgress();
+      timer = ports.clock.after(10_000, keepAlive);
     };
-    let timer = ports.clock.after(10_000, stayAlive);
+    let timer = ports.clock.after(10_000, keepAlive);
     const { hash, copy } = await this.#hash()
       .then(async (hash) => ({ hash, copy: await source.copies.backup(signal, { purpose: "backup" }) }))
       .catch((error: Error) => {
-        if (isCorruptionError(error)) source.damaged?.(error);
+        if (isCorruptionError(error)) source.onCorruption?.(error);
         throw error;
       })
       .finally(() => timer.cancel());
     async function* chunks(): AsyncGenerator<Uint8Array> {
       let count = 0;
       for await (const chunk of copy.chunks(chunkBytes)) {
-        progressed();
+        onProgress();
         yield chunk;
-        if (++count % collectEveryChunks === 0) collectGarbage("young");
+        if (++count % gcEveryChunks === 0) collectGarbage("young");
       }
     }
     const { revision, applied } = copy;
@@ -334,56 +335,56 @@ export class Uploader {
       span?.setAttributes({ "backup.bytes": bytes, "mvcc.revision": revision });
       totals.bases++;
       totals.bytes += bytes;
-      if (known.gap?.beforeRevision === 0 && !writer.needsBase) known.gap.beforeRevision = revision;
+      if (archiveState.gap?.beforeRevision === 0 && !writer.needsBase) archiveState.gap.beforeRevision = revision;
       ports.logger.info("uploaded a base snapshot", { object: name, revision, bytes });
       this.#basesServed = requested;
       this.#pruneDueMs = 0;
-      this.#remember(writer);
+      this.#recordCheckpoint(writer);
     };
     try {
       const base = { index: applied.index, revision, timeMs: ports.clock.wallMs(), hash, chunks: chunks() };
-      await this.#basePace.track(writer.writeBase(base, signal), signal, done);
+      await this.#baseBackoff.track(writer.writeBase(base, signal), signal, done);
     } finally {
       copy.close();
     }
   }
 
   /** Applies the retention limits. The listing also shows gaps that lost objects have left. */
-  async #prune(writer: ArchiveWriter, signal: AbortSignal, progressed: () => void, span?: Span): Promise<void> {
-    const { ports, options, known, totals } = this.#context;
+  async #prune(writer: ArchiveWriter, signal: AbortSignal, onProgress: () => void, span?: Span): Promise<void> {
+    const { ports, options, archiveState, totals } = this.#context;
     const { gaps } = totals;
     this.#pruneDueMs = this.#nowMs() + Math.min(pruneEveryMs, options.retention.ageMs / 4 || pruneEveryMs);
-    await this.#check.requireEnd(writer, signal);
-    const { removed } = await writer.prune(options.retention, signal, progressed);
-    if (writer === this.#writer && writer.needsBase && totals.gaps === gaps) this.#noteLoss();
+    await this.#check.assertEndExists(writer, signal);
+    const { removed } = await writer.prune(options.retention, signal, onProgress);
+    if (writer === this.#writer && writer.needsBase && totals.gaps === gaps) this.#recordLoss();
     span?.setAttribute("backup.deleted", removed);
-    const restMs = Math.max(pruneEveryMsMin, writer.listedCount * pruneMsPerObject);
-    this.#pruneDueMs = Math.min(this.#pruneDueMs, this.#nowMs() + restMs);
+    const pruneDelayMs = Math.max(pruneEveryMsMin, writer.listedCount * pruneMsPerObject);
+    this.#pruneDueMs = Math.min(this.#pruneDueMs, this.#nowMs() + pruneDelayMs);
     if (removed > 0) ports.logger.info("deleted expired backup objects", { objects: removed });
     const [first, ...later] = writer.restorable ?? [];
     if (writer !== this.#writer || first === undefined) return;
     const beforeRevision = writer.needsBase ? 0 : later.at(-1)?.from.revision;
-    known.gap = beforeRevision === undefined ? undefined : { afterRevision: first.to.revision, beforeRevision };
+    archiveState.gap = beforeRevision === undefined ? undefined : { afterRevision: first.to.revision, beforeRevision };
   }
 
   /**
    * Drops a writer at whose position the archive no longer ends. The next tick lists the archive and opens a new one.
    */
-  #leave({ isOvertaken }: ArchiveWriter): void {
+  #discardWriter({ isOvertaken }: ArchiveWriter): void {
     this.#writer = undefined;
-    this.#context.known.checkpointMs = Number.NEGATIVE_INFINITY;
+    this.#context.archiveState.checkpointMs = Number.NEGATIVE_INFINITY;
     this.#logJob.skipDelay();
     // The next position may need no base, and then nothing else would clear the error.
     this.#baseJob.error = undefined;
-    this.#logPace.forgetUpload();
-    this.#basePace.forgetUpload();
-    if (!isOvertaken) this.#noteLoss();
+    this.#logBackoff.forgetUpload();
+    this.#baseBackoff.forgetUpload();
+    if (!isOvertaken) this.#recordLoss();
   }
 
-  #noteLoss(): void {
+  #recordLoss(): void {
     const { ports, options } = this.#context;
-    this.#hasLost = true;
-    this.#basePace.failed();
+    this.#hasLostObjects = true;
+    this.#baseBackoff.failed();
     ports.logger.warn("the backup target has lost objects", { url: options.url });
   }
 
@@ -393,10 +394,10 @@ export class Uploader {
     return found && { revision: found.hashRevision, compactRevision: found.compactRevision, hash: found.hash };
   }
 
-  #remember(writer: ArchiveWriter): void {
+  #recordCheckpoint(writer: ArchiveWriter): void {
     const { checkpoint } = writer;
     if (checkpoint === undefined || writer !== this.#writer) return;
-    learn(this.#context, checkpoint, this.#nowMs());
+    recordCheckpoint(this.#context, checkpoint, this.#nowMs());
   }
 
   #nowMs(): number {
@@ -408,6 +409,6 @@ export class Uploader {
  * True if a segment is needed even without a change: if the archived log does not reach the base snapshot, which would
  * look like a gap, or if it has no entry with data yet, by which a restarted member would recognize it.
  */
-function isIncomplete({ checkpoint, base }: ArchiveWriter): boolean {
+function needsSegment({ checkpoint, base }: ArchiveWriter): boolean {
   return checkpoint?.tail.link === undefined || (base?.index ?? 0) > checkpoint.tail.at.index;
 }

@@ -5,8 +5,8 @@ import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";
 import { canClaim } from "../../core/contract/reported-witness.js";
 import type { ServiceCause } from "../../core/contract/service-level.js";
 import { hadBegun, timeOfChange } from "./fault-timeline.js";
-import { isAway, nameOf } from "./find-absent.js";
-import type { Evidence } from "./find-troubles.js";
+import { isDown, nameOf } from "./find-absent.js";
+import type { Evidence } from "./find-problems.js";
 import { leaderChangeReasons } from "./leader-change-reasons.js";
 
 type CauseAnalysis = { causes: Cause[]; risk: string };
@@ -21,42 +21,42 @@ type Reaction = Readonly<{
   sentence: string;
   member: bigint;
   kinds: readonly string[];
-  mayBeVictim?: boolean;
+  mayBeCausedByOthers?: boolean;
   timeMs?: number;
 }>;
 
 /** Only a leader change within this time is reported as a reaction. */
-const reactionMs = 600_000;
+const leaderChangeWindowMs = 600_000;
 
-const absence: FindingKind[] = ["member-away", "cut-link", "slow-link"];
-const cpu: FindingKind[] = ["cpu-throttled", "cpu-saturated"];
-const disk: FindingKind[] = ["disk-stalled", "disk-full", "slow-disk"];
-const delays = [...absence, ...cpu, ...disk];
+const absenceKinds: FindingKind[] = ["member-away", "cut-link", "slow-link"];
+const cpuKinds: FindingKind[] = ["cpu-throttled", "cpu-saturated"];
+const diskKinds: FindingKind[] = ["disk-stalled", "disk-full", "slow-disk"];
+const delayKinds = [...absenceKinds, ...cpuKinds, ...diskKinds];
 /**
  * The faults that can delay heartbeats. These do not wait for the WAL, but a stalled disk blocks the main thread's
  * reads.
  */
-const silences: FindingKind[] = [...absence, ...cpu, "disk-stalled"];
+const silenceKinds: FindingKind[] = [...absenceKinds, ...cpuKinds, "disk-stalled"];
 
-const refusalTriggers = new Map<string, Trigger>([
-  ["no-quorum", ["it reaches no quorum", delays]],
-  ["no-leader", ["it reaches no leader", delays]],
-  ["slow-link", ["its link to the leader is poor", delays]],
-  ["disk-stalled", ["its disk is stalled", disk]],
-  ["disk-full", ["its disk is full", disk]],
-  ["catching-up", ["it is catching up", [...delays, "member-behind"]]],
+const redirectTriggers = new Map<string, Trigger>([
+  ["no-quorum", ["it reaches no quorum", delayKinds]],
+  ["no-leader", ["it reaches no leader", delayKinds]],
+  ["slow-link", ["its link to the leader is poor", delayKinds]],
+  ["disk-stalled", ["its disk is stalled", diskKinds]],
+  ["disk-full", ["its disk is full", diskKinds]],
+  ["catching-up", ["it is catching up", [...delayKinds, "member-behind"]]],
 ] satisfies [ServiceCause, Trigger][]);
 
 /** The reasons of leader changes that a fault can explain. */
 const changeTriggers = new Map<string, readonly FindingKind[]>([
-  ["cut-link", silences],
-  ["slow-link", silences],
-  ["cpu-starved", cpu],
-  ["disk-stalled", disk],
-  ["slow-disk", disk],
-  ["no-quorum", silences],
-  ["timeout", silences],
-  ["witness-claim", delays],
+  ["cut-link", silenceKinds],
+  ["slow-link", silenceKinds],
+  ["cpu-starved", cpuKinds],
+  ["disk-stalled", diskKinds],
+  ["slow-disk", diskKinds],
+  ["no-quorum", silenceKinds],
+  ["timeout", silenceKinds],
+  ["witness-claim", delayKinds],
   ["stopped", ["member-away"]],
 ]);
 
@@ -66,21 +66,21 @@ export function explainImpact(
   { links, leaderChanges }: ClusterNetwork,
   { members, nowMs }: Pick<Evidence, "members" | "nowMs">,
 ): CauseAnalysis {
-  const change = leaderChanges.find(({ timeUs }) => nowMs - Number(timeUs) / 1000 < reactionMs);
-  const reactions = [...describeLeaderChange(change, members), ...describeRefusals(members)];
-  const having = (matches: (one: Finding) => boolean): Cause | undefined =>
+  const change = leaderChanges.find(({ timeUs }) => nowMs - Number(timeUs) / 1000 < leaderChangeWindowMs);
+  const reactions = [...describeLeaderChange(change, members), ...describeClientRedirects(members)];
+  const findCauseWith = (matches: (one: Finding) => boolean): Cause | undefined =>
     causes.find(({ finding }) => matches(finding)) ?? causes.find(({ symptoms }) => symptoms.some(matches));
-  const behind = ({ member, kinds, mayBeVictim, timeMs }: Reaction): Cause | undefined => {
+  const causeOf = ({ member, kinds, mayBeCausedByOthers, timeMs }: Reaction): Cause | undefined => {
     const precedes = (one: Finding): boolean => timeMs === undefined || hadBegun(one, timeMs, { members, nowMs });
-    const own = having((one) => kinds.includes(one.kind) && one.memberIds.includes(member) && precedes(one));
-    if (own !== undefined || mayBeVictim !== true) return own;
-    return having(({ kind }) => kind === "no-leader") ?? having(isAbsence);
+    const own = findCauseWith((one) => kinds.includes(one.kind) && one.memberIds.includes(member) && precedes(one));
+    if (own !== undefined || mayBeCausedByOthers !== true) return own;
+    return findCauseWith(({ kind }) => kind === "no-leader") ?? findCauseWith(isAbsence);
   };
-  const hasAbsence = having(isAbsence) !== undefined;
+  const hasAbsence = findCauseWith(isAbsence) !== undefined;
   return {
     causes: causes.map((cause) => ({
       ...cause,
-      reactions: reactions.filter((one) => behind(one) === cause).map(({ sentence }) => sentence),
+      reactions: reactions.filter((one) => causeOf(one) === cause).map(({ sentence }) => sentence),
     })),
     risk: hasAbsence ? describeRisk(links, members) : "",
   };
@@ -97,7 +97,7 @@ export function withImpactInAdvice(findings: readonly Finding[], { causes, risk 
 }
 
 function isAbsence({ kind }: Finding): boolean {
-  return absence.includes(kind as FindingKind);
+  return absenceKinds.includes(kind as FindingKind);
 }
 
 function describeLeaderChange(change: LeaderChange | undefined, members: Members): Reaction[] {
@@ -109,23 +109,23 @@ function describeLeaderChange(change: LeaderChange | undefined, members: Members
   return [{ sentence, member: change.previousId, kinds, timeMs: timeOfChange(change, members) }];
 }
 
-function describeRefusals(members: Members): Reaction[] {
+function describeClientRedirects(members: Members): Reaction[] {
   return members.flatMap(({ memberId, memberName, service }) => {
-    const trigger = refusalTriggers.get(service?.cause ?? "");
+    const trigger = redirectTriggers.get(service?.cause ?? "");
     if (trigger === undefined) return [];
     const sentence = `Member ${memberName} sends its clients to other members because ${trigger[0]}.`;
-    const mayBeVictim = service?.cause === "no-quorum" || service?.cause === "no-leader";
-    return [{ sentence, member: memberId, kinds: trigger[1], mayBeVictim }];
+    const mayBeCausedByOthers = service?.cause === "no-quorum" || service?.cause === "no-leader";
+    return [{ sentence, member: memberId, kinds: trigger[1], mayBeCausedByOthers }];
   });
 }
 
 function describeRisk(links: readonly ClusterLink[], members: Members): string {
   const voters = reportedVoters(members);
   const running = members
-    .filter((member) => !member.learner && !isAway(member, members))
+    .filter((member) => !member.learner && !isDown(member, members))
     .map(({ memberId }) => memberId);
   const claimants = members.filter((member) => !member.learner && canClaim(member, members));
-  const passable = links.filter(({ state }) => state !== "cut" && state !== "drops-large-packets");
+  const usableLinks = links.filter(({ state }) => state !== "cut" && state !== "drops-large-packets");
   /** A leader needs its own link to each member of a quorum. */
   const hasQuorum = (over: readonly ClusterLink[], without?: bigint): boolean => {
     const left = running.filter((id) => id !== without);
@@ -134,18 +134,18 @@ function describeRisk(links: readonly ClusterLink[], members: Members): string {
       .filter((ids) => ids.every((id) => left.includes(id)));
     return left.some((leader) => isQuorum(voters, [leader, ...pairs.filter((ids) => ids.includes(leader)).flat()]));
   };
-  const essential = (over: readonly ClusterLink[]): string =>
+  const namesOfEssentialMembers = (over: readonly ClusterLink[]): string =>
     running
       .filter((id) => !hasQuorum(over, id) && !claimants.some(({ memberId }) => memberId !== id))
       .map((id) => nameOf(id, members))
       .sort()
       .join(" or ");
-  if (!hasQuorum(passable)) return "";
-  const fatal = essential(passable);
+  if (!hasQuorum(usableLinks)) return "";
+  const fatal = namesOfEssentialMembers(usableLinks);
   if (fatal !== "") return `If member ${fatal} fails too, the cluster loses its quorum.`;
-  const sound = links.filter(({ state }) => !isLinkFault(state));
-  if (!hasQuorum(sound)) return "Every write waits for a faulty link.";
-  const slowing = essential(sound);
+  const healthyLinks = links.filter(({ state }) => !isLinkFault(state));
+  if (!hasQuorum(healthyLinks)) return "Every write waits for a faulty link.";
+  const slowing = namesOfEssentialMembers(healthyLinks);
   if (slowing !== "") return `If member ${slowing} fails too, every write waits for a faulty link.`;
   return "The cluster tolerates the failure of one more member.";
 }

@@ -1,38 +1,40 @@
 import type { MemberId } from "@quorate/common";
-import { attributeWaits, longestCause, type Period, type Stretch, type Wait } from "./attribute-waits.js";
-import { type MemberPart, type Piece, pieceNamed } from "./entry-part.js";
-import type { KeptRequest } from "./kept-request.js";
+import { attributeWaits, longestCause, type Period, type AttributedWait, type Wait } from "./attribute-waits.js";
+import { type MemberSpans, type SpanRecord, findSpan } from "./entry-spans.js";
+import type { RetainedRequest } from "./retained-request.js";
 import type { NameOf } from "./span-tree.js";
-import { diskOf, type Stage, type Viewpoint } from "./wait-cause.js";
+import { diskWaitCause, type Stage, type ClusterView } from "./wait-cause.js";
 
 /** A wait is mentioned only if it took at least this share of the request's time. */
 const shareMin = 0.3;
 
 /** `sentence` is empty if no wait stands out. `wait` is the wait that the sentence mentions. */
-export type Explanation = Readonly<{ sentence: string; wait?: Stretch }>;
+export type Explanation = Readonly<{ sentence: string; wait?: AttributedWait }>;
 
 /**
  * Says in a sentence where most of the time of a request went: "Put took 812 ms: 790 ms waiting for fdatasync on member
  * two". Concurrent work that was not on the request's critical path is ignored.
  */
-export function explainRequest(request: KeptRequest, view: Viewpoint): Explanation {
-  const { tookMs, refusal, hasFailed } = request;
+export function explainRequest(request: RetainedRequest, view: ClusterView): Explanation {
+  const { tookMs, rejection, hasFailed } = request;
   const method = request.path.slice(request.path.lastIndexOf("/") + 1);
-  const failed = hasFailed ? `${method} failed after ${duration(tookMs)}${refusal === "" ? "" : `: ${refusal}`}` : "";
-  const longest = hasFailed && tookMs < 100 ? undefined : longestCause(stretchesOf(request, view));
+  const failed = hasFailed
+    ? `${method} failed after ${formatDuration(tookMs)}${rejection === "" ? "" : `: ${rejection}`}`
+    : "";
+  const longest = hasFailed && tookMs < 100 ? undefined : longestCause(attributedWaitsOf(request, view));
   if (longest === undefined || longest.ms <= 0 || longest.ms < tookMs * shareMin) return { sentence: failed };
   const wait = { ...longest, ms: Math.min(longest.ms, tookMs) };
-  const why = `${duration(wait.ms)} ${wait.what}`;
-  return { sentence: hasFailed ? `${failed} (${why})` : `${method} took ${duration(tookMs)}: ${why}`, wait };
+  const why = `${formatDuration(wait.ms)} ${wait.description}`;
+  return { sentence: hasFailed ? `${failed} (${why})` : `${method} took ${formatDuration(tookMs)}: ${why}`, wait };
 }
 
-function stretchesOf(request: KeptRequest, view: Viewpoint): Stretch[] {
+function attributedWaitsOf(request: RetainedRequest, view: ClusterView): AttributedWait[] {
   const { work, steps, interruptions, leaders, startMs, endMs } = request;
   const { self, nameOf } = view;
   if (steps !== undefined) {
-    const holder = { kind: "other", what: "waiting for another holder or candidate", culprits: [] } as const;
+    const holder = { kind: "other", description: "waiting for another holder or candidate", culprits: [] } as const;
     return steps.flatMap((step) =>
-      step.path.endsWith("/Watch") ? [{ ...holder, ms: step.tookMs }] : stretchesOf(step, view),
+      step.path.endsWith("/Watch") ? [{ ...holder, ms: step.tookMs }] : attributedWaitsOf(step, view),
     );
   }
   if (work.kind === "none") return [];
@@ -47,7 +49,11 @@ function stretchesOf(request: KeptRequest, view: Viewpoint): Stretch[] {
  * Adds the request's time in the scheduler's queue as a wait of its own. The first wait in the queue is subtracted from
  * the stage in which it occurred, and any later ones from the last stage.
  */
-function withQueueTime(waits: readonly Wait[], { queued }: KeptRequest, { self, nameOf }: Viewpoint): readonly Wait[] {
+function withQueueTime(
+  waits: readonly Wait[],
+  { queued }: RetainedRequest,
+  { self, nameOf }: ClusterView,
+): readonly Wait[] {
   if (queued === undefined) return waits;
   const firstMs = queued.endMs - queued.startMs;
   const first = waits.find(({ endMs }) => endMs >= queued.endMs);
@@ -57,7 +63,7 @@ function withQueueTime(waits: readonly Wait[], { queued }: KeptRequest, { self, 
   });
   const cause = {
     kind: "queue",
-    what: `queued behind other requests on member ${nameOf(self)}`,
+    description: `queued behind other requests on member ${nameOf(self)}`,
     culprits: [self],
   } as const;
   return [
@@ -66,9 +72,9 @@ function withQueueTime(waits: readonly Wait[], { queued }: KeptRequest, { self, 
   ];
 }
 
-function readWaits({ work, startMs, endMs }: KeptRequest, self: MemberId, nameOf: NameOf): Wait[] {
+function readWaits({ work, startMs, endMs }: RetainedRequest, self: MemberId, nameOf: NameOf): Wait[] {
   const servedMs = (work.kind === "read" ? work.servedMs : undefined) ?? endMs;
-  const isLeaderAsked = work.kind === "read" && work.isLinearizable && !work.isAlone;
+  const isLeaderAsked = work.kind === "read" && work.isLinearizable && !work.isOnlyMember;
   // A read also waits for the entries before it to be applied.
   const stage = isLeaderAsked
     ? { ...leaderWait("waiting for the read index from the leader", self), disks: [self] }
@@ -79,12 +85,12 @@ function readWaits({ work, startMs, endMs }: KeptRequest, self: MemberId, nameOf
   ];
 }
 
-function writeWaits(request: KeptRequest, { self, voters, nameOf }: Viewpoint): Wait[] {
-  const { path, parts, startMs, endMs } = request;
+function writeWaits(request: RetainedRequest, { self, voters, nameOf }: ClusterView): Wait[] {
+  const { path, memberSpans, startMs, endMs } = request;
   const compacting = path.endsWith("/Compact") && workOn("removing compacted revisions", self, nameOf);
-  const own = parts.find(({ member }) => member === self);
-  const leader = parts.find(({ isLeader }) => isLeader);
-  const propose = pieceNamed(leader, "core.propose");
+  const own = memberSpans.find(({ member }) => member === self);
+  const leader = memberSpans.find(({ isLeader }) => isLeader);
+  const propose = findSpan(leader, "core.propose");
   if (leader === undefined || propose === undefined) {
     // Stage timestamps are overwritten within seconds, so this request must have continued long after it was applied.
     if (!request.hasFailed && own === undefined) return compacting ? [{ startMs, endMs, ...compacting }] : [];
@@ -92,17 +98,20 @@ function writeWaits(request: KeptRequest, { self, voters, nameOf }: Viewpoint): 
   }
   const busy = mainThreadOf(self, nameOf);
   const quorum = { ...leaderWait("waiting for a quorum", leader.member), disks: voters.ids };
-  const replicate = pieceNamed(leader, "core.replicate");
-  const apply = pieceNamed(own, "core.apply");
+  const replicate = findSpan(leader, "core.replicate");
+  const apply = findSpan(own, "core.apply");
   const committedMs = (replicate ?? propose).endMs;
-  const submitted = leader === own ? busy : between(self, leader.member, nameOf);
+  const submitted = leader === own ? busy : transitBetween(self, leader.member, nameOf);
   const submitting = { startMs, endMs: propose.startMs, ...submitted, needsLeader: true };
   if (committedMs === undefined) return [submitting, { startMs: propose.startMs, endMs, ...quorum }];
-  const waits = [submitting, ...majorityWaits(parts, leader, { propose, replicate, quorum }, nameOf)];
-  const notifying = { ...(leader === own ? busy : between(leader.member, self, nameOf)), needsLeader: leader !== own };
+  const waits = [submitting, ...majorityWaits(memberSpans, leader, { propose, replicate, quorum }, nameOf)];
+  const notifying = {
+    ...(leader === own ? busy : transitBetween(leader.member, self, nameOf)),
+    needsLeader: leader !== own,
+  };
   if (apply?.endMs === undefined) return [...waits, { startMs: committedMs, endMs, ...notifying, disks: [self] }];
   const knownMs = leader === own ? committedMs : Math.max(committedMs, own?.committedMs ?? apply.startMs);
-  const appliedMs = pieceNamed(own, "core.watch")?.startMs ?? apply.endMs;
+  const appliedMs = findSpan(own, "core.watch")?.startMs ?? apply.endMs;
   return [
     ...waits,
     { startMs: committedMs, endMs: knownMs, ...notifying, disks: [self] },
@@ -115,43 +124,48 @@ function writeWaits(request: KeptRequest, { self, voters, nameOf }: Viewpoint): 
 
 /** The waits until a quorum had the entry. Only the member that completed the quorum is on the critical path. */
 function majorityWaits(
-  parts: readonly MemberPart[],
-  leader: MemberPart,
-  { propose, replicate, quorum }: { propose: Piece; replicate: Piece | undefined; quorum: Stage },
+  parts: readonly MemberSpans[],
+  leader: MemberSpans,
+  { propose, replicate, quorum }: { propose: SpanRecord; replicate: SpanRecord | undefined; quorum: Stage },
   nameOf: NameOf,
 ): Wait[] {
-  const syncOn = (member: MemberId): Stage => ({ ...diskOf(member, nameOf), members: [member] });
+  const syncOn = (member: MemberId): Stage => ({ ...diskWaitCause(member, nameOf), members: [member] });
   const id = replicate?.facts?.find(({ name }) => name === "raft.quorum.member")?.value;
   const last = parts.find(({ member }) => member.toString(16) === id);
-  const sync = pieceNamed(last, "core.sync");
+  const sync = findSpan(last, "core.sync");
   if (replicate === undefined || last === leader) return [{ ...periodOf(propose), ...syncOn(leader.member) }];
   if (last === undefined || sync === undefined) return [{ ...periodOf(replicate), ...quorum }];
-  const [whole, synced] = [periodOf(replicate), periodOf(sync)];
-  const way = between(leader.member, last.member, nameOf);
+  const [replication, synced] = [periodOf(replicate), periodOf(sync)];
+  const transit = transitBetween(leader.member, last.member, nameOf);
   return [
     { ...synced, ...syncOn(last.member) },
-    { startMs: whole.startMs, endMs: synced.startMs, ...way },
-    { startMs: synced.endMs, endMs: whole.endMs, ...way },
+    { startMs: replication.startMs, endMs: synced.startMs, ...transit },
+    { startMs: synced.endMs, endMs: replication.endMs, ...transit },
   ];
 }
 
-function between(one: MemberId, other: MemberId, nameOf: NameOf): Stage {
+function transitBetween(one: MemberId, other: MemberId, nameOf: NameOf): Stage {
   const members = [one, other];
   return {
     kind: "link",
-    what: `in transit between members ${nameOf(one)} and ${nameOf(other)}`,
+    description: `in transit between members ${nameOf(one)} and ${nameOf(other)}`,
     culprits: members,
     members,
   };
 }
 
-function leaderWait(what: string, member: MemberId): Stage {
-  return { kind: "other", what, culprits: [], members: [member], needsLeader: true };
+function leaderWait(description: string, member: MemberId): Stage {
+  return { kind: "other", description, culprits: [], members: [member], needsLeader: true };
 }
 
 function mainThreadOf(member: MemberId, nameOf: NameOf): Stage {
   const members = [member];
-  return { kind: "queue", what: `waiting for the main thread of member ${nameOf(member)}`, culprits: members, members };
+  return {
+    kind: "queue",
+    description: `waiting for the main thread of member ${nameOf(member)}`,
+    culprits: members,
+    members,
+  };
 }
 
 /**
@@ -159,16 +173,16 @@ function mainThreadOf(member: MemberId, nameOf: NameOf): Stage {
  * it.
  */
 function workOn(doing: string, member: MemberId, nameOf: NameOf): Stage {
-  return { kind: "work", what: `${doing} on member ${nameOf(member)}`, culprits: [member], members: [] };
+  return { kind: "work", description: `${doing} on member ${nameOf(member)}`, culprits: [member], members: [] };
 }
 
 /** An open span gets a length of zero. */
-function periodOf({ startMs, endMs = startMs }: Piece): Period {
+function periodOf({ startMs, endMs = startMs }: SpanRecord): Period {
   return { startMs, endMs };
 }
 
 /** Formats a duration with at most three significant digits: "812 ms", "1.24 s", "0.35 ms". */
-export function duration(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms >= 1000) return `${Number((ms / 1000).toPrecision(3))} s`;
   return `${ms >= 100 ? Math.round(ms) : Number(ms.toPrecision(2))} ms`;
 }

@@ -1,64 +1,69 @@
 import type { MemberId } from "@quorate/common";
 import type { TraceSpan } from "@quorate/proto";
-import { type MemberPart, pieceNamed } from "./entry-part.js";
-import type { KeptRequest } from "./kept-request.js";
+import { type MemberSpans, findSpan } from "./entry-spans.js";
+import type { RetainedRequest } from "./retained-request.js";
 import { addApply, addRequest, type NameOf, SpanTree } from "./span-tree.js";
 
 /** The stages of a request, with the names and parents that they have in an exported trace. */
-export function exportedSpansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
+export function exportedSpansOf(request: RetainedRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
   const tree = new SpanTree(request, nameOf);
   addRequest(tree, request, self, { readIndex: "raft.read-index", range: "mvcc.range", addWrite });
   const { spans } = tree;
-  return spans.map((span) => limited(span, spans[0]?.durationUs ?? 0n));
+  return spans.map((span) => clampToRequest(span, spans[0]?.durationUs ?? 0n));
 }
 
-function addWrite(tree: SpanTree, root: string, { parts, queued, startMs, endMs }: KeptRequest, self: MemberId): void {
-  const own = parts.find(({ member }) => member === self);
-  const leader = parts.find(({ isLeader }) => isLeader);
+function addWrite(
+  tree: SpanTree,
+  root: string,
+  { memberSpans, queued, startMs, endMs }: RetainedRequest,
+  self: MemberId,
+): void {
+  const own = memberSpans.find(({ member }) => member === self);
+  const leader = memberSpans.find(({ isLeader }) => isLeader);
   let parent = root;
   if (own?.isLeader !== true) {
     const knownMs = Math.min(own?.committedMs ?? endMs, endMs);
     const proposedMs = queued !== undefined && queued.endMs < knownMs ? queued.endMs : startMs;
-    const name = parts.length === 0 ? "raft.propose" : "raft.forward";
+    const name = memberSpans.length === 0 ? "raft.propose" : "raft.forward";
     parent = tree.add(root, self, { name, startMs: proposedMs, endMs: knownMs });
   }
   if (leader !== undefined) addLeader(tree, parent, leader);
-  for (const part of parts) {
-    const place = part.isLeader ? parent : addFollower(tree, parent, part, leader);
-    addApply(tree, part === own ? root : place, part);
+  for (const part of memberSpans) {
+    const spanParent = part.isLeader ? parent : addFollower(tree, parent, part, leader);
+    addApply(tree, part === own ? root : spanParent, part);
   }
 }
 
-function addLeader(tree: SpanTree, parent: string, leader: MemberPart): void {
-  const propose = pieceNamed(leader, "core.propose");
+function addLeader(tree: SpanTree, parent: string, leader: MemberSpans): void {
+  const propose = findSpan(leader, "core.propose");
   if (propose === undefined) return;
   // The write may not have ended when the spans are collected.
-  const append = pieceNamed(leader, "wal.append") ?? propose;
-  const commit = pieceNamed(leader, "core.replicate") ?? append;
+  const append = findSpan(leader, "wal.append") ?? propose;
+  const commit = findSpan(leader, "core.replicate") ?? append;
   tree.add(parent, leader.member, { ...propose, name: "raft.propose", endMs: commit.startMs });
   tree.add(parent, leader.member, { ...commit, name: "raft.commit" });
   tree.add(parent, leader.member, { ...append, name: "wal.append" });
 }
 
 /** @returns the parent of the follower's spans. */
-function addFollower(tree: SpanTree, parent: string, follower: MemberPart, leader: MemberPart | undefined): string {
-  const commit = pieceNamed(leader, "core.replicate");
-  const sync = pieceNamed(follower, "core.sync");
-  let place = parent;
+function addFollower(tree: SpanTree, parent: string, follower: MemberSpans, leader: MemberSpans | undefined): string {
+  const commit = findSpan(leader, "core.replicate");
+  const sync = findSpan(follower, "core.sync");
+  let spanParent = parent;
   if (leader !== undefined && commit !== undefined) {
     const peer = follower.member.toString(16);
     // The leader records only the acknowledgement that completes the quorum. For the others, use the time of sending.
     const hasCompleted = commit.facts?.some(({ value }) => value === peer) === true;
-    const endMs = hasCompleted ? commit.endMs : pieceNamed(follower, "core.acknowledge")?.endMs;
+    const endMs = hasCompleted ? commit.endMs : findSpan(follower, "core.acknowledge")?.endMs;
     const facts = [{ name: "raft.peer", value: peer }];
-    place = tree.add(parent, leader.member, { name: "raft.replicate", startMs: commit.startMs, endMs, facts });
+    spanParent = tree.add(parent, leader.member, { name: "raft.replicate", startMs: commit.startMs, endMs, facts });
   }
-  if (sync !== undefined) tree.add(place, follower.member, { ...sync, name: "wal.append" });
-  return place;
+  if (sync !== undefined) tree.add(spanParent, follower.member, { ...sync, name: "wal.append" });
+  return spanParent;
 }
 
 /** The request cannot have waited for a span longer than itself, so such a span is cut off at the response. */
-function limited(span: TraceSpan, requestUs: bigint): TraceSpan {
+function clampToRequest(span: TraceSpan, requestUs: bigint): TraceSpan {
   if (span.durationUs <= requestUs) return span;
   const offsetUs = span.offsetUs > 0n ? span.offsetUs : 0n;
   const durationUs = offsetUs < requestUs ? requestUs - offsetUs : 0n;

@@ -3,25 +3,28 @@
 import type { Finding, LeaderChange, MemberCondition } from "@quorate/proto";
 import { type FindingKind, factOf } from "../../core/condition/finding.js";
 import type { OnsetKind } from "../../core/tracing/fault-onsets.js";
-import type { Evidence } from "./find-troubles.js";
+import type { Evidence } from "./find-problems.js";
 
-type Known = Pick<Evidence, "members" | "nowMs">;
-type Members = Known["members"];
+type EvidenceSubset = Pick<Evidence, "members" | "nowMs">;
+type Members = EvidenceSubset["members"];
 
 /** Allows for faults being detected only at ticks, and for errors in the estimated clock differences. */
 const toleranceMs = 1000;
 /** Findings cover the last minute, so a fault whose onset is unknown explains nothing before that. */
-const coveredMs = 60_000;
+const findingsWindowMs = 60_000;
 /** A shortage of CPU time is detected only after the pauses that it causes have recurred for up to this long. */
-const cpuNoticedMs = 10_000;
+const cpuDetectionDelayMs = 10_000;
 
 /** Whether the fault behind a finding had begun by that time. */
-export function hadBegun(fault: Finding, timeMs: number, known: Known): boolean {
-  return (onsetOf(fault, known) ?? known.nowMs - coveredMs) <= timeMs + toleranceMs;
+export function hadBegun(fault: Finding, timeMs: number, known: EvidenceSubset): boolean {
+  return (onsetOf(fault, known) ?? known.nowMs - findingsWindowMs) <= timeMs + toleranceMs;
 }
 
 /** When a finding about a past event happened. Undefined for a finding about the present. */
-export function timeOfSymptom(symptom: Finding, known: Known & Pick<Evidence, "slowRequests">): number | undefined {
+export function timeOfSymptom(
+  symptom: Finding,
+  known: EvidenceSubset & Pick<Evidence, "slowRequests">,
+): number | undefined {
   const { members, slowRequests } = known;
   if (symptom.kind === "slow-disk") return onsetOf(symptom, known);
   if (symptom.kind === "busy-member") {
@@ -29,25 +32,27 @@ export function timeOfSymptom(symptom: Finding, known: Known & Pick<Evidence, "s
     return startMs === undefined ? undefined : startMs + Number(factOf(symptom, "busyMaxUs")) / 1000;
   }
   const request = symptom.kind === "slow-request" && slowRequests.find(({ id }) => id === factOf(symptom, "id"));
-  return request ? localMs(request.startUs + request.durationUs, request.memberId, members) : undefined;
+  return request ? toLocalClockMs(request.startUs + request.durationUs, request.memberId, members) : undefined;
 }
 
 export function timeOfChange({ timeUs, leaderId }: LeaderChange, members: Members): number {
-  return localMs(timeUs, leaderId, members);
+  return toLocalClockMs(timeUs, leaderId, members);
 }
 
-function onsetOf(fault: Finding, { members, nowMs }: Known): number | undefined {
+function onsetOf(fault: Finding, { members, nowMs }: EvidenceSubset): number | undefined {
   const isAbout = (id: bigint): boolean => fault.memberIds.includes(id);
-  const reported = (kind: OnsetKind, matches: (by: bigint, peer: bigint) => boolean): number[] =>
+  const reported = (kind: OnsetKind, matches: (reporter: bigint, peer: bigint) => boolean): number[] =>
     members.flatMap(({ memberId, onsets }) =>
       onsets
         .filter((one) => one.kind === kind && matches(memberId, one.peerId))
-        .map(({ timeUs }) => localMs(timeUs, memberId, members)),
+        .map(({ timeUs }) => toLocalClockMs(timeUs, memberId, members)),
     );
   const own = (kind: OnsetKind): number | undefined => earliest(reported(kind, isAbout));
   const ofLinks = (kind: OnsetKind): number | undefined =>
     earliest(
-      reported(kind, (by, peer) => (fault.memberIds.length > 1 ? [by, peer].every(isAbout) : [by, peer].some(isAbout))),
+      reported(kind, (reporter, peer) =>
+        fault.memberIds.length > 1 ? [reporter, peer].every(isAbout) : [reporter, peer].some(isAbout),
+      ),
     );
   // A member has been absent since the last of its peers lost contact. An earlier loss concerned only one link.
   const seenByAll = (kind: OnsetKind): number | undefined => latest(reported(kind, (_, peer) => isAbout(peer)));
@@ -63,7 +68,7 @@ function onsetOf(fault: Finding, { members, nowMs }: Known): number | undefined 
     case "cpu-throttled": {
       const [noticedMs, pausedMs] = [own("cpu"), own("pauses")];
       if (noticedMs === undefined) return pausedMs ?? seenByAll("late");
-      return Math.max(Math.min(noticedMs, pausedMs ?? noticedMs), noticedMs - cpuNoticedMs);
+      return Math.max(Math.min(noticedMs, pausedMs ?? noticedMs), noticedMs - cpuDetectionDelayMs);
     }
     case "slow-link":
       return ofLinks("late");
@@ -75,7 +80,7 @@ function onsetOf(fault: Finding, { members, nowMs }: Known): number | undefined 
       return seenByAll("silent");
     case "busy-member": {
       const member = members.find(({ memberId }) => isAbout(memberId));
-      return member?.busyMaxTimeUs ? localMs(member.busyMaxTimeUs, member.memberId, members) : undefined;
+      return member?.busyMaxTimeUs ? toLocalClockMs(member.busyMaxTimeUs, member.memberId, members) : undefined;
     }
     case "dominant-client": {
       const seconds = factOf(fault, "firstAgoSeconds");
@@ -86,8 +91,10 @@ function onsetOf(fault: Finding, { members, nowMs }: Known): number | undefined 
   }
 }
 
-function localMs(timeUs: bigint, by: bigint, [asked]: readonly MemberCondition[]): number {
-  return Number(timeUs - (asked?.peers.find(({ memberId }) => memberId === by)?.clockDifferenceUs ?? 0n)) / 1000;
+function toLocalClockMs(timeUs: bigint, reporter: bigint, [localMember]: readonly MemberCondition[]): number {
+  return (
+    Number(timeUs - (localMember?.peers.find(({ memberId }) => memberId === reporter)?.clockDifferenceUs ?? 0n)) / 1000
+  );
 }
 
 function earliest(times: readonly number[]): number | undefined {

@@ -2,16 +2,16 @@ import { ChangesResponse, DiagnoseResponse, TraceResponse, TracesResponse } from
 import type { ChangeRecorder, Feature } from "../../core/contract/feature.js";
 import { unaryHandler, routesOf } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
-import { ChangeAnswers } from "./change-answers.js";
-import { ChangeNotes } from "./change-notes.js";
+import { ChangesHandler } from "./changes-handler.js";
+import { RevisionMetadataTable } from "./revision-metadata.js";
 import { diagnose, type MoreFindings } from "./diagnose.js";
 import { selectExpiring } from "./expiring-certificates.js";
-import { KeepNotes } from "./keep-notes.js";
-import { NoteTaker } from "./note-taker.js";
+import { RevisionMetadataStore } from "./revision-metadata-store.js";
+import { RevisionMetadataRecorder } from "./revision-metadata-recorder.js";
 import { RequestTraces } from "./request-traces.js";
 import { diagnosisRpcs } from "./rpcs.js";
 import { slowClientOf } from "./slow-clients.js";
-import { TraceAnswers } from "./trace-answers.js";
+import { TracesHandler } from "./traces-handler.js";
 
 type Kernel = KernelView<
   | "state"
@@ -22,7 +22,7 @@ type Kernel = KernelView<
   | "headers"
   | "leadership"
   | "stages"
-  | "witness"
+  | "applyMonitor"
   | "memberConditions"
   | "availability"
   | "peerRequests"
@@ -36,10 +36,10 @@ export function openDiagnosis(
 ): Feature<keyof typeof diagnosisRpcs> & Readonly<{ traces: RequestTraces; changes: ChangeRecorder }> {
   const { options, ports } = kernel;
   const traces = new RequestTraces(kernel, options.limits, ports);
-  const traceAnswers = new TraceAnswers({ ...kernel, traces });
-  const notes = new ChangeNotes();
-  const keepNotes = new KeepNotes(notes, ports);
-  const changeAnswers = new ChangeAnswers({ ...kernel, notes, keepNotes }, ports);
+  const tracesHandler = new TracesHandler({ ...kernel, traces });
+  const metadata = new RevisionMetadataTable();
+  const metadataStore = new RevisionMetadataStore(metadata, ports);
+  const changesHandler = new ChangesHandler({ ...kernel, metadata, metadataStore }, ports);
   kernel.memberConditions.include(() => ({
     ...slowClientOf(kernel.state.mvcc, ports.clock.monotonicMs()),
     service: {
@@ -50,19 +50,19 @@ export function openDiagnosis(
   }));
   return {
     traces,
-    changes: new NoteTaker({ notes, witness: kernel.witness }, ports),
+    changes: new RevisionMetadataRecorder({ metadata, applyMonitor: kernel.applyMonitor }, ports),
     routes: routesOf(diagnosisRpcs, {
-      traces: unaryHandler(kernel, TracesResponse, (request) => traceAnswers.list(request)),
-      trace: unaryHandler(kernel, TraceResponse, (request, trace) => traceAnswers.show(request, trace)),
-      changes: unaryHandler(kernel, ChangesResponse, (request) => changeAnswers.tell(request)),
+      traces: unaryHandler(kernel, TracesResponse, (request) => tracesHandler.list(request)),
+      trace: unaryHandler(kernel, TraceResponse, (request, trace) => tracesHandler.show(request, trace)),
+      changes: unaryHandler(kernel, ChangesResponse, (request) => changesHandler.handle(request)),
       diagnose: unaryHandler(kernel, DiagnoseResponse, (request) =>
-        diagnose(kernel, request, traceAnswers, moreFindings),
+        diagnose(kernel, request, tracesHandler, moreFindings),
       ),
     }),
-    start: () => keepNotes.start(),
+    start: () => metadataStore.start(),
     stop() {
       traces.stop();
-      keepNotes.stop();
+      metadataStore.stop();
     },
   };
 }

@@ -1,17 +1,17 @@
 import type { Finding } from "@quorate/proto";
 import { type Cause, type FindingKind, factOf } from "../../core/condition/finding.js";
-import { findCommonMembers, findSharedShortages } from "./common-member.js";
+import { findCommonMembers, findSharedShortages } from "./find-common-causes.js";
 import { hadBegun, timeOfSymptom } from "./fault-timeline.js";
 import { isQuorumLost } from "./find-absent.js";
 import { isRoundTripCpuBound } from "./find-cpu-shortage.js";
-import type { Evidence } from "./find-troubles.js";
+import type { Evidence } from "./find-problems.js";
 import { mergeLeaderChanges } from "./merge-views.js";
 import type { WaitKind } from "./wait-cause.js";
 
-type Known = Pick<Evidence, "members" | "slowRequests" | "nowMs">;
+type EvidenceSubset = Pick<Evidence, "members" | "slowRequests" | "nowMs">;
 
-const lag: FindingKind[] = ["member-behind", "slow-request", "no-leader", "witness-alone"];
-const ofCpu: FindingKind[] = ["slow-link", "cut-link", "busy-member", "slow-watcher", ...lag];
+const lagKinds: FindingKind[] = ["member-behind", "slow-request", "no-leader", "witness-alone"];
+const cpuShortageEffects: FindingKind[] = ["slow-link", "cut-link", "busy-member", "slow-watcher", ...lagKinds];
 
 /**
  * The symptoms that each kind of finding can cause at the same member. A symptom goes to the earliest row that explains
@@ -19,21 +19,21 @@ const ofCpu: FindingKind[] = ["slow-link", "cut-link", "busy-member", "slow-watc
  */
 const effects = new Map<string, readonly FindingKind[]>([
   ["witness-waiting", ["no-leader"]],
-  ["repairing", ["member-away", "cut-link", "different-data", ...lag]],
-  ["corrupt-database", ["different-data", "disk-stalled", ...lag]],
-  ["probable-bug", lag],
+  ["repairing", ["member-away", "cut-link", "different-data", ...lagKinds]],
+  ["corrupt-database", ["different-data", "disk-stalled", ...lagKinds]],
+  ["probable-bug", lagKinds],
   ["prefix-fills-quota", ["quota-reached", "near-quota"]],
   ["quota-reached", ["quota-reached", "near-quota", "measuring-prefixes"]],
-  ["certificate-expired", ["cut-link", ...lag]],
-  ["member-away", lag],
-  ["disk-full", ["disk-stalled", "slow-disk", ...lag]],
-  ["disk-stalled", ["slow-disk", "leader-should-move", "busy-member", ...lag]],
+  ["certificate-expired", ["cut-link", ...lagKinds]],
+  ["member-away", lagKinds],
+  ["disk-full", ["disk-stalled", "slow-disk", ...lagKinds]],
+  ["disk-stalled", ["slow-disk", "leader-should-move", "busy-member", ...lagKinds]],
   ["memory-pressure", ["busy-member", "slow-request"]],
-  ["cpu-throttled", ofCpu],
-  ["cpu-saturated", ofCpu],
-  ["cut-link", lag],
-  ["slow-link", lag],
-  ["slow-disk", ["leader-should-move", ...lag]],
+  ["cpu-throttled", cpuShortageEffects],
+  ["cpu-saturated", cpuShortageEffects],
+  ["cut-link", lagKinds],
+  ["slow-link", lagKinds],
+  ["slow-disk", ["leader-should-move", ...lagKinds]],
   ["dominant-client", ["busy-member", "slow-watcher", "member-behind", "slow-request"]],
   ["near-quota", ["near-quota", "measuring-prefixes"]],
   ["busy-member", ["slow-request"]],
@@ -43,7 +43,7 @@ const order = [...effects.keys()];
 const linkWaits: WaitKind[] = ["election", "unreachable", "link", "down"];
 const diskWaits: WaitKind[] = ["election", "disk", "work", "stalled"];
 /** The waits of requests that a fault of a link or a disk can cause. Other faults can cause any. */
-const waits = new Map<string, readonly string[]>([
+const waitKindsByFault = new Map<string, readonly string[]>([
   ["certificate-expired", linkWaits],
   ["cut-link", linkWaits],
   ["slow-link", linkWaits],
@@ -53,10 +53,14 @@ const waits = new Map<string, readonly string[]>([
 ] satisfies [FindingKind, WaitKind[]][]);
 
 /** Findings that apply to the whole cluster whichever member they name, since all members store the same data. */
-const sharedKinds: readonly string[] = ["quota-reached", "near-quota", "measuring-prefixes"] satisfies FindingKind[];
+const clusterWideKinds: readonly string[] = [
+  "quota-reached",
+  "near-quota",
+  "measuring-prefixes",
+] satisfies FindingKind[];
 
 /** Groups findings into causes, the worst first. Each finding appears once, as a cause or as a symptom. */
-export function findCauses(findings: readonly Finding[], known: Known): Cause[] {
+export function findCauses(findings: readonly Finding[], known: EvidenceSubset): Cause[] {
   const isOfCertificate = (one: Finding): boolean =>
     findings.some((cause) => cause.kind === "certificate-expired" && explains(cause, one, known));
   const ungrouped = findings.filter((one) => !isOfCertificate(one));
@@ -79,50 +83,55 @@ function rankOf({ finding }: Cause): number {
   return order.includes(finding.kind) ? order.indexOf(finding.kind) : order.length;
 }
 
-function explains(cause: Finding, symptom: Finding, known: Known): boolean {
+function explains(cause: Finding, symptom: Finding, known: EvidenceSubset): boolean {
   const { members, slowRequests } = known;
   if (effects.get(cause.kind)?.includes(symptom.kind as FindingKind) !== true) return false;
   const timeMs = timeOfSymptom(symptom, known);
   if (timeMs !== undefined && !hadBegun(cause, timeMs, known)) return false;
-  const shares = (ids: readonly bigint[]): boolean => ids.some((id) => cause.memberIds.includes(id));
-  if (sharedKinds.includes(symptom.kind)) return true;
+  const involvesAnyOf = (ids: readonly bigint[]): boolean => ids.some((id) => cause.memberIds.includes(id));
+  if (clusterWideKinds.includes(symptom.kind)) return true;
   if (cause.kind === "certificate-expired" && !hasDisconnected(cause, members)) return false;
   switch (symptom.kind) {
     case "no-leader":
       if (cause.kind === "witness-waiting") return true;
       // A lost quorum stays a cause of its own, so that its advice on recovery is shown.
       if (isQuorumLost(members)) return false;
-      if (symptom.memberIds.length > 0) return shares(symptom.memberIds);
-      return members.some(({ memberId, learner }) => !learner && shares([memberId]));
+      if (symptom.memberIds.length > 0) return involvesAnyOf(symptom.memberIds);
+      return members.some(({ memberId, learner }) => !learner && involvesAnyOf([memberId]));
     case "slow-request": {
       const wait = slowRequests.find(({ id }) => id === factOf(symptom, "id"))?.wait;
       if (wait?.kind === "election" && (cause.kind === "slow-disk" || cause.kind === "disk-full"))
-        return shares(wait.memberIds) && hasLeftForDisk(cause, members);
-      return wait !== undefined && shares(wait.memberIds) && waits.get(cause.kind)?.includes(wait.kind) !== false;
+        return involvesAnyOf(wait.memberIds) && hasTransferredLeadershipForDisk(cause, members);
+      return (
+        wait !== undefined &&
+        involvesAnyOf(wait.memberIds) &&
+        waitKindsByFault.get(cause.kind)?.includes(wait.kind) !== false
+      );
     }
     case "cut-link":
       // A member that has responded with its condition is not too starved to use its links.
-      if (cause.kind.startsWith("cpu-") && members.some((one) => !one.silent && shares([one.memberId]))) return false;
-      return shares(symptom.memberIds);
+      if (cause.kind.startsWith("cpu-") && members.some((one) => !one.silent && involvesAnyOf([one.memberId])))
+        return false;
+      return involvesAnyOf(symptom.memberIds);
     case "slow-link": {
       const [one, other] = members.filter(({ memberId }) => symptom.memberIds.includes(memberId));
       const roundTripUs = BigInt(factOf(symptom, "roundTripUs") ?? 0);
       return (
-        shares(symptom.memberIds) &&
+        involvesAnyOf(symptom.memberIds) &&
         one !== undefined &&
         other !== undefined &&
         isRoundTripCpuBound(roundTripUs, one, other)
       );
     }
     case "leader-should-move":
-      return shares(symptom.memberIds.slice(0, 1));
+      return involvesAnyOf(symptom.memberIds.slice(0, 1));
     default:
-      return shares(symptom.memberIds);
+      return involvesAnyOf(symptom.memberIds);
   }
 }
 
 /** A slow or full disk delays no heartbeat, so it causes an election only if the leader hands over because of it. */
-function hasLeftForDisk({ memberIds }: Finding, members: Known["members"]): boolean {
+function hasTransferredLeadershipForDisk({ memberIds }: Finding, members: EvidenceSubset["members"]): boolean {
   return mergeLeaderChanges(members).some(
     ({ previousId, reason }) => memberIds.includes(previousId) && (reason === "disk-stalled" || reason === "slow-disk"),
   );
@@ -131,7 +140,7 @@ function hasLeftForDisk({ memberIds }: Finding, members: Known["members"]): bool
 /**
  * Open connections outlive a certificate, so its expiry causes faults only once a member has no peer connection left.
  */
-function hasDisconnected(expired: Finding, members: Known["members"]): boolean {
+function hasDisconnected(expired: Finding, members: EvidenceSubset["members"]): boolean {
   if (!/\bpeer-(client-)?cert-file/.test(factOf(expired, "source") ?? "")) return false;
   return members.some(
     ({ memberId, peers }) => expired.memberIds.includes(memberId) && !peers.some((peer) => peer.connected),

@@ -1,9 +1,9 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
-import { duration } from "./explain-request.js";
+import { formatDuration } from "./explain-request.js";
 import { type FindingKind, finding } from "../../core/condition/finding.js";
 
 /** A repair is mentioned for as long as it counts against the limit of repairs. */
-const mentionedMs = 7 * 24 * 3_600_000;
+const reportWindowMs = 7 * 24 * 3_600_000;
 const checkDisk = "Check its disk and memory (see dmesg).";
 const bugAdvice = "Report it with the member's log. Overwrite or delete the key, then run: compaction, scrub.";
 const restore = 'If no other member has intact data, restore a backup with "quorateutl snapshot restore".';
@@ -36,8 +36,8 @@ export function findCorruption(members: readonly MemberCondition[], nowMs: numbe
       return found(Severity.CRITICAL, "corrupt-wal", sentence, `${checkDisk} If this persists, replace the member.`);
     }
     const agoMs = nowMs - Number(integrity.repairTimeUs) / 1000;
-    if (repairs === 0n || integrity.repairRequested || agoMs > mentionedMs) return [];
-    const sentence = `Member ${member} repaired itself ${duration(Math.max(0, agoMs))} ago. Cause: ${repairReason}.`;
+    if (repairs === 0n || integrity.repairRequested || agoMs > reportWindowMs) return [];
+    const sentence = `Member ${member} repaired itself ${formatDuration(Math.max(0, agoMs))} ago. Cause: ${repairReason}.`;
     return found(Severity.WARNING, "repaired", sentence, checkDisk);
   });
 }

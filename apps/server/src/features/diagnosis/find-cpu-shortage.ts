@@ -1,6 +1,6 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { isShortOfCpu, isSyncCpuBound, isThrottled, throttledDelayUs } from "../../core/condition/disk-speed.js";
-import { duration } from "./explain-request.js";
+import { formatDuration } from "./explain-request.js";
 import { starvationOfSilent } from "./find-absent.js";
 import { finding } from "../../core/condition/finding.js";
 
@@ -55,7 +55,7 @@ function describeThrottling({
 function describeWaiting(member: MemberCondition): Finding {
   const { memberId, memberName: name, delayMedianUs, delayMaxUs, cpuLimitMillicores, cpuThrottledPercent } = member;
   const cpuWaitPercent = member.resources?.cpuWaitPercent ?? 0n;
-  const delay = duration(Math.max(Number(delayMaxUs), Number(delayMedianUs)) / 1000);
+  const delay = formatDuration(Math.max(Number(delayMaxUs), Number(delayMedianUs)) / 1000);
   const facts = { member: name, delayMedianUs, delayMaxUs, cpuWaitPercent };
   const found = (evidence: string, advice: string): Finding => {
     const sentence = `Member ${name} is short of CPU time: ${evidence}.`;

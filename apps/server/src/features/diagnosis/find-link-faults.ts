@@ -1,10 +1,10 @@
 import { type ClusterLink, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
 import { isLinkFault, type LinkFault } from "../../core/contract/link-state.js";
-import { duration } from "./explain-request.js";
+import { formatDuration } from "./explain-request.js";
 import { nameOf } from "./find-absent.js";
 
-export const remedies: Readonly<Record<LinkFault, string>> = {
+export const linkFaultAdvice: Readonly<Record<LinkFault, string>> = {
   cut: "Check the network, the firewalls and the MTU between their peer URLs.",
   "drops-large-packets": "Check the MTU of every hop between their peer URLs, and that ICMP is not filtered.",
   lossy: "Check the interfaces and switches between them for errors and congestion.",
@@ -27,15 +27,15 @@ export function findLinkFaults(links: readonly ClusterLink[], members: readonly 
         : `Members ${one} and ${other} cannot reach each other, although both are running.`,
       "drops-large-packets": `${link} seems to drop large packets: small probes have passed while entries did not.`,
       lossy: `${link} seems to lose packets: it stalls repeatedly between normal round trips.`,
-      slow: `${link} is slow: the round-trip time is ${duration(Number(roundTripUs) / 1000)}.`,
+      slow: `${link} is slow: the round-trip time is ${formatDuration(Number(roundTripUs) / 1000)}.`,
     }[fault];
     const advice = isDirected
-      ? remedies[fault]
-      : `${remedies[fault]} The members cannot tell which direction is faulty.`;
+      ? linkFaultAdvice[fault]
+      : `${linkFaultAdvice[fault]} The members cannot tell which direction is faulty.`;
     const kind = fault === "slow" || fault === "lossy" ? "slow-link" : "cut-link";
     const view = members.find(({ memberId }) => memberId === oneId)?.peers.find(({ memberId }) => memberId === otherId);
     const facts = { one, other, roundTripUs, clockDifferenceUs: view?.clockDifferenceUs ?? 0n, fault };
-    const words = { severity: Severity.WARNING, kind, sentence, advice, about: [oneId, otherId] } as const;
-    return [finding(words, isDirected ? { ...facts, from, to } : facts)];
+    const findingFields = { severity: Severity.WARNING, kind, sentence, advice, about: [oneId, otherId] } as const;
+    return [finding(findingFields, isDirected ? { ...facts, from, to } : facts)];
   });
 }

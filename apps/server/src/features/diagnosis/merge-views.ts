@@ -2,7 +2,7 @@
 // and one list of leader changes.
 import { ClusterLink, type LeaderChange, type MemberCondition, type PeerCondition } from "@quorate/proto";
 import { type LinkState, linkFaults } from "../../core/contract/link-state.js";
-import { isAway, viewOf } from "./find-absent.js";
+import { isDown, peerConditionOf } from "./find-absent.js";
 import { isRoundTripCpuBound, mayBeDueToLoad, mayBeGradedByLoad } from "./find-cpu-shortage.js";
 
 type Members = readonly MemberCondition[];
@@ -23,10 +23,10 @@ export function mergeLinks(members: Members, heartbeatMs: number): ClusterLink[]
   const sorted = members.toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1));
   return sorted.flatMap((one, at) =>
     sorted.slice(at + 1).map((other) => {
-      const ends = [viewOf(one, other), viewOf(other, one)].filter((end) => end !== undefined);
+      const ends = [peerConditionOf(one, other), peerConditionOf(other, one)].filter((end) => end !== undefined);
       const ids = { oneId: one.memberId, otherId: other.memberId };
       if (ends.length === 0) return ClusterLink.create({ ...ids, state: "unknown" });
-      if (isAway(one, members) || isAway(other, members)) return ClusterLink.create({ ...ids, state: "down" });
+      if (isDown(one, members) || isDown(other, members)) return ClusterLink.create({ ...ids, state: "down" });
       // Members grade a link against its usual round trip, so a constantly slow link counts as good. Compare with the
       // heartbeat interval too.
       const isDistant = ({ roundTripUs, link }: PeerCondition): boolean =>

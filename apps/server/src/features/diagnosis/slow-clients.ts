@@ -2,15 +2,15 @@ import type { MemberStore } from "@quorate/mvcc/internal";
 import { type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
 import { finding } from "../../core/condition/finding.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
-import { duration } from "./explain-request.js";
+import { formatDuration } from "./explain-request.js";
 
-const mentionedMs = 600_000;
-const currentUs = 1_000_000;
+const reportWindowMs = 600_000;
+const ongoingDelayAgeMaxUs = 1_000_000;
 
 /** @param nowMs on the monotonic clock. */
 export function slowClientOf(mvcc: MemberStore, nowMs: number): Partial<MemberCondition> {
   const slow = mvcc.owner.slowClient;
-  if (slow === undefined || nowMs - slow.atMs > mentionedMs) return {};
+  if (slow === undefined || nowMs - slow.atMs > reportWindowMs) return {};
   return {
     slowClient: slow.client,
     slowClientDelayUs: microseconds(slow.delayMs),
@@ -24,10 +24,10 @@ export function findSlowClients(members: readonly MemberCondition[]): Finding[] 
     .filter(({ slowClient }) => slowClient !== "")
     .map(({ memberId, memberName: member, slowClient: client, slowClientDelayUs: delayUs, slowClientAgeUs: ageUs }) => {
       const [severity, when] =
-        ageUs < currentUs
+        ageUs < ongoingDelayAgeMaxUs
           ? [Severity.WARNING, "so far"]
-          : [Severity.NOTE, `until ${duration(Number(ageUs) / 1000)} ago`];
-      const sentence = `Client ${client} has delayed a compaction or defragmentation on member ${member} by ${duration(Number(delayUs) / 1000)} ${when}, with a watch, a large response or a snapshot.`;
+          : [Severity.NOTE, `until ${formatDuration(Number(ageUs) / 1000)} ago`];
+      const sentence = `Client ${client} has delayed a compaction or defragmentation on member ${member} by ${formatDuration(Number(delayUs) / 1000)} ${when}, with a watch, a large response or a snapshot.`;
       const advice =
         "The member bounds this delay. If it recurs, check that client and its network, or have it read in pages.";
       return finding(

@@ -1,8 +1,8 @@
 import type { MemberId } from "@quorate/common";
 import { TraceSpan } from "@quorate/proto";
 import { microseconds } from "../../core/tracing/microseconds.js";
-import { type MemberPart, type Piece, pieceNamed } from "./entry-part.js";
-import type { KeptRequest } from "./kept-request.js";
+import { type MemberSpans, type SpanRecord, findSpan } from "./entry-spans.js";
+import type { RetainedRequest } from "./retained-request.js";
 
 /** Returns a member's display name. */
 export type NameOf = (member: MemberId) => string;
@@ -11,7 +11,7 @@ export type NameOf = (member: MemberId) => string;
  * The spans of a request at all members, arranged as in a verbose trace. For a forwarded write, the leader's spans are
  * children of the follower's `core.propose`. The followers' spans are children of the leader's `core.replicate`.
  */
-export function spansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
+export function spansOf(request: RetainedRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
   const tree = new SpanTree(request, nameOf);
   addRequest(tree, request, self, { readIndex: "core.read-index", range: "core.range", addWrite });
   return tree.spans;
@@ -20,7 +20,7 @@ export function spansOf(request: KeptRequest, self: MemberId, nameOf: NameOf): T
 /** Adds the request's own span, its time in the queue, its stages and its steps. */
 export function addRequest(
   tree: SpanTree,
-  request: KeptRequest,
+  request: RetainedRequest,
   self: MemberId,
   style: { readIndex: string; range: string; addWrite: typeof addWrite },
   parent = "",
@@ -33,8 +33,8 @@ export function addRequest(
   }
   if (work.kind === "read") {
     const { isLinearizable, isTxn, servedMs } = work;
-    const allowedMs = Math.min(servedMs ?? endMs, queued?.startMs ?? endMs);
-    if (isLinearizable) tree.add(root, self, { name: style.readIndex, startMs, endMs: allowedMs });
+    const readIndexEndMs = Math.min(servedMs ?? endMs, queued?.startMs ?? endMs);
+    if (isLinearizable) tree.add(root, self, { name: style.readIndex, startMs, endMs: readIndexEndMs });
     const name = isTxn ? "core.read-txn" : style.range;
     if (servedMs !== undefined) tree.add(root, self, { name, startMs: servedMs, endMs });
   }
@@ -42,22 +42,27 @@ export function addRequest(
   for (const step of request.steps ?? []) addRequest(tree, step, self, style, root);
 }
 
-function addWrite(tree: SpanTree, root: string, { parts, startMs, endMs }: KeptRequest, self: MemberId): void {
-  const own = parts.find(({ member }) => member === self);
-  const leader = parts.find(({ isLeader }) => isLeader);
-  const proposed = pieceNamed(own, own?.isLeader === true ? "core.propose" : "core.sync");
-  const applied = pieceNamed(own, "core.apply");
+function addWrite(
+  tree: SpanTree,
+  root: string,
+  { memberSpans, startMs, endMs }: RetainedRequest,
+  self: MemberId,
+): void {
+  const own = memberSpans.find(({ member }) => member === self);
+  const leader = memberSpans.find(({ isLeader }) => isLeader);
+  const proposed = findSpan(own, own?.isLeader === true ? "core.propose" : "core.sync");
+  const applied = findSpan(own, "core.apply");
   const facts = proposed?.facts ?? [];
   const proposedMs = Math.min(proposed?.endMs ?? endMs, applied?.startMs ?? endMs);
   const propose = tree.add(root, self, { name: "core.propose", startMs, endMs: proposedMs, facts });
-  let place = root;
+  let leaderParent = root;
   if (leader !== undefined && leader !== own) {
     tree.addNamed(propose, leader, "core.propose");
     addApply(tree, propose, leader);
-    place = propose;
+    leaderParent = propose;
   }
-  const replicate = leader === undefined ? undefined : tree.addNamed(place, leader, "core.replicate");
-  for (const part of parts) {
+  const replicate = leader === undefined ? undefined : tree.addNamed(leaderParent, leader, "core.replicate");
+  for (const part of memberSpans) {
     if (part.isLeader) continue;
     const parent = replicate ?? propose;
     for (const name of ["core.receive", "core.sync", "core.acknowledge"]) tree.addNamed(parent, part, name);
@@ -66,17 +71,17 @@ function addWrite(tree: SpanTree, root: string, { parts, startMs, endMs }: KeptR
   if (own !== undefined) addApply(tree, root, own);
 }
 
-export function addApply(tree: SpanTree, parent: string, part: MemberPart): void {
+export function addApply(tree: SpanTree, parent: string, part: MemberSpans): void {
   const apply = tree.addNamed(parent, part, "core.apply");
   if (apply !== undefined) tree.addNamed(apply, part, "core.watch");
 }
 
 export class SpanTree {
-  readonly #request: KeptRequest;
+  readonly #request: RetainedRequest;
   readonly #nameOf: NameOf;
   readonly #spans: TraceSpan[] = [];
 
-  constructor(request: KeptRequest, nameOf: NameOf) {
+  constructor(request: RetainedRequest, nameOf: NameOf) {
     this.#request = request;
     this.#nameOf = nameOf;
   }
@@ -92,7 +97,7 @@ export class SpanTree {
   }
 
   /** @returns the id of the span. */
-  add(parentId: string, member: MemberId, { name, startMs, endMs, facts = [] }: Piece): string {
+  add(parentId: string, member: MemberId, { name, startMs, endMs, facts = [] }: SpanRecord): string {
     const id = (this.#spans.length + 1).toString(16).padStart(16, "0");
     const span = TraceSpan.create({
       id,
@@ -109,8 +114,8 @@ export class SpanTree {
     return id;
   }
 
-  addNamed(parent: string, part: MemberPart, name: string): string | undefined {
-    const piece = pieceNamed(part, name);
-    return piece && this.add(parent, part.member, piece);
+  addNamed(parent: string, part: MemberSpans, name: string): string | undefined {
+    const spanRecord = findSpan(part, name);
+    return spanRecord && this.add(parent, part.member, spanRecord);
   }
 }

@@ -21,7 +21,7 @@ export type WaitKind =
   | "other";
 
 /** What a request waited for, as the end of a sentence, and the members responsible. */
-export type WaitCause = Readonly<{ kind: WaitKind; what: string; culprits: readonly MemberId[] }>;
+export type WaitCause = Readonly<{ kind: WaitKind; description: string; culprits: readonly MemberId[] }>;
 
 /** What a stage of a request normally waits for, and what else can hold it up. */
 export type Stage = WaitCause &
@@ -34,10 +34,10 @@ export type Stage = WaitCause &
   }>;
 
 /** The cluster, as seen from the member that has served a request. */
-export type Viewpoint = Readonly<{ self: MemberId; voters: Voters; nameOf: NameOf }>;
+export type ClusterView = Readonly<{ self: MemberId; voters: Voters; nameOf: NameOf }>;
 
 /** The interruptions and leaders during a request. A member that has not reported has no entry. */
-export type Circumstances = Viewpoint &
+export type WaitContext = ClusterView &
   Readonly<{
     interruptions: ReadonlyMap<MemberId, readonly Interruption[]>;
     leaders: readonly KnownLeader[];
@@ -56,226 +56,239 @@ const lateKinds: readonly InterruptionKind[] = ["peer-starved", "link-slow", "li
  * Finds why a stage was still waiting at `atMs`. A stage only measures elapsed time, so an interruption of its members
  * takes precedence over its normal cause. The most direct evidence is checked first.
  */
-export function findWaitCause(stage: Stage, atMs: number, given: Circumstances): WaitCause {
-  const moment = new Moment(atMs, given);
-  const { self } = given;
-  const leader = stage.needsLeader === true ? moment.lastLeader : undefined;
+export function findWaitCause(stage: Stage, atMs: number, context: WaitContext): WaitCause {
+  const cluster = new ClusterAtInstant(atMs, context);
+  const { self } = context;
+  const leader = stage.needsLeader === true ? cluster.lastLeader : undefined;
   const members = leader === undefined ? stage.members : [...stage.members, leader];
   // A member does not count its own pauses as the silence of a peer, so they do not explain a cut link.
   const cause =
-    (stage.needsLeader === true ? moment.missingLeader() : undefined) ??
-    (moment.has(self, "starved") ? moment.starved(self) : undefined) ??
-    moment.pauseOf(members) ??
-    (leader === undefined ? undefined : moment.faultyLinks(leader)) ??
-    moment.slowDisk(stage.disks ?? []) ??
+    (stage.needsLeader === true ? cluster.missingLeader() : undefined) ??
+    (cluster.isInterrupted(self, "starved") ? cluster.starved(self) : undefined) ??
+    cluster.pauseOf(members) ??
+    (leader === undefined ? undefined : cluster.faultyLinks(leader)) ??
+    cluster.slowDisk(stage.disks ?? []) ??
     stage;
   // Between the pauses that ticks have noticed, a shortage of CPU time looks like a slow link or disk.
   const measuredBy = { link: cause.culprits, disk: cause.culprits, unreachable: cause.culprits.slice(1) };
-  const starved = measuredBy[cause.kind as keyof typeof measuredBy]?.find((member) => moment.isMostlyStarved(member));
-  return starved === undefined ? cause : moment.starved(starved);
+  const starved = measuredBy[cause.kind as keyof typeof measuredBy]?.find((member) => cluster.isMostlyStarved(member));
+  return starved === undefined ? cause : cluster.starved(starved);
 }
 
-export function diskOf(member: MemberId, nameOf: NameOf): WaitCause {
-  return { kind: "disk", what: `waiting for fdatasync on member ${nameOf(member)}`, culprits: [member] };
+export function diskWaitCause(member: MemberId, nameOf: NameOf): WaitCause {
+  return { kind: "disk", description: `waiting for fdatasync on member ${nameOf(member)}`, culprits: [member] };
 }
 
-class Moment {
+class ClusterAtInstant {
   readonly #atMs: number;
-  readonly #given: Circumstances;
+  readonly #context: WaitContext;
 
-  constructor(atMs: number, given: Circumstances) {
+  constructor(atMs: number, context: WaitContext) {
     this.#atMs = atMs;
-    this.#given = given;
+    this.#context = context;
   }
 
   /** The last known leader at this moment, even if it had been lost by then. */
   get lastLeader(): MemberId | undefined {
-    return this.#given.leaders.findLast(({ sinceMs }) => sinceMs <= this.#atMs)?.leader;
+    return this.#context.leaders.findLast(({ sinceMs }) => sinceMs <= this.#atMs)?.leader;
   }
 
-  has(member: MemberId, kind: InterruptionKind): boolean {
-    return this.#current(member).some((one) => one.kind === kind);
+  isInterrupted(member: MemberId, kind: InterruptionKind): boolean {
+    return this.#currentInterruptionsOf(member).some((one) => one.kind === kind);
   }
 
   /** Whether the member had such an interruption at any time during the request. */
-  had(member: MemberId, kind: InterruptionKind, peer?: MemberId): boolean {
-    return this.#all(member).some((one) => one.kind === kind && (peer === undefined || one.peer === peer));
+  wasEverInterrupted(member: MemberId, kind: InterruptionKind, peer?: MemberId): boolean {
+    return this.#interruptionsOf(member).some((one) => one.kind === kind && (peer === undefined || one.peer === peer));
   }
 
   isMostlyStarved(member: MemberId): boolean {
-    return this.#totalMs(member, "starved") >= starvedShare * (this.#given.endMs - this.#given.startMs);
+    return this.#totalMs(member, "starved") >= starvedShare * (this.#context.endMs - this.#context.startMs);
   }
 
   starved(member: MemberId): WaitCause {
-    const what = `waiting for member ${this.#given.nameOf(member)}, which was short of CPU time`;
-    return { kind: "cpu", what, culprits: [member] };
+    const description = `waiting for member ${this.#context.nameOf(member)}, which was short of CPU time`;
+    return { kind: "cpu", description, culprits: [member] };
   }
 
   pauseOf(members: readonly MemberId[]): WaitCause | undefined {
     for (const member of members) {
-      const [name, culprits] = [this.#given.nameOf(member), [member]];
+      const [name, culprits] = [this.#context.nameOf(member), [member]];
       // A member reports all time before its start as "down", so the local member must also have seen it stopped.
-      if (this.has(member, "down") && this.#peers(this.#given.self, ["peer-stopped"]).includes(member))
-        return { kind: "down", what: `waiting for member ${name} to start`, culprits };
-      const isStalled = this.has(member, "stalled");
-      if (this.has(member, "starved") || (isStalled && this.had(member, "starved"))) return this.starved(member);
-      if (isStalled) return { kind: "stalled", what: `waiting for member ${name}, which was stalled`, culprits };
+      if (
+        this.isInterrupted(member, "down") &&
+        this.#peersWithLinkState(this.#context.self, ["peer-stopped"]).includes(member)
+      )
+        return { kind: "down", description: `waiting for member ${name} to start`, culprits };
+      const isStalled = this.isInterrupted(member, "stalled");
+      if (this.isInterrupted(member, "starved") || (isStalled && this.wasEverInterrupted(member, "starved")))
+        return this.starved(member);
+      if (isStalled) return { kind: "stalled", description: `waiting for member ${name}, which was stalled`, culprits };
     }
     return undefined;
   }
 
   /** The cause if this member cannot reach a quorum, has no leader, or has one that is about to be replaced. */
   missingLeader(): WaitCause | undefined {
-    const { self, leaders, endMs, nameOf } = this.#given;
+    const { self, leaders, endMs, nameOf } = this.#context;
     if (this.#isPausedFor(self, stalledMs)) return undefined;
-    const cutOff = this.#cutOff(self);
+    const cutOff = this.#lostQuorumCause(self);
     if (cutOff !== undefined) return cutOff;
-    const old = this.lastLeader;
+    const oldLeader = this.lastLeader;
     const next = leaders.find(({ sinceMs }) => sinceMs > this.#atMs);
-    const isLeaderless = this.has(self, "leaderless");
-    if (old !== undefined && next !== undefined) {
+    const isLeaderless = this.isInterrupted(self, "leaderless");
+    if (oldLeader !== undefined && next !== undefined) {
       // A silent leader is detected only after a delay. The delay is longer for a leader that often pauses, so such a
       // leader can be replaced while it still only counts as late.
-      const isGone = !this.#hasRecord(old) && next.sinceMs <= endMs;
+      const isGone = !this.#hasReport(oldLeader) && next.sinceMs <= endMs;
       const kinds = isGone ? [...silentKinds, ...lateKinds] : silentKinds;
-      const fallsSilent = this.#all(self).some(
-        (one) => kinds.includes(one.kind) && one.peer === old && one.endMs > this.#atMs && one.startMs < next.sinceMs,
+      const fallsSilent = this.#interruptionsOf(self).some(
+        (one) =>
+          kinds.includes(one.kind) && one.peer === oldLeader && one.endMs > this.#atMs && one.startMs < next.sinceMs,
       );
       if (isLeaderless || fallsSilent) {
-        const what = `waiting for the election of member ${nameOf(next.leader)}, because leader ${nameOf(old)} ${leaderChangeReasons.get(next.reason ?? "") ?? this.#failureOf(old, next.reason === "transfer")}`;
-        return { kind: "election", what, culprits: [old] };
+        const description = `waiting for the election of member ${nameOf(next.leader)}, because leader ${nameOf(oldLeader)} ${leaderChangeReasons.get(next.reason ?? "") ?? this.#failureOf(oldLeader, next.reason === "transfer")}`;
+        return { kind: "election", description, culprits: [oldLeader] };
       }
     }
     if (!isLeaderless) return undefined;
-    const fault = old === undefined || old === self ? undefined : (this.pauseOf([old]) ?? this.#linkToLeader(old));
-    return fault ?? this.#lateQuorum(self) ?? { kind: "election", what: "waiting for a leader election", culprits: [] };
+    const fault =
+      oldLeader === undefined || oldLeader === self
+        ? undefined
+        : (this.pauseOf([oldLeader]) ?? this.#linkToLeader(oldLeader));
+    return (
+      fault ??
+      this.#lateQuorum(self) ?? { kind: "election", description: "waiting for a leader election", culprits: [] }
+    );
   }
 
   faultyLinks(leader: MemberId): WaitCause | undefined {
-    return this.#linkToLeader(leader) ?? this.#cutOff(leader) ?? this.#lateQuorum(leader);
+    return this.#linkToLeader(leader) ?? this.#lostQuorumCause(leader) ?? this.#lateQuorum(leader);
   }
 
   slowDisk(members: readonly MemberId[]): WaitCause | undefined {
-    const member = members.find((one) => this.has(one, "disk"));
-    return member === undefined ? undefined : diskOf(member, this.#given.nameOf);
+    const member = members.find((one) => this.isInterrupted(one, "disk"));
+    return member === undefined ? undefined : diskWaitCause(member, this.#context.nameOf);
   }
 
   /** Link states that are observed after a long pause say nothing about the time during the pause. */
   #isPausedFor(member: MemberId, ms: number): boolean {
-    return this.#current(member).some((one) => one.kind === "stalled" && one.endMs - one.startMs >= ms);
+    return this.#currentInterruptionsOf(member).some((one) => one.kind === "stalled" && one.endMs - one.startMs >= ms);
   }
 
   /** @param hasHandedOver the new leader was asked to take over, so the old one was running and could reach it. */
-  #failureOf(old: MemberId, hasHandedOver: boolean): string {
-    const { self, nameOf } = this.#given;
-    const peer = old === self ? undefined : old;
-    if (this.isMostlyStarved(old)) return "was short of CPU time";
-    if (old !== self && this.had(self, "peer-stopped", old)) return "had stopped";
-    if (hasHandedOver && !this.#hasRecord(old) && this.had(self, "peer-starved", old)) {
+  #failureOf(oldLeader: MemberId, hasHandedOver: boolean): string {
+    const { self, nameOf } = this.#context;
+    const peer = oldLeader === self ? undefined : oldLeader;
+    if (this.isMostlyStarved(oldLeader)) return "was short of CPU time";
+    if (oldLeader !== self && this.wasEverInterrupted(self, "peer-stopped", oldLeader)) return "had stopped";
+    if (hasHandedOver && !this.#hasReport(oldLeader) && this.wasEverInterrupted(self, "peer-starved", oldLeader)) {
       // A long pause looks like a cut link, and only the old leader knows which it was.
-      const orLink = this.had(self, "link-cut", old) ? `, or had a cut link to member ${nameOf(self)}` : "";
+      const orLink = this.wasEverInterrupted(self, "link-cut", oldLeader)
+        ? `, or had a cut link to member ${nameOf(self)}`
+        : "";
       return `had reported a shortage of CPU time${orLink}`;
     }
-    if (this.had(self, "link-cut", peer)) {
-      if (old === self) return "had a cut link";
-      return hasHandedOver || this.#ranWithoutLink(old)
+    if (this.wasEverInterrupted(self, "link-cut", peer)) {
+      if (oldLeader === self) return "had a cut link";
+      return hasHandedOver || this.#ranWithoutLink(oldLeader)
         ? `had a cut link to member ${nameOf(self)}`
         : "did not respond";
     }
-    if (this.#all(old).some((one) => one.kind === "disk" && one.endMs - one.startMs >= stalledMs))
+    if (this.#interruptionsOf(oldLeader).some((one) => one.kind === "disk" && one.endMs - one.startMs >= stalledMs))
       return "had a stalled disk";
-    if (!lateKinds.some((kind) => this.had(self, kind, peer))) return "gave up the leadership";
-    if (this.#blamesLink(self, old)) return "had slow links";
+    if (!lateKinds.some((kind) => this.wasEverInterrupted(self, kind, peer))) return "gave up the leadership";
+    if (this.#blamesLink(self, oldLeader)) return "had slow links";
     return hasHandedOver ? `responded late to member ${nameOf(self)}` : "did not respond";
   }
 
   /** True if the peer itself reports that it never paused for long, and could not reach this member either. */
   #ranWithoutLink(peer: MemberId): boolean {
-    return this.had(peer, "link-cut", this.#given.self) && this.#totalMs(peer, "stalled") < stalledMs;
+    return this.wasEverInterrupted(peer, "link-cut", this.#context.self) && this.#totalMs(peer, "stalled") < stalledMs;
   }
 
   #linkToLeader(leader: MemberId): WaitCause | undefined {
-    const { self, nameOf } = this.#given;
-    if (this.#peers(self, lateKinds).includes(leader)) return this.#late(self, [leader]);
-    if (!this.#peers(self, silentKinds).includes(leader)) return undefined;
-    const what = `waiting for leader ${nameOf(leader)}, which member ${nameOf(self)} could not reach`;
-    return { kind: "unreachable", what, culprits: [self, leader] };
+    const { self, nameOf } = this.#context;
+    if (this.#peersWithLinkState(self, lateKinds).includes(leader)) return this.#latePeersCause(self, [leader]);
+    if (!this.#peersWithLinkState(self, silentKinds).includes(leader)) return undefined;
+    const description = `waiting for leader ${nameOf(leader)}, which member ${nameOf(self)} could not reach`;
+    return { kind: "unreachable", description, culprits: [self, leader] };
   }
 
-  #cutOff(member: MemberId): WaitCause | undefined {
-    const silent = this.#peers(member, silentKinds);
-    if (this.#leavesQuorum(silent)) return undefined;
+  #lostQuorumCause(member: MemberId): WaitCause | undefined {
+    const silent = this.#peersWithLinkState(member, silentKinds);
+    if (this.#hasQuorumWithout(silent)) return undefined;
     // If the link itself was cut, the other end has noticed that too.
-    const pause = this.pauseOf(silent.filter((peer) => !this.had(peer, "link-cut", member)));
+    const pause = this.pauseOf(silent.filter((peer) => !this.wasEverInterrupted(peer, "link-cut", member)));
     if (pause !== undefined) return pause;
-    const what = `waiting for a quorum, because member ${this.#given.nameOf(member)} could not reach ${this.#listed(silent)}`;
-    return { kind: "unreachable", what, culprits: [member, ...silent] };
+    const description = `waiting for a quorum, because member ${this.#context.nameOf(member)} could not reach ${this.#formatMemberList(silent)}`;
+    return { kind: "unreachable", description, culprits: [member, ...silent] };
   }
 
   #lateQuorum(member: MemberId): WaitCause | undefined {
-    if (this.#leavesQuorum(this.#peers(member, [...lateKinds, ...silentKinds]))) return undefined;
-    return this.#late(member, this.#peers(member, lateKinds));
+    if (this.#hasQuorumWithout(this.#peersWithLinkState(member, [...lateKinds, ...silentKinds]))) return undefined;
+    return this.#latePeersCause(member, this.#peersWithLinkState(member, lateKinds));
   }
 
-  #late(member: MemberId, peers: readonly MemberId[]): WaitCause {
-    const { nameOf } = this.#given;
+  #latePeersCause(member: MemberId, peers: readonly MemberId[]): WaitCause {
+    const { nameOf } = this.#context;
     const pause = this.pauseOf(peers);
     if (pause !== undefined) return pause;
-    const starved = this.#peers(member, ["peer-starved"]).find(
-      (peer) => peers.includes(peer) && !this.#hasRecord(peer),
+    const starved = this.#peersWithLinkState(member, ["peer-starved"]).find(
+      (peer) => peers.includes(peer) && !this.#hasReport(peer),
     );
     if (starved !== undefined) {
-      const what = `waiting for member ${nameOf(starved)}, which had reported a shortage of CPU time`;
-      return { kind: "cpu", what, culprits: [starved] };
+      const description = `waiting for member ${nameOf(starved)}, which had reported a shortage of CPU time`;
+      return { kind: "cpu", description, culprits: [starved] };
     }
     const culprits = [member, ...peers];
     if (!peers.every((peer) => this.#blamesLink(member, peer))) {
-      const what = `waiting for ${this.#listed(peers)}, which responded late to member ${nameOf(member)}`;
-      return { kind: "unreachable", what, culprits };
+      const description = `waiting for ${this.#formatMemberList(peers)}, which responded late to member ${nameOf(member)}`;
+      return { kind: "unreachable", description, culprits };
     }
     const links = peers.length === 1 ? "link" : "links";
-    const what = `waiting for the slow or lossy ${links} between member ${nameOf(member)} and ${this.#listed(peers)}`;
-    return { kind: "link", what, culprits };
+    const description = `waiting for the slow or lossy ${links} between member ${nameOf(member)} and ${this.#formatMemberList(peers)}`;
+    return { kind: "link", description, culprits };
   }
 
   /** True if the peer's own report, or else the link's grade, rules out that the peer was late because of a pause. */
   #blamesLink(member: MemberId, peer: MemberId): boolean {
-    return this.#hasRecord(peer) || this.had(member, "link-slow", peer);
+    return this.#hasReport(peer) || this.wasEverInterrupted(member, "link-slow", peer);
   }
 
   /**
    * True if the member's interruptions at this moment are known. A slow or unreachable member often has not reported.
    */
-  #hasRecord(member: MemberId): boolean {
-    return this.#given.interruptions.has(member) && !this.has(member, "down");
+  #hasReport(member: MemberId): boolean {
+    return this.#context.interruptions.has(member) && !this.isInterrupted(member, "down");
   }
 
-  #leavesQuorum(missing: readonly MemberId[]): boolean {
-    return missing.length === 0 || isQuorumWithout(this.#given.voters, missing);
+  #hasQuorumWithout(missing: readonly MemberId[]): boolean {
+    return missing.length === 0 || isQuorumWithout(this.#context.voters, missing);
   }
 
   /** The voters to which a member's links were in one of these states. */
-  #peers(member: MemberId, kinds: readonly InterruptionKind[]): MemberId[] {
-    const faulty = this.#current(member).filter(({ kind }) => kinds.includes(kind));
-    return this.#given.voters.ids.filter((voter) => faulty.some(({ peer }) => peer === voter));
+  #peersWithLinkState(member: MemberId, kinds: readonly InterruptionKind[]): MemberId[] {
+    const faulty = this.#currentInterruptionsOf(member).filter(({ kind }) => kinds.includes(kind));
+    return this.#context.voters.ids.filter((voter) => faulty.some(({ peer }) => peer === voter));
   }
 
-  #listed(members: readonly MemberId[]): string {
-    return `${members.length === 1 ? "member" : "members"} ${members.map(this.#given.nameOf).sort().join(" and ")}`;
+  #formatMemberList(members: readonly MemberId[]): string {
+    return `${members.length === 1 ? "member" : "members"} ${members.map(this.#context.nameOf).sort().join(" and ")}`;
   }
 
   /** The total time of these interruptions within the request. */
   #totalMs(member: MemberId, kind: InterruptionKind): number {
-    const { startMs, endMs } = this.#given;
-    const periods = this.#all(member).filter((one) => one.kind === kind);
+    const { startMs, endMs } = this.#context;
+    const periods = this.#interruptionsOf(member).filter((one) => one.kind === kind);
     return periods.reduce((sum, one) => sum + Math.min(one.endMs, endMs) - Math.max(one.startMs, startMs), 0);
   }
 
-  #all(member: MemberId): readonly Interruption[] {
-    return this.#given.interruptions.get(member) ?? [];
+  #interruptionsOf(member: MemberId): readonly Interruption[] {
+    return this.#context.interruptions.get(member) ?? [];
   }
 
-  #current(member: MemberId): Interruption[] {
-    return this.#all(member).filter(({ startMs, endMs }) => startMs <= this.#atMs && this.#atMs < endMs);
+  #currentInterruptionsOf(member: MemberId): Interruption[] {
+    return this.#interruptionsOf(member).filter(({ startMs, endMs }) => startMs <= this.#atMs && this.#atMs < endMs);
   }
 }

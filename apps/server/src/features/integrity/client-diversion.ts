@@ -1,7 +1,7 @@
 import type { Timer } from "@quorate/common";
 import { electionTimeoutMs } from "../../core/contract/core-options.js";
 import type { KernelView } from "../../core/kernel.js";
-import { hasApplyingVoter } from "./repair-survey.js";
+import { hasApplyingVoter } from "./repair-preconditions.js";
 
 type Kernel = KernelView<"state" | "otherMembers" | "progress">;
 
@@ -26,8 +26,8 @@ export class ClientDiversion {
   }
 
   /** Starts the periodic check. The first one is delayed, so that a client that requested a scrub gets its result. */
-  halted(): void {
-    if (this.#timer === undefined) this.#lookLater();
+  onApplyHalted(): void {
+    if (this.#timer === undefined) this.#scheduleCheck();
   }
 
   stop(): void {
@@ -35,17 +35,17 @@ export class ClientDiversion {
     this.#timer?.cancel();
   }
 
-  #lookLater(): void {
+  #scheduleCheck(): void {
     if (this.#isStopped || this.#divert === undefined) return;
     const { options, ports } = this.#kernel;
     this.#timer = ports.clock.after(electionTimeoutMs(options.raft), async () => {
       const isDiverted = await hasApplyingVoter(this.#kernel);
-      if (isDiverted !== this.#isDiverted && !this.#isStopped) this.#change(isDiverted);
-      this.#lookLater();
+      if (isDiverted !== this.#isDiverted && !this.#isStopped) this.#setDiverted(isDiverted);
+      this.#scheduleCheck();
     });
   }
 
-  #change(isDiverted: boolean): void {
+  #setDiverted(isDiverted: boolean): void {
     const { logger } = this.#kernel.ports;
     this.#isDiverted = isDiverted;
     if (isDiverted) {

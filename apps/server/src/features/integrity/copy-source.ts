@@ -6,13 +6,13 @@ import { AlarmType } from "@quorate/proto";
 import { loadConfState } from "@quorate/state-machine";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
-import type { DamageResponse } from "./damage-response.js";
-import { decodeCopyRequest, encodeCopyHeader, whyNot } from "./repair-protocol.js";
+import type { CorruptionHandler } from "./corruption-handler.js";
+import { decodeCopyRequest, encodeCopyHeader, describeObstacle } from "./repair-protocol.js";
 
 type Kernel = KernelView<"state" | "raft" | "peerRequests" | "storeInternals">;
 
-const pieceBytes = 1_048_576;
-const empty = new Uint8Array(0);
+const chunkBytes = 1_048_576;
+const emptyPayload = new Uint8Array(0);
 
 /**
  * Sends a verified copy of the database to a member that repairs itself. This needs neither leadership
@@ -20,21 +20,23 @@ const empty = new Uint8Array(0);
  */
 export class CopySource {
   readonly #kernel: Kernel;
-  readonly #damage: DamageResponse;
+  readonly #corruptionHandler: CorruptionHandler;
   readonly #stopping = new AbortController();
   /** At most one transfer for each member. A failed one is kept until the failure has been reported to that member. */
   readonly #transfers = new Map<MemberId, { failure?: string }>();
 
-  constructor(kernel: Kernel, damage: DamageResponse) {
+  constructor(kernel: Kernel, corruptionHandler: CorruptionHandler) {
     this.#kernel = kernel;
-    this.#damage = damage;
+    this.#corruptionHandler = corruptionHandler;
     kernel.peerRequests.register(PeerRequestKind.repairOffer, async (_, from) => {
-      this.#offer(from);
-      await kernel.storeInternals.checkSpaceForPeer().catch((error) => Promise.reject(new Error(whyNot(error))));
-      return empty;
+      this.#assertCanProvideCopy(from);
+      await kernel.storeInternals
+        .checkSpaceForPeer()
+        .catch((error) => Promise.reject(new Error(describeObstacle(error))));
+      return emptyPayload;
     });
-    kernel.peerRequests.register(PeerRequestKind.repairCopy, async (body, from) =>
-      this.#copy(from, decodeCopyRequest(body)),
+    kernel.peerRequests.register(PeerRequestKind.repairCopy, async (payload, from) =>
+      this.#handleCopyRequest(from, decodeCopyRequest(payload)),
     );
   }
 
@@ -43,23 +45,23 @@ export class CopySource {
   }
 
   /** @throws Error with the reason why this member cannot provide a copy. */
-  #offer(to: MemberId): void {
+  #assertCanProvideCopy(to: MemberId): void {
     const { member, membership, alarms, compatibility } = this.#kernel.state;
-    if (this.#damage.isCorrupt) throw new Error("its database is corrupt");
+    if (this.#corruptionHandler.isCorrupt) throw new Error("its database is corrupt");
     if (compatibility.isMigrating) throw new Error("its migration from etcd is not finished");
     if (membership.get(to) === undefined) throw new Error("it does not know this member");
-    const isAccused = alarms.list(AlarmType.CORRUPT).some(({ memberID }) => memberID === member);
-    if (isAccused) throw new Error("the CORRUPT alarm names it");
+    const hasCorruptAlarm = alarms.list(AlarmType.CORRUPT).some(({ memberID }) => memberID === member);
+    if (hasCorruptAlarm) throw new Error("the CORRUPT alarm names it");
   }
 
-  #copy(to: MemberId, indexMin: number): Uint8Array {
-    const known = this.#transfers.get(to);
-    if (known?.failure !== undefined) {
+  #handleCopyRequest(to: MemberId, indexMin: number): Uint8Array {
+    const existing = this.#transfers.get(to);
+    if (existing?.failure !== undefined) {
       this.#transfers.delete(to);
-      throw new Error(known.failure);
+      throw new Error(existing.failure);
     }
-    if (known !== undefined) return empty;
-    this.#offer(to);
+    if (existing !== undefined) return emptyPayload;
+    this.#assertCanProvideCopy(to);
     const { index } = this.#kernel.state.mvcc.applied;
     if (index < indexMin) throw new Error(`it has applied entry ${index}, and entry ${indexMin} is needed`);
     const transfer: { failure?: string } = {};
@@ -67,28 +69,28 @@ export class CopySource {
     this.#send(to).then(
       () => this.#transfers.delete(to),
       (error: Error) => {
-        transfer.failure = whyNot(error);
+        transfer.failure = describeObstacle(error);
         if (this.#stopping.signal.aborted) return;
         const fields = { "remote-peer-id": to.toString(16), error: transfer.failure };
         this.#kernel.ports.logger.warn("failed to send a copy of the database for a repair", fields);
-        if (isCorruptionError(error)) this.#damage.found(error);
+        if (isCorruptionError(error)) this.#corruptionHandler.onCorruption(error);
       },
     );
-    return empty;
+    return emptyPayload;
   }
 
   async #send(to: MemberId): Promise<void> {
-    const { storeInternals: copies } = this.#kernel;
+    const { storeInternals } = this.#kernel;
     const { signal } = this.#stopping;
     // The receiver may delete its own database to free space as soon as the transfer begins. So check first that there
     // is space for the fallback below, which copies the database file.
-    await copies.checkSpaceForPeer();
-    const copy = await copies.backupForPeer(signal, { isVerifiedFirst: true });
+    await storeInternals.checkSpaceForPeer();
+    const copy = await storeInternals.backupForPeer(signal, { isVerifiedFirst: true });
     let outcome = await this.#transfer(to, copy);
     // Sending the live database file fails if the store needs the file back, which under load can happen at every
     // source. The receiver may try each source only once, so fall back to a separate copy.
     if (outcome === "unreadable" && "verified" in copy)
-      outcome = await this.#transfer(to, await copies.backup(signal, { purpose: "peer" }));
+      outcome = await this.#transfer(to, await storeInternals.backup(signal, { purpose: "peer" }));
     if (outcome !== "delivered") throw new Error("the transfer of its copy failed");
   }
 
@@ -97,9 +99,9 @@ export class CopySource {
     const { network, random, logger } = ports;
     assert(network !== undefined, "a member that is asked has a network");
     const { applied, sizeBytes } = copy;
-    const snapshot = { ...applied, confState: loadConfState(copy) ?? raft.confState, data: empty };
-    const token = random.integer(0, 2 ** 47);
-    const header = encodeCopyHeader({ copyId: token, message: { kind: "snapshot", term: raft.term, snapshot } });
+    const snapshot = { ...applied, confState: loadConfState(copy) ?? raft.confState, data: emptyPayload };
+    const copyId = random.integer(0, 2 ** 47);
+    const header = encodeCopyHeader({ copyId, message: { kind: "snapshot", term: raft.term, snapshot } });
     logger.info("sending a copy of the database for a repair", {
       "remote-peer-id": to.toString(16),
       "snapshot-index": applied.index,
@@ -108,7 +110,7 @@ export class CopySource {
     let failure: "unreadable" | "failed" = "failed";
     async function* chunks(fromByte: number): AsyncGenerator<Uint8Array> {
       try {
-        yield* copy.chunks(pieceBytes, fromByte);
+        yield* copy.chunks(chunkBytes, fromByte);
       } catch (error) {
         failure = "unreadable";
         throw error;

@@ -5,10 +5,10 @@ import { unaryHandler, routesOf, type RpcResult } from "../../core/contract/rpc.
 import type { KernelView } from "../../core/kernel.js";
 import { encodePeerRequest, PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { CopySource } from "./copy-source.js";
-import { type DamagePorts, DamageResponse } from "./damage-response.js";
+import { type CorruptionHandlerPorts, CorruptionHandler } from "./corruption-handler.js";
 import { IntegrityFile } from "./integrity-file.js";
 import { PeerComparison } from "./peer-comparison.js";
-import { whyNot } from "./repair-protocol.js";
+import { describeObstacle } from "./repair-protocol.js";
 import { integrityRpcs } from "./rpcs.js";
 import { Scrubber } from "./scrubber.js";
 
@@ -31,70 +31,77 @@ type Kernel = KernelView<
   | "storeInternals"
 >;
 
-export type IntegrityParts = DamagePorts & Readonly<{ checkpointLog(): Promise<void> }>;
+export type IntegrityDependencies = CorruptionHandlerPorts & Readonly<{ checkpointLog(): Promise<void> }>;
 
 /** What the rest of the daemon uses of this feature. */
-export type Integrity = Readonly<{ damage: DamageResponse; condition(): IntegrityCondition }>;
+export type Integrity = Readonly<{ corruptionHandler: CorruptionHandler; condition(): IntegrityCondition }>;
 
-const empty = new Uint8Array(0);
+const emptyPayload = new Uint8Array(0);
 /** Allows for the member that is to be repaired to query its peers first, which takes up to a second. */
-const requestMs = 3000;
+const repairRequestTimeoutMs = 3000;
 
 /** The integrity feature: scrubs, the handling of corruption, and database copies for peers that repair themselves. */
 export function openIntegrity(
   kernel: Kernel,
-  { restart, divertClients, checkpointLog }: IntegrityParts,
+  { restart, divertClients, checkpointLog }: IntegrityDependencies,
 ): Feature<keyof typeof integrityRpcs> & Integrity {
-  const { state, memberConditions: conditions, peerRequests: questions, otherMembers: others, ports } = kernel;
+  const { state, memberConditions, peerRequests, otherMembers, ports } = kernel;
   const file = new IntegrityFile(kernel.files, ports);
-  const damage = new DamageResponse(kernel, file, { restart, divertClients });
-  const scrubber = new Scrubber(kernel, { file, damage, peers: new PeerComparison(kernel), checkpointLog });
-  const source = new CopySource(kernel, damage);
+  const corruptionHandler = new CorruptionHandler(kernel, file, { restart, divertClients });
+  const scrubber = new Scrubber(kernel, { file, corruptionHandler, peers: new PeerComparison(kernel), checkpointLog });
+  const source = new CopySource(kernel, corruptionHandler);
   const condition = (): IntegrityCondition =>
     IntegrityCondition.create({
       ...file.condition(),
       ...scrubber.condition(),
-      ...damage.condition(),
+      ...corruptionHandler.condition(),
     });
-  conditions.include(() => ({ integrity: condition() }));
-  questions.register(PeerRequestKind.repairRequest, () => damage.request().then(() => empty));
+  memberConditions.include(() => ({ integrity: condition() }));
+  peerRequests.register(PeerRequestKind.repairRequest, () =>
+    corruptionHandler.requestRepair().then(() => emptyPayload),
+  );
 
-  const status = async () => ({ response: { members: [...(await conditions.all())] } });
+  const status = async () => ({ response: { members: [...(await memberConditions.all())] } });
   const repair = async (member: MemberId): Promise<RpcResult<Partial<IntegrityResponse>>> => {
     if (state.membership.get(member) === undefined) return { errorDetail: { code: "server/member-not-found" } };
     const before = await status();
     try {
-      if (member === state.member) await damage.request();
+      if (member === state.member) await corruptionHandler.requestRepair();
       else
-        await ports.network?.ask(member, encodePeerRequest(PeerRequestKind.repairRequest, empty), {
-          timeoutMs: requestMs,
+        await ports.network?.ask(member, encodePeerRequest(PeerRequestKind.repairRequest, emptyPayload), {
+          timeoutMs: repairRequestTimeoutMs,
         });
       return before;
     } catch (error) {
-      return { errorDetail: { code: "server/repair-refused", reason: `${others.nameOf(member)}: ${whyNot(error)}` } };
+      return {
+        errorDetail: {
+          code: "server/repair-refused",
+          reason: `${otherMembers.nameOf(member)}: ${describeObstacle(error)}`,
+        },
+      };
     }
   };
   return {
-    damage,
+    corruptionHandler,
     condition,
     routes: routesOf(integrityRpcs, {
       status: unaryHandler(kernel, IntegrityResponse, status),
       scrub: unaryHandler(kernel, IntegrityResponse, async (_, trace) => {
-        const before = conditions.own();
+        const before = memberConditions.own();
         scrubber.run(trace);
         return { response: { members: [before] } };
       }),
       repair: unaryHandler(kernel, IntegrityResponse, ({ memberId }) => repair(memberId as MemberId)),
     }),
     start() {
-      damage.start();
+      corruptionHandler.start();
       scrubber.start();
       if (file.contents.isUnrepaired === true) scrubber.run();
     },
     stop() {
       scrubber.stop();
       source.stop();
-      damage.stop();
+      corruptionHandler.stop();
     },
   };
 }

@@ -15,17 +15,17 @@ type Kernel = KernelView<"state" | "peerRequests" | "otherMembers">;
 type Digest = Readonly<{ since: number; digest: number }>;
 type Digests = Readonly<{ applied: number; revision: number; parts: Readonly<Record<string, Digest | undefined>> }>;
 /** The digests of one part of the state. `peers` lists only members whose digest is comparable with `own`. */
-type Comparison = Readonly<{ what: string; own: number; peers: readonly { member: MemberId; digest: number }[] }>;
+type Comparison = Readonly<{ partName: string; own: number; peers: readonly { member: MemberId; digest: number }[] }>;
 type Difference = Readonly<{ reason: string; isOutvoted: boolean }>;
 
 /** The start of the corruption reason when a majority agrees on data that differs from this member's. */
-export const outvoted = "a majority of the members has different";
+export const outvotedReasonPrefix = "a majority of the members has different";
 
 /** Up to version 3.4 each member of etcd salted a password itself, so a difference in this part proves nothing. */
-const passwords = "password hashes";
+const passwordsPartName = "password hashes";
 
 /** The timeout for a peer's response. A hash request also gets the time to read the database at `hashedBytesPerMs`. */
-const answerMs = 3000;
+const responseTimeoutMs = 3000;
 const hashedBytesPerMs = 10_000;
 
 /**
@@ -36,7 +36,7 @@ const hashedBytesPerMs = 10_000;
 const parts: Readonly<Record<ComparedPart, (state: MemberState) => readonly unknown[]>> = {
   // Without the TTL: each member raises a short one to a minimum that depends on its election timeout.
   leases: ({ mvcc }) => loadLeases(mvcc).map(({ id }) => id),
-  [passwords]: passwordRows,
+  [passwordsPartName]: passwordRows,
   "users and roles": authRows,
   "member lists": ({ membership }) =>
     membership.list().map(({ id, isLearner, peerURLs }) => [id, isLearner, peerURLs.toSorted()]),
@@ -78,25 +78,25 @@ export class PeerComparison {
   }
 
   async #findDifference(): Promise<Difference | undefined> {
-    const { state, otherMembers: others, ports } = this.#kernel;
-    const copies = state.membership.list().length;
+    const { state, otherMembers, ports } = this.#kernel;
+    const replicaCount = state.membership.list().length;
     let undecided: Difference | undefined;
-    for (const { what, own, peers } of await this.#compare()) {
+    for (const { partName, own, peers } of await this.#compare()) {
       const votes = (digest: number): number => peers.filter((peer) => peer.digest === digest).length;
       const differing = peers.filter(({ digest }) => digest !== own);
-      if (differing.length === 0 || isMajorityOfCopies(votes(own) + 1, copies)) continue;
-      const names = differing.map(({ member }) => others.nameOf(member)).join(", ");
-      if (what === passwords) {
+      if (differing.length === 0 || isMajorityOfCopies(votes(own) + 1, replicaCount)) continue;
+      const names = differing.map(({ member }) => otherMembers.nameOf(member)).join(", ");
+      if (partName === passwordsPartName) {
         const advice = "This is normal for passwords that were set under etcd 3.4 or earlier. Set them again.";
         ports.logger.warn("other members have different password hashes", { members: names, advice });
         continue;
       }
-      if (differing.some(({ digest }) => isMajorityOfCopies(votes(digest), copies))) {
-        return { reason: `${outvoted} ${what}`, isOutvoted: true };
+      if (differing.some(({ digest }) => isMajorityOfCopies(votes(digest), replicaCount))) {
+        return { reason: `${outvotedReasonPrefix} ${partName}`, isOutvoted: true };
       }
       const advice = 'scrub the other members, or run "quoratectl member repair" for the one that is wrong';
       undecided ??= {
-        reason: `its ${what} differ from those of ${names}, without a majority; ${advice}`,
+        reason: `its ${partName} differ from those of ${names}, without a majority; ${advice}`,
         isOutvoted: false,
       };
     }
@@ -104,39 +104,40 @@ export class PeerComparison {
   }
 
   async #compare(): Promise<Comparison[]> {
-    const { state, otherMembers: others } = this.#kernel;
-    if (others.ids.length === 0 || state.compatibility.isMigrating) return [];
+    const { state, otherMembers } = this.#kernel;
+    if (otherMembers.ids.length === 0 || state.compatibility.isMigrating) return [];
     const decode = (bytes: Uint8Array): Digests => JSON.parse(Buffer.from(bytes).toString()) as Digests;
-    const answers = await others.requestAll(
+    const responses = await otherMembers.requestAll(
       PeerRequestKind.stateDigests,
       new Uint8Array(0),
       { decode },
-      { timeoutMs: answerMs },
+      { timeoutMs: responseTimeoutMs },
     );
-    if (answers.length === 0) return [];
+    if (responses.length === 0) return [];
     const own = digestsOf(state);
-    const comparisons = Object.entries(own.parts as Record<string, Digest>).map(([what, { since, digest }]) => ({
-      what,
+    const comparisons = Object.entries(own.parts as Record<string, Digest>).map(([partName, { since, digest }]) => ({
+      partName,
       own: digest,
-      peers: answers.flatMap(({ member, response: answer }) => {
-        const theirs = answer.parts[what];
-        const overlaps = theirs !== undefined && Math.max(since, theirs.since) <= Math.min(own.applied, answer.applied);
+      peers: responses.flatMap(({ member, response }) => {
+        const theirs = response.parts[partName];
+        const overlaps =
+          theirs !== undefined && Math.max(since, theirs.since) <= Math.min(own.applied, response.applied);
         return overlaps ? [{ member, digest: theirs.digest }] : [];
       }),
     }));
-    const current = answers.filter(({ response: answer }) => answer.revision >= (state.mvcc.compactedRevision ?? 0));
+    const current = responses.filter(({ response }) => response.revision >= (state.mvcc.compactedRevision ?? 0));
     if (current.length === 0) return comparisons;
-    const revision = Math.min(own.revision, ...current.map(({ response: answer }) => answer.revision)) as Revision;
-    const timeoutMs = answerMs + Math.ceil(state.mvcc.size().inUseBytes / hashedBytesPerMs);
+    const revision = Math.min(own.revision, ...current.map(({ response }) => response.revision)) as Revision;
+    const timeoutMs = responseTimeoutMs + Math.ceil(state.mvcc.size().inUseBytes / hashedBytesPerMs);
     const [hash, hashes] = await Promise.all([
       // The revision may have been compacted meanwhile. The store reports corruption itself.
       ownHash(state.mvcc, revision).catch(() => undefined),
-      peerHashes(others, revision, { members: current.map(({ member }) => member), timeoutMs }),
+      peerHashes(otherMembers, revision, { members: current.map(({ member }) => member), timeoutMs }),
     ]);
     if (hash === undefined) return comparisons;
     const comparable = hashes.filter((theirs) => compareHashes(hash, theirs) !== "incomparable");
     const peers = comparable.map(({ member, hash: digest }) => ({ member, digest }));
-    return [...comparisons, { what: "keys", own: hash.hash, peers }];
+    return [...comparisons, { partName: "keys", own: hash.hash, peers }];
   }
 }
 

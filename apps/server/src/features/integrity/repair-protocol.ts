@@ -10,15 +10,15 @@ import {
 } from "../../core/snapshot/snapshot-header.js";
 
 /** Distinguishes a copy from a Raft snapshot, so that a running member never takes its sender for the leader. */
-const copyMark = 0x80;
+const copyHeaderTag = 0x80;
 
 /** The term of the header's message is the sender's current term. */
 export function encodeCopyHeader(header: SnapshotHeader): Uint8Array {
-  return Buffer.concat([Uint8Array.of(copyMark), encodeSnapshotHeader(header)]);
+  return Buffer.concat([Uint8Array.of(copyHeaderTag), encodeSnapshotHeader(header)]);
 }
 
 export function decodeCopyHeader(bytes: Uint8Array): SnapshotHeader | undefined {
-  return bytes[0] === copyMark ? decodeSnapshotHeader(new Uint8Array(bytes.subarray(1))) : undefined;
+  return bytes[0] === copyHeaderTag ? decodeSnapshotHeader(new Uint8Array(bytes.subarray(1))) : undefined;
 }
 
 /** @param indexMin the copy must include this entry. */
@@ -31,7 +31,7 @@ export function decodeCopyRequest(bytes: Uint8Array): number {
 }
 
 /** Why a member does not take part in a repair, as the end of a sentence about that member. */
-export function whyNot(error: unknown): string {
+export function describeObstacle(error: unknown): string {
   if (error instanceof MvccError && error.fault.code === "mvcc/no-space") return error.fault.reason;
   if (!(error instanceof PeerError)) return messageOf(error);
   if (error.fault.code !== "peer/refused") return "it is unreachable";

@@ -5,31 +5,31 @@ import { isCorruptionError } from "@quorate/mvcc/internal";
 import type { IntegrityCondition } from "@quorate/proto";
 import { WalError } from "@quorate/wal";
 import type { KernelView } from "../../core/kernel.js";
-import { type DamageResponse, reasonOfDamage } from "./damage-response.js";
+import { type CorruptionHandler, describeCorruption } from "./corruption-handler.js";
 import type { IntegrityFile } from "./integrity-file.js";
 import type { PeerComparison } from "./peer-comparison.js";
 import { checkWal } from "./wal-scrub.js";
 import { startChildSpan } from "../../core/tracing/child-span.js";
 
 type Kernel = KernelView<"state" | "wal" | "walDirectory" | "disk" | "pacing">;
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   file: IntegrityFile;
-  damage: DamageResponse;
+  corruptionHandler: CorruptionHandler;
   peers: PeerComparison;
   /** Makes all applied entries durable in the database, and lets the WAL delete them. */
   checkpointLog(): Promise<void>;
 }>;
 
 /** The interval between checks of the schedule. An overdue scrub begins this long after startup. */
-const lookMs = 60_000;
+const scheduleCheckIntervalMs = 60_000;
 const scrubAttempts = 10;
 /** A corrupt WAL segment cannot be deleted until its entries are applied. Each attempt waits one second for that. */
-const retireAttempts = 60;
+const segmentRemovalAttempts = 60;
 
 /** Verifies the retained WAL and the whole database, and compares the state with the other members, on a schedule and on request. */
 export class Scrubber {
   readonly #kernel: Kernel;
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #intervalMs: number;
   readonly #stopping = new AbortController();
   #timer: Timer | undefined;
@@ -41,15 +41,15 @@ export class Scrubber {
   /** Delays the retry of a failed scrub. The schedule on disk stays overdue, so a restart repeats the scrub sooner. */
   #retryAtMs = 0;
 
-  constructor(kernel: Kernel, parts: Parts) {
+  constructor(kernel: Kernel, dependencies: Dependencies) {
     this.#kernel = kernel;
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#intervalMs = kernel.options.integrity?.scrubIntervalMs ?? 0;
   }
 
   start(): void {
     if (this.#intervalMs === 0) return;
-    this.#timer = this.#kernel.ports.clock.after(Math.min(lookMs, this.#intervalMs), () => {
+    this.#timer = this.#kernel.ports.clock.after(Math.min(scheduleCheckIntervalMs, this.#intervalMs), () => {
       if (this.#isDue()) this.run();
       this.start();
     });
@@ -83,7 +83,7 @@ export class Scrubber {
 
   #isDue(): boolean {
     const { clock, random } = this.#kernel.ports;
-    const { file } = this.#parts;
+    const { file } = this.#dependencies;
     const [nowMs, { scheduledFromMs }] = [clock.wallMs(), file.contents];
     if (scheduledFromMs !== undefined && scheduledFromMs <= nowMs) {
       return nowMs - scheduledFromMs >= this.#intervalMs && clock.monotonicMs() >= this.#retryAtMs;
@@ -99,27 +99,27 @@ export class Scrubber {
     const span = startChildSpan(tracer, "core.scrub", trace) ?? tracer?.startSpan("core.scrub", { root: true });
     const [startMs, beganAtMs] = [clock.monotonicMs(), clock.wallMs()];
     logger.info("starting scrub");
-    const known = this.#parts.damage.findings;
+    const detectionsAtStart = this.#dependencies.corruptionHandler.detectionCount;
     try {
       await this.#scrubWal();
       this.#result = await this.#scrubDatabase(signal);
-      await this.#parts.peers.verify();
+      await this.#dependencies.peers.verify();
       signal.throwIfAborted();
-      this.#parts.damage.scrubPassed(known);
+      this.#dependencies.corruptionHandler.onScrubPassed(detectionsAtStart);
       if (this.#walCorruption !== undefined) throw new Error(this.#walCorruption);
       const { records, uncheckedRecords } = this.#result;
       span?.setAttribute("scrub.records", records);
       const took = formatGoDuration(clock.monotonicMs() - startMs);
       logger.info("finished scrub", { records, "records-without-checksum": uncheckedRecords, took });
-      await this.#parts.file.update({ scheduledFromMs: beganAtMs, scrubbedAtMs: clock.wallMs() });
+      await this.#dependencies.file.update({ scheduledFromMs: beganAtMs, scrubbedAtMs: clock.wallMs() });
     } catch (error) {
       if (signal.aborted) return;
-      this.#error = reasonOfDamage(error as Error);
+      this.#error = describeCorruption(error as Error);
       span?.setAttribute("error.type", isCorruptionError(error) ? "mvcc/corrupt" : "scrub/failed");
       // A scrub can also fail without corruption, as when a snapshot replaces the database. Then it is retried sooner.
-      const isFinding = isCorruptionError(error) || this.#walCorruption !== undefined;
-      this.#retryAtMs = clock.monotonicMs() + (isFinding ? this.#intervalMs : this.#intervalMs / 24);
-      if (isCorruptionError(error)) this.#parts.damage.found(error as Error);
+      const foundCorruption = isCorruptionError(error) || this.#walCorruption !== undefined;
+      this.#retryAtMs = clock.monotonicMs() + (foundCorruption ? this.#intervalMs : this.#intervalMs / 24);
+      if (isCorruptionError(error)) this.#dependencies.corruptionHandler.onCorruption(error as Error);
       else logger.warn("scrub failed", { error: this.#error });
     } finally {
       span?.end();
@@ -152,10 +152,10 @@ export class Scrubber {
       const reason = `the WAL is corrupt: ${error.message}`;
       this.#walCorruption = reason;
       ports.logger.error("the WAL is corrupt", { path: error.fault.file, error: error.message });
-      if (options.integrity?.isAutoRepairOn !== true || !(await this.#retire(error.fault.file))) return;
+      if (options.integrity?.isAutoRepairOn !== true || !(await this.#removeCorruptSegment(error.fault.file))) return;
       this.#walCorruption = undefined;
       ports.logger.warn("repaired the WAL: the database has all entries of the corrupt segment, which was deleted");
-      await this.#parts.file.addRepair({ reason });
+      await this.#dependencies.file.addRepair({ reason });
     }
   }
 
@@ -163,11 +163,11 @@ export class Scrubber {
    * Deletes a corrupt WAL segment once it is no longer needed. A running member has its term, vote and unapplied
    * entries in memory, so it never has to read the segment. @returns whether the segment is gone.
    */
-  async #retire(segment: string): Promise<boolean> {
+  async #removeCorruptSegment(segment: string): Promise<boolean> {
     const { wal, disk, ports } = this.#kernel;
     wal.retireSegments();
-    for (let attempt = 0; attempt < retireAttempts && disk.exists(segment); attempt++) {
-      await this.#parts.checkpointLog();
+    for (let attempt = 0; attempt < segmentRemovalAttempts && disk.exists(segment); attempt++) {
+      await this.#dependencies.checkpointLog();
       await new Promise<void>((resolve) => ports.clock.after(1000, resolve));
       this.#stopping.signal.throwIfAborted();
     }

@@ -5,7 +5,7 @@ import type { AutoCompactionOptions, MaintenanceOptions } from "../../core/contr
 import type { Leadership } from "../../core/lead/leadership.js";
 import type { Proposals } from "../../core/propose/proposals.js";
 
-type AutoCompactionParts = Readonly<{
+type AutoCompactionDependencies = Readonly<{
   state: { mvcc: Pick<MemberState["mvcc"], "revision" | "compactedRevision"> };
   /** Only the leader compacts: one proposal is enough for all members. */
   leadership: Pick<Leadership, "isLeader">;
@@ -24,7 +24,7 @@ const revisionCheckMs = 5 * 60_000;
  * repeated at the next check, by whichever member leads then.
  */
 export class AutoCompaction {
-  readonly #parts: AutoCompactionParts;
+  readonly #dependencies: AutoCompactionDependencies;
   readonly #options: AutoCompactionOptions;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -32,15 +32,15 @@ export class AutoCompaction {
   readonly #samples: Revision[] = [];
   /** When `periodic` mode may compact next. */
   #dueMs = 0;
-  #asked: Readonly<{ revision: Revision; atMs: number }> | undefined;
+  #lastProposal: Readonly<{ revision: Revision; atMs: number }> | undefined;
   #timer: Timer | undefined;
 
   constructor(
-    parts: AutoCompactionParts,
+    dependencies: AutoCompactionDependencies,
     { maintenance }: { maintenance?: Pick<MaintenanceOptions, "autoCompaction"> | undefined },
     ports: Readonly<{ clock: Clock; logger: Logger }>,
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#options = maintenance?.autoCompaction ?? { mode: "off" };
     this.#clock = ports.clock;
     this.#logger = ports.logger;
@@ -49,14 +49,15 @@ export class AutoCompaction {
   start(): void {
     const options = this.#options;
     if (options.mode === "off") return;
-    if (options.mode === "revision") return this.#every(revisionCheckMs, () => this.#keepRevisions(options.retention));
+    if (options.mode === "revision")
+      return this.#every(revisionCheckMs, () => this.#compactByRevision(options.retention));
     const { retentionMs } = options;
     const sampleMs = Math.min(retentionMs, hourMs) / samplesPerPeriod;
     const samplesMax = Math.floor(retentionMs / sampleMs);
     this.#dueMs = this.#clock.monotonicMs() + retentionMs;
     this.#sample(samplesMax);
     this.#every(sampleMs, () => {
-      this.#keepPeriod(retentionMs, sampleMs);
+      this.#compactPeriodic(retentionMs, sampleMs);
       this.#sample(samplesMax);
     });
   }
@@ -67,7 +68,7 @@ export class AutoCompaction {
 
   /** The compacted revision, or 0 before the first compaction. */
   get #compacted(): number {
-    return this.#parts.state.mvcc.compactedRevision ?? 0;
+    return this.#dependencies.state.mvcc.compactedRevision ?? 0;
   }
 
   #every(delayMs: number, run: () => void): void {
@@ -78,40 +79,40 @@ export class AutoCompaction {
   }
 
   #sample(samplesMax: number): void {
-    this.#samples.push(this.#parts.state.mvcc.revision);
+    this.#samples.push(this.#dependencies.state.mvcc.revision);
     if (this.#samples.length > samplesMax) this.#samples.shift();
   }
 
-  #keepPeriod(retentionMs: number, sampleMs: number): void {
+  #compactPeriodic(retentionMs: number, sampleMs: number): void {
     const nowMs = this.#clock.monotonicMs();
-    const isDone = this.#finish({ "compact-period": `${retentionMs / 1000}s` });
-    if (isDone) this.#dueMs = (this.#asked?.atMs ?? nowMs) + Math.min(retentionMs, hourMs);
-    this.#asked = undefined;
+    const isDone = this.#reportLastProposal({ "compact-period": `${retentionMs / 1000}s` });
+    if (isDone) this.#dueMs = (this.#lastProposal?.atMs ?? nowMs) + Math.min(retentionMs, hourMs);
+    this.#lastProposal = undefined;
     // Timers fire late, so the checks drift. Compacting up to half a sampling interval early compensates for that.
     if (nowMs + sampleMs / 2 < this.#dueMs) return;
     this.#compact(this.#samples[0] as Revision, { "compact-period": `${retentionMs / 1000}s` });
   }
 
-  #keepRevisions(retention: number): void {
-    this.#finish({ "revision-compaction-retention": retention });
-    this.#asked = undefined;
-    this.#compact((this.#parts.state.mvcc.revision - retention) as Revision, {
+  #compactByRevision(retention: number): void {
+    this.#reportLastProposal({ "revision-compaction-retention": retention });
+    this.#lastProposal = undefined;
+    this.#compact((this.#dependencies.state.mvcc.revision - retention) as Revision, {
       "revision-compaction-retention": retention,
     });
   }
 
   #compact(revision: Revision, fields: Readonly<Record<string, unknown>>): void {
-    if (revision <= this.#compacted || !this.#parts.leadership.isLeader) return;
+    if (revision <= this.#compacted || !this.#dependencies.leadership.isLeader) return;
     this.#logger.info(`starting auto ${this.#options.mode} compaction`, { revision, ...fields });
-    this.#asked = { revision, atMs: this.#clock.monotonicMs() };
+    this.#lastProposal = { revision, atMs: this.#clock.monotonicMs() };
     const request = CompactionRequest.encode({ revision: BigInt(revision) });
-    this.#parts.proposals.proposeInternal(EntryField.compaction, request);
+    this.#dependencies.proposals.proposeInternal(EntryField.compaction, request);
   }
 
   /** Logs the outcome of the last proposal. @returns true if that revision has been compacted, by any member. */
-  #finish(fields: Readonly<Record<string, unknown>>): boolean {
-    if (this.#asked === undefined) return false;
-    const { revision } = this.#asked;
+  #reportLastProposal(fields: Readonly<Record<string, unknown>>): boolean {
+    if (this.#lastProposal === undefined) return false;
+    const { revision } = this.#lastProposal;
     const isDone = this.#compacted >= revision;
     const { mode } = this.#options;
     if (isDone) this.#logger.info(`completed auto ${mode} compaction`, { revision, ...fields });

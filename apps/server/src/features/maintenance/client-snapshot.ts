@@ -9,7 +9,7 @@ const field = { remainingBytes: 2, blob: 3 } as const;
 
 /** etcd's chunk size. A large snapshot uses larger chunks, since each message costs as much as 30 kB of data. */
 const chunkBytes = 32_768;
-const large = { fromBytes: 256 * 1024 * 1024, chunkBytes: 262_144 } as const;
+const largeSnapshot = { fromBytes: 256 * 1024 * 1024, chunkBytes: 262_144 } as const;
 /**
  * Limits the data sent in one event loop iteration, since a fast client and a ready copy would never make the sender
  * yield. It may yield after `bytesMin`. A busy thread has few iterations, so the sender runs for a third of the time
@@ -32,14 +32,14 @@ export class ClientSnapshot {
   readonly #clock: Clock;
   readonly #turn: Turn;
   #remaining: number;
-  #bytesInTurn = 0;
-  #turnEndsMs = 0;
+  #bytesSinceYield = 0;
+  #yieldAtMs = 0;
   #isClosed = false;
 
   constructor(backup: StoreCopy, options: { storageVersion: string }, ports: Ports) {
     this.#backup = backup;
     this.#chunks = backup
-      .chunks(backup.sizeBytes < large.fromBytes ? chunkBytes : large.chunkBytes)
+      .chunks(backup.sizeBytes < largeSnapshot.fromBytes ? chunkBytes : largeSnapshot.chunkBytes)
       [Symbol.asyncIterator]();
     this.#remaining = backup.sizeBytes;
     this.#version = SnapshotResponse.encode({ version: options.storageVersion });
@@ -55,12 +55,12 @@ export class ClientSnapshot {
       this.#logger.info("sending database sha256 checksum to client", { "total-bytes": this.#backup.sizeBytes });
       return { message: this.#encode(this.#digest.digest()), isLast: true };
     }
-    if (this.#isTurnOver) await this.#nextTurn();
+    if (this.#shouldYield) await this.#yieldToEventLoop();
     const { value, done } = await this.#chunks.next();
     assert(done !== true, "the copy of a database has as many bytes as it says");
     this.#digest.update(value);
     this.#remaining -= value.length;
-    this.#bytesInTurn += value.length;
+    this.#bytesSinceYield += value.length;
     return { message: this.#encode(giveAway(value)), isLast: false };
   }
 
@@ -73,17 +73,17 @@ export class ClientSnapshot {
     this.#logger.info("successfully sent database snapshot to client", { "total-bytes": this.#backup.sizeBytes });
   }
 
-  get #isTurnOver(): boolean {
-    if (this.#bytesInTurn < turn.bytesMin) return false;
-    return this.#bytesInTurn >= turn.bytesMax || this.#clock.monotonicMs() >= this.#turnEndsMs;
+  get #shouldYield(): boolean {
+    if (this.#bytesSinceYield < turn.bytesMin) return false;
+    return this.#bytesSinceYield >= turn.bytesMax || this.#clock.monotonicMs() >= this.#yieldAtMs;
   }
 
-  async #nextTurn(): Promise<void> {
+  async #yieldToEventLoop(): Promise<void> {
     const sinceMs = this.#clock.monotonicMs();
     await new Promise<void>((resolve) => this.#turn(resolve));
     const nowMs = this.#clock.monotonicMs();
-    this.#bytesInTurn = 0;
-    this.#turnEndsMs = nowMs + Math.min((nowMs - sinceMs) * turn.shareOfWait, turn.msMax);
+    this.#bytesSinceYield = 0;
+    this.#yieldAtMs = nowMs + Math.min((nowMs - sinceMs) * turn.shareOfWait, turn.msMax);
   }
 
   /** The blob is a part of its own, so it is not copied. */

@@ -19,7 +19,7 @@ import type { Proposals } from "../../core/propose/proposals.js";
 
 type CheckIntervals = Pick<MaintenanceOptions, "corruptCheckMs" | "compactHashCheckMs">;
 
-type CorruptionParts = Readonly<{
+type CorruptionCheckDependencies = Readonly<{
   state: MemberState;
   leadership: Leadership;
   proposals: Proposals;
@@ -33,7 +33,7 @@ type MemberHash = HistoryHash & Readonly<{ member: MemberId }>;
 type Comparison = Readonly<{ peers: number; peersChecked: number; isConsistent: boolean }>;
 
 /** Hashing a large database takes minutes. */
-const answerMs = 300_000;
+const hashTimeoutMs = 300_000;
 
 /**
  * Finds members whose data differs. The leader asks all members for the hash of their history up to
@@ -41,25 +41,25 @@ const answerMs = 300_000;
  * the faulty member cannot be identified, and the alarm names no member.
  */
 export class CorruptionCheck {
-  readonly #parts: CorruptionParts;
+  readonly #dependencies: CorruptionCheckDependencies;
   readonly #options: CheckIntervals;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #timers = new Set<Timer>();
   /** The last compaction whose hash was compared. */
-  #compared: Revision | undefined;
+  #lastComparedRevision: Revision | undefined;
   #isStopped = false;
 
   constructor(
-    parts: CorruptionParts,
+    dependencies: CorruptionCheckDependencies,
     { maintenance }: { maintenance?: CheckIntervals | undefined },
     ports: { clock: Clock; logger: Logger },
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#options = maintenance ?? { corruptCheckMs: 0, compactHashCheckMs: 0 };
     this.#clock = ports.clock;
     this.#logger = ports.logger;
-    parts.peerRequests.register(PeerRequestKind.hashKv, (body) => this.#answer(body));
+    dependencies.peerRequests.register(PeerRequestKind.hashKv, (payload) => this.#handleHashRequest(payload));
   }
 
   start(): void {
@@ -78,11 +78,11 @@ export class CorruptionCheck {
    * @returns the members whose data differs.
    */
   async findDifferences(): Promise<readonly MemberId[]> {
-    const local = { "local-member-id": this.#parts.state.member.toString(16) };
+    const local = { "local-member-id": this.#dependencies.state.member.toString(16) };
     this.#logger.info("starting initial corruption check", local);
-    const [own, ...others] = await this.#gather(this.#parts.state.mvcc.revision);
+    const [own, ...otherMembers] = await this.#collectHashes(this.#dependencies.state.mvcc.revision);
     if (own === undefined) return [];
-    const differing = others.filter((one) => compareHashes(own, one) === "different");
+    const differing = otherMembers.filter((one) => compareHashes(own, one) === "different");
     for (const { member, hash } of differing) {
       this.#logger.warn("found different hash values from remote peer", {
         ...local,
@@ -100,7 +100,7 @@ export class CorruptionCheck {
     if (intervalMs === 0 || this.#isStopped) return;
     const timer = this.#clock.after(intervalMs, () => {
       this.#timers.delete(timer);
-      const { leadership, state } = this.#parts;
+      const { leadership, state } = this.#dependencies;
       const done = leadership.isLeader && state.compatibility.mayRaiseCorruptAlarm ? run() : Promise.resolve();
       done.then(() => this.#every(intervalMs, run));
     });
@@ -108,15 +108,15 @@ export class CorruptionCheck {
   }
 
   async #compareHistory(): Promise<void> {
-    const { peersChecked } = await this.#compare(this.#parts.state.mvcc.revision);
+    const { peersChecked } = await this.#compare(this.#dependencies.state.mvcc.revision);
     this.#logger.info("finished peer corruption check", { "number-of-peers-checked": peersChecked });
   }
 
   /** Logs etcd's lines for every pass, also one with nothing new to compare: tools wait for them. */
   async #compareCompaction(): Promise<void> {
-    const { member, mvcc } = this.#parts.state;
+    const { member, mvcc } = this.#dependencies.state;
     const revision = mvcc.compactedRevision;
-    const isNew = revision !== undefined && revision !== this.#compared;
+    const isNew = revision !== undefined && revision !== this.#lastComparedRevision;
     this.#logger.info("starting compact hash check", { "local-member-id": member.toString(16) });
     if (isNew) {
       const { peers, peersChecked, isConsistent } = await this.#compare(revision);
@@ -124,7 +124,7 @@ export class CorruptionCheck {
       if (peersChecked < peers) {
         this.#logger.warn("skipped revision in compaction hash check; was not able to check all peers", fields);
       } else {
-        this.#compared = revision;
+        this.#lastComparedRevision = revision;
         if (isConsistent) this.#logger.info("successfully checked hash on whole cluster", fields);
       }
       if (!isConsistent) this.#logger.error("Detected compaction hash mismatch", fields);
@@ -133,44 +133,46 @@ export class CorruptionCheck {
   }
 
   async #compare(revision: Revision): Promise<Comparison> {
-    const members = this.#parts.state.membership.list().length;
+    const members = this.#dependencies.state.membership.list().length;
     const unchecked = { peers: members - 1, peersChecked: 0, isConsistent: true };
     if (members < 2) return unchecked;
-    const hashes = await this.#gather(revision);
+    const hashes = await this.#collectHashes(revision);
     const [own] = hashes;
-    if (own === undefined || this.#isStopped || !this.#parts.leadership.isLeader) return unchecked;
+    if (own === undefined || this.#isStopped || !this.#dependencies.leadership.isLeader) return unchecked;
     const comparable = hashes.filter((one) => compareHashes(own, one) !== "incomparable");
     const corrupt = findCorrupt(comparable, members);
-    for (const member of corrupt) this.#raise(member, revision);
+    for (const member of corrupt) this.#raiseAlarm(member, revision);
     return { peers: members - 1, peersChecked: comparable.length - 1, isConsistent: corrupt.length === 0 };
   }
 
   /** Returns this member's hash first, then those of the peers that could provide one. */
-  async #gather(revision: Revision): Promise<readonly MemberHash[]> {
-    const { state, otherMembers: others } = this.#parts;
+  async #collectHashes(revision: Revision): Promise<readonly MemberHash[]> {
+    const { state, otherMembers } = this.#dependencies;
     const { member, mvcc, compatibility } = state;
     // An etcd member applies no entries while it computes a hash, so automatic checks skip it.
-    const members = others.ids.filter((id) => !compatibility.isMigrating || compatibility.peer(id)?.kind !== "etcd");
-    const failed = (id: MemberId, error: unknown): undefined => this.#notNow(id, error);
-    const [own, heard] = await Promise.all([
-      ownHash(mvcc, revision).catch((error: unknown) => failed(member, error)),
-      peerHashes(others, revision, { members, timeoutMs: answerMs, onFailure: failed }),
+    const members = otherMembers.ids.filter(
+      (id) => !compatibility.isMigrating || compatibility.peer(id)?.kind !== "etcd",
+    );
+    const onFailure = (id: MemberId, error: unknown): undefined => this.#logSkippedMember(id, error);
+    const [own, received] = await Promise.all([
+      ownHash(mvcc, revision).catch((error: unknown) => onFailure(member, error)),
+      peerHashes(otherMembers, revision, { members, timeoutMs: hashTimeoutMs, onFailure }),
     ]);
-    return own === undefined ? [] : [{ ...own, member }, ...heard];
+    return own === undefined ? [] : [{ ...own, member }, ...received];
   }
 
   /** The member has not reached the revision, has compacted it, or is unreachable. */
-  #notNow(member: MemberId, error: unknown): undefined {
+  #logSkippedMember(member: MemberId, error: unknown): undefined {
     this.#logger.debug("skipped a member in a corruption check", {
       "remote-member-id": member.toString(16),
       error: String(error),
     });
   }
 
-  async #answer(body: Uint8Array): Promise<Uint8Array> {
-    const revision = Number(HashKVRequest.decode(body).revision) as Revision;
+  async #handleHashRequest(payload: Uint8Array): Promise<Uint8Array> {
+    const revision = Number(HashKVRequest.decode(payload).revision) as Revision;
     try {
-      const result = await this.#parts.state.mvcc.hashKv(revision);
+      const result = await this.#dependencies.state.mvcc.hashKv(revision);
       return HashKVResponse.encode({
         header: ResponseHeader.create({ revision: BigInt(result.revision) }),
         hash: result.hash,
@@ -183,16 +185,18 @@ export class CorruptionCheck {
     }
   }
 
-  #raise(member: MemberId | undefined, revision: Revision): void {
+  #raiseAlarm(member: MemberId | undefined, revision: Revision): void {
     const memberID = member ?? 0n;
-    const isKnown = this.#parts.state.alarms.list(AlarmType.CORRUPT).some((alarm) => alarm.memberID === memberID);
+    const isKnown = this.#dependencies.state.alarms
+      .list(AlarmType.CORRUPT)
+      .some((alarm) => alarm.memberID === memberID);
     if (isKnown) return;
     this.#logger.error("found different data; raising alarm CORRUPT", {
       revision,
       "corrupted-member-id": memberID.toString(16),
     });
     const alarm = { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT };
-    this.#parts.proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode(alarm));
+    this.#dependencies.proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode(alarm));
   }
 }
 
@@ -206,7 +210,7 @@ export function findCorrupt(hashes: readonly MemberHash[], members: number): rea
   const counts = new Map<number, number>();
   for (const { hash } of hashes) counts.set(hash, (counts.get(hash) ?? 0) + 1);
   if (counts.size < 2) return [];
-  const right = [...counts].find(([, count]) => isMajorityOfCopies(count, members))?.[0];
-  if (right === undefined) return [undefined];
-  return hashes.filter(({ hash }) => hash !== right).map(({ member }) => member);
+  const majorityHash = [...counts].find(([, count]) => isMajorityOfCopies(count, members))?.[0];
+  if (majorityHash === undefined) return [undefined];
+  return hashes.filter(({ hash }) => hash !== majorityHash).map(({ member }) => member);
 }

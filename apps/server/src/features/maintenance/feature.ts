@@ -20,28 +20,28 @@ type Kernel = KernelView<
   | "requests"
   | "headers"
   | "leadership"
-  | "report"
+  | "apiStateReporter"
   | "proposals"
   | "peerRequests"
   | "otherMembers"
   | "flows"
-  | "gate"
+  | "readIndexQueue"
 >;
 
 /** etcd's Maintenance service (status, hashes, snapshots, defragmentation), automatic compaction and data checks. */
 export function openMaintenance(
   kernel: Kernel,
   origin: OriginRecord,
-): Feature<keyof typeof maintenanceRpcs> & Readonly<{ origins: OriginCheck; corruptionCheck: CorruptionCheck }> {
+): Feature<keyof typeof maintenanceRpcs> & Readonly<{ originCheck: OriginCheck; corruptionCheck: CorruptionCheck }> {
   const { options, ports } = kernel;
-  const origins = new OriginCheck({ ...kernel, origin }, options, ports);
+  const originCheck = new OriginCheck({ ...kernel, origin }, options, ports);
   const orphanedAlarms = new OrphanedAlarms({ ...kernel, origin: origin.found }, ports);
   const autoCompaction = new AutoCompaction(kernel, options, ports);
   const corruptionCheck = new CorruptionCheck(kernel, options, ports);
   const formats = new FormatUpgrade(kernel, options, ports);
   const jobs = new MaintenanceJobs(kernel, options, ports);
   return {
-    origins,
+    originCheck,
     corruptionCheck,
     routes: routesOf(maintenanceRpcs, {
       status: ({ serial }) => jobs.status(serial),
@@ -59,9 +59,9 @@ export function openMaintenance(
       orphanedAlarms.check();
       formats.check();
     },
-    applied: () => origins.applied(),
+    applied: () => originCheck.applied(),
     stop() {
-      for (const part of [jobs, autoCompaction, corruptionCheck, origins]) part.stop();
+      for (const part of [jobs, autoCompaction, corruptionCheck, originCheck]) part.stop();
     },
   };
 }

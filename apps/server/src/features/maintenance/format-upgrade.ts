@@ -4,30 +4,34 @@ import type { MemberState } from "@quorate/state-machine";
 import type { StoreOptions } from "../../core/contract/core-options.js";
 import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 
-type Parts = Readonly<{ state: MemberState; files: MemberFiles; peerRequests: PeerRequests }>;
+type Dependencies = Readonly<{ state: MemberState; files: MemberFiles; peerRequests: PeerRequests }>;
 
 /** Upgrades this member's database from format 1 to format 2. Every supported release reads both. */
 export class FormatUpgrade {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #accepted: number;
   readonly #logger: Logger;
   #isUpgrading = false;
   #isRecorded: boolean;
 
-  constructor(parts: Parts, { store }: { store: Pick<StoreOptions, "dataFormatMax"> }, ports: { logger: Logger }) {
-    this.#parts = parts;
+  constructor(
+    dependencies: Dependencies,
+    { store }: { store: Pick<StoreOptions, "dataFormatMax"> },
+    ports: { logger: Logger },
+  ) {
+    this.#dependencies = dependencies;
     this.#accepted = store.dataFormatMax ?? 2;
     this.#logger = ports.logger;
-    this.#isRecorded = parts.files.has("format");
+    this.#isRecorded = dependencies.files.has("format");
     // Before 0.6.0 upgrades its own database, it asks every member for the newest format that it accepts, and the one that it has.
-    parts.peerRequests.register(PeerRequestKind.dataFormat, async () =>
-      Uint8Array.of(this.#accepted, parts.state.mvcc.format),
+    dependencies.peerRequests.register(PeerRequestKind.dataFormat, async () =>
+      Uint8Array.of(this.#accepted, dependencies.state.mvcc.format),
     );
   }
 
   /** Call it only while this member has applied an entry of the current term. One that its cluster rejects then keeps its format. */
   check(): void {
-    const { mvcc, compatibility } = this.#parts.state;
+    const { mvcc, compatibility } = this.#dependencies.state;
     if (mvcc.format === 2) return this.#record();
     if (this.#accepted < 2 || compatibility.isMigrating || this.#isUpgrading) return;
     this.#isUpgrading = true;
@@ -45,7 +49,7 @@ export class FormatUpgrade {
   #record(): void {
     if (this.#isRecorded) return;
     this.#isRecorded = true;
-    this.#parts.files.write("format", "2\n").catch((error: unknown) => {
+    this.#dependencies.files.write("format", "2\n").catch((error: unknown) => {
       this.#logger.warn("failed to record the data format", { error: String(error) });
     });
   }

@@ -21,14 +21,14 @@ const emptyHash = 1_084_519_789;
 /** A defragmentation waits this long for its member to catch up, and then proceeds, so that it needs no quorum. */
 const catchUpMsMax = 2000;
 
-type MaintenanceParts = Readonly<{
+type MaintenanceDependencies = Readonly<{
   state: MemberState;
   progress: ApplyProgress;
   requests: PendingRequests;
   headers: ResponseHeaders;
   leadership: Leadership;
-  report: ApiStateReporter;
-  gate: ReadIndexQueue;
+  apiStateReporter: ApiStateReporter;
+  readIndexQueue: ReadIndexQueue;
 }>;
 type Options = Readonly<{
   version: string;
@@ -42,7 +42,7 @@ type Options = Readonly<{
  * background. This class only starts it and sends the response.
  */
 export class MaintenanceJobs implements RequestOwner {
-  readonly #parts: MaintenanceParts;
+  readonly #dependencies: MaintenanceDependencies;
   readonly #options: Options;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -56,7 +56,7 @@ export class MaintenanceJobs implements RequestOwner {
   #isStopped = false;
 
   constructor(
-    parts: MaintenanceParts,
+    dependencies: MaintenanceDependencies,
     options: Options,
     ports: {
       clock: Clock;
@@ -67,9 +67,9 @@ export class MaintenanceJobs implements RequestOwner {
       fatal: (error: Error) => void;
     },
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#options = options;
-    this.#copies = new SnapshotCopies(parts, options);
+    this.#copies = new SnapshotCopies(dependencies, options);
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#turn = ports.turn;
@@ -79,7 +79,7 @@ export class MaintenanceJobs implements RequestOwner {
   }
 
   status(serial: number): void {
-    this.#parts.requests.respond(serial, [this.#status()]);
+    this.#dependencies.requests.respond(serial, [this.#status()]);
   }
 
   hash(serial: number, trace?: SpanContext): void {
@@ -95,7 +95,7 @@ export class MaintenanceJobs implements RequestOwner {
   }
 
   snapshot(serial: number, format: string, client: string, trace?: SpanContext): void {
-    const { requests } = this.#parts;
+    const { requests } = this.#dependencies;
     if (format !== "etcd" && format !== "sqlite") requests.fail(serial, { code: "server/unknown-snapshot-format" });
     else if (this.#copies.isFull) requests.fail(serial, { code: "server/too-many-requests" });
     else this.#runSnapshot(serial, () => this.#openSnapshot(serial, format, client, trace));
@@ -119,8 +119,8 @@ export class MaintenanceJobs implements RequestOwner {
   }
 
   #status(): Uint8Array {
-    const { state, progress, headers, leadership } = this.#parts;
-    const { version, storageVersion, reportedQuotaBytes: quotaShown } = this.#options;
+    const { state, progress, headers, leadership } = this.#dependencies;
+    const { version, storageVersion, reportedQuotaBytes } = this.#options;
     const { clusterVersion, downgrade } = state.membership;
     // During a downgrade the store is that of the older version, as far as clients can tell.
     const storage = downgrade !== undefined && clusterVersion === downgrade.target ? clusterVersion : storageVersion;
@@ -133,42 +133,47 @@ export class MaintenanceJobs implements RequestOwner {
       commitIndex: progress.commit,
       appliedIndex: progress.applied.index,
       term: progress.applied.term,
-      quotaBytes: quotaShown,
+      quotaBytes: reportedQuotaBytes,
       isLearner: state.membership.get(state.member)?.isLearner ?? false,
     });
   }
 
   async #hash(serial: number, trace?: SpanContext): Promise<void> {
-    const { state, requests, headers } = this.#parts;
+    const { state, requests, headers } = this.#dependencies;
     const hash = await this.#timed("hash", () => state.mvcc.hash(trace));
     requests.respond(serial, [headers.current(), new MessageBuilder().number(2, hash).take()]);
   }
 
-  async #hashKv(serial: number, revision: Revision | undefined, echo: bigint, trace?: SpanContext): Promise<void> {
-    const { requests, headers } = this.#parts;
-    const { mvcc } = this.#parts.state;
-    if (echo < 0n) {
+  async #hashKv(
+    serial: number,
+    revision: Revision | undefined,
+    wireRevision: bigint,
+    trace?: SpanContext,
+  ): Promise<void> {
+    const { requests, headers } = this.#dependencies;
+    const { mvcc } = this.#dependencies.state;
+    if (wireRevision < 0n) {
       // A negative revision is no error in etcd: it hashes nothing.
       const compactRevision = BigInt(mvcc.compactedRevision ?? -1);
-      const body = HashKVResponse.encode({ hash: emptyHash, compactRevision, hashRevision: echo });
-      return requests.respond(serial, [headers.current(), body]);
+      const payload = HashKVResponse.encode({ hash: emptyHash, compactRevision, hashRevision: wireRevision });
+      return requests.respond(serial, [headers.current(), payload]);
     }
     const result = await this.#timed("hash-kv", () => mvcc.hashKv(revision, trace));
     const compactRevision = BigInt(result.compactRevision ?? -1);
-    const body = HashKVResponse.encode({
+    const payload = HashKVResponse.encode({
       hash: result.hash,
       compactRevision,
       hashRevision: BigInt(result.hashRevision),
     });
-    requests.respond(serial, [headers.atRevision(result.revision), body]);
+    requests.respond(serial, [headers.atRevision(result.revision), payload]);
   }
 
   async #defragment(serial: number, trace?: SpanContext): Promise<void> {
-    const { state, requests, report } = this.#parts;
+    const { state, requests, apiStateReporter } = this.#dependencies;
     await this.#catchUp();
     if (this.#isStopped) return;
-    const refusal = requests.recheckPermission(serial);
-    if (refusal !== undefined) return requests.fail(serial, refusal);
+    const rejection = requests.recheckPermission(serial);
+    if (rejection !== undefined) return requests.fail(serial, rejection);
     const before = state.mvcc.size();
     const startMs = this.#clock.monotonicMs();
     this.#logger.info("starting defragment");
@@ -181,7 +186,7 @@ export class MaintenanceJobs implements RequestOwner {
     } catch (error) {
       if (this.#isStopped) return;
       this.#logger.warn("failed to defragment", { error: (error as Error).message });
-      report.report(); // A failed defragmentation may still have freed some space.
+      apiStateReporter.report(); // A failed defragmentation may still have freed some space.
       throw error;
     }
     const after = state.mvcc.size();
@@ -192,13 +197,13 @@ export class MaintenanceJobs implements RequestOwner {
       took: formatGoDuration(this.#clock.monotonicMs() - startMs),
     });
     // Update the API layer's view of the quota before responding, since the caller may write again at once.
-    report.report();
+    apiStateReporter.report();
     requests.respond(serial, [new Uint8Array(0)]);
   }
 
   /** A compaction that another member has just acknowledged may not be applied here yet. */
   #catchUp(): Promise<void> {
-    const { gate, leadership } = this.#parts;
+    const { readIndexQueue, leadership } = this.#dependencies;
     if (leadership.leader === undefined) return Promise.resolve();
     return new Promise((resolve) => {
       const end = (): void => {
@@ -207,10 +212,10 @@ export class MaintenanceJobs implements RequestOwner {
       };
       const read: WaitingRead = { isBackground: true, serve: end, reject: end };
       const timer = this.#clock.after(catchUpMsMax, () => {
-        gate.remove(read);
+        readIndexQueue.remove(read);
         resolve();
       });
-      gate.wait(read);
+      readIndexQueue.wait(read);
     });
   }
 
@@ -225,22 +230,22 @@ export class MaintenanceJobs implements RequestOwner {
   }
 
   async #openSnapshot(serial: number, format: SnapshotFormat, client: string, trace?: SpanContext): Promise<void> {
-    this.#parts.requests.register(serial, this);
-    const making = new AbortController();
-    this.#snapshots.set(serial, making);
+    this.#dependencies.requests.register(serial, this);
+    const copyAbort = new AbortController();
+    this.#snapshots.set(serial, copyAbort);
     const span = startChildSpan(this.#tracer, "core.snapshot", trace);
-    const backup = await this.#copies.open(format, making.signal, client).finally(() => span?.end());
+    const backup = await this.#copies.open(format, copyAbort.signal, client).finally(() => span?.end());
     if (!this.#snapshots.has(serial)) return backup.close(); // cancelled while the copy was made
-    const { compatibility, membership } = this.#parts.state;
+    const { compatibility, membership } = this.#dependencies.state;
     const olderVersion = format === "etcd" && compatibility.isMigrating ? membership.clusterVersion : undefined;
     const storageVersion = olderVersion ?? this.#options.storageVersion;
-    const { reportedQuotaBytes: quotaShown } = this.#options;
-    if (format === "etcd" && quotaShown > 0 && backup.sizeBytes > quotaShown) {
+    const { reportedQuotaBytes } = this.#options;
+    if (format === "etcd" && reportedQuotaBytes > 0 && backup.sizeBytes > reportedQuotaBytes) {
       this.#logger.warn(
         "the snapshot is larger than the quota, because etcd's format is not compressed; an etcd that restores it needs a larger --quota-backend-bytes",
         {
           "total-bytes": backup.sizeBytes,
-          "quota-size-bytes": quotaShown,
+          "quota-size-bytes": reportedQuotaBytes,
         },
       );
     }
@@ -248,10 +253,10 @@ export class MaintenanceJobs implements RequestOwner {
     const job = new ClientSnapshot(backup, { storageVersion }, ports);
     this.#snapshots.set(serial, job);
     // The copy may hold what was written after the caller lost its permission.
-    const refusal = this.#parts.requests.recheckPermission(serial);
-    if (refusal === undefined) return this.#sendSnapshot(serial);
+    const rejection = this.#dependencies.requests.recheckPermission(serial);
+    if (rejection === undefined) return this.#sendSnapshot(serial);
     this.cancel(serial);
-    this.#parts.requests.fail(serial, refusal);
+    this.#dependencies.requests.fail(serial, rejection);
   }
 
   async #sendSnapshot(serial: number): Promise<void> {
@@ -259,14 +264,14 @@ export class MaintenanceJobs implements RequestOwner {
     if (!(job instanceof ClientSnapshot)) return;
     const { message, isLast } = await job.next();
     if (isLast) this.cancel(serial);
-    this.#parts.requests.respondStreamMessage(serial, message, { isLast });
+    this.#dependencies.requests.respondStreamMessage(serial, message, { isLast });
   }
 
   /** Runs `work`, and rejects the request if it throws an `MvccError`. Any other error is fatal to the member. */
   #run(serial: number, work: () => Promise<void>): void {
     work().catch((error: unknown) => {
       if (this.#isStopped) return;
-      if (error instanceof MvccError) this.#parts.requests.fail(serial, error.fault);
+      if (error instanceof MvccError) this.#dependencies.requests.fail(serial, error.fault);
       else this.#fatal(toError(error));
     });
   }
@@ -282,8 +287,8 @@ export class MaintenanceJobs implements RequestOwner {
       const reason = messageOf(error);
       this.#logger.warn("failed to send database snapshot to client", { error: reason });
       const fault = error instanceof MvccError ? error.fault : ({ code: "mvcc/io", path: "", reason } as const);
-      const isDisplaced = (error as { code?: unknown }).code === "mvcc/copy-cancelled";
-      this.#parts.requests.fail(serial, isDisplaced ? { code: "server/too-many-requests" } : fault);
+      const wasPreempted = (error as { code?: unknown }).code === "mvcc/copy-cancelled";
+      this.#dependencies.requests.fail(serial, wasPreempted ? { code: "server/too-many-requests" } : fault);
     });
   }
 }

@@ -9,7 +9,7 @@ import { isVerified } from "../../origin/machine.js";
 /** A proposal can be dropped, for example during a leadership transfer. */
 const retryMs = 1000;
 
-type OrphanParts = Readonly<{
+type OrphanedAlarmsDependencies = Readonly<{
   state: Pick<MemberState, "alarms" | "membership" | "compatibility">;
   leadership: Pick<Leadership, "isLeader">;
   proposals: Pick<Proposals, "proposeInternal">;
@@ -25,21 +25,21 @@ type OrphanParts = Readonly<{
  * if they run different releases, or were restored by different ones.
  */
 export class OrphanedAlarms {
-  readonly #parts: OrphanParts;
+  readonly #dependencies: OrphanedAlarmsDependencies;
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
   /** IDs that alarms in restored or imported data name. Undefined until the log has been applied. */
   #inherited: Set<bigint> | undefined;
   #proposed = { alarms: "", atMs: 0 };
 
-  constructor(parts: OrphanParts, ports: Readonly<{ clock: Clock; logger: Logger }>) {
-    this.#parts = parts;
+  constructor(dependencies: OrphanedAlarmsDependencies, ports: Readonly<{ clock: Clock; logger: Logger }>) {
+    this.#dependencies = dependencies;
     this.#ports = ports;
-    if (isVerified(parts.origin)) this.#inherited = new Set();
+    if (isVerified(dependencies.origin)) this.#inherited = new Set();
   }
 
   /** Call it only while this member has applied an entry of the current term. */
   check(): void {
-    const { state, leadership, proposals } = this.#parts;
+    const { state, leadership, proposals } = this.#dependencies;
     this.#inherited ??= new Set(state.alarms.list(AlarmType.NONE).map(({ memberID }) => memberID));
     if (state.alarms.isEmpty || !leadership.isLeader || !state.compatibility.mayDisarmAlarms) return;
     const orphans = state.alarms.list(AlarmType.NONE).filter(({ memberID }) => this.#isGone(memberID as MemberId));
@@ -59,7 +59,7 @@ export class OrphanedAlarms {
 
   /** ID 0 names no member: the alarm is about the whole cluster. */
   #isGone(id: MemberId): boolean {
-    const { membership } = this.#parts.state;
+    const { membership } = this.#dependencies.state;
     if (id === 0n || membership.get(id) !== undefined) return false;
     return membership.isRemoved(id) || this.#inherited?.has(id) === true;
   }

@@ -13,19 +13,19 @@ const limitBytesPerStream = 256 * 1024 * 1024;
 const streamsMax = 4;
 const waitingMax = 64;
 
-type Parts = Readonly<{ state: { readonly mvcc: Pick<Mvcc, "stream" | "copy"> & Pick<PeerCopies, "backup"> } }>;
+type Dependencies = Readonly<{ state: { readonly mvcc: Pick<Mvcc, "stream" | "copy"> & Pick<PeerCopies, "backup"> } }>;
 
 /**
  * Bounds the memory of the copies for clients' snapshots. A few are streamed. The others are written
  * to files, one at a time, so that no thread waits for their clients.
  */
 export class SnapshotCopies {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   #freeStreams: number;
   #pendingFiles = 0;
 
-  constructor(parts: Parts, options: Readonly<{ memory?: { limitBytes?: number } | undefined }>) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies, options: Readonly<{ memory?: { limitBytes?: number } | undefined }>) {
+    this.#dependencies = dependencies;
     const affordable = Math.floor((options.memory?.limitBytes ?? Number.POSITIVE_INFINITY) / limitBytesPerStream);
     this.#freeStreams = Math.min(Math.max(affordable, 1), streamsMax);
   }
@@ -38,7 +38,7 @@ export class SnapshotCopies {
   /** @throws the signal's reason, and what the store throws. */
   async open(format: SnapshotFormat, signal: AbortSignal, client?: string): Promise<StoreCopy> {
     if (format === "etcd" && this.#freeStreams > 0) return this.#stream(signal, client);
-    const { mvcc } = this.#parts.state;
+    const { mvcc } = this.#dependencies.state;
     this.#pendingFiles++;
     const copy =
       format === "etcd" ? mvcc.copy(etcdCopy, signal, client) : mvcc.backup(signal, { purpose: "client", client });
@@ -48,7 +48,7 @@ export class SnapshotCopies {
   async #stream(signal: AbortSignal, client: string | undefined): Promise<StoreCopy> {
     this.#freeStreams--;
     try {
-      const copy = await this.#parts.state.mvcc.stream(etcdCopy, signal, client);
+      const copy = await this.#dependencies.state.mvcc.stream(etcdCopy, signal, client);
       let isClosed = false;
       return {
         sizeBytes: copy.sizeBytes,

@@ -21,16 +21,16 @@ import type { ToCore } from "../../core/contract/core-link.js";
 import type { CoreOptions, CorePorts } from "../../core/contract/core-options.js";
 import { isQuorum, listedVoters, toleratesFailure } from "../../core/contract/quorum.js";
 import type { WaitingRead } from "../../core/lead/read-index-queue.js";
-import type { MigrationParts, MigrationWork } from "./feature.js";
+import type { MigrationDependencies, MigrationWork } from "./feature.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { DivergenceCheck } from "./divergence-check.js";
-import type { Comparison } from "./known-comparisons.js";
-import { EntryWatch } from "./entry-watch.js";
+import type { Comparison } from "./latest-comparisons.js";
+import { EntryExaminer } from "./entry-examiner.js";
 import { enterAbandonable, FinishRequests } from "./finish-request.js";
-import { findObstacle, surveyMembers } from "./migration-survey.js";
+import { findObstacle, describeMembers } from "./migration-status.js";
 import { screenEntry, screenMemberRequest } from "./screen-request.js";
 
-const lookMs = 1000;
+const checkIntervalMs = 1000;
 /** The longest total time that apply waits to learn which release the etcd members run. */
 const releaseWaitMs = 5000;
 const releasePollMs = 50;
@@ -41,10 +41,10 @@ const releasePollMs = 50;
  * with them. Members that are not migrating do not load this file.
  */
 export class ActiveMigration implements MigrationWork {
-  readonly #parts: MigrationParts;
+  readonly #dependencies: MigrationDependencies;
   readonly #options: CoreOptions;
   readonly #ports: CorePorts;
-  readonly #entries: EntryWatch;
+  readonly #entryExaminer: EntryExaminer;
   readonly #divergence: DivergenceCheck;
   readonly #finishRequests: FinishRequests;
   #timer: Timer | undefined;
@@ -53,31 +53,34 @@ export class ActiveMigration implements MigrationWork {
   #isCaughtUp = false;
   #isStopped = false;
 
-  constructor(parts: MigrationParts, options: CoreOptions, ports: CorePorts) {
-    this.#parts = parts;
+  constructor(dependencies: MigrationDependencies, options: CoreOptions, ports: CorePorts) {
+    this.#dependencies = dependencies;
     this.#options = options;
     this.#ports = ports;
-    const { state, otherMembers: others, peerRequests: questions } = parts;
-    const halt = (reason: string): void => this.#halt(reason);
+    const { state, otherMembers, peerRequests } = dependencies;
+    const stopMember = (reason: string): void => this.#stopMember(reason);
     const caughtUp = async (): Promise<boolean> => (await this.#catchUp()) === undefined;
-    this.#entries = new EntryWatch(state, ports.logger);
-    const leader = (): MemberId | undefined => parts.leadership.leader;
+    this.#entryExaminer = new EntryExaminer(state, ports.logger);
+    const leader = (): MemberId | undefined => dependencies.leadership.leader;
     const isConnected = (id: MemberId): boolean => ports.network?.status(id)?.isConnected === true;
-    this.#divergence = new DivergenceCheck({ state, others, questions, leader, isConnected, caughtUp, halt }, ports);
+    this.#divergence = new DivergenceCheck(
+      { state, otherMembers, peerRequests, leader, isConnected, caughtUp, stopMember },
+      ports,
+    );
     const steps = {
       catchUp: () => this.#catchUp(),
-      survey: (comparison: Comparison) => this.#survey(comparison),
-      compareAll: (isWanted: () => boolean) => this.#divergence.compareAll(isWanted),
+      describeMembers: (comparison: Comparison) => this.#describeMembers(comparison),
+      compareAll: (isCallerWaiting: () => boolean) => this.#divergence.compareAll(isCallerWaiting),
     };
-    this.#finishRequests = new FinishRequests({ ...parts, ...steps }, options.limits, ports.clock);
-    parts.peerRequests.register(PeerRequestKind.etcdFacts, async () =>
+    this.#finishRequests = new FinishRequests({ ...dependencies, ...steps }, options.limits, ports.clock);
+    dependencies.peerRequests.register(PeerRequestKind.etcdFacts, async () =>
       Buffer.from(JSON.stringify(state.compatibility.etcdFacts)),
     );
   }
 
   start(): void {
-    this.#look();
-    this.#parts.publishMember.published.then(() => {
+    this.#runPeriodicChecks();
+    this.#dependencies.publishMember.published.then(() => {
       this.#isCaughtUp = true;
       this.#run(this.#checkQuota());
     });
@@ -95,21 +98,21 @@ export class ActiveMigration implements MigrationWork {
    * the release, and a member that has replaced an etcd in place gets entries before it has asked any peer.
    */
   delayOf(entry: Entry): Wait | undefined {
-    const { state, otherMembers: others } = this.#parts;
+    const { state, otherMembers } = this.#dependencies;
     const { clock } = this.#ports;
-    const isOver = (): boolean =>
+    const isWaitOver = (): boolean =>
       state.compatibility.etcdReleases.length > 0 || this.#isStopped || clock.monotonicMs() >= this.#releaseDeadlineMs;
-    if (isOver() || others.ids.length === 0 || !this.#entries.dependsOnRelease(entry)) return undefined;
+    if (isWaitOver() || otherMembers.ids.length === 0 || !this.#entryExaminer.dependsOnRelease(entry)) return undefined;
     this.#releaseDeadlineMs = Math.min(this.#releaseDeadlineMs, clock.monotonicMs() + releaseWaitMs);
-    const wait: Wait = (resume) => void clock.after(releasePollMs, () => (isOver() ? resume() : wait(resume)));
+    const wait: Wait = (resume) => void clock.after(releasePollMs, () => (isWaitOver() ? resume() : wait(resume)));
     return wait;
   }
 
   examine(entry: Entry): EtcdApplyOverrides | undefined {
-    return this.#entries.examine(entry);
+    return this.#entryExaminer.examine(entry);
   }
 
-  vouchesFor(revision: number): Promise<boolean> {
+  mayRevealHash(revision: number): Promise<boolean> {
     return this.#divergence.agreesWithLeader(revision as Revision);
   }
 
@@ -119,7 +122,7 @@ export class ActiveMigration implements MigrationWork {
    */
   snapshotDelivered(to: MemberId): void {
     if (!this.#isEtcd(to)) return;
-    this.#parts.proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode({ action: AlarmAction.GET }));
+    this.#dependencies.proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode({ action: AlarmAction.GET }));
   }
 
   status(serial: number, comparesHashes: boolean): void {
@@ -131,19 +134,19 @@ export class ActiveMigration implements MigrationWork {
   }
 
   admit(message: ToCore): ToCore | undefined {
-    const { state, requests } = this.#parts;
+    const { state, requests } = this.#dependencies;
     switch (message.kind) {
       case "member-change": {
-        const fault = screenMemberRequest(state, message.request);
-        if (fault === undefined) return message;
-        requests.fail(message.serial, fault);
+        const errorDetail = screenMemberRequest(state, message.request);
+        if (errorDetail === undefined) return message;
+        requests.fail(message.serial, errorDetail);
         return undefined;
       }
       case "propose": {
         if (fieldOf(message.entry) === EntryField.authStatus) return this.#run(this.#authStatus(message.serial));
-        const screened = screenEntry(state, message.entry, this.#entries.alarmOrder);
+        const screened = screenEntry(state, message.entry, this.#entryExaminer.alarmOrder);
         if ("entry" in screened) return { ...message, entry: screened.entry };
-        requests.fail(message.serial, screened.fault);
+        requests.fail(message.serial, screened.errorDetail);
         return undefined;
       }
       default:
@@ -157,60 +160,65 @@ export class ActiveMigration implements MigrationWork {
 
   /** Served as a linearizable read, because etcd 3.4 exits on an `AuthStatus` entry. */
   async #authStatus(serial: number): Promise<void> {
-    const { state, requests, headers } = this.#parts;
-    const fault = await this.#catchUp();
-    if (fault !== undefined) return requests.fail(serial, fault);
+    const { state, requests, headers } = this.#dependencies;
+    const errorDetail = await this.#catchUp();
+    if (errorDetail !== undefined) return requests.fail(serial, errorDetail);
     const status = { enabled: state.auth.isEnabled, authRevision: BigInt(state.auth.revision) };
     requests.respond(serial, [headers.current(), AuthStatusResponse.encode(status)]);
   }
 
   async #status(serial: number, comparesHashes: boolean): Promise<void> {
-    const { state, requests, headers } = this.#parts;
-    const { known } = this.#divergence;
-    const isWanted = enterAbandonable(requests, serial);
-    const comparison = comparesHashes ? known.withDifferences(await this.#divergence.compareAll(isWanted)) : known.all;
-    const members = await this.#survey(comparison);
-    if (!isWanted()) return;
+    const { state, requests, headers } = this.#dependencies;
+    const { latestComparisons } = this.#divergence;
+    const isCallerWaiting = enterAbandonable(requests, serial);
+    const comparison = comparesHashes
+      ? latestComparisons.withDifferences(await this.#divergence.compareAll(isCallerWaiting))
+      : latestComparisons.all;
+    const members = await this.#describeMembers(comparison);
+    if (!isCallerWaiting()) return;
     const obstacle = findObstacle(members);
     const status = MigrationStatusResponse.encode({
       phase: Phase.MIGRATING,
       clusterVersion: state.membership.clusterVersion ?? "",
       members,
       hashRevision: BigInt(comparison.revision),
-      uncheckedSince: BigInt(Math.floor(known.uncheckedSinceMs / 1000)),
+      uncheckedSince: BigInt(Math.floor(latestComparisons.uncheckedSinceMs / 1000)),
       canFinish: obstacle === undefined,
       nextStep: obstacle?.nextStep ?? 'Run "quoratectl migration finish". After that, etcd cannot join again.',
     });
     requests.respond(serial, [headers.current(), status]);
   }
 
-  #survey(comparison: Comparison) {
-    const { state, otherMembers: others, leadership } = this.#parts;
-    return surveyMembers({ state, others, version: this.#options.version, leader: leadership.leader }, comparison);
+  #describeMembers(comparison: Comparison) {
+    const { state, otherMembers, leadership } = this.#dependencies;
+    return describeMembers(
+      { state, otherMembers, version: this.#options.version, leader: leadership.leader },
+      comparison,
+    );
   }
 
   /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
   #catchUp(): Promise<ErrorDetail | undefined> {
-    const { gate } = this.#parts;
+    const { readIndexQueue } = this.#dependencies;
     return new Promise((resolve) => {
-      const end = (fault?: ErrorDetail): void => {
+      const end = (errorDetail?: ErrorDetail): void => {
         limit.cancel();
-        resolve(fault);
+        resolve(errorDetail);
       };
       const read: WaitingRead = { serve: () => end(), reject: end };
       const limit = this.#ports.clock.after(this.#options.limits.requestTimeoutMs, () => {
-        gate.remove(read);
+        readIndexQueue.remove(read);
         resolve({ code: "server/timed-out" });
       });
-      gate.wait(read);
+      readIndexQueue.wait(read);
     });
   }
 
-  #look(): void {
-    this.#timer = this.#ports.clock.after(lookMs, () => this.#look());
-    this.#parts.dropUnreplayable();
-    this.#run(this.#learnFacts());
-    this.#lookForV2Data();
+  #runPeriodicChecks(): void {
+    this.#timer = this.#ports.clock.after(checkIntervalMs, () => this.#runPeriodicChecks());
+    this.#dependencies.dropUnreplayable();
+    this.#run(this.#fetchEtcdFactsFromPeers());
+    this.#checkForV2Data();
     if (this.#isCaughtUp) this.#run(this.#divergence.compareRecorded());
   }
 
@@ -218,15 +226,15 @@ export class ActiveMigration implements MigrationWork {
    * Stops this member if the cluster holds data of etcd's v2 API, which only the etcd members store. The data is safe
    * there, since such a member cannot be converted. So if a stop would cost the quorum, this only logs an error.
    */
-  #lookForV2Data(): void {
-    const key = this.#entries.findV2Key();
+  #checkForV2Data(): void {
+    const key = this.#entryExaminer.findV2Key();
     // Wait until this member has caught up, since a later entry may delete the key.
     if (key === undefined || !this.#isCaughtUp || !this.#hasEtcdMember()) return;
     const name = key.startsWith("/") ? `the key ${key}` : "users or roles";
     const reason = `the cluster holds ${name} of etcd's v2 API, which a migration would lose; delete all v2 data first`;
-    const voters = listedVoters(this.#parts.state.membership.list());
+    const voters = listedVoters(this.#dependencies.state.membership.list());
     const etcdVoters = voters.ids.filter((id) => this.#isEtcd(id));
-    if (isQuorum(voters, etcdVoters)) this.#halt(reason);
+    if (isQuorum(voters, etcdVoters)) this.#stopMember(reason);
     else if (key !== this.#reportedV2Key) this.#ports.logger.error("found data of etcd's v2 API", { reason });
     this.#reportedV2Key = key;
   }
@@ -237,7 +245,7 @@ export class ActiveMigration implements MigrationWork {
    * quorum needs it.
    */
   async #checkQuota(): Promise<void> {
-    const { compatibility, membership, mvcc, member } = this.#parts.state;
+    const { compatibility, membership, mvcc, member } = this.#dependencies.state;
     if (this.#isStopped || !compatibility.isQuotaUnchecked) return;
     // Only the database file shows the true size. A failed flush stops the member elsewhere.
     await mvcc.flush().catch(() => {});
@@ -256,27 +264,27 @@ export class ActiveMigration implements MigrationWork {
    * Adopts what the Quorate peers know of the etcd members, such as their release. All Quorate members must follow the
    * same release, also when no etcd member is left.
    */
-  async #learnFacts(): Promise<void> {
-    const { state, otherMembers: others } = this.#parts;
+  async #fetchEtcdFactsFromPeers(): Promise<void> {
+    const { state, otherMembers } = this.#dependencies;
     const { compatibility, membership } = state;
     if (compatibility.etcdReleases.length > 0 && !membership.list().some(({ isLearner }) => isLearner)) return;
     const json = { decode: (bytes: Uint8Array): EtcdFacts => JSON.parse(Buffer.from(bytes).toString()) };
-    const answers = await others.requestAll(PeerRequestKind.etcdFacts, new Uint8Array(0), json);
-    if (!this.#isStopped) for (const { response: answer } of answers) compatibility.mergeEtcdFacts(answer);
+    const responses = await otherMembers.requestAll(PeerRequestKind.etcdFacts, new Uint8Array(0), json);
+    if (!this.#isStopped) for (const { response } of responses) compatibility.mergeEtcdFacts(response);
   }
 
   #hasEtcdMember(): boolean {
-    return this.#parts.state.membership.known().some(({ id }) => this.#isEtcd(id));
+    return this.#dependencies.state.membership.known().some(({ id }) => this.#isEtcd(id));
   }
 
   #isEtcd(member: MemberId): boolean {
-    return this.#parts.state.compatibility.peer(member)?.kind === "etcd";
+    return this.#dependencies.state.compatibility.peer(member)?.kind === "etcd";
   }
 
-  #halt(reason: string): void {
+  #stopMember(reason: string): void {
     if (this.#isStopped) return;
     this.stop();
-    this.#parts.state.compatibility.recordStop(reason);
+    this.#dependencies.state.compatibility.recordStop(reason);
     this.#ports.fatal(new MigrationStop({ code: "migration/stopped", reason }));
   }
 }

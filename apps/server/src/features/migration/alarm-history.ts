@@ -9,12 +9,12 @@ export type AlarmOrder = Readonly<{
   isCorruptOverridden: boolean;
 }>;
 
-type Active = Readonly<{ isFull: boolean; isCorrupt: boolean }>;
+type ActiveAlarms = Readonly<{ isFull: boolean; isCorrupt: boolean }>;
 
 /** Tracks the order in which alarms change, and which members restart while one is active. */
 export class AlarmHistory {
   readonly #state: MemberState;
-  #active: Active;
+  #active: ActiveAlarms;
   #order: AlarmOrder = { isAlarmHalfCleared: false, isCorruptOverridden: false };
 
   constructor(state: MemberState) {
@@ -36,7 +36,7 @@ export class AlarmHistory {
   }
 
   /** etcd publishes its attributes at every start, so the log shows restarts. */
-  notePublished(member: bigint, index: number): void {
+  recordPublish(member: bigint, index: number): void {
     this.update();
     const { isFull, isCorrupt } = this.#active;
     if (isFull || isCorrupt) this.#state.compatibility.recordRestart(Number(member & 0xffffn), index);
@@ -47,7 +47,7 @@ export class AlarmHistory {
     return this.#state.compatibility.hasRestarted(Number(requestId >> 48n), index);
   }
 
-  #read(): Active {
+  #read(): ActiveAlarms {
     const { alarms } = this.#state;
     return { isFull: alarms.isActive(AlarmType.NOSPACE), isCorrupt: alarms.isActive(AlarmType.CORRUPT) };
   }

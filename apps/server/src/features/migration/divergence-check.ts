@@ -2,8 +2,8 @@ import type { Clock, Logger, MemberId, Revision } from "@quorate/common";
 import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 import { compareHashes, type HistoryHash, type PeerHash } from "../../core/peers/history-hash.js";
 import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
-import { type Hashes, type HashSources, hashesOfLeader, recordedHashes, scannedHashes } from "./gather-hashes.js";
-import { type Comparison, KnownComparisons, unchecked } from "./known-comparisons.js";
+import { type Hashes, type HashSources, hashesOfLeader, recordedHashes, scannedHashes } from "./collect-hashes.js";
+import { type Comparison, LatestComparisons, emptyComparison } from "./latest-comparisons.js";
 
 /** The pause before a lagging member is queried again, and before a difference is checked a second time. */
 const pauseMs = 300;
@@ -11,14 +11,14 @@ const pauseMs = 300;
 const hashOfMissingRevision = -1;
 
 /** A compaction at revision 0 changes no hash, and members differ in whether they report it. */
-const comparable = ({ hash, compacted }: HistoryHash): HistoryHash => ({ hash, compacted: Math.max(compacted, 0) });
+const normalizeHash = ({ hash, compacted }: HistoryHash): HistoryHash => ({ hash, compacted: Math.max(compacted, 0) });
 
-type CheckParts = Omit<HashSources, "pause"> &
+type DivergenceCheckDependencies = Omit<HashSources, "pause"> &
   Readonly<{
-    questions: PeerRequests;
+    peerRequests: PeerRequests;
     /** Resolves to true once every entry that is committed now is applied, or to false if the ReadIndex fails. */
     caughtUp(): Promise<boolean>;
-    halt(reason: string): void;
+    stopMember(reason: string): void;
   }>;
 
 /**
@@ -27,8 +27,8 @@ type CheckParts = Omit<HashSources, "pause"> &
  * an outage. etcd members count like any other, since they too can disagree about an entry.
  */
 export class DivergenceCheck {
-  readonly known: KnownComparisons;
-  readonly #parts: CheckParts & HashSources;
+  readonly latestComparisons: LatestComparisons;
+  readonly #dependencies: DivergenceCheckDependencies & HashSources;
   readonly #ports: { clock: Clock; logger: Logger };
   /** The newest compaction that `compareRecorded` has seen. */
   #compacted: Revision | undefined;
@@ -38,16 +38,16 @@ export class DivergenceCheck {
   readonly #callers = new Set<() => boolean>();
   #isStopped = false;
 
-  constructor(parts: CheckParts, ports: { clock: Clock; logger: Logger }) {
-    this.#parts = { ...parts, pause: () => this.#pause() };
+  constructor(dependencies: DivergenceCheckDependencies, ports: { clock: Clock; logger: Logger }) {
+    this.#dependencies = { ...dependencies, pause: () => this.#pause() };
     this.#ports = ports;
-    this.known = new KnownComparisons(parts.others, ports.clock.wallMs());
-    parts.questions.register(PeerRequestKind.catchUp, async () => {
-      if (!(await parts.caughtUp())) throw new Error("the member has not caught up");
+    this.latestComparisons = new LatestComparisons(dependencies.otherMembers, ports.clock.wallMs());
+    dependencies.peerRequests.register(PeerRequestKind.catchUp, async () => {
+      if (!(await dependencies.caughtUp())) throw new Error("the member has not caught up");
       return new Uint8Array(0);
     });
-    parts.questions.register(PeerRequestKind.outvoted, async (reason) => {
-      if (!this.#isStopped) parts.halt(Buffer.from(reason).toString());
+    dependencies.peerRequests.register(PeerRequestKind.outvoted, async (reason) => {
+      if (!this.#isStopped) dependencies.stopMember(Buffer.from(reason).toString());
       return new Uint8Array(0);
     });
   }
@@ -58,12 +58,12 @@ export class DivergenceCheck {
 
   /** If there is a new compaction, compares the hashes that the previous one has recorded. No member scans its store. */
   async compareRecorded(): Promise<void> {
-    const [previous, newest] = [this.#compacted, this.#parts.state.mvcc.compactedRevision];
+    const [previous, newest] = [this.#compacted, this.#dependencies.state.mvcc.compactedRevision];
     if (this.#isComparingRecorded || previous === newest) return;
     this.#compacted = newest;
     if (previous === undefined) return;
     this.#isComparingRecorded = true;
-    await this.#check(() => recordedHashes(this.#parts, previous));
+    await this.#check(() => recordedHashes(this.#dependencies, previous));
     this.#isComparingRecorded = false;
   }
 
@@ -71,16 +71,17 @@ export class DivergenceCheck {
    * Makes every member scan its store, so it is only for an operator's command. Concurrent callers share one comparison.
    * @param isWanted once it is false for all callers, no further member is asked.
    */
-  async compareAll(isWanted: () => boolean): Promise<Comparison> {
-    this.#callers.add(isWanted);
+  async compareAll(isCallerWaiting: () => boolean): Promise<Comparison> {
+    this.#callers.add(isCallerWaiting);
     let isEtcdBusy = false;
-    const goesOn = (): boolean => !this.#isStopped && !isEtcdBusy && [...this.#callers].some((wants) => wants());
-    const gather = async (): Promise<Hashes | undefined> => {
-      const hashes = await scannedHashes(this.#parts, goesOn);
+    const shouldContinue = (): boolean =>
+      !this.#isStopped && !isEtcdBusy && [...this.#callers].some((wants) => wants());
+    const collectHashes = async (): Promise<Hashes | undefined> => {
+      const hashes = await scannedHashes(this.#dependencies, shouldContinue);
       isEtcdBusy = hashes?.isEtcdBusy === true;
       return hashes;
     };
-    this.#scanning ??= this.#check(gather).finally(() => {
+    this.#scanning ??= this.#check(collectHashes).finally(() => {
       this.#scanning = undefined;
       this.#callers.clear();
     });
@@ -91,31 +92,31 @@ export class DivergenceCheck {
   async agreesWithLeader(revision: Revision): Promise<boolean> {
     if (this.#isAskingLeader || this.#isStopped) return false;
     this.#isAskingLeader = true;
-    const hashes = await hashesOfLeader(this.#parts, revision).finally(() => {
+    const hashes = await hashesOfLeader(this.#dependencies, revision).finally(() => {
       this.#isAskingLeader = false;
     });
     return hashes?.peers.some((leader) => compareHashes(hashes.own, leader) === "equal") === true;
   }
 
   /** A member stops only for a difference that is found twice. */
-  async #check(gather: () => Promise<Hashes | undefined>): Promise<Comparison> {
-    let comparison = await this.#compare(gather);
-    const suspects = this.#outvoted(comparison);
+  async #check(collectHashes: () => Promise<Hashes | undefined>): Promise<Comparison> {
+    let comparison = await this.#compare(collectHashes);
+    const suspects = this.#findOutvotedMembers(comparison);
     if (suspects.size > 0) {
       await this.#pause();
-      const again = await this.#compare(gather);
-      for (const [id, majority] of this.#outvoted(again)) {
+      const again = await this.#compare(collectHashes);
+      for (const [id, majority] of this.#findOutvotedMembers(again)) {
         if (suspects.has(id)) await this.#stopMember(id, majority, again.revision);
       }
-      this.known.add(comparison, this.#ports.clock.wallMs());
-      if (again !== unchecked) comparison = again;
+      this.latestComparisons.add(comparison, this.#ports.clock.wallMs());
+      if (again !== emptyComparison) comparison = again;
     }
     const differing = [...comparison.members].filter(([, { isEqual }]) => !isEqual);
     if (differing.length > 0) {
-      const members = differing.map(([id]) => this.#parts.others.nameOf(id));
+      const members = differing.map(([id]) => this.#dependencies.otherMembers.nameOf(id));
       this.#ports.logger.error("found members with different data", { revision: comparison.revision, members });
     }
-    this.known.add(comparison, this.#ports.clock.wallMs());
+    this.latestComparisons.add(comparison, this.#ports.clock.wallMs());
     return comparison;
   }
 
@@ -123,11 +124,11 @@ export class DivergenceCheck {
    * Stops an outvoted member. A peer is sent the result, because a comparison of its own would make etcd scan again.
    */
   async #stopMember(member: MemberId, majority: readonly MemberId[], revision: number): Promise<void> {
-    const { state, others, halt } = this.#parts;
-    const reason = `its data differs from that of ${majority.map(others.nameOf).join(", ")} at revision ${revision}`;
+    const { state, otherMembers, stopMember } = this.#dependencies;
+    const reason = `its data differs from that of ${majority.map(otherMembers.nameOf).join(", ")} at revision ${revision}`;
     if (this.#isStopped) return;
-    if (member === state.member) return halt(reason);
-    await others.requestAll(
+    if (member === state.member) return stopMember(reason);
+    await otherMembers.requestAll(
       PeerRequestKind.outvoted,
       Buffer.from(reason),
       { decode: () => true },
@@ -136,8 +137,8 @@ export class DivergenceCheck {
   }
 
   /** The Quorate members that a majority of the voters contradicts, each with that majority. */
-  #outvoted({ members }: Comparison): ReadonlyMap<MemberId, readonly MemberId[]> {
-    const { member, membership, compatibility } = this.#parts.state;
+  #findOutvotedMembers({ members }: Comparison): ReadonlyMap<MemberId, readonly MemberId[]> {
+    const { member, membership, compatibility } = this.#dependencies.state;
     const idsWhere = (test: (result: Readonly<{ hash: number; isEqual: boolean }>) => boolean): MemberId[] =>
       [...members].filter(([, result]) => test(result)).map(([id]) => id);
     const majorityOf = (ids: readonly MemberId[]): readonly MemberId[] | undefined => {
@@ -156,21 +157,21 @@ export class DivergenceCheck {
     return new Map();
   }
 
-  async #compare(gather: () => Promise<Hashes | undefined>): Promise<Comparison> {
-    const { state, others, caughtUp } = this.#parts;
-    const hashes = this.#isStopped || others.ids.length === 0 ? undefined : await gather();
-    if (hashes === undefined) return unchecked;
-    const { revision, own, peers, lacking = [] } = hashes;
+  async #compare(collectHashes: () => Promise<Hashes | undefined>): Promise<Comparison> {
+    const { state, otherMembers, caughtUp } = this.#dependencies;
+    const hashes = this.#isStopped || otherMembers.ids.length === 0 ? undefined : await collectHashes();
+    if (hashes === undefined) return emptyComparison;
+    const { revision, own, peers, missingRevision = [] } = hashes;
     // Equal hashes miss a write that only the other member has applied, until the next write.
     const isAhead = (one: PeerHash): boolean => one.newestRevision > state.mvcc.revision;
     const isCaughtUp = peers.some(isAhead) && !this.#isStopped && (await caughtUp());
-    const members = new Map(lacking.map((id) => [id, { hash: hashOfMissingRevision, isEqual: false }]));
+    const members = new Map(missingRevision.map((id) => [id, { hash: hashOfMissingRevision, isEqual: false }]));
     for (const one of peers) {
-      const byHash = one.revision === revision ? compareHashes(comparable(own), comparable(one)) : "incomparable";
+      const byHash = one.revision === revision ? compareHashes(normalizeHash(own), normalizeHash(one)) : "incomparable";
       const verdict = isCaughtUp && isAhead(one) ? "different" : byHash;
       if (verdict !== "incomparable") members.set(one.member, { hash: one.hash, isEqual: verdict === "equal" });
     }
-    return members.size === 0 ? unchecked : { revision, members };
+    return members.size === 0 ? emptyComparison : { revision, members };
   }
 
   #pause(): Promise<void> {

@@ -16,14 +16,14 @@ import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { migrationRpcs } from "./rpcs.js";
 
-type Parts = KernelView<
+type Dependencies = KernelView<
   | "state"
   | "raft"
   | "log"
   | "requestIds"
   | "requests"
   | "headers"
-  | "gate"
+  | "readIndexQueue"
   | "leadership"
   | "proposals"
   | "publishMember"
@@ -32,7 +32,7 @@ type Parts = KernelView<
 >;
 
 /** The dependencies of a `MigrationWork`. */
-export type MigrationParts = Parts & Readonly<{ dropUnreplayable(): void }>;
+export type MigrationDependencies = Dependencies & Readonly<{ dropUnreplayable(): void }>;
 
 /** The work of a migrating member. `Migration` describes the methods. */
 export interface MigrationWork extends LogGuard {
@@ -40,33 +40,37 @@ export interface MigrationWork extends LogGuard {
   stop(): void;
   status(serial: number, comparesHashes: boolean): void;
   finish(serial: number, trace?: SpanContext): void;
-  vouchesFor(revision: number): Promise<boolean>;
+  mayRevealHash(revision: number): Promise<boolean>;
 }
 
 /** Creates a `MigrationWork`. Its code is loaded only for a member that is migrating. */
-export type OpenMigration = (parts: MigrationParts, options: CoreOptions, ports: CorePorts) => MigrationWork;
+export type OpenMigration = (
+  dependencies: MigrationDependencies,
+  options: CoreOptions,
+  ports: CorePorts,
+) => MigrationWork;
 
 /** The core's part in a migration from etcd. On other members it only reports that none is in progress. */
 export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard {
   readonly routes = routesOf(migrationRpcs, {
     status: ({ serial, request }) =>
-      this.#work ? this.#work.status(serial, request.compareHashes) : this.#status(serial),
-    finish: ({ serial, trace }) => (this.#work ? this.#work.finish(serial, trace) : this.#finish(serial)),
+      this.#work ? this.#work.status(serial, request.compareHashes) : this.#statusWhenIdle(serial),
+    finish: ({ serial, trace }) => (this.#work ? this.#work.finish(serial, trace) : this.#finishWhenIdle(serial)),
   });
   readonly departures: EtcdDeviationLog;
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #version: string;
   #work: MigrationWork | undefined;
 
-  constructor(parts: Parts, open: OpenMigration | undefined) {
-    const { state, raft, peerRequests: questions, options, ports } = parts;
+  constructor(dependencies: Dependencies, open: OpenMigration | undefined) {
+    const { state, raft, peerRequests, options, ports } = dependencies;
     const { compatibility } = state;
     this.departures = new EtcdDeviationLog(Math.min(compatibility.unreplayableIndex, state.mvcc.applied.index));
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#version = options.version;
-    questions.register(PeerRequestKind.migration, () => Promise.resolve(Buffer.from(options.version)));
+    peerRequests.register(PeerRequestKind.migration, () => Promise.resolve(Buffer.from(options.version)));
     if (!compatibility.isMigrating) return;
-    this.#work = open?.({ ...parts, dropUnreplayable: () => this.#dropUnreplayable() }, options, ports);
+    this.#work = open?.({ ...dependencies, dropUnreplayable: () => this.#dropUnreplayable() }, options, ports);
     raft.foretellCommits(compatibility.mayNotifyCommitEarly);
     compatibility.onFinish(() => {
       ports.logger.info("finished the migration from etcd", { "cluster-id": state.cluster.toString(16) });
@@ -107,8 +111,8 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
    * Whether this member's hash at a revision may be sent to etcd. An etcd leader that finds it different raises the
    * CORRUPT alarm, so this member reveals only the recorded hash of a compaction, and compares it first.
    */
-  async vouchesFor(revision: number): Promise<boolean> {
-    return (await this.#work?.vouchesFor(revision)) ?? false;
+  async mayRevealHash(revision: number): Promise<boolean> {
+    return (await this.#work?.mayRevealHash(revision)) ?? false;
   }
 
   /** Another member has received this member's snapshot. */
@@ -117,15 +121,15 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
   }
 
   /** This and `#status` respond while no migration is in progress. */
-  #finish(serial: number): void {
-    const { state, requests, headers } = this.#parts;
+  #finishWhenIdle(serial: number): void {
+    const { state, requests, headers } = this.#dependencies;
     if (state.compatibility.isFinished)
       requests.respond(serial, [headers.current(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
     else requests.fail(serial, { code: "server/migration-not-ready", reason: "no migration is in progress" });
   }
 
-  #status(serial: number): void {
-    const { state, requests, headers, leadership } = this.#parts;
+  #statusWhenIdle(serial: number): void {
+    const { state, requests, headers, leadership } = this.#dependencies;
     const { isFinished } = state.compatibility;
     const members = state.membership.list().map(({ id, name, isLearner }) => {
       const version = id === state.member ? this.#version : "";
@@ -143,7 +147,7 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
 
   /** A member that joins later gets a snapshot instead of an entry that it might apply differently. */
   #dropUnreplayable(): void {
-    const { state, log } = this.#parts;
+    const { state, log } = this.#dependencies;
     const index = state.compatibility.unreplayableIndex;
     if (index >= log.firstIndex && index <= state.mvcc.applied.index) log.compact(index as LogIndex);
   }

@@ -24,18 +24,18 @@ import {
 import type { AlarmOrder } from "./alarm-history.js";
 
 /** A difference that a request hits, and the error of the releases that reject the request. */
-export type FoundDifference = Readonly<{ difference: EtcdDifference; fault: ErrorDetail }>;
+export type FoundDifference = Readonly<{ difference: EtcdDifference; errorDetail: ErrorDetail }>;
 
 /** What decides a request's effect, besides the replicated state. */
-export type Circumstances = AlarmOrder &
+export type ApplyConditions = AlarmOrder &
   Readonly<{
     /** Whether the older releases' behaviour must be assumed for this difference. */
-    isOlder(difference: EtcdDifference): boolean;
+    usesOlderBehavior(difference: EtcdDifference): boolean;
     /** The request is not logged yet, so keys and leases may change before it is applied. */
     isProposal?: boolean;
   }>;
 
-type Case = Circumstances & Readonly<{ state: MemberState; identity: Identity | undefined }>;
+type RequestContext = ApplyConditions & Readonly<{ state: MemberState; identity: Identity | undefined }>;
 
 const noSpace: ErrorDetail = { code: "server/no-space" };
 
@@ -43,58 +43,63 @@ const noSpace: ErrorDetail = { code: "server/no-space" };
 export function findDifference(
   state: MemberState,
   request: InternalRaftRequest,
-  circumstances: Circumstances,
+  conditions: ApplyConditions,
 ): FoundDifference | undefined {
   const identity = identityOf(request);
-  const given = { ...circumstances, state, identity };
+  const context = { ...conditions, state, identity };
   const { put, deleteRange, txn, compaction, leaseGrant, leaseRevoke } = request;
   if (
     state.alarms.isActive(AlarmType.CORRUPT) &&
     (put ?? deleteRange ?? txn ?? compaction ?? leaseGrant ?? leaseRevoke)
   ) {
-    const fault: ErrorDetail = { code: "server/corrupt" };
+    const errorDetail: ErrorDetail = { code: "server/corrupt" };
     // With both alarms their order decides, which a member that has restarted does not know.
-    return isFull(state) ? found(given, etcdDifference.clearedAlarm, fault) : afterClearedAlarm(given, fault);
+    return hasNoSpaceAlarm(state)
+      ? differenceIfOlder(context, etcdDifference.clearedAlarm, errorDetail)
+      : afterClearedAlarm(context, errorDetail);
   }
-  if (txn !== undefined) return ofTxn(given, txn);
-  if ((put ?? leaseGrant) !== undefined) return isFull(state) ? afterClearedAlarm(given, noSpace) : undefined;
+  if (txn !== undefined) return findTxnDifference(context, txn);
+  if ((put ?? leaseGrant) !== undefined)
+    return hasNoSpaceAlarm(state) ? afterClearedAlarm(context, noSpace) : undefined;
   if (deleteRange !== undefined)
-    return uncheckedDuringAlarm(given, checkDeletePermission(state, identity, deleteRange));
-  if (leaseRevoke !== undefined) return ofRevoke(given, leaseRevoke.ID as LeaseId);
-  return ofAuthChange(given, request);
+    return uncheckedDuringAlarm(context, checkDeletePermission(state, identity, deleteRange));
+  if (leaseRevoke !== undefined) return findRevokeDifference(context, leaseRevoke.ID as LeaseId);
+  return findAuthChangeDifference(context, request);
 }
 
 /** The checks that the older releases skip for a request. The remaining checks may still reject it. */
 export function findWaivedChecks(
   state: MemberState,
   request: InternalRaftRequest,
-  circumstances: Circumstances,
+  conditions: ApplyConditions,
 ): WaivedChecks {
-  const { isOlder, isAlarmHalfCleared, isCorruptOverridden } = circumstances;
+  const { usesOlderBehavior, isAlarmHalfCleared, isCorruptOverridden } = conditions;
   const { put, leaseGrant, txn } = request;
   // Clearing either alarm puts those releases back into their normal mode, which checks permissions.
-  const isCleared = isAlarmHalfCleared && isOlder(etcdDifference.clearedAlarm);
+  const isCleared = isAlarmHalfCleared && usesOlderBehavior(etcdDifference.clearedAlarm);
   // NOSPACE after CORRUPT replaces that mode, and allows whatever needs no space.
-  const isOverridden = isCorruptOverridden && isOlder(etcdDifference.clearedAlarm);
+  const isOverridden = isCorruptOverridden && usesOlderBehavior(etcdDifference.clearedAlarm);
   const needsSpace = (put ?? leaseGrant) !== undefined || (txn !== undefined && txnCost(txn) > 0);
-  const isCapped = isOverridden || (isFull(state) && !isCleared && !state.alarms.isActive(AlarmType.CORRUPT));
-  const isFree = txn !== undefined && isOlder(etcdDifference.nestedNoSpace) && hasOnlyNestedPuts(txn);
-  const given = { ...circumstances, state, identity: identityOf(request) };
+  const isInNoSpaceMode =
+    isOverridden || (hasNoSpaceAlarm(state) && !isCleared && !state.alarms.isActive(AlarmType.CORRUPT));
+  const evadesSpaceCheck =
+    txn !== undefined && usesOlderBehavior(etcdDifference.nestedNoSpace) && hasOnlyNestedPuts(txn);
+  const context = { ...conditions, state, identity: identityOf(request) };
   // The member that serves the client does check the permission to read, and Quorate follows that member.
-  const unchecked = txn && findUncheckedPermission(given, txn);
+  const unchecked = txn && findUncheckedPermission(context, txn);
   return {
-    alarms: isCleared || (isCapped && isFree) || (isOverridden && !needsSpace),
+    alarms: isCleared || (isInNoSpaceMode && evadesSpaceCheck) || (isOverridden && !needsSpace),
     permissions:
-      skipsPermissions(state, circumstances) ||
+      skipsPermissions(state, conditions) ||
       (unchecked !== undefined && unchecked !== etcdDifference.txnReadPermission),
-    grantRange: isOlder(etcdDifference.invalidGrant),
+    grantRange: usesOlderBehavior(etcdDifference.invalidGrant),
   };
 }
 
 /** Whether an alarm has put the older releases into a mode that checks no permissions. */
-function skipsPermissions(state: MemberState, { isOlder, isAlarmHalfCleared }: Circumstances): boolean {
-  const isCleared = isAlarmHalfCleared && isOlder(etcdDifference.clearedAlarm);
-  return hasAlarm(state) && !isCleared && isOlder(etcdDifference.noSpacePermission);
+function skipsPermissions(state: MemberState, { usesOlderBehavior, isAlarmHalfCleared }: ApplyConditions): boolean {
+  const isCleared = isAlarmHalfCleared && usesOlderBehavior(etcdDifference.clearedAlarm);
+  return hasAlarm(state) && !isCleared && usesOlderBehavior(etcdDifference.noSpacePermission);
 }
 
 function identityOf({ header }: InternalRaftRequest): Identity | undefined {
@@ -102,59 +107,62 @@ function identityOf({ header }: InternalRaftRequest): Identity | undefined {
   return authRevision === 0n ? undefined : ({ user, revision: Number(authRevision) } as Identity);
 }
 
-function ofTxn(given: Case, txn: TxnRequest): FoundDifference | undefined {
-  const { state, identity } = given;
-  const writes = (): boolean => (given.isProposal === true ? mayWrite(txn) : hasWrite(planOf(state, txn)));
-  if (isFull(state) && txnCost(txn) > 0) {
-    const nested = hasOnlyNestedPuts(txn) ? found(given, etcdDifference.nestedNoSpace, noSpace) : undefined;
-    const difference = nested ?? afterClearedAlarm(given, noSpace);
+function findTxnDifference(context: RequestContext, txn: TxnRequest): FoundDifference | undefined {
+  const { state, identity } = context;
+  const writes = (): boolean => (context.isProposal === true ? mayWrite(txn) : hasWrite(planOf(state, txn)));
+  if (hasNoSpaceAlarm(state) && txnCost(txn) > 0) {
+    const nested = hasOnlyNestedPuts(txn)
+      ? differenceIfOlder(context, etcdDifference.nestedNoSpace, noSpace)
+      : undefined;
+    const difference = nested ?? afterClearedAlarm(context, noSpace);
     return difference && writes() ? difference : undefined;
   }
-  const fault = state.auth.isEnabled ? checkTxnPermission(state, identity, txn) : undefined;
-  if (fault !== undefined) {
+  const errorDetail = state.auth.isEnabled ? checkTxnPermission(state, identity, txn) : undefined;
+  if (errorDetail !== undefined) {
     // The permission for a lease depends on its keys, which may change before a proposal is applied.
-    const judged = given.isProposal === true ? mapOperations(txn, withoutPutOptions) : txn;
-    const unchecked = findUncheckedPermission(given, judged);
-    const difference = uncheckedDuringAlarm(given, fault) ?? (unchecked && { difference: unchecked, fault });
+    const checkedTxn = context.isProposal === true ? mapOperations(txn, withoutPutOptions) : txn;
+    const unchecked = findUncheckedPermission(context, checkedTxn);
+    const difference =
+      uncheckedDuringAlarm(context, errorDetail) ?? (unchecked && { difference: unchecked, errorDetail });
     return difference && writes() ? difference : undefined;
   }
-  if (!given.isOlder(etcdDifference.txnRevision)) return undefined;
-  if (revisionFaultOf(state, [...txn.success, ...txn.failure]) === undefined) return undefined;
+  if (!context.usesOlderBehavior(etcdDifference.txnRevision)) return undefined;
+  if (findRangeRevisionError(state, [...txn.success, ...txn.failure]) === undefined) return undefined;
   const plan = planOf(state, txn);
-  const taken = hasWrite(plan) ? revisionFaultOf(state, plan.succeeded ? txn.success : txn.failure) : undefined;
-  return found(given, etcdDifference.txnRevision, taken);
+  const taken = hasWrite(plan) ? findRangeRevisionError(state, plan.succeeded ? txn.success : txn.failure) : undefined;
+  return differenceIfOlder(context, etcdDifference.txnRevision, taken);
 }
 
 /**
  * Finds the difference that lets an older release permit the transaction, by removing in turn the parts that it does
  * not check.
  */
-function findUncheckedPermission(given: Case, txn: TxnRequest): EtcdDifference | undefined {
+function findUncheckedPermission(context: RequestContext, txn: TxnRequest): EtcdDifference | undefined {
   let checked = txn;
   for (const [difference, strip] of [
     [etcdDifference.nestedPermission, withoutNested],
     [etcdDifference.txnPutPermission, withoutPutOptions],
     [etcdDifference.txnReadPermission, withoutRange],
   ] as const) {
-    if (!given.isOlder(difference)) continue;
+    if (!context.usesOlderBehavior(difference)) continue;
     checked = mapOperations(checked, strip);
-    if (checkTxnPermission(given.state, given.identity, checked) === undefined) return difference;
+    if (checkTxnPermission(context.state, context.identity, checked) === undefined) return difference;
   }
   return undefined;
 }
 
-function ofRevoke(given: Case, lease: LeaseId): FoundDifference | undefined {
-  const { state, identity } = given;
-  const fault = checkLeasePermission(state, identity, lease);
-  if (fault !== undefined) return uncheckedDuringAlarm(given, fault);
+function findRevokeDifference(context: RequestContext, lease: LeaseId): FoundDifference | undefined {
+  const { state, identity } = context;
+  const errorDetail = checkLeasePermission(state, identity, lease);
+  if (errorDetail !== undefined) return uncheckedDuringAlarm(context, errorDetail);
   const isOld = state.auth.isEnabled && identity !== undefined && identity.revision < state.auth.revision;
   if (!isOld || !hasKeys(state, lease)) return undefined;
-  if (isFull(state) && given.isOlder(etcdDifference.noSpacePermission)) return undefined;
-  return found(given, etcdDifference.rootRevoke, { code: "auth/old-revision" });
+  if (hasNoSpaceAlarm(state) && context.usesOlderBehavior(etcdDifference.noSpacePermission)) return undefined;
+  return differenceIfOlder(context, etcdDifference.rootRevoke, { code: "auth/old-revision" });
 }
 
-function ofAuthChange(given: Case, request: InternalRaftRequest): FoundDifference | undefined {
-  const { auth } = given.state;
+function findAuthChangeDifference(context: RequestContext, request: InternalRaftRequest): FoundDifference | undefined {
+  const { auth } = context.state;
   const { authRoleGrantPermission: grant } = request;
   const change =
     grant ??
@@ -168,37 +176,49 @@ function ofAuthChange(given: Case, request: InternalRaftRequest): FoundDifferenc
     request.authRoleDelete ??
     request.authRoleRevokePermission;
   if (change === undefined) return undefined;
-  const fault = rejectionOf(auth.authorizeAdmin(given.identity));
-  if (fault !== undefined) return uncheckedDuringAlarm(given, fault);
+  const errorDetail = rejectionOf(auth.authorizeAdmin(context.identity));
+  if (errorDetail !== undefined) return uncheckedDuringAlarm(context, errorDetail);
   if (grant?.perm === undefined || auth.role(grant.name) === undefined) return undefined;
   if (isGrantable(keyRangeFromWire(grant.perm.key, grant.perm.rangeEnd))) return undefined;
-  return found(given, etcdDifference.invalidGrant, { code: "auth/invalid-range" });
+  return differenceIfOlder(context, etcdDifference.invalidGrant, { code: "auth/invalid-range" });
 }
 
 /** The first range among these operations that names a compacted or future revision. */
-export function revisionFaultOf({ mvcc }: MemberState, operations: readonly RequestOp[]): ErrorDetail | undefined {
+export function findRangeRevisionError(
+  { mvcc }: MemberState,
+  operations: readonly RequestOp[],
+): ErrorDetail | undefined {
   for (const { request } of operations) {
-    const fault = request?.kind === "requestRange" ? findRevisionError(mvcc, request.value) : undefined;
-    if (fault !== undefined) return fault;
+    const errorDetail = request?.kind === "requestRange" ? findRevisionError(mvcc, request.value) : undefined;
+    if (errorDetail !== undefined) return errorDetail;
   }
   return undefined;
 }
 
-function uncheckedDuringAlarm(given: Case, fault: ErrorDetail | undefined): FoundDifference | undefined {
-  return hasAlarm(given.state) ? found(given, etcdDifference.noSpacePermission, fault) : undefined;
+function uncheckedDuringAlarm(
+  context: RequestContext,
+  errorDetail: ErrorDetail | undefined,
+): FoundDifference | undefined {
+  return hasAlarm(context.state)
+    ? differenceIfOlder(context, etcdDifference.noSpacePermission, errorDetail)
+    : undefined;
 }
 
-function afterClearedAlarm(given: Case, fault: ErrorDetail): FoundDifference | undefined {
-  return given.isAlarmHalfCleared ? found(given, etcdDifference.clearedAlarm, fault) : undefined;
+function afterClearedAlarm(context: RequestContext, errorDetail: ErrorDetail): FoundDifference | undefined {
+  return context.isAlarmHalfCleared ? differenceIfOlder(context, etcdDifference.clearedAlarm, errorDetail) : undefined;
 }
 
-function found(given: Case, difference: EtcdDifference, fault: ErrorDetail | undefined): FoundDifference | undefined {
-  return fault !== undefined && given.isOlder(difference) ? { difference, fault } : undefined;
+function differenceIfOlder(
+  context: RequestContext,
+  difference: EtcdDifference,
+  errorDetail: ErrorDetail | undefined,
+): FoundDifference | undefined {
+  return errorDetail !== undefined && context.usesOlderBehavior(difference) ? { difference, errorDetail } : undefined;
 }
 
-const isFull = ({ alarms }: MemberState): boolean => alarms.isActive(AlarmType.NOSPACE);
+const hasNoSpaceAlarm = ({ alarms }: MemberState): boolean => alarms.isActive(AlarmType.NOSPACE);
 
-const hasAlarm = (state: MemberState): boolean => isFull(state) || state.alarms.isActive(AlarmType.CORRUPT);
+const hasAlarm = (state: MemberState): boolean => hasNoSpaceAlarm(state) || state.alarms.isActive(AlarmType.CORRUPT);
 
 const hasOnlyNestedPuts = (txn: TxnRequest): boolean => txnCost(mapOperations(txn, withoutNested)) === 0;
 

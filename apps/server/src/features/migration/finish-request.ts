@@ -1,56 +1,56 @@
 import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
 import { MigrationFinishResponse, type MigrationMember } from "@quorate/proto";
 import { encodeMigrationFinish, type ErrorDetail } from "@quorate/state-machine";
-import { type Comparison, unchecked } from "./known-comparisons.js";
-import type { MigrationParts } from "./feature.js";
-import { findObstacle, findUnchecked } from "./migration-survey.js";
+import { type Comparison, emptyComparison } from "./latest-comparisons.js";
+import type { MigrationDependencies } from "./feature.js";
+import { findObstacle, findUnchecked } from "./migration-status.js";
 
-type Parts = Pick<MigrationParts, "state" | "requests" | "headers" | "requestIds" | "proposals"> &
+type Dependencies = Pick<MigrationDependencies, "state" | "requests" | "headers" | "requestIds" | "proposals"> &
   Readonly<{
     /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
     catchUp(): Promise<ErrorDetail | undefined>;
-    survey(comparison: Comparison): Promise<readonly MigrationMember[]>;
-    compareAll(isWanted: () => boolean): Promise<Comparison>;
+    describeMembers(comparison: Comparison): Promise<readonly MigrationMember[]>;
+    compareAll(isCallerWaiting: () => boolean): Promise<Comparison>;
   }>;
 
 /**
  * Registers a request that ends when its caller cancels. @returns a function that says whether the caller still waits.
  */
-export function enterAbandonable(requests: Parts["requests"], serial: number): () => boolean {
-  let isWanted = true;
+export function enterAbandonable(requests: Dependencies["requests"], serial: number): () => boolean {
+  let isCallerWaiting = true;
   const cancel = (): void => {
-    isWanted = false;
+    isCallerWaiting = false;
   };
   requests.register(serial, { isAbandonable: true, cancel });
-  return () => isWanted;
+  return () => isCallerWaiting;
 }
 
 /** Serves `Migration/Finish`: proposes the end of the migration if all members run Quorate and have the same data. */
 export class FinishRequests {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #timeoutMs: number;
   readonly #clock: Clock;
   readonly #timers = new Set<Timer>();
 
-  constructor(parts: Parts, { requestTimeoutMs }: Readonly<{ requestTimeoutMs: number }>, clock: Clock) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies, { requestTimeoutMs }: Readonly<{ requestTimeoutMs: number }>, clock: Clock) {
+    this.#dependencies = dependencies;
     this.#timeoutMs = requestTimeoutMs;
     this.#clock = clock;
   }
 
   async serve(serial: number, trace: SpanContext | undefined): Promise<void> {
-    const { state, requests, headers } = this.#parts;
+    const { state, requests, headers } = this.#dependencies;
     // The comparison can take minutes, and a command that the operator has interrupted must not take effect afterwards.
-    const isWanted = enterAbandonable(requests, serial);
-    const outcome = await this.#check(isWanted);
-    if (!isWanted()) return;
+    const isCallerWaiting = enterAbandonable(requests, serial);
+    const outcome = await this.#check(isCallerWaiting);
+    if (!isCallerWaiting()) return;
     if (state.compatibility.isFinished) {
       return requests.respond(serial, [headers.current(), MigrationFinishResponse.encode({ alreadyFinished: true })]);
     }
     if ("code" in outcome) return requests.fail(serial, outcome);
-    const refusal = requests.recheckPermission(serial);
-    if (refusal === undefined) this.#propose(serial, outcome, trace);
-    else requests.fail(serial, refusal);
+    const rejection = requests.recheckPermission(serial);
+    if (rejection === undefined) this.#propose(serial, outcome, trace);
+    else requests.fail(serial, rejection);
   }
 
   stop(): void {
@@ -61,14 +61,14 @@ export class FinishRequests {
    * Compares the data only if there is no other obstacle, so that no etcd member scans. @returns the IDs of all
    * members.
    */
-  async #check(isWanted: () => boolean): Promise<readonly MemberId[] | ErrorDetail> {
-    const { catchUp, survey, compareAll } = this.#parts;
-    const fault = await catchUp();
-    if (fault !== undefined) return fault;
-    let members = await survey(unchecked);
+  async #check(isCallerWaiting: () => boolean): Promise<readonly MemberId[] | ErrorDetail> {
+    const { catchUp, describeMembers, compareAll } = this.#dependencies;
+    const errorDetail = await catchUp();
+    if (errorDetail !== undefined) return errorDetail;
+    let members = await describeMembers(emptyComparison);
     let reason = findObstacle(members)?.reason;
     if (reason === undefined) {
-      members = await survey(await compareAll(isWanted));
+      members = await describeMembers(await compareAll(isCallerWaiting));
       reason = findObstacle(members)?.reason ?? findUnchecked(members);
     }
     if (reason !== undefined) return { code: "server/migration-not-ready", reason };
@@ -77,7 +77,7 @@ export class FinishRequests {
 
   /** The request has no timeout of its own, so the proposal gets the usual one here. */
   #propose(serial: number, members: readonly MemberId[], trace: SpanContext | undefined): void {
-    const { requests, requestIds: ids, proposals } = this.#parts;
+    const { requests, requestIds, proposals } = this.#dependencies;
     const cancel = (): void => proposals.cancel(serial);
     requests.register(serial, {
       isAbandonable: true,
@@ -89,6 +89,6 @@ export class FinishRequests {
       requests.timeOut(serial, this.#timeoutMs);
     });
     this.#timers.add(timer);
-    proposals.propose(serial, encodeMigrationFinish(members, { proposer: ids.proposer, serial }), trace);
+    proposals.propose(serial, encodeMigrationFinish(members, { proposer: requestIds.proposer, serial }), trace);
   }
 }

@@ -40,5 +40,5 @@ let loading: Promise<typeof import("./active-migration.js")> | undefined;
 export async function importMigration(): Promise<OpenMigration> {
   loading ??= import("./active-migration.js");
   const { ActiveMigration } = await loading;
-  return (parts, options, ports) => new ActiveMigration(parts, options, ports);
+  return (dependencies, options, ports) => new ActiveMigration(dependencies, options, ports);
 }

@@ -17,7 +17,7 @@ import {
   neverOutdatedAuthRevision,
 } from "@quorate/state-machine";
 import type { AlarmOrder } from "./alarm-history.js";
-import { type Circumstances, findDifference, revisionFaultOf } from "./find-difference.js";
+import { type ApplyConditions, findDifference, findRangeRevisionError } from "./find-difference.js";
 
 const unsupported = (reason: string): ErrorDetail => ({ code: "server/migrating", reason });
 
@@ -31,22 +31,24 @@ export function screenEntry(
   state: MemberState,
   entry: Uint8Array,
   alarmOrder: AlarmOrder,
-): Readonly<{ entry: Uint8Array } | { fault: ErrorDetail }> {
+): Readonly<{ entry: Uint8Array } | { errorDetail: ErrorDetail }> {
   const { compatibility, auth } = state;
   const request = InternalRaftRequest.decode(entry, 0, entry.length, undefined, loggedDepthMax);
-  const isOlder: Circumstances["isOlder"] = (difference) => compatibility.mayHaveOlderBehaviour(difference);
-  const fault =
-    findDifference(state, request, { ...alarmOrder, isOlder, isProposal: true })?.fault ?? findUnsafe(state, request);
-  if (fault !== undefined) return { fault };
+  const usesOlderBehavior: ApplyConditions["usesOlderBehavior"] = (difference) =>
+    compatibility.mayHaveOlderBehaviour(difference);
+  const errorDetail =
+    findDifference(state, request, { ...alarmOrder, usesOlderBehavior, isProposal: true })?.errorDetail ??
+    findUnsafe(state, request);
+  if (errorDetail !== undefined) return { errorDetail };
   const { header } = request;
   const isCurrent = header !== undefined && header.authRevision >= auth.revision;
-  const isTimeless = isCurrent && dependsOnAuthRevision(state, request);
-  const signed = isTimeless
+  const ignoresAuthRevision = isCurrent && dependsOnAuthRevision(state, request);
+  const adjusted = ignoresAuthRevision
     ? { ...request, header: { ...header, authRevision: BigInt(neverOutdatedAuthRevision) } }
     : request;
-  const encoded = InternalRaftRequest.encode(signed);
+  const encoded = InternalRaftRequest.encode(adjusted);
   const fatal = whyFatalToEtcd(encoded, compatibility.etcdMinor ?? 4);
-  return fatal === undefined ? { entry: encoded } : { fault: unsupported(fatal) };
+  return fatal === undefined ? { entry: encoded } : { errorDetail: unsupported(fatal) };
 }
 
 /** @returns the error with which a membership change must be rejected during a migration, if any. */
@@ -91,7 +93,7 @@ function findUnsafe(state: MemberState, { alarm, txn, authRoleGrantPermission }:
     return { code: "server/permission-not-given" } as const;
   }
   if (txn === undefined) return undefined;
-  if (keepsDeletedKey(txn)) {
+  if (putsIgnoringDeletedKey(txn)) {
     return unsupported(
       "a transaction that deletes from a key on and puts a later key with ignore_value or ignore_lease",
     );
@@ -103,14 +105,16 @@ function findUnsafe(state: MemberState, { alarm, txn, authRoleGrantPermission }:
       flatten(operations).some(({ request }) => request?.kind !== "requestRange"),
   );
   if (branch === undefined) return undefined;
-  return revisionFaultOf(state, branch) ?? unsupported("a transaction that both writes and reads at a given revision");
+  return (
+    findRangeRevisionError(state, branch) ?? unsupported("a transaction that both writes and reads at a given revision")
+  );
 }
 
 /**
  * Detects a put with ignore_value or ignore_lease after an open-ended deletion that covers its key. etcd's check for
  * overlapping operations misses this, and its apply then exits.
  */
-function keepsDeletedKey({ success, failure }: TxnRequest): boolean {
+function putsIgnoringDeletedKey({ success, failure }: TxnRequest): boolean {
   return [success, failure].some((branch) => {
     let from: Uint8Array | undefined;
     for (const { request } of flatten(branch)) {

@@ -1,11 +1,11 @@
-import { byOwner, findOwners } from "./client-identity.js";
-import { mainPrefixes, type Period, sumOfPeriods } from "./load-period.js";
-import { type Counts, countsAt, workMsOf } from "./load-table.js";
+import { mergeByResolvedIdentity, resolvePartialIdentities } from "./client-identity.js";
+import { mainPrefixes, type LoadPeriod, sumOfPeriods } from "./load-period.js";
+import { type LoadCounts, getOrCreateCounts, workMsOf } from "./load-table.js";
 
 export type DominantClient = Readonly<{
   key: string;
   /** The client's totals for the last minute. */
-  counts: Counts;
+  counts: LoadCounts;
   /** Its share of all client work between its first and last busy second. The next two fields are their ages. */
   share: number;
   firstAgoSeconds: number;
@@ -13,12 +13,12 @@ export type DominantClient = Readonly<{
   prefix: string | undefined;
 }>;
 
-type Second = Readonly<{ agoSeconds: number; period: Period }>;
+type Second = Readonly<{ agoSeconds: number; period: LoadPeriod }>;
 
 /** A second is busy if the work for clients took at least this much of it. */
 const busyMs = 150;
 /** A client is active in a busy second if it caused at least this share of that second's work. */
-const partShare = 0.02;
+const activeShareMin = 0.02;
 /**
  * A client dominates if it caused this share of the work in the busy seconds from its first active one to its last, and
  * at least `dominantMsMin` of work in total.
@@ -34,15 +34,15 @@ export function findDominantClients(seconds: readonly Second[]): DominantClient[
   const busy = seconds.filter(({ period }) => workMsOf(period.total) >= busyMs);
   if (busy.length === 0) return [];
   const { clients } = sumOfPeriods(seconds.map(({ period }) => period));
-  const owners = findOwners(clients);
-  const parts = busy.flatMap((second) =>
-    [...byOwner(second.period.clients, owners)]
+  const owners = resolvePartialIdentities(clients);
+  const activeSeconds = busy.flatMap((second) =>
+    [...mergeByResolvedIdentity(second.period.clients, owners)]
       .map(([key, counts]) => ({ key, workMs: workMsOf(counts), ...second }))
-      .filter(({ workMs, period }) => workMs >= partShare * workMsOf(period.total)),
+      .filter(({ workMs, period }) => workMs >= activeShareMin * workMsOf(period.total)),
   );
-  const minute = byOwner(clients, owners);
+  const minuteTotals = mergeByResolvedIdentity(clients, owners);
   const found: DominantClient[] = [];
-  for (const [key, own] of Map.groupBy(parts, (part) => part.key)) {
+  for (const [key, own] of Map.groupBy(activeSeconds, (part) => part.key)) {
     const ownMs = own.reduce((sum, { workMs }) => sum + workMs, 0);
     const ages = own.map((part) => part.agoSeconds);
     const [agoSeconds, firstAgoSeconds] = [Math.min(...ages), Math.max(...ages)];
@@ -50,7 +50,7 @@ export function findDominantClients(seconds: readonly Second[]): DominantClient[
     const share = ownMs / during.reduce((sum, { period }) => sum + workMsOf(period.total), 0);
     if (ownMs < dominantMsMin || share < dominantShare) continue;
     const prefix = mainPrefixes(sumOfPeriods(own.map(({ period }) => period))).get(key);
-    found.push({ key, counts: countsAt(minute, key), share, firstAgoSeconds, agoSeconds, prefix });
+    found.push({ key, counts: getOrCreateCounts(minuteTotals, key), share, firstAgoSeconds, agoSeconds, prefix });
   }
   const [heaviest] = found.sort((one, other) => workMsOf(other.counts) - workMsOf(one.counts));
   return found

@@ -6,19 +6,27 @@ import { DiskUsageCalls } from "./disk-usage-calls.js";
 import { LoadFindings } from "./load-findings.js";
 import { LoadHistory } from "./load-history.js";
 import { LoadMeter } from "./load-meter.js";
-import type { Period } from "./load-period.js";
+import type { LoadPeriod } from "./load-period.js";
 import { QuotaFindings } from "./quota-findings.js";
 import { usageRpcs } from "./rpcs.js";
 import { TopReports } from "./top-reports.js";
 
 type Kernel = KernelView<
-  "state" | "gate" | "requests" | "headers" | "flows" | "scheduler" | "peerRequests" | "otherMembers" | "capabilities"
+  | "state"
+  | "readIndexQueue"
+  | "requests"
+  | "headers"
+  | "flows"
+  | "scheduler"
+  | "peerRequests"
+  | "otherMembers"
+  | "capabilities"
 >;
 
 type Usage = Readonly<{
   /** What this feature adds to a diagnosis. It never rejects. */
   findings(members: readonly MemberCondition[]): Promise<Finding[]>;
-  addLoad(period: Period): void;
+  addLoad(period: LoadPeriod): void;
 }>;
 
 /** The usage feature reports which clients and key prefixes use time, traffic and disk space. It stores nothing. */
@@ -30,11 +38,11 @@ export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usa
   const top = new TopReports(kernel, history);
   const load = new LoadFindings(kernel, history);
   kernel.flows.observer = meter;
-  kernel.scheduler.onWork = meter.worked;
+  kernel.scheduler.onWork = meter.onWork;
   return {
     // These findings reveal key prefixes, so they are withheld until the member has caught up.
     findings: async (members) =>
-      kernel.gate.hasCaughtUp ? (await Promise.all([quota.find(members), load.find(members)])).flat() : [],
+      kernel.readIndexQueue.hasCaughtUp ? (await Promise.all([quota.find(members), load.find(members)])).flat() : [],
     addLoad: (period) => history.add(period),
     routes: routesOf(usageRpcs, {
       diskUsage: ({ serial, request, trace }) => diskUsage.open(serial, request, trace),

@@ -2,11 +2,11 @@ import type { ToCore } from "../../core/contract/core-link.js";
 import type { Flow } from "../../core/schedule/flows.js";
 import { clientKey } from "./client-identity.js";
 import { firstKeyOf, parentOfPrefix, prefixOf } from "./key-prefix.js";
-import { type Period, pairKey, parentOfPair } from "./load-period.js";
+import { type LoadPeriod, pairKey, parentOfPair } from "./load-period.js";
 import { LoadTable, type Row } from "./load-table.js";
 
 /** The request from which an event's key prefix is derived, or the prefix itself. */
-type Subject = ToCore | string | undefined;
+type PrefixSource = ToCore | string | undefined;
 
 export const rowsMax = 512;
 /**
@@ -28,7 +28,7 @@ const samplingFactor = 24;
  */
 export class LoadCounter {
   readonly #clients = new LoadTable(rowsMax);
-  readonly #pairs = new LoadTable(rowsMax, parentOfPair);
+  readonly #clientPrefixPairs = new LoadTable(rowsMax, parentOfPair);
   readonly #prefixes = new LoadTable(rowsMax, parentOfPrefix);
   #exactEvents = 0;
   /** Sums over the events that may have a prefix. They start at 1, since they are divisors. */
@@ -43,33 +43,40 @@ export class LoadCounter {
   }
 
   /** Takes separate numbers to avoid allocating an object, since it runs several times for each request. */
-  add(flow: Flow, subject: Subject, requests: number, receivedBytes: number, sentBytes: number, timeMs: number): void {
+  add(
+    flow: Flow,
+    prefixSource: PrefixSource,
+    requests: number,
+    receivedBytes: number,
+    sentBytes: number,
+    timeMs: number,
+  ): void {
     const client = this.clientOf(flow);
     client.requests += requests;
     client.receivedBytes += receivedBytes;
     client.sentBytes += sentBytes;
     client.timeMs += timeMs;
-    if (subject === undefined) return;
+    if (prefixSource === undefined) return;
     const scale = this.#sample(client, requests, receivedBytes + sentBytes, timeMs);
     if (scale === 0) return;
-    const prefix = typeof subject === "string" ? subject : prefixOfRequest(subject);
+    const prefix = typeof prefixSource === "string" ? prefixSource : prefixOfRequest(prefixSource);
     if (prefix === undefined) return;
     const row = this.#prefixes.rowOf(prefix);
     row.requests += scale * requests;
     row.receivedBytes += scale * receivedBytes;
     row.sentBytes += scale * sentBytes;
     row.timeMs += scale * timeMs;
-    if (timeMs > 0) this.#pairs.rowOf(pairKey(client.key, prefix)).timeMs += scale * timeMs;
+    if (timeMs > 0) this.#clientPrefixPairs.rowOf(pairKey(client.key, prefix)).timeMs += scale * timeMs;
   }
 
   /** Ends the period. */
-  take(): Period {
+  take(): LoadPeriod {
     const { rows: clients, total } = this.#clients.take();
     this.#exactEvents = 0;
     this.#requests = 1;
     this.#bytes = 1;
     this.#timeMs = 1;
-    return { total, clients, prefixes: this.#prefixes.take().rows, pairs: this.#pairs.take().rows };
+    return { total, clients, prefixes: this.#prefixes.take().rows, pairs: this.#clientPrefixPairs.take().rows };
   }
 
   #openClient(flow: Flow, closed: Row | undefined): Row {

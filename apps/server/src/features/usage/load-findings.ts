@@ -24,38 +24,42 @@ export class LoadFindings {
     this.#kernel = kernel;
     this.#history = history;
     kernel.peerRequests.register(PeerRequestKind.loadFindings, async () =>
-      DiagnoseResponse.encode({ findings: this.#own() }),
+      DiagnoseResponse.encode({ findings: this.#localFindings() }),
     );
   }
 
   async find(conditions: readonly MemberCondition[]): Promise<Finding[]> {
-    const { state, otherMembers: others } = this.#kernel;
+    const { state, otherMembers } = this.#kernel;
     const members = conditions
       .filter(({ memberId, silent }) => !silent && memberId !== state.member)
       .map(({ memberId }) => memberId as MemberId);
-    const answers = await others.requestAll(PeerRequestKind.loadFindings, new Uint8Array(0), DiagnoseResponse, {
+    const responses = await otherMembers.requestAll(PeerRequestKind.loadFindings, new Uint8Array(0), DiagnoseResponse, {
       members,
     });
-    return [...this.#own(), ...answers.flatMap(({ response: answer }) => answer.findings)];
+    return [...this.#localFindings(), ...responses.flatMap(({ response }) => response.findings)];
   }
 
-  #own(): Finding[] {
+  #localFindings(): Finding[] {
     return findDominantClients(this.#history.lastMinute()).map((client) => this.#describe(client));
   }
 
   #describe({ key, counts, share, prefix, firstAgoSeconds, agoSeconds }: DominantClient): Finding {
-    const { state, otherMembers: others } = this.#kernel;
-    const member = others.nameOf(state.member);
+    const { state, otherMembers } = this.#kernel;
+    const member = otherMembers.nameOf(state.member);
     const { name, address, userAgent } = identityOf(key);
     const { requests, receivedBytes, sentBytes, timeMs } = counts;
     const quote = (text: string): string => quoteGoBytes(Buffer.from(text));
-    const who = [name && quote(name), `at ${address || "a Unix socket"}`, userAgent && `(${quote(userAgent)})`];
+    const clientDescription = [
+      name && quote(name),
+      `at ${address || "a Unix socket"}`,
+      userAgent && `(${quote(userAgent)})`,
+    ];
     const when =
       agoSeconds <= 2 ? `dominates member ${member}` : `dominated member ${member} until ${agoSeconds} s ago`;
     const quotedPrefix = prefix === undefined ? "" : quoteGoBytes(Buffer.from(prefix, "latin1"));
     const percent = Math.floor(100 * share);
     const sentence =
-      `The client ${who.filter(Boolean).join(" ")} ${when}${quotedPrefix && `, mostly under ${quotedPrefix}`}: ` +
+      `The client ${clientDescription.filter(Boolean).join(" ")} ${when}${quotedPrefix && `, mostly under ${quotedPrefix}`}: ` +
       `${requests} ${requests === 1 ? "request" : "requests"} with ${formatGoBytes(receivedBytes + sentBytes)} took ` +
       `${(timeMs / 1000).toFixed(1)} s in the last minute, ${percent} % of the work for clients while the member was busy.`;
     const advice = "If this load is unexpected, fix or stop the client. For all clients and prefixes, run: top";

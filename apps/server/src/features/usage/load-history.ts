@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/common";
-import { keptRowsMax, type Period, sumOfPeriods, trimmed } from "./load-period.js";
+import { keptRowsMax, type LoadPeriod, sumOfPeriods, keepHeaviestRows } from "./load-period.js";
 
 export const historySeconds = 900;
 /** The last minute is kept with one period per second, and older load with one per step of `stepSeconds`. */
@@ -9,17 +9,17 @@ const stepSeconds = 10;
 /** The load of the last 15 minutes. Seconds are counted from the member's start. */
 export class LoadHistory {
   readonly #clock: Clock;
-  readonly #take: () => Period;
+  readonly #take: () => LoadPeriod;
   readonly #startMs: number;
   /** The periods, keyed by their first second. Idle periods are left out. */
-  readonly #periods = new Map<number, Period>();
+  readonly #periods = new Map<number, LoadPeriod>();
   #second = 0;
   /** Periods before this second have been merged into steps. */
   #mergedUntil = 0;
   #timer: Timer | undefined;
 
   /** @param take returns the load since it was last called. */
-  constructor(clock: Clock, take: () => Period) {
+  constructor(clock: Clock, take: () => LoadPeriod) {
     this.#clock = clock;
     this.#take = take;
     this.#startMs = clock.monotonicMs();
@@ -35,7 +35,7 @@ export class LoadHistory {
   }
 
   /** Adds to the current second. */
-  add(period: Period): void {
+  add(period: LoadPeriod): void {
     if (period.clients.size > 0) this.#merge(this.#second, period);
   }
 
@@ -43,7 +43,7 @@ export class LoadHistory {
   window(
     { seconds, agoSeconds }: { seconds: number; agoSeconds: number },
     prefixesMax: number,
-  ): { period: Period; lengthMs: number } {
+  ): { period: LoadPeriod; lengthMs: number } {
     const elapsedMs = this.#advance();
     const snapped = (second: number, round: (steps: number) => number): number =>
       Math.max(0, second < this.#mergedUntil ? round(second / stepSeconds) * stepSeconds : second);
@@ -60,7 +60,7 @@ export class LoadHistory {
   }
 
   /** The seconds of the last minute that had any load. */
-  lastMinute(): { agoSeconds: number; period: Period }[] {
+  lastMinute(): { agoSeconds: number; period: LoadPeriod }[] {
     this.#advance();
     return [...this.#periods]
       .map(([second, period]) => ({ agoSeconds: this.#second - second, period }))
@@ -100,8 +100,11 @@ export class LoadHistory {
     }
   }
 
-  #merge(second: number, period: Period): void {
+  #merge(second: number, period: LoadPeriod): void {
     const present = this.#periods.get(second);
-    this.#periods.set(second, trimmed(sumOfPeriods(present === undefined ? [period] : [present, period], keptRowsMax)));
+    this.#periods.set(
+      second,
+      keepHeaviestRows(sumOfPeriods(present === undefined ? [period] : [present, period], keptRowsMax)),
+    );
   }
 }

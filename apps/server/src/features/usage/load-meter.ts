@@ -6,8 +6,8 @@ import type { Flow, FlowObserver, Flows, WatcherObserver } from "../../core/sche
 import type { WorkAccount } from "../../core/schedule/scheduler.js";
 import { parentOfPrefix, prefixOf, startOf } from "./key-prefix.js";
 import { bytesOf, LoadCounter, rowsMax } from "./load-counter.js";
-import type { Period } from "./load-period.js";
-import { countsAt, LoadTable, type Row } from "./load-table.js";
+import type { LoadPeriod } from "./load-period.js";
+import { getOrCreateCounts, LoadTable, type Row } from "./load-table.js";
 
 /**
  * The most time that one step of work is charged to a client. Only a write over a key range legitimately takes longer.
@@ -31,12 +31,12 @@ export class LoadMeter implements FlowObserver {
   /** The calls that the API layer has open, except for writes. */
   readonly #calls = new IdMap<Call>();
   /** The last response whose call is not in `#calls`. The work of a write is reported right after its response. */
-  readonly #writeResponse = { serial: 0, bytes: 0 };
+  readonly #lastWriteResponse = { serial: 0, bytes: 0 };
   /**
    * The most recent call, which is not yet in `#calls`, and its load so far. Most gets finish before the next call
    * arrives, so they are counted once and never enter the map.
    */
-  #latest: Call | undefined;
+  #latestCall: Call | undefined;
   #latestFlow: Flow;
   readonly #latestLoad = { sentBytes: 0, timeMs: 0, isOpen: false };
   readonly #streams = new Map<number, Flow>();
@@ -66,7 +66,7 @@ export class LoadMeter implements FlowObserver {
     }
     const { caller } = request as Partial<Call>;
     if (caller?.connection === undefined) return;
-    this.#latest = request as Call;
+    this.#latestCall = request as Call;
     this.#latestFlow = this.#flows.of(caller);
     this.#latestLoad.isOpen = true;
   }
@@ -75,7 +75,7 @@ export class LoadMeter implements FlowObserver {
     const { kind } = response;
     if (kind === "watch" || kind === "state") return;
     const { serial } = response;
-    const isLatest = serial === this.#latest?.serial;
+    const isLatest = serial === this.#latestCall?.serial;
     if (kind === "fail") {
       if (isLatest) this.#latestLoad.isOpen = false;
       else if (!this.#calls.delete(serial)) this.#streams.delete(serial);
@@ -90,7 +90,7 @@ export class LoadMeter implements FlowObserver {
     }
     const call = this.#calls.get(serial);
     if (call === undefined) {
-      const last = this.#writeResponse;
+      const last = this.#lastWriteResponse;
       last.bytes = last.serial === serial ? last.bytes + bytes : bytes;
       last.serial = serial;
       return;
@@ -99,11 +99,11 @@ export class LoadMeter implements FlowObserver {
     this.#counter.add(this.#flows.of(call.caller), call, 0, 0, bytes, 0);
   }
 
-  readonly worked = ({ flow, request }: WorkAccount, ms: number): void => {
+  readonly onWork = ({ flow, request }: WorkAccount, ms: number): void => {
     if (flow === this.#flows.internal) return;
     const isWrite = request?.kind === "propose";
     const timeMs = ms <= stepMsMax || (isWrite && request.coversRange === true) ? ms : stepMsMax;
-    if (request !== undefined && request === this.#latest) this.#latestLoad.timeMs += timeMs;
+    if (request !== undefined && request === this.#latestCall) this.#latestLoad.timeMs += timeMs;
     else this.#counter.add(flow, request, 0, 0, isWrite ? this.#takeResponseBytes(request.serial) : 0, timeMs);
   };
 
@@ -112,29 +112,30 @@ export class LoadMeter implements FlowObserver {
   }
 
   /** The load since the last call, with the watchers that are open now. */
-  take(): Period {
+  take(): LoadPeriod {
     this.#countLatest();
-    countEvents(this.#watchers);
+    flushWatcherBytes(this.#watchers);
     const period = this.#counter.take();
     period.total.watchers = this.#watchers.count;
     for (const table of ["clients", "prefixes"] as const) {
-      for (const [key, { watchers }] of this.#watchers[table].rows) countsAt(period[table], key).watchers = watchers;
+      for (const [key, { watchers }] of this.#watchers[table].rows)
+        getOrCreateCounts(period[table], key).watchers = watchers;
     }
     return period;
   }
 
   #countLatest(): void {
-    const call = this.#latest;
+    const call = this.#latestCall;
     if (call === undefined) return;
     const load = this.#latestLoad;
     this.#counter.add(this.#latestFlow, call, 1, bytesOf(call), load.sentBytes, load.timeMs);
     if (load.isOpen && call.kind !== "propose") this.#calls.set(call.serial, call);
-    this.#latest = undefined;
+    this.#latestCall = undefined;
     load.sentBytes = load.timeMs = 0;
   }
 
   #takeResponseBytes(serial: number): number {
-    const last = this.#writeResponse;
+    const last = this.#lastWriteResponse;
     if (last.serial !== serial) return 0;
     const { bytes } = last;
     last.bytes = 0;
@@ -146,7 +147,7 @@ export class LoadMeter implements FlowObserver {
   }
 }
 
-function countEvents({ uncounted }: OpenWatchers): void {
+function flushWatcherBytes({ uncounted }: OpenWatchers): void {
   for (const watcher of uncounted.splice(0)) watcher.count();
 }
 
@@ -172,7 +173,7 @@ class CountedWatcher implements WatcherObserver {
   sent(bytes: number): void {
     const isListed = this.#sentBytes > 0;
     this.#sentBytes += bytes;
-    if (!isListed && this.#open.uncounted.push(this) >= uncountedWatchersMax) countEvents(this.#open);
+    if (!isListed && this.#open.uncounted.push(this) >= uncountedWatchersMax) flushWatcherBytes(this.#open);
   }
 
   count(): void {

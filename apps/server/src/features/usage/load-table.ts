@@ -1,5 +1,5 @@
 /** What a client or a prefix has used. */
-export type Counts = {
+export type LoadCounts = {
   requests: number;
   receivedBytes: number;
   sentBytes: number;
@@ -9,16 +9,16 @@ export type Counts = {
   connections: number;
 };
 
-export type CountsByKey = Map<string, Counts>;
+export type CountsByKey = Map<string, LoadCounts>;
 
 /** The key that takes over the counts of one that is dropped. */
 export type ParentOf = (key: string) => string;
 
-export function noCounts(): Counts {
+export function zeroCounts(): LoadCounts {
   return { requests: 0, receivedBytes: 0, sentBytes: 0, timeMs: 0, watchers: 0, connections: 0 };
 }
 
-export function addCounts(sum: Counts, counts: Counts): void {
+export function addCounts(sum: LoadCounts, counts: LoadCounts): void {
   sum.requests += counts.requests;
   sum.receivedBytes += counts.receivedBytes;
   sum.sentBytes += counts.sentBytes;
@@ -28,10 +28,10 @@ export function addCounts(sum: Counts, counts: Counts): void {
 }
 
 /** Creates the entry if it is missing. */
-export function countsAt(table: CountsByKey, key: string): Counts {
+export function getOrCreateCounts(table: CountsByKey, key: string): LoadCounts {
   let counts = table.get(key);
   if (counts === undefined) {
-    counts = noCounts();
+    counts = zeroCounts();
     table.set(key, counts);
   }
   return counts;
@@ -43,30 +43,30 @@ const byteWeight = 1 / 400_000;
 const watcherWeight = 0.1;
 
 /** The measured time, and an estimate for the socket writes and replication that are not measured. */
-export function workMsOf({ requests, receivedBytes, sentBytes, timeMs }: Counts): number {
+export function workMsOf({ requests, receivedBytes, sentBytes, timeMs }: LoadCounts): number {
   return timeMs + requests * requestWeight + (receivedBytes + sentBytes) * byteWeight;
 }
 
-export function weightOf(counts: Counts): number {
+export function weightOf(counts: LoadCounts): number {
   return workMsOf(counts) + counts.watchers * watcherWeight;
 }
 
-export function ranked(table: ReadonlyMap<string, Counts>): [string, Counts][] {
+export function sortedByWeight(table: ReadonlyMap<string, LoadCounts>): [string, LoadCounts][] {
   return [...table].sort(([, one], [, other]) => weightOf(other) - weightOf(one));
 }
 
 /** The heaviest entries. Light ones are first merged into their parents, which may be heavy. It consumes `table`. */
-export function heaviest(table: CountsByKey, limit: number, parentOf?: ParentOf): CountsByKey {
+export function keepHeaviest(table: CountsByKey, limit: number, parentOf?: ParentOf): CountsByKey {
   if (table.size <= limit) return table;
-  const entries = ranked(table);
+  const entries = sortedByWeight(table);
   const kept = new Map(entries.slice(0, limit));
   if (parentOf === undefined) return kept;
-  for (const [key, counts] of entries.slice(limit)) addCounts(countsAt(kept, parentOf(key)), counts);
-  return heaviest(kept, limit);
+  for (const [key, counts] of entries.slice(limit)) addCounts(getOrCreateCounts(kept, parentOf(key)), counts);
+  return keepHeaviest(kept, limit);
 }
 
 /** The counters of one key. A caller may cache the row and add to it until `isClosed` is set. */
-export class Row implements Counts {
+export class Row implements LoadCounts {
   requests = 0;
   receivedBytes = 0;
   sentBytes = 0;
@@ -80,11 +80,11 @@ export class Row implements Counts {
   mergedInto: Row | undefined = undefined;
   readonly key: string;
   /** An upper bound on the weight that this key had in rows that were dropped earlier. */
-  readonly missedMax: number;
+  readonly errorBound: number;
 
-  constructor(key: string, missedMax: number) {
+  constructor(key: string, errorBound: number) {
     this.key = key;
-    this.missedMax = missedMax;
+    this.errorBound = errorBound;
   }
 }
 
@@ -98,8 +98,8 @@ export class LoadTable {
   readonly #rows = new Map<string, Row>();
   readonly #rowsMax: number;
   readonly #parentOf: ParentOf | undefined;
-  #dropped = noCounts();
-  #missedMax = 0;
+  #dropped = zeroCounts();
+  #errorBound = 0;
 
   constructor(rowsMax: number, parentOf?: ParentOf) {
     this.#rowsMax = rowsMax;
@@ -117,7 +117,7 @@ export class LoadTable {
       this.#dropLightRows();
       return this.rowOf(key);
     }
-    row = new Row(key, this.#missedMax);
+    row = new Row(key, this.#errorBound);
     this.#rows.set(key, row);
     return row;
   }
@@ -128,32 +128,32 @@ export class LoadTable {
   }
 
   /** Empties the table. `total` includes the rows that were dropped. */
-  take(): { rows: CountsByKey; total: Counts } {
+  take(): { rows: CountsByKey; total: LoadCounts } {
     const taken = { rows: new Map(this.#rows), total: this.#dropped };
     for (const row of this.#rows.values()) {
       addCounts(taken.total, row);
       row.isClosed = true;
     }
     this.#rows.clear();
-    this.#dropped = noCounts();
-    this.#missedMax = 0;
+    this.#dropped = zeroCounts();
+    this.#errorBound = 0;
     return taken;
   }
 
   #dropLightRows(): void {
-    const rankOf = (row: Row): number => row.missedMax + weightOf(row);
+    const rankOf = (row: Row): number => row.errorBound + weightOf(row);
     const light = [...this.#rows.values()].sort((one, other) => rankOf(other) - rankOf(one)).slice(this.#rowsMax / 2);
     const parents: CountsByKey = new Map();
     const children = new Map<Row, string>();
-    this.#missedMax = rankOf(light[0] as Row);
+    this.#errorBound = rankOf(light[0] as Row);
     for (const row of light) {
       this.close(row);
       const parent = this.#parentOf?.(row.key) ?? row.key;
       if (parent !== row.key) children.set(row, parent);
-      addCounts(parent === row.key ? this.#dropped : countsAt(parents, parent), row);
+      addCounts(parent === row.key ? this.#dropped : getOrCreateCounts(parents, parent), row);
     }
     const merged = new Map<string, Row>();
-    for (const [at, [key, counts]] of ranked(parents).entries()) {
+    for (const [at, [key, counts]] of sortedByWeight(parents).entries()) {
       if (at < this.#rowsMax / 8) merged.set(key, this.rowOf(key));
       addCounts(merged.get(key) ?? this.#dropped, counts);
     }

@@ -23,13 +23,13 @@ const reuseFactor = 50;
 const driftMax = 0.1;
 
 /** `report` is undefined after a failure. */
-type Scanned = Readonly<{ report: UsageReport | undefined; dataBytes: number; reusedUntilMs: number }>;
+type ScanResult = Readonly<{ report: UsageReport | undefined; dataBytes: number; reusedUntilMs: number }>;
 
 /** Names the prefix that fills the quota. It scans only for a diagnosis of a cluster that is short of space. */
 export class QuotaFindings {
   readonly #kernel: Kernel;
   readonly #stopped = new AbortController();
-  #last: Scanned | undefined;
+  #last: ScanResult | undefined;
   #running: Promise<void> | undefined;
 
   constructor(kernel: Kernel) {
@@ -39,8 +39,10 @@ export class QuotaFindings {
   async find(members: readonly MemberCondition[]): Promise<Finding[]> {
     const { state, ports } = this.#kernel;
     const alarmed = new Set(state.alarms.list(AlarmType.NOSPACE).map(({ memberID }) => memberID));
-    const full = members.filter((one) => isNearQuota(one) || (alarmed.has(one.memberId) && one.quotaBytes > 0n));
-    if (full.length === 0) return [];
+    const membersNearQuota = members.filter(
+      (one) => isNearQuota(one) || (alarmed.has(one.memberId) && one.quotaBytes > 0n),
+    );
+    if (membersNearQuota.length === 0) return [];
     if (this.#running === undefined && this.#isDue()) this.#running = this.#scan();
     if (this.#running !== undefined) {
       const timeout = Promise.withResolvers<void>();
@@ -49,7 +51,7 @@ export class QuotaFindings {
       timer.cancel();
     }
     const last = this.#running === undefined ? this.#last : this.#reusable();
-    if (last !== undefined) return last.report === undefined ? [] : judge(last.report, full);
+    if (last !== undefined) return last.report === undefined ? [] : findDominantPrefix(last.report, membersNearQuota);
     const sentence = "The database is being scanned for the prefix that fills the quota.";
     const advice = "Repeat the diagnosis shortly, or run: du";
     return [finding({ severity: Severity.NOTE, kind: "measuring-prefixes", sentence, advice, about: [state.member] })];
@@ -59,7 +61,7 @@ export class QuotaFindings {
     this.#stopped.abort();
   }
 
-  #reusable(): Scanned | undefined {
+  #reusable(): ScanResult | undefined {
     const before = this.#last?.dataBytes ?? 0;
     return Math.abs(this.#kernel.state.mvcc.uncompressedBytes() - before) <= driftMax * before ? this.#last : undefined;
   }
@@ -111,8 +113,8 @@ function heaviestFlatPrefix({ prefixes }: UsageReport): Uint8Array {
 }
 
 /** Names the deepest prefix that dominates, if any does. */
-function judge({ total, prefixes }: UsageReport, full: readonly MemberCondition[]): Finding[] {
-  const quotaBytes = Math.min(...full.map((member) => Number(member.quotaBytes)));
+function findDominantPrefix({ total, prefixes }: UsageReport, membersNearQuota: readonly MemberCondition[]): Finding[] {
+  const quotaBytes = Math.min(...membersNearQuota.map((member) => Number(member.quotaBytes)));
   const bytesMin = Math.max(dataShareMin * total.storedBytes, quotaShareMin * quotaBytes);
   const dominant = prefixes.findLast(({ storedBytes }) => storedBytes >= bytesMin);
   if (dominant === undefined) return [];
@@ -126,7 +128,7 @@ function judge({ total, prefixes }: UsageReport, full: readonly MemberCondition[
     historyBytes > liveBytes
       ? "Most of it is history: compact and defragment, and consider --auto-compaction-retention."
       : "Run du on this prefix, delete the keys that are not needed, then compact and defragment.";
-  const about = full.map(({ memberId }) => memberId);
+  const about = membersNearQuota.map(({ memberId }) => memberId);
   const facts = { prefix: quoted.slice(1, -1), ...sums, quotaBytes };
   return [finding({ severity: Severity.WARNING, kind: "prefix-fills-quota", sentence, advice, about }, facts)];
 }

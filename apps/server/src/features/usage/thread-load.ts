@@ -3,18 +3,18 @@ import { decodeConnection } from "../../core/contract/client-connection.js";
 import type { ToCore } from "../../core/contract/core-link.js";
 import { createFlow, type Flow } from "../../core/schedule/flows.js";
 import { bytesOf, LoadCounter } from "./load-counter.js";
-import { type Period, trimmed } from "./load-period.js";
+import { type LoadPeriod, keepHeaviestRows } from "./load-period.js";
 
 const reportMs = 500;
 
 /** Counts the ranges that an API thread serves without the core. Authentication is off then, so there are no users. */
 export class ThreadLoad {
   readonly #clock: Clock;
-  readonly #report: (period: Period) => void;
+  readonly #report: (period: LoadPeriod) => void;
   readonly #counter = new LoadCounter();
   readonly #flows = new Map<string, Flow>();
 
-  constructor(clock: Clock, report: (period: Period) => void) {
+  constructor(clock: Clock, report: (period: LoadPeriod) => void) {
     this.#clock = clock;
     this.#report = report;
   }
@@ -33,6 +33,6 @@ export class ThreadLoad {
 
   #flush(): void {
     this.#flows.clear();
-    this.#report(trimmed(this.#counter.take()));
+    this.#report(keepHeaviestRows(this.#counter.take()));
   }
 }

@@ -4,10 +4,10 @@ import type { RpcResult } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
-import { byOwner, clientKey, findOwners, identityOf } from "./client-identity.js";
+import { mergeByResolvedIdentity, clientKey, resolvePartialIdentities, identityOf } from "./client-identity.js";
 import { historySeconds, type LoadHistory } from "./load-history.js";
 import { mainPrefixes } from "./load-period.js";
-import { addCounts, type Counts, noCounts, ranked, weightOf } from "./load-table.js";
+import { addCounts, type LoadCounts, zeroCounts, sortedByWeight, weightOf } from "./load-table.js";
 
 type Kernel = KernelView<"state" | "peerRequests" | "otherMembers" | "capabilities">;
 
@@ -22,30 +22,30 @@ export class TopReports {
   constructor(kernel: Kernel, history: LoadHistory) {
     this.#kernel = kernel;
     this.#history = history;
-    kernel.peerRequests.register(PeerRequestKind.load, async (body) =>
-      TopResponse.encode(this.#own(TopRequest.decode(body))),
+    kernel.peerRequests.register(PeerRequestKind.load, async (payload) =>
+      TopResponse.encode(this.#localReport(TopRequest.decode(payload))),
     );
   }
 
-  async report(given: TopRequest): Promise<RpcResult<TopResponse>> {
-    const { otherMembers: others, capabilities } = this.#kernel;
-    const request = { ...given, windowSeconds: given.windowSeconds || defaults.windowSeconds };
-    const limit = given.limit || defaults.limit;
-    if (limit > limitMax) return refused(`limit must be at most ${limitMax}`);
+  async report(rawRequest: TopRequest): Promise<RpcResult<TopResponse>> {
+    const { otherMembers, capabilities } = this.#kernel;
+    const request = { ...rawRequest, windowSeconds: rawRequest.windowSeconds || defaults.windowSeconds };
+    const limit = rawRequest.limit || defaults.limit;
+    if (limit > limitMax) return badRequest(`limit must be at most ${limitMax}`);
     if (request.windowSeconds + request.agoSeconds > historySeconds) {
-      return refused(`the period must lie within the last ${historySeconds / 60} minutes`);
+      return badRequest(`the period must lie within the last ${historySeconds / 60} minutes`);
     }
-    const own = this.#own(request);
+    const own = this.#localReport(request);
     const absent: MemberLoad[] = [];
-    const failed = (memberId: MemberId): void => {
+    const onFailure = (memberId: MemberId): void => {
       const isOlder = capabilities.of(memberId, "load-reports") === "no";
       const notReporting = isOlder ? "etcd or an older release" : "no response";
-      absent.push(MemberLoad.create({ memberId, memberName: others.nameOf(memberId), notReporting }));
+      absent.push(MemberLoad.create({ memberId, memberName: otherMembers.nameOf(memberId), notReporting }));
     };
-    const answers = await others.requestAll(PeerRequestKind.load, TopRequest.encode(request), TopResponse, {
-      onFailure: failed,
+    const responses = await otherMembers.requestAll(PeerRequestKind.load, TopRequest.encode(request), TopResponse, {
+      onFailure,
     });
-    const reports = [own, ...answers.map(({ response: answer }) => answer)];
+    const reports = [own, ...responses.map(({ response }) => response)];
     const members = [...reports.flatMap((one) => one.members), ...absent];
     const clients = reports.flatMap((one) => one.clients);
     const prefixes = reports.flatMap((one) => one.prefixes);
@@ -60,15 +60,17 @@ export class TopReports {
     };
   }
 
-  #own({ windowSeconds: seconds, agoSeconds }: TopRequest): TopResponse {
-    const { state, otherMembers: others, ports } = this.#kernel;
-    const memberName = others.nameOf(state.member);
+  #localReport({ windowSeconds: seconds, agoSeconds }: TopRequest): TopResponse {
+    const { state, otherMembers, ports } = this.#kernel;
+    const memberName = otherMembers.nameOf(state.member);
     const { period, lengthMs } = this.#history.window({ seconds, agoSeconds }, limitMax);
-    const loadOf = (counts: Counts): Load =>
+    const loadOf = (counts: LoadCounts): Load =>
       messageOf(counts, { memberName, sharePpm: ppm(counts.timeMs / Math.max(1, lengthMs)) });
     const prefixOfClient = mainPrefixes(period);
-    const clients = ranked(byOwner(period.clients, findOwners(period.clients))).slice(0, limitMax);
-    const prefixes = ranked(period.prefixes);
+    const clients = sortedByWeight(
+      mergeByResolvedIdentity(period.clients, resolvePartialIdentities(period.clients)),
+    ).slice(0, limitMax);
+    const prefixes = sortedByWeight(period.prefixes);
     const timelinePpm = this.#history.timeline().map(ppm);
     return TopResponse.create({
       endUs: microseconds(ports.clock.wallMs() - 1000 * agoSeconds),
@@ -84,7 +86,7 @@ export class TopReports {
   }
 }
 
-function refused(reason: string): RpcResult<never> {
+function badRequest(reason: string): RpcResult<never> {
   return { errorDetail: { code: "server/bad-usage-request", reason } };
 }
 
@@ -97,7 +99,7 @@ function ppm(share: number): number {
 function sumOverMembers<Row extends { load?: Load | undefined }>(rows: Row[], keyOf: (row: Row) => string): Row[] {
   const complete = rows.map((row) => ({ ...row, load: row.load ?? Load.create({}) }));
   const sums = [...Map.groupBy(complete, keyOf).values()].map((group) => {
-    const counts = noCounts();
+    const counts = zeroCounts();
     for (const { load } of group) addCounts(counts, countsOf(load));
     const busiest = group.reduce((most, row) => (row.load.sharePpm > most.load.sharePpm ? row : most));
     return { weight: weightOf(counts), row: { ...busiest, load: messageOf(counts, busiest.load) } };
@@ -105,7 +107,7 @@ function sumOverMembers<Row extends { load?: Load | undefined }>(rows: Row[], ke
   return sums.sort((one, other) => other.weight - one.weight).map(({ row }) => row);
 }
 
-function messageOf(counts: Counts, { memberName, sharePpm }: Pick<Load, "memberName" | "sharePpm">): Load {
+function messageOf(counts: LoadCounts, { memberName, sharePpm }: Pick<Load, "memberName" | "sharePpm">): Load {
   return {
     requests: BigInt(Math.round(counts.requests)),
     receivedBytes: BigInt(Math.round(counts.receivedBytes)),
@@ -117,7 +119,7 @@ function messageOf(counts: Counts, { memberName, sharePpm }: Pick<Load, "memberN
   };
 }
 
-function countsOf(load: Load): Counts {
+function countsOf(load: Load): LoadCounts {
   return {
     requests: Number(load.requests),
     receivedBytes: Number(load.receivedBytes),

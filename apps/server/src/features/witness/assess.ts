@@ -16,7 +16,7 @@ type Members = readonly MemberCondition[];
 
 /** A member that has waited this long for its disk would exceed the time in which writes should resume. */
 const stalledUs = 3_000_000n;
-const replace = "replace the witness while both members run: witness remove, then witness add";
+const replaceAdvice = "replace the witness while both members run: witness remove, then witness add";
 
 /**
  * Says whether a cluster with a witness would survive the loss of either voter, and if not, why.
@@ -28,13 +28,13 @@ export function assessWitness(members: Members, { hasLeader }: { hasLeader: bool
   if (witness === undefined) return WitnessStatusResponse.create();
   const voters = members.filter(({ learner }) => !learner);
   const record = newestRecord(members);
-  const waiting = hasLeader ? [] : findWaiting(voters, record);
-  const faults =
+  const waiting = hasLeader ? [] : findBlockedVoter(voters, record);
+  const problems =
     waiting.length > 0
       ? waiting
-      : [...voters.flatMap((voter) => findUnusable(voter, witness.id)), ...findAlone(voters, record)];
+      : [...voters.flatMap((voter) => findUnusable(voter, witness.id)), ...findSinglePointOfFailure(voters, record)];
   // Any other problem also makes the store's verification fail, so report that only if there is none.
-  const findings = faults.length > 0 ? faults : voters.flatMap(findUnverified);
+  const findings = problems.length > 0 ? problems : voters.flatMap(findUnverified);
   return WitnessStatusResponse.create({
     url: witness.url,
     redundant: findings.length === 0,
@@ -44,7 +44,7 @@ export function assessWitness(members: Members, { hasLeader }: { hasLeader: bool
   });
 }
 
-function about(
+function findingAbout(
   member: MemberCondition,
   kind: FindingKind,
   severity: number,
@@ -69,40 +69,40 @@ function findUnusable(voter: MemberCondition, id: string): Finding[] {
   if (isAbsent(voter)) return [];
   const wait = (until: string): Finding[] => {
     const sentence = `Member ${name} could not continue alone until it has ${until}.`;
-    return about(voter, "witness-unusable", Severity.NOTE, sentence, "Wait a moment before you stop a member.");
+    return findingAbout(voter, "witness-unusable", Severity.NOTE, sentence, "Wait a moment before you stop a member.");
   };
   if (voter.integrity?.halted === true) {
     const sentence = `Member ${name} could not continue alone: it has stopped applying entries because its data is corrupt.`;
     const advice = `Keep its peer running, and run "quoratectl member repair" for member ${name}.`;
-    return about(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
+    return findingAbout(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
   }
   if (!supportsWitness(voter)) {
     const sentence = `Member ${name} could not continue alone: its release (${version || "unknown"}) does not support a witness.`;
-    return about(voter, "witness-unusable", Severity.WARNING, sentence, `Upgrade it. Then ${replace}.`);
+    return findingAbout(voter, "witness-unusable", Severity.WARNING, sentence, `Upgrade it. Then ${replaceAdvice}.`);
   }
   if (witness?.id !== id) {
     const sentence = `Member ${name} could not continue alone: it has not applied the addition of the witness.`;
-    return about(voter, "witness-unusable", Severity.WARNING, sentence, `If this persists, ${replace}.`);
+    return findingAbout(voter, "witness-unusable", Severity.WARNING, sentence, `If this persists, ${replaceAdvice}.`);
   }
   if (witness.obstacle === "different-stores") {
     const sentence = `Member ${name} would not claim if its peer failed: the two see different stores at ${witness.url}, so both claims could succeed.`;
-    const advice = `Give both members the same endpoint or share. Writes stop while either is down. If you have copied the witness, then ${replace}.`;
-    return about(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
+    const advice = `Give both members the same endpoint or share. Writes stop while either is down. If you have copied the witness, then ${replaceAdvice}.`;
+    return findingAbout(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
   }
   if (witness.problem !== "") {
     const sentence = `Member ${name} cannot use the witness ${witness.url}, so it could not claim if its peer failed: ${witness.problem}.`;
-    const advice = `Restore its access, and restart no member meanwhile. If the store is lost, ${replace}.`;
-    return about(voter, "witness-unreachable", Severity.WARNING, sentence, advice);
+    const advice = `Restore its access, and restart no member meanwhile. If the store is lost, ${replaceAdvice}.`;
+    return findingAbout(voter, "witness-unreachable", Severity.WARNING, sentence, advice);
   }
   if (witness.obstacle === "behind-record") {
     const sentence = `The witness is ahead of member ${name}, which therefore could not continue alone: its disk was restored, or a copy of a member has used the witness.`;
-    const advice = `Find and stop such a copy, which may have accepted writes. If this persists, ${replace}.`;
-    return about(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
+    const advice = `Find and stop such a copy, which may have accepted writes. If this persists, ${replaceAdvice}.`;
+    return findingAbout(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
   }
   if (voter.diskFull || voter.diskWaitUs >= stalledUs) {
     const sentence = `Member ${name} could not accept writes alone: its disk is ${voter.diskFull ? "full" : "stalled"}.`;
     const advice = `${voter.diskFull ? "Free space there" : "Repair that disk"}, and keep its peer running.`;
-    return about(voter, "witness-unusable", Severity.WARNING, sentence, advice);
+    return findingAbout(voter, "witness-unusable", Severity.WARNING, sentence, advice);
   }
   if (witness.record === undefined) return wait("read the witness");
   // Otherwise the failed check is reported, with its reason.
@@ -117,28 +117,35 @@ function findUnverified(voter: MemberCondition): Finding[] {
   const sentence = `It is not verified that member ${voter.memberName} and its peer see the same witness: ${reason}.`;
   const advice =
     "Wait a moment before you stop a member. If this persists, look for a cache or a replica of the store.";
-  return about(voter, "witness-unusable", Severity.WARNING, sentence, advice);
+  return findingAbout(voter, "witness-unusable", Severity.WARNING, sentence, advice);
 }
 
 /** Why the cluster depends on one voter. The finding names the other voter, whose failure is usually the cause. */
-function findAlone(voters: Members, record: WitnessRecord | undefined): Finding[] {
+function findSinglePointOfFailure(voters: Members, record: WitnessRecord | undefined): Finding[] {
   const isNamed = ({ memberId }: MemberCondition): boolean => record?.memberIds.includes(memberId) !== false;
   const rank = (one: MemberCondition): number => (one.witness?.alone ? 3 : !isNamed(one) ? 0 : isAbsent(one) ? 1 : 2);
   const [first, other] = voters.toSorted((a, b) => rank(b) - rank(a));
   if (first === undefined) return [];
   if (other === undefined) {
     const sentence = `Member ${first.memberName} is the only voter: the witness is of no use without a second one.`;
-    return about(first, "witness-alone", Severity.WARNING, sentence, "Add a second member, or promote a learner.");
+    return findingAbout(
+      first,
+      "witness-alone",
+      Severity.WARNING,
+      sentence,
+      "Add a second member, or promote a learner.",
+    );
   }
   if (!isNamed(first)) {
     const sentence =
       "The witness names neither member, so neither could continue alone: one of them, or a copy of it, has removed the witness or was forced into a new cluster.";
-    const advice = `Make sure that no such cluster is running. Then ${replace}.`;
-    return about(first, "witness-unusable", Severity.CRITICAL, sentence, advice);
+    const advice = `Make sure that no such cluster is running. Then ${replaceAdvice}.`;
+    return findingAbout(first, "witness-unusable", Severity.CRITICAL, sentence, advice);
   }
   const [one, peer] = [first.memberName, other.memberName];
   const advice = `Keep member ${one} running. Bring member ${peer} back, or repair its link; redundancy returns once it has caught up.`;
-  const warn = (sentence: string): Finding[] => about(other, "witness-alone", Severity.WARNING, sentence, advice);
+  const warn = (sentence: string): Finding[] =>
+    findingAbout(other, "witness-alone", Severity.WARNING, sentence, advice);
   if (first.witness?.alone === true)
     return warn(`Member ${one} serves alone: new writes may have only one copy, and member ${peer} cannot take over.`);
   if (!isNamed(other)) return warn(`The witness names only member ${one}, so member ${peer} could not take over.`);
@@ -146,14 +153,14 @@ function findAlone(voters: Members, record: WitnessRecord | undefined): Finding[
 }
 
 /** A voter without a leader, whose peer is absent, and which cannot claim. */
-function findWaiting(voters: Members, record: WitnessRecord | undefined): Finding[] {
+function findBlockedVoter(voters: Members, record: WitnessRecord | undefined): Finding[] {
   const [voter, peer] = [voters.find((one) => !isAbsent(one)), voters.find(isAbsent)];
   if (voter?.witness === undefined || peer === undefined || voter.leader || canClaim(voter, voters)) return [];
   if (voter.integrity?.halted === true) return [];
   const { problem, obstacle, lastIndex, checkedAgeUs } = voter.witness;
   const name = `member ${peer.memberName}`;
   const wait = (reason: string, loss: string, alternative = ""): Finding[] =>
-    about(
+    findingAbout(
       voter,
       "witness-waiting",
       Severity.CRITICAL,

@@ -7,7 +7,7 @@ import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { fromJson, toJson } from "../../core/witness/read-back.js";
 import { WitnessClient } from "../../core/witness/witness-client.js";
-import { judgeProbes, type ProbeResult, probe } from "./probe.js";
+import { evaluateProbes, type ProbeResult, probe } from "./probe.js";
 import type { WitnessStatus } from "./status.js";
 
 /** The timeout of one call to the object store. It is long, since the first call loads the store's client code. */
@@ -15,7 +15,7 @@ const callTimeoutMs = 5000;
 /** A probe makes four calls in a row. */
 const probeTimeoutMs = 5 * callTimeoutMs;
 /** A healthy voter applies an entry within this time. */
-const keepUpMs = 500;
+const applyGraceMs = 500;
 /** How long the response to an addition waits for the first check, and the pause before it repeats a failed one. */
 const firstCheck = { waitMs: 1500, pauseMs: 50 };
 const urlLengthMax = 1024;
@@ -25,7 +25,7 @@ export type AttachKernel = KernelView<
   | "progress"
   | "requests"
   | "headers"
-  | "witness"
+  | "applyMonitor"
   | "witness"
   | "changeMembers"
   | "capabilities"
@@ -34,23 +34,23 @@ export type AttachKernel = KernelView<
 >;
 type Plan = Readonly<{ witness: WitnessAddress | undefined } | { fault: ErrorDetail }>;
 
-const refuse = (reason: string): Plan => ({ fault: { code: "server/witness-refused", reason } });
+const reject = (reason: string): Plan => ({ fault: { code: "server/witness-refused", reason } });
 
 /** Adds and removes the witness. */
-export class AttachWitness {
+export class WitnessMembership {
   readonly #kernel: AttachKernel;
   readonly #status: Pick<WitnessStatus, "check">;
 
   constructor(kernel: AttachKernel, status: Pick<WitnessStatus, "check">) {
     this.#kernel = kernel;
     this.#status = status;
-    kernel.peerRequests.register(PeerRequestKind.witnessProbe, async (body) => {
-      const address = fromJson<WitnessAddress>(body);
+    kernel.peerRequests.register(PeerRequestKind.witnessProbe, async (payload) => {
+      const address = fromJson<WitnessAddress>(payload);
       if (!/^[0-9a-f]{32}$/.test(address.id)) throw new Error("the witness's ID is malformed");
       // The members can disagree about the witness if one of them has meanwhile run a release without witnesses.
-      if ((await kernel.witness.catchUp()) && kernel.state.membership.witness !== undefined)
+      if ((await kernel.applyMonitor.catchUp()) && kernel.state.membership.witness !== undefined)
         return toJson({ error: "it still has another one; send the removal to that member" });
-      return toJson(await this.#using(address, (client) => this.#probe(client)));
+      return toJson(await this.#withClient(address, (client) => this.#probe(client)));
     });
   }
 
@@ -105,61 +105,61 @@ export class AttachWitness {
   }
 
   async #planAddition(url: string): Promise<Plan> {
-    const { state, progress, witness, otherMembers: others, ports } = this.#kernel;
-    if (url.length > urlLengthMax) return refuse(`its URL is longer than ${urlLengthMax} characters`);
-    if (state.compatibility.isMigrating) return refuse("the migration from etcd is not finished");
-    if (!(await witness.catchUp())) return refuse("the cluster has no quorum; both members must be running");
+    const { state, progress, applyMonitor, otherMembers, ports } = this.#kernel;
+    if (url.length > urlLengthMax) return reject(`its URL is longer than ${urlLengthMax} characters`);
+    if (state.compatibility.isMigrating) return reject("the migration from etcd is not finished");
+    if (!(await applyMonitor.catchUp())) return reject("the cluster has no quorum; both members must be running");
     const fault = findWitnessError(state.membership);
     if (fault !== undefined) return { fault };
     const unsupported = this.#whyUnsupported();
-    if (unsupported !== undefined) return refuse(unsupported);
+    if (unsupported !== undefined) return reject(unsupported);
 
     const address = { url, id: Buffer.from(ports.random.bytes(16)).toString("hex") };
     const members = state.membership.voters().map(({ id }) => id);
     const position = progress.applied;
-    return this.#using(address, async (client) => {
+    return this.#withClient(address, async (client) => {
       const results = await Promise.all(
         members.map(async (id) => ({
-          member: others.nameOf(id),
+          member: otherMembers.nameOf(id),
           result: await (id === state.member ? this.#probe(client) : this.#probeAt(id, address)),
         })),
       );
-      const unfit = judgeProbes(results);
-      if (unfit !== undefined) return refuse(unfit);
+      const unfitReason = evaluateProbes(results);
+      if (unfitReason !== undefined) return reject(unfitReason);
       // If the creation finds an existing record, that is from a retry of this call, since the ID is still unpublished.
       return client.append({ witness: address.id, number: 0, term: position.term, position, members }).then(
         () => ({ witness: address }),
-        (error: unknown) => refuse(`cannot write its first record: ${messageOf(error)}`),
+        (error: unknown) => reject(`cannot write its first record: ${messageOf(error)}`),
       );
     });
   }
 
   async #planRemoval(): Promise<Plan> {
-    const { state, progress, witness, capabilities, otherMembers: others, ports } = this.#kernel;
-    if (!(await witness.catchUp())) return refuse("the cluster has no quorum");
-    if (state.membership.witness === undefined) return refuse("the cluster has no witness");
+    const { state, progress, applyMonitor, capabilities, otherMembers, ports } = this.#kernel;
+    if (!(await applyMonitor.catchUp())) return reject("the cluster has no quorum");
+    if (state.membership.witness === undefined) return reject("the cluster has no witness");
     const [older] = capabilities.ofAll("witness").lacking;
     // A member of an older release would keep the witness, and use it again after its upgrade.
-    if (older !== undefined) return refuse(this.#whyLacking(older));
+    if (older !== undefined) return reject(this.#whyLacking(older));
     const { index } = progress.applied;
-    await new Promise<void>((resolve) => ports.clock.after(keepUpMs, resolve));
-    const conditions = await others.requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition);
+    await new Promise<void>((resolve) => ports.clock.after(applyGraceMs, resolve));
+    const conditions = await otherMembers.requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition);
     for (const { id } of state.membership.voters()) {
       const applied = conditions.find(({ member }) => member === id)?.response.appliedIndex;
       if (id === state.member || (applied ?? -1) >= index) continue;
       const fault = applied === undefined ? "does not respond" : "is behind";
-      return refuse(
-        `member ${others.nameOf(id)} ${fault}, and without the witness every write would wait for it; repair or remove that member first`,
+      return reject(
+        `member ${otherMembers.nameOf(id)} ${fault}, and without the witness every write would wait for it; repair or remove that member first`,
       );
     }
     return { witness: undefined };
   }
 
   #whyUnsupported(): string | undefined {
-    const { capabilities, otherMembers: others } = this.#kernel;
+    const { capabilities, otherMembers } = this.#kernel;
     const { lacking, unknown } = capabilities.ofAll("witness");
     if (lacking[0] !== undefined) return this.#whyLacking(lacking[0]);
-    return unknown[0] === undefined ? undefined : `member ${others.nameOf(unknown[0])} is not connected`;
+    return unknown[0] === undefined ? undefined : `member ${otherMembers.nameOf(unknown[0])} is not connected`;
   }
 
   #whyLacking(member: MemberId): string {
@@ -182,7 +182,7 @@ export class AttachWitness {
     return found?.response ?? { error: `the member did not report within ${formatGoDuration(probeTimeoutMs)}` };
   }
 
-  async #using<T>(address: WitnessAddress, work: (client: WitnessClient) => Promise<T>): Promise<T> {
+  async #withClient<T>(address: WitnessAddress, work: (client: WitnessClient) => Promise<T>): Promise<T> {
     const client = new WitnessClient(address, this.#kernel.state, callTimeoutMs, this.#kernel.ports);
     return work(client).finally(() => client.close());
   }

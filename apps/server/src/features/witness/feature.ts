@@ -1,7 +1,7 @@
 import { WitnessStatusResponse } from "@quorate/proto";
 import type { Feature } from "../../core/contract/feature.js";
 import { unaryHandler, routesOf } from "../../core/contract/rpc.js";
-import { type AttachKernel, AttachWitness } from "./attach.js";
+import { type AttachKernel, WitnessMembership } from "./attach.js";
 import { witnessRpcs } from "./rpcs.js";
 import { type StatusKernel, WitnessStatus } from "./status.js";
 
@@ -13,7 +13,7 @@ export function openWitnessFeature(
   kernel: AttachKernel & StatusKernel,
 ): Feature<keyof typeof witnessRpcs> & Readonly<{ status: WitnessStatus }> {
   const status = new WitnessStatus(kernel);
-  const attach = new AttachWitness(kernel, status);
+  const attach = new WitnessMembership(kernel, status);
   return {
     status,
     routes: routesOf(witnessRpcs, {

@@ -3,7 +3,7 @@
 import { messageOf } from "@quorate/common/internal";
 import type { WitnessClient } from "../../core/witness/witness-client.js";
 
-const names = ["probe-1", "probe-2", "probe-3", "probe-4"];
+const objectNames = ["probe-1", "probe-2", "probe-3", "probe-4"];
 
 /** For each object: the contents of this member's successful creations, and the content that it then read. */
 export type ProbeResult = Readonly<
@@ -24,14 +24,16 @@ export async function probe(client: WitnessClient, author: string): Promise<Prob
   try {
     // Without the permission to list, S3 reports a missing object as an error.
     await client.read(`${client.address.id}/absent`);
-    return { outcomes: await Promise.all(names.map(race)) };
+    return { outcomes: await Promise.all(objectNames.map(race)) };
   } catch (error) {
     return { error: messageOf(error) };
   }
 }
 
 /** @returns why the store is unfit. */
-export function judgeProbes(results: readonly Readonly<{ member: string; result: ProbeResult }>[]): string | undefined {
+export function evaluateProbes(
+  results: readonly Readonly<{ member: string; result: ProbeResult }>[],
+): string | undefined {
   const views = [];
   for (const { member, result } of results) {
     if ("error" in result) return `member ${member} cannot use the witness: ${result.error}`;
@@ -41,7 +43,7 @@ export function judgeProbes(results: readonly Readonly<{ member: string; result:
   if (views.flat().some(({ created }) => created.length > 1)) return overwrites;
   if (views.flat().some(({ content }) => content === ""))
     return "the store does not return an object that was just created";
-  for (const at of names.keys()) {
+  for (const at of objectNames.keys()) {
     const outcomes = views.map((view) => view[at]);
     if (new Set(outcomes.map((one) => one?.content)).size > 1)
       return "the two members do not see the same store at this URL";

@@ -19,30 +19,35 @@ export class WitnessStatus {
 
   constructor(kernel: StatusKernel) {
     this.#kernel = kernel;
-    const { witness: claims, memberConditions: conditions, peerRequests: questions } = kernel;
-    conditions.include(() => {
-      const report = claims.report();
+    const { witness, memberConditions, peerRequests } = kernel;
+    memberConditions.include(() => {
+      const report = witness.report();
       return report === undefined ? {} : { witness: conditionOf(report) };
     });
-    questions.register(PeerRequestKind.witnessCheck, async () => {
-      await claims.check();
-      return MemberCondition.encode(conditions.own());
+    peerRequests.register(PeerRequestKind.witnessCheck, async () => {
+      await witness.check();
+      return MemberCondition.encode(memberConditions.own());
     });
   }
 
   /** Makes all voters check the witness, then assesses it. A silent voter is awaited only as long as in a diagnosis. */
   async check(): Promise<WitnessStatusResponse> {
-    const { witness: claims, memberConditions: conditions, otherMembers: others } = this.#kernel;
-    const checking = claims.check();
-    const [, ...peers] = await conditions.all();
+    const { witness, memberConditions, otherMembers } = this.#kernel;
+    const checking = witness.check();
+    const [, ...peers] = await memberConditions.all();
     const members = peers.flatMap(({ memberId, witness, learner }) =>
-      witness === undefined || learner ? [] : others.ids.filter((id) => id === memberId),
+      witness === undefined || learner ? [] : otherMembers.ids.filter((id) => id === memberId),
     );
     const options = { members, timeoutMs: checkTimeoutMs };
-    const answers = await others.requestAll(PeerRequestKind.witnessCheck, new Uint8Array(0), MemberCondition, options);
+    const responses = await otherMembers.requestAll(
+      PeerRequestKind.witnessCheck,
+      new Uint8Array(0),
+      MemberCondition,
+      options,
+    );
     await checking;
-    const checked = peers.map((peer) => answers.find(({ member }) => member === peer.memberId)?.response ?? peer);
-    return this.#assess([conditions.own(), ...checked]);
+    const checked = peers.map((peer) => responses.find(({ member }) => member === peer.memberId)?.response ?? peer);
+    return this.#assess([memberConditions.own(), ...checked]);
   }
 
   findings(members: readonly MemberCondition[]): Finding[] {
@@ -51,12 +56,14 @@ export class WitnessStatus {
 
   /** For a metrics scrape. It does not read the witness, and queries the other voter only if this one could claim. */
   async isRedundant(): Promise<boolean> {
-    const { state, memberConditions: conditions, otherMembers: others } = this.#kernel;
-    const own = conditions.own();
+    const { state, memberConditions, otherMembers } = this.#kernel;
+    const own = memberConditions.own();
     if (!own.learner && (own.witness?.alone === true || !canClaim(own, [own]))) return false;
-    const members = others.ids.filter((id) => state.membership.get(id)?.isLearner === false);
-    const answers = await others.requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition, { members });
-    return this.#assess([own, ...answers.map(({ response: answer }) => answer)]).redundant;
+    const members = otherMembers.ids.filter((id) => state.membership.get(id)?.isLearner === false);
+    const responses = await otherMembers.requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition, {
+      members,
+    });
+    return this.#assess([own, ...responses.map(({ response }) => response)]).redundant;
   }
 
   #assess(members: readonly MemberCondition[]): WitnessStatusResponse {

@@ -7,7 +7,7 @@ import type { MemberState } from "@quorate/state-machine";
 import type { CertificateExpiry } from "../../certificates/expiry.js";
 import type { CreateBackup } from "../../features/backup/backup-port.js";
 import type { DivertClients } from "../../features/integrity/client-diversion.js";
-import type { Restart } from "../../features/integrity/damage-response.js";
+import type { Restart } from "../../features/integrity/corruption-handler.js";
 import type {
   CallerOptions,
   CoreObserver,

@@ -19,8 +19,8 @@ import { MemberCore } from "../../core/member-core.js";
 import type { Watch } from "../../core/watch/watch-streams.js";
 import { packageTracer } from "../../core/tracing/package-tracer.js";
 import { RequestIds } from "../../core/wire/request-ids.js";
-import { writeDamageNoteNow } from "../../features/integrity/damage-note.js";
-import { type DamageResponse, reasonOfDamage } from "../../features/integrity/damage-response.js";
+import { writeCorruptionMarkerSync } from "../../features/integrity/corruption-marker.js";
+import { type CorruptionHandler, describeCorruption } from "../../features/integrity/corruption-handler.js";
 import { type FeatureAccess, openFeatures } from "../../features/open-features.js";
 import { Front } from "../../api/grpc/front.js";
 import type { Readiness } from "../../api/grpc/health-service.js";
@@ -80,16 +80,16 @@ export async function startMember(
   given: OpeningPorts,
   options: Readonly<{ readsWholeLog: boolean }>,
 ): Promise<Member> {
-  let damage: DamageResponse | undefined;
+  let damage: CorruptionHandler | undefined;
   const fatal = (error: Error): void => {
-    if (damage?.failed(error) === true) return;
+    if (damage?.onFatalError(error) === true) return;
     // The next start then checks the whole database.
-    if (isCorruptionError(error)) writeDamageNoteNow(given.files, { reason: reasonOfDamage(error) });
+    if (isCorruptionError(error)) writeCorruptionMarkerSync(given.files, { reason: describeCorruption(error) });
     given.fatal(error);
   };
-  const damaged: NonNullable<CorePorts["onCorruption"]> = (error, options) => damage?.found(error, options);
+  const damaged: NonNullable<CorePorts["onCorruption"]> = (error, options) => damage?.onCorruption(error, options);
   const storeFailed = (error: Error): void => {
-    if (damage?.storeFailed(error) !== true) fatal(error);
+    if (damage?.onStoreFailure(error) !== true) fatal(error);
   };
   const pacing = new Pacing(given);
   const ports = { ...given, fatal, storeFailed, pacing, onCorruption: damaged };
@@ -132,7 +132,7 @@ export async function startMember(
     checkpointLog: (): Promise<void> => core.checkpointLog(),
   });
   const core = Object.assign(new MemberCore(kernel, features), access);
-  damage = access.integrity.damage;
+  damage = access.integrity.corruptionHandler;
   const front = new Front({ link: core, ids, memory: core.traces }, settings, ports);
   router.join(0, (message) => front.receive(message));
   const clients = new FrontServices(front, ports);

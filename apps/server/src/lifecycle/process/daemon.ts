@@ -18,7 +18,7 @@ import type { LogSettings } from "../../config/log-settings.js";
 import { withoutSecrets } from "../../config/secrets.js";
 import { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from "../../config/read-config.js";
 import { backupStopMsMax } from "../../features/backup/backup-port.js";
-import type { Restart } from "../../features/integrity/damage-response.js";
+import type { Restart } from "../../features/integrity/corruption-handler.js";
 import { checkCertificates } from "../../api/listen/check-certificates.js";
 import { createDaemonMetrics } from "../../metrics/daemon-metrics.js";
 import { identifyDataDirectory } from "../start/data-directory.js";

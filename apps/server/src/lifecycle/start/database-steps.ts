@@ -5,10 +5,10 @@ import { productVersion } from "@quorate/common/internal";
 import { decodeSnapshotRecord } from "@quorate/datadir/internal";
 import { checkDatabase, isProbableBug } from "@quorate/mvcc";
 import { isCorruptionError, spaceForCopy } from "@quorate/mvcc/internal";
-import { readDamageNote } from "../../features/integrity/damage-note.js";
-import { reasonOfDamage } from "../../features/integrity/damage-response.js";
+import { readCorruptionMarker } from "../../features/integrity/corruption-marker.js";
+import { describeCorruption } from "../../features/integrity/corruption-handler.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";
-import { outvoted } from "../../features/integrity/peer-comparison.js";
+import { outvotedReasonPrefix } from "../../features/integrity/peer-comparison.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { openLog } from "../member/open-log.js";
 import { adoptReceived } from "./adopt-received.js";
@@ -46,7 +46,7 @@ export async function installReceived(settings: MemberSettings, ports: StartPort
 export function checkSuspect({ databasePath: path }: MemberSettings, ports: StartPorts): Failure | undefined {
   ports.logger.warn("checking the database, in which damage was met", {
     path,
-    reason: readDamageNote(ports.files)?.reason,
+    reason: readCorruptionMarker(ports.files)?.reason,
   });
   try {
     checkDatabase(path);
@@ -86,10 +86,10 @@ export async function removeNote(
   { countsAsRepair, keepsDatabase }: Readonly<{ countsAsRepair: boolean; keepsDatabase: boolean }>,
   ports: StartPorts,
 ): Promise<void> {
-  const note = readDamageNote(ports.files);
+  const note = readCorruptionMarker(ports.files);
   if (note === undefined) return;
   const { reason, isRequested, version } = note;
-  if (keepsDatabase && reason.startsWith(outvoted) && version === productVersion) return;
+  if (keepsDatabase && reason.startsWith(outvotedReasonPrefix) && version === productVersion) return;
   if (countsAsRepair) await new IntegrityFile(ports.files, ports).addRepair({ reason, isRequested });
   await ports.files.write("suspect", undefined);
 }
@@ -97,7 +97,7 @@ export async function removeNote(
 /** Why the database needs a repair: the error of this start, or else the reason in the last run's marker. */
 export function causeOf(failure: Failure | undefined, { files }: StartPorts): string {
   const isCorrupt = failure?.outcome === "database-corrupt" || failure?.outcome === "records-corrupt";
-  if (isCorrupt) return reasonOfDamage(failure.error as Error);
+  if (isCorrupt) return describeCorruption(failure.error as Error);
   if (hasCorruptHeader(files.places.database)) return "the header of the file is corrupt";
-  return readDamageNote(files)?.reason ?? "the database is missing or outdated";
+  return readCorruptionMarker(files)?.reason ?? "the database is missing or outdated";
 }

@@ -6,7 +6,7 @@ import { encodePeerRequest, PeerRequestKind } from "../../core/peers/peer-reques
 import { CopyReceiver } from "../../core/snapshot/copy-receiver.js";
 import type { FileOperationQueue } from "../../core/snapshot/file-operation-queue.js";
 import type { SnapshotMessage } from "../../core/snapshot/snapshot-header.js";
-import { decodeCopyHeader, encodeCopyRequest, whyNot } from "../../features/integrity/repair-protocol.js";
+import { decodeCopyHeader, encodeCopyRequest, describeObstacle } from "../../features/integrity/repair-protocol.js";
 import type { RepairLog } from "./repair-log.js";
 
 type Parts = Readonly<{
@@ -73,7 +73,7 @@ export class CopyFetch {
       { from: this.source, header, sizeBytes, path: this.#path },
       {
         ensureFreeSpace: () => this.#parts.makeRoom(sizeBytes),
-        failed: (error) => this.#outcome.reject(new Error(`its copy was discarded here: ${whyNot(error)}`)),
+        failed: (error) => this.#outcome.reject(new Error(`its copy was discarded here: ${describeObstacle(error)}`)),
       },
     );
     return {

@@ -11,7 +11,7 @@ import { decodeEntry, decodeHardState } from "@quorate/raft";
 import { WalError } from "@quorate/wal";
 import { type LogReadResult, readLog, readMetadata } from "@quorate/wal/internal";
 import { isReceived } from "../../core/snapshot/received-file.js";
-import { readDamageNote } from "../../features/integrity/damage-note.js";
+import { readCorruptionMarker } from "../../features/integrity/corruption-marker.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";
 import type { FormerCluster } from "../join/enroll.js";
 import { possibleMembers } from "../member/force-new-cluster.js";
@@ -104,7 +104,7 @@ export function storedMembers(path: string): Readonly<{ term: number; members: r
 }
 
 function noteOf(files: MemberFiles): Findings["note"] {
-  const note = readDamageNote(files);
+  const note = readCorruptionMarker(files);
   if (note === undefined) return "none";
   if (note.isRequested === true) return "request";
   if (note.peers === undefined || note.version !== productVersion) return "suspect";
@@ -152,7 +152,7 @@ function peersOf(
     const others = possibleMembers([...voters, ...learners], log).filter((member) => member !== self);
     return { others, isComplete: true, hasPeers: others.length > 0 };
   }
-  const noted = readDamageNote(files)?.peers?.map(({ member }) => member);
+  const noted = readCorruptionMarker(files)?.peers?.map(({ member }) => member);
   const others = (noted ?? [...voters, ...learners]).filter((member) => member !== self);
   // Members may have been added after the snapshot.
   const mayHaveOthers = noted === undefined && changes.length > 0;

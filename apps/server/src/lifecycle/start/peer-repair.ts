@@ -8,10 +8,10 @@ import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { spaceForCopy } from "@quorate/mvcc/internal";
 import { FileOperationQueue } from "../../core/snapshot/file-operation-queue.js";
 import { receivedPath } from "../../core/snapshot/received-file.js";
-import { type DamageNote, readDamageNote } from "../../features/integrity/damage-note.js";
-import { restoreAdvice } from "../../features/integrity/damage-response.js";
+import { type CorruptionMarker, readCorruptionMarker } from "../../features/integrity/corruption-marker.js";
+import { restoreAdvice } from "../../features/integrity/corruption-handler.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";
-import { whyNot } from "../../features/integrity/repair-protocol.js";
+import { describeObstacle } from "../../features/integrity/repair-protocol.js";
 import { decodeClaim, encodeClaim, isConflict } from "../../origin/claim.js";
 import { claimDuringRepair } from "../../origin/machine.js";
 import { buildVersion } from "../../ports/build-version.js";
@@ -39,7 +39,7 @@ export class PeerRepair {
   readonly #settings: MemberSettings;
   readonly #ports: StartPorts;
   readonly #log: RepairLog;
-  readonly #cause: DamageNote;
+  readonly #cause: CorruptionMarker;
   readonly #givesUp: boolean;
   readonly #file: IntegrityFile;
   readonly #work: FileOperationQueue;
@@ -59,7 +59,7 @@ export class PeerRepair {
     this.#settings = settings;
     this.#ports = ports;
     this.#log = new RepairLog(settings, ports);
-    this.#cause = { ...readDamageNote(ports.files), reason };
+    this.#cause = { ...readCorruptionMarker(ports.files), reason };
     this.#givesUp = givesUp;
     this.#file = new IntegrityFile(ports.files, ports);
     this.#work = new FileOperationQueue(settings);
@@ -155,7 +155,9 @@ export class PeerRepair {
       await this.#verify(copy);
       return copy;
     } catch (error) {
-      const reason = this.#isVerifying ? `its copy failed the check here: ${whyNot(error)}` : whyNot(error);
+      const reason = this.#isVerifying
+        ? `its copy failed the check here: ${describeObstacle(error)}`
+        : describeObstacle(error);
       if (reason !== this.#sources.get(source)) {
         this.#ports.logger.info("skipped a source for the repair", { "remote-peer-id": source.toString(16), reason });
       }

@@ -3,7 +3,7 @@ import { assert, type LogIndex } from "@quorate/common";
 import { encodeMigration } from "@quorate/datadir/internal";
 import { inspectDatabase } from "@quorate/mvcc";
 import { setForeignLogAside } from "@quorate/mvcc/internal";
-import { restartingMark, restoreAdvice } from "../../features/integrity/damage-response.js";
+import { restartingMark, restoreAdvice } from "../../features/integrity/corruption-handler.js";
 import { leftOverMark } from "../member/force-new-cluster.js";
 import { loadMigration } from "../../features/migration/load-migration.js";
 import { type Member, startMember } from "../member/member.js";

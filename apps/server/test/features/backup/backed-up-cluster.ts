@@ -60,7 +60,7 @@ export async function backedUpCluster(
         lagMaxMs: 5000,
         baseEveryMs: 3_600_000,
         key: undefined,
-        heldBytesMax: 1 << 20,
+        retainedBytesMax: 1 << 20,
       };
       const options = { ...usual, retention: { ageMs: 0, count: 0 }, ...settings, ...settingsOf?.(member) };
       return (

@@ -8,7 +8,7 @@ const large = "x".repeat(4000);
 /** Entries leave memory at once, so an uploader that is behind has to read the WAL. */
 const shortMemory = {
   options: { catchUpBytes: 1, catchUpEntries: 4, segmentsKept: 50 },
-  settings: { heldBytesMax: 1 },
+  settings: { retainedBytesMax: 1 },
 };
 
 describe("continuous backup", () => {
@@ -193,7 +193,7 @@ describe("continuous backup", () => {
 
   describe("with a backlog of several segments", () => {
     async function behind() {
-      const made = await backedUpCluster({ members: 1, settings: { heldBytesMax: 64 << 20 } });
+      const made = await backedUpCluster({ members: 1, settings: { retainedBytesMax: 64 << 20 } });
       made.target.fault = () => "full";
       let revision = 0;
       for (let n = 0; n < 16; n++) {

@@ -33,7 +33,7 @@ function explain({ by, next }: Scene): string {
   }));
   const stage = {
     kind: "other",
-    what: "as usual",
+    description: "as usual",
     culprits: [],
     members: [id(2)],
     needsLeader: true,
@@ -48,8 +48,8 @@ function explain({ by, next }: Scene): string {
     endMs: 1000,
   });
   expect(stretches.reduce((sum, { ms }) => sum + ms, 0)).toBe(1000);
-  const { ms, what, kind, culprits } = longestCause(stretches) ?? {};
-  return `${ms} ${what} [${kind} ${culprits}]`;
+  const { ms, description, kind, culprits } = longestCause(stretches) ?? {};
+  return `${ms} ${description} [${kind} ${culprits}]`;
 }
 
 const election = "900 waiting for the election of member m3, because leader m1";

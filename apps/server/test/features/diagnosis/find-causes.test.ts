@@ -11,8 +11,8 @@ import {
 } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { finding } from "../../../src/core/condition/finding.js";
-import { judgeCluster } from "../../../src/features/diagnosis/diagnose.js";
-import type { Evidence } from "../../../src/features/diagnosis/find-troubles.js";
+import { analyzeCluster } from "../../../src/features/diagnosis/diagnose.js";
+import type { Evidence } from "../../../src/features/diagnosis/find-problems.js";
 
 type Scene = Readonly<{
   /** By the member's ID. Member 1 leads. */
@@ -46,7 +46,7 @@ function judge({ members = {}, links = {}, roundTripUs = 400_000n, more, finding
     const good = { memberName: `m${id}`, leader: id === 1, syncs: 100n, syncMedianUs: 900n, quotaBytes: 1000n, peers };
     return MemberCondition.create({ memberId: BigInt(id), ...good, ...members[id] });
   });
-  return judgeCluster(
+  return analyzeCluster(
     {
       members: conditions,
       hasLeader: true,

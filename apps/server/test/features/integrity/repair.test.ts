@@ -24,8 +24,10 @@ describe("a member with a corrupt database", () => {
     const { harness, lines } = await startFilled();
     await restartCorrupted(harness, m2);
     await makeLeader(harness, m2);
-    const answer = await harness.ask(m2, "KV/Range", { key: "precious" });
-    expect(answer).toMatchObject({ error: { code: 14, message: expect.stringMatching(/snapshot restore.*precious/) } });
+    const response = await harness.ask(m2, "KV/Range", { key: "precious" });
+    expect(response).toMatchObject({
+      error: { code: 14, message: expect.stringMatching(/snapshot restore.*precious/) },
+    });
     await harness.cluster.until(() => harness.cluster.find(m2) === undefined);
     expect([m1, m3]).toContain(harness.leader);
     await harness.must(m1, "KV/Put", { key: "meanwhile", value: "1" });
@@ -180,8 +182,8 @@ describe("a single member with a corrupt database", () => {
   it("names the key and the restore command, and serves the other keys", async () => {
     const { harness } = await startFilled({}, 1);
     await restartCorrupted(harness, m1);
-    const answer = await harness.ask(m1, "KV/Range", { key: "precious" });
-    expect(answer).toMatchObject({ error: { message: expect.stringMatching(/snapshot restore.*precious/) } });
+    const response = await harness.ask(m1, "KV/Range", { key: "precious" });
+    expect(response).toMatchObject({ error: { message: expect.stringMatching(/snapshot restore.*precious/) } });
     await harness.cluster.advance(3000);
     expect(await harness.must(m1, "KV/Range", { key: "k1" })).toMatchObject({ count: 1n });
     expect(await harness.ask(m1, "Insight/Repair", { memberId: m1 })).toMatchObject({

@@ -269,7 +269,7 @@ describe("a corrupt member", () => {
     await stop(harness, m3);
     rmSync(databaseOf(harness, m3));
     for (const id of [m1, m2])
-      Object.defineProperty(harness.member(id).core.integrity.damage, "isCorrupt", { value: true });
+      Object.defineProperty(harness.member(id).core.integrity.corruptionHandler, "isCorrupt", { value: true });
     harness.launch(m3);
     await harness.cluster.advance(6000);
     expect(await harness.ask(m1, "Cluster/MemberRemove", { ID: m2 })).toMatchObject({

@@ -21,7 +21,7 @@ describe("findCorrupt", () => {
 });
 
 /** Three members of which the third has another value on its disk. In format 1 no checksum shows that. */
-async function startDamaged(intervals: { corruptCheckMs: number; compactHashCheckMs: number }) {
+async function startCorrupt(intervals: { corruptCheckMs: number; compactHashCheckMs: number }) {
   const harness = await ClusterHarness.started({
     options: { dataFormatMax: 1, maintenance: { ...maintenance, ...intervals } },
   });
@@ -31,8 +31,8 @@ async function startDamaged(intervals: { corruptCheckMs: number; compactHashChec
   await harness.level();
   await harness.cluster.finished(harness.cluster.stop(third));
   const path = join(harness.cluster.machine(third).directory, "db");
-  const damaged = readFileSync(path, "latin1").replaceAll("as it was written", "as nobody wrote!!");
-  writeFileSync(path, damaged, "latin1");
+  const corrupt = readFileSync(path, "latin1").replaceAll("as it was written", "as nobody wrote!!");
+  writeFileSync(path, corrupt, "latin1");
   await harness.start(third);
   await harness.led();
   return { harness, first, third };
@@ -40,16 +40,16 @@ async function startDamaged(intervals: { corruptCheckMs: number; compactHashChec
 
 describe("CorruptionCheck", () => {
   it("stops all writes when a member has other data", async () => {
-    const { harness, first, third } = await startDamaged({ corruptCheckMs: 1000, compactHashCheckMs: 0 });
+    const { harness, first, third } = await startCorrupt({ corruptCheckMs: 1000, compactHashCheckMs: 0 });
     await harness.cluster.until(() => harness.member(first).state.alarms.list(0).length > 0);
     expect(harness.member(first).state.alarms.list(0)).toEqual([{ memberID: third, alarm: 2 }]);
-    const answer = await harness.ask(first, "KV/Put", { key: "a", value: "2" });
-    expect(answer).toMatchObject({ error: { message: "etcdserver: corrupt cluster" } });
+    const response = await harness.ask(first, "KV/Put", { key: "a", value: "2" });
+    expect(response).toMatchObject({ error: { message: "etcdserver: corrupt cluster" } });
     await harness.dispose();
   });
 
   it("compares the hash of each compaction", async () => {
-    const { harness, first, third } = await startDamaged({ corruptCheckMs: 0, compactHashCheckMs: 1000 });
+    const { harness, first, third } = await startCorrupt({ corruptCheckMs: 0, compactHashCheckMs: 1000 });
     await harness.cluster.advance(5000);
     expect(harness.member(first).state.alarms.list(0)).toEqual([]);
     await harness.must(first, "KV/Compact", { revision: "3" });
@@ -80,7 +80,7 @@ describe("CorruptionCheck", () => {
   });
 
   it("finds the difference before a member serves", async () => {
-    const { harness, first, third } = await startDamaged({ corruptCheckMs: 0, compactHashCheckMs: 0 });
+    const { harness, first, third } = await startCorrupt({ corruptCheckMs: 0, compactHashCheckMs: 0 });
     const ask = (id: MemberId) => harness.cluster.finished(harness.member(id).core.corruptionCheck.findDifferences());
     expect(await ask(third)).toEqual(harness.founders.filter((id) => id !== third));
     expect(await ask(first)).toEqual([third]);

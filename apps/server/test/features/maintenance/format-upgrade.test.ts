@@ -32,8 +32,8 @@ describe("the data format", () => {
     // A member of 0.6.0 asks for the accepted and the present format.
     const ask = (from: MemberId, to: MemberId) =>
       harness.networks.get(from)?.ask(to, Uint8Array.of(PeerRequestKind.dataFormat), { timeoutMs: 1000 });
-    const answers = await harness.cluster.finished(Promise.all([ask(second, first), ask(first, second)]));
-    expect(answers.map((bytes) => [...(bytes ?? [])].join())).toEqual(["2,2", "1,1"]);
+    const responses = await harness.cluster.finished(Promise.all([ask(second, first), ask(first, second)]));
+    expect(responses.map((bytes) => [...(bytes ?? [])].join())).toEqual(["2,2", "1,1"]);
     await harness.dispose();
   });
 });

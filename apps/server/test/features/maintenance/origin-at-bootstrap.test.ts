@@ -6,13 +6,13 @@ import { ClusterHarness } from "../../support/cluster-harness.js";
 
 it("refuses a restored peer that calls before the initial members are in the log", async () => {
   const restored = encodeClaim({ kind: "restored", snapshot: { digest: "d", revision: 3 }, isFresh: true });
-  const refusals: (string | undefined)[] = [];
+  const rejections: (string | undefined)[] = [];
   const harness = new ClusterHarness({
     ports: ({ network }) => ({
       network: {
         ...network,
         receive(receiver: PeerReceiver) {
-          refusals.push(receiver.origins?.refusal(2n as MemberId, restored));
+          rejections.push(receiver.origins?.refusal(2n as MemberId, restored));
           network.receive(receiver);
         },
       },
@@ -21,7 +21,7 @@ it("refuses a restored peer that calls before the initial members are in the log
   onTestFinished(() => harness.dispose());
   const first = harness.founders[0] as MemberId;
   await harness.cluster.finished(harness.cluster.start(first));
-  expect(refusals).toEqual([expect.stringMatching(/was bootstrapped empty.* was restored from a snapshot/)]);
+  expect(rejections).toEqual([expect.stringMatching(/was bootstrapped empty.* was restored from a snapshot/)]);
   expect(harness.member(first).core.history().claim.kind).toBe("log");
 });
 
@@ -40,14 +40,14 @@ it.each([1, 2, 3])("records a generation although the log keeps only one entry (
 it("records a generation although its members were stopped before their first election", async () => {
   const harness = new ClusterHarness({});
   onTestFinished(() => harness.dispose());
-  const { cluster, founders } = harness;
-  for (const id of founders) {
+  const { cluster, founders: initialMembers } = harness;
+  for (const id of initialMembers) {
     await cluster.finished(cluster.start(id));
-    await cluster.until(() => harness.member(id).state.membership.list().length === founders.length);
+    await cluster.until(() => harness.member(id).state.membership.list().length === initialMembers.length);
     await cluster.finished(cluster.stop(id));
   }
-  await cluster.finished(Promise.all(founders.map((id) => cluster.start(id))));
-  await cluster.finished(Promise.all(founders.map((id) => harness.member(id).ready)));
-  const generations = founders.map((id) => harness.member(id).core.history().claim.generation);
+  await cluster.finished(Promise.all(initialMembers.map((id) => cluster.start(id))));
+  await cluster.finished(Promise.all(initialMembers.map((id) => harness.member(id).ready)));
+  const generations = initialMembers.map((id) => harness.member(id).core.history().claim.generation);
   expect([...new Set(generations)]).toEqual([expect.stringMatching(/^[0-9a-f]{12}$/)]);
 });

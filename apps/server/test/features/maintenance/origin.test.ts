@@ -54,11 +54,10 @@ const hashOf = ({ history }: Side, revision: number): number =>
 function compare(own: Side, theirs: Side | undefined, caughtUp: Side = own) {
   let side = own;
   const peer = 2n as MemberId;
-  const ask = async (_to: MemberId, question: Uint8Array): Promise<Uint8Array> => {
+  const ask = async (_to: MemberId, request: Uint8Array): Promise<Uint8Array> => {
     if (theirs === undefined) throw new PeerError({ code: "peer/unreachable", member: peer, reason: "no link" });
-    if (question[0] === PeerRequestKind.condition)
-      return MemberCondition.encode({ appliedIndex: BigInt(theirs.index) });
-    const revision = Number(HashKVRequest.decode(question.subarray(1)).revision);
+    if (request[0] === PeerRequestKind.condition) return MemberCondition.encode({ appliedIndex: BigInt(theirs.index) });
+    const revision = Number(HashKVRequest.decode(request.subarray(1)).revision);
     if (revision > theirs.history.length + 1) {
       throw new PeerError({ code: "peer/refused", member: peer, reason: "mvcc/future-revision" });
     }
@@ -79,8 +78,8 @@ function compare(own: Side, theirs: Side | undefined, caughtUp: Side = own) {
     side = caughtUp;
     run(side.index >= index);
   };
-  const others = new OtherMembers({} as never, { clock, network: { ask } } as never);
-  return compareData(peer, { mvcc, progress: { whenApplied }, others, clock } as never);
+  const otherMembers = new OtherMembers({} as never, { clock, network: { ask } } as never);
+  return compareData(peer, { mvcc, progress: { whenApplied }, others: otherMembers, clock } as never);
 }
 
 describe("compareData", () => {

@@ -6,8 +6,8 @@ import { identityOf } from "../../../src/features/usage/client-identity.js";
 import { findDominantClients } from "../../../src/features/usage/dominant-clients.js";
 import { firstKeyOf, prefixOf } from "../../../src/features/usage/key-prefix.js";
 import { LoadCounter, rowsMax } from "../../../src/features/usage/load-counter.js";
-import { mainPrefixes, sumOfPeriods, trimmed } from "../../../src/features/usage/load-period.js";
-import { LoadTable, ranked } from "../../../src/features/usage/load-table.js";
+import { mainPrefixes, sumOfPeriods, keepHeaviestRows } from "../../../src/features/usage/load-period.js";
+import { LoadTable, sortedByWeight } from "../../../src/features/usage/load-table.js";
 
 const flowOf = (userAgent: string, address = "10.0.0.1", name = ""): Flow =>
   createFlow({ id: 1, address, certificateName: name, userAgent });
@@ -59,7 +59,7 @@ describe("LoadTable", () => {
     }
     const { rows, total } = table.take();
     expect(sizeMax).toBe(rowsMax);
-    expect(ranked(rows)[0]).toMatchObject(["heavy", { requests: 5000 }]);
+    expect(sortedByWeight(rows)[0]).toMatchObject(["heavy", { requests: 5000 }]);
     expect(total.requests).toBe(1_005_000 + 49 * rowsMax);
   });
 });
@@ -77,7 +77,7 @@ describe("LoadCounter", () => {
       return counter.take();
     });
     const { clients, prefixes } = sumOfPeriods(seconds);
-    expect(ranked(clients).map(([, { requests }]) => requests)).toEqual([2_400_060, 2400]);
+    expect(sortedByWeight(clients).map(([, { requests }]) => requests)).toEqual([2_400_060, 2400]);
     expect((prefixes.get("/a/")?.requests ?? 0) / 600_000).toBeCloseTo(1, 1);
     expect((prefixes.get("/b/")?.requests ?? 0) / 1_800_000).toBeCloseTo(1, 1);
     expect([prefixes.get("/light/")?.requests, prefixes.get("/list/")?.timeMs]).toEqual([2400, 1200]);
@@ -98,11 +98,11 @@ describe("LoadCounter", () => {
     const flow = flowOf("app");
     const seconds = Array.from({ length: 10 }, (_, second) => {
       for (let n = 0; n < 100_000; n++) counter.add(flow, `/tenants/t${second}-${n}/`, 1, 0, 0, 0.004);
-      return trimmed(counter.take());
+      return keepHeaviestRows(counter.take());
     });
-    const period = trimmed(sumOfPeriods(seconds));
+    const period = keepHeaviestRows(sumOfPeriods(seconds));
     expect(period.prefixes.size).toBe(64);
-    expect(ranked(period.prefixes)[0]?.[0]).toBe("/tenants/");
+    expect(sortedByWeight(period.prefixes)[0]?.[0]).toBe("/tenants/");
     expect([...mainPrefixes(period).values()]).toEqual(["/tenants/"]);
   });
 });

@@ -140,8 +140,8 @@ describe("Top", () => {
     const { register } = PeerRequests.prototype;
     const older = vi.spyOn(PeerRequests.prototype, "register");
     onTestFinished(() => older.mockRestore());
-    older.mockImplementation(function (this: PeerRequests, kind, answer) {
-      if (kind !== PeerRequestKind.load) register.call(this, kind, answer);
+    older.mockImplementation(function (this: PeerRequests, kind, response) {
+      if (kind !== PeerRequestKind.load) register.call(this, kind, response);
     });
     const undeclared = vi.spyOn(PeerMessenger.prototype, "capabilities", "get").mockReturnValue(["leader-lease"]);
     onTestFinished(() => undeclared.mockRestore());

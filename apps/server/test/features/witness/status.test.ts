@@ -9,7 +9,7 @@ import {
 } from "@quorate/proto";
 import { createMetrics } from "@quorate/telemetry";
 import { describe, expect, it } from "vitest";
-import { judgeCluster } from "../../../src/features/diagnosis/diagnose.js";
+import { analyzeCluster } from "../../../src/features/diagnosis/diagnose.js";
 import { assessWitness } from "../../../src/features/witness/assess.js";
 import { collectWitness } from "../../../src/metrics/collect-witness.js";
 import type { ClusterHarness } from "../../support/cluster-harness.js";
@@ -187,7 +187,7 @@ describe("assessWitness", () => {
       const peers = [{ memberId: m2, connected: true, roundTripUs: 500_000n, clockDifferenceUs: 0n }];
       const members = [{ ...using(m1), peers }, second];
       const evidence = { members, hasLeader: true, alarms: [], heartbeatMs: 100, slowRequests: [], nowMs: 0 };
-      return judgeCluster(evidence).analysis?.risk;
+      return analyzeCluster(evidence).analysis?.risk;
     };
     expect(riskOf(using(m2))).toBe("Every write waits for a faulty link.");
     expect(riskOf(using(m2, { problem: "lost" }))).toBe("If member m1 fails too, the cluster loses its quorum.");

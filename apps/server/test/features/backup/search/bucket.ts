@@ -34,13 +34,13 @@ export class Bucket {
   #sorted: Stored[] | undefined;
   readonly #time: Time;
   readonly #pageSize: number;
-  readonly #answers404: ObjectStore;
+  readonly #responses404: ObjectStore;
 
   /** @param answers404 gets the deletions of missing objects. */
-  constructor(time: Time, pageSize: number, answers404: ObjectStore) {
+  constructor(time: Time, pageSize: number, responses404: ObjectStore) {
     this.#time = time;
     this.#pageSize = pageSize;
-    this.#answers404 = answers404;
+    this.#responses404 = responses404;
   }
 
   /** The objects that a listing shows now, without the deleted ones. */
@@ -132,7 +132,7 @@ export class Bucket {
   async #delete(name: string): Promise<void> {
     const object = this.#find(name);
     if (object === undefined) {
-      const deleting = this.#answers404.delete(name).finally(() => this.#time.pending.delete(deleting));
+      const deleting = this.#responses404.delete(name).finally(() => this.#time.pending.delete(deleting));
       this.#time.pending.add(deleting);
       return deleting;
     }

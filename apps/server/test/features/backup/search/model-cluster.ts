@@ -171,7 +171,7 @@ export class ModelCluster {
       },
       walDirectory: "/wal",
       minLeaseTtlSeconds: 2,
-      heldBytesMax: random.pick([500, 1 << 20]),
+      retainedBytesMax: random.pick([500, 1 << 20]),
       startsTimeline: this.#startsTimeline,
       isEstablished: this.#established.has(id),
       onOwnTimeline: () => {
@@ -270,9 +270,9 @@ export class ModelCluster {
         },
       },
       catchUp: async () => !member.isCutOff && this.#leader !== undefined,
-      ask: async (asked: MemberId, question: Uint8Array) => {
+      sendPeerRequest: async (asked: MemberId, request: Uint8Array) => {
         const other = this.#members.get(asked);
-        return member.isCutOff || other?.isCutOff ? undefined : other?.backup?.answer(question);
+        return member.isCutOff || other?.isCutOff ? undefined : other?.backup?.handlePeerRequest(request);
       },
     } as unknown as BackupSource;
   }

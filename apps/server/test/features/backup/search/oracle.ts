@@ -5,14 +5,14 @@ import { leadsTo, type State } from "./history.js";
 import { isData, reachable, type Stored } from "./ledger.js";
 import type { ModelCluster } from "./model-cluster.js";
 import { hourMs, secondMs } from "./time.js";
-import { type Refusal, restore, verify } from "./tools.js";
+import { type Rejection, restore, verify } from "./tools.js";
 import type { World } from "./world.js";
 
 export function demand(isKept: boolean, violation: string): asserts isKept {
   if (!isKept) throw new Error(violation);
 }
 
-const describe = (outcome: State | Refusal): string =>
+const describe = (outcome: State | Rejection): string =>
   "refusal" in outcome ? outcome.refusal : `${outcome.writes.length} writes, at revision ${outcome.revision}`;
 
 const isWhole = ({ state }: Stored): boolean => state === "whole";
@@ -29,7 +29,7 @@ export function archivedBy(cluster: ModelCluster, objects: readonly Stored[]): n
 }
 
 /** Restores the latest point. It may fail. */
-export async function checkLatest(world: World, archive: Archive): Promise<State | Refusal> {
+export async function checkLatest(world: World, archive: Archive): Promise<State | Rejection> {
   const { intended, predecessor, bucket } = world;
   const isNew = predecessor !== undefined && archivedBy(intended, bucket.visible) < 0;
   const right = (isNew ? [intended, predecessor] : [intended]).map((cluster) => ({
@@ -121,8 +121,8 @@ export async function checkRetention(world: World): Promise<void> {
   // Points behind a harmed object are lost until the next base.
   const isIntact = [...bucket.objects.values()].every((one) => one.timeline !== timeline || isWhole(one));
   for (const n of promised.length > 0 && isIntact ? [promised[0] as number, random.pick(promised)] : []) {
-    const refusal = await checkPoint(world, n, () => world.archive(), timeline);
-    demand(refusal === undefined, `a point within the retention period is refused: ${refusal}`);
+    const rejection = await checkPoint(world, n, () => world.archive(), timeline);
+    demand(rejection === undefined, `a point within the retention period is refused: ${rejection}`);
   }
   const expired = own.filter(
     ({ kind, storedMs, state }) => kind === "base" && state === "whole" && storedMs < time.monotonicMs() - 80 * hourMs,

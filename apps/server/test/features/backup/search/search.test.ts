@@ -17,16 +17,16 @@ const count = Number(
 const eventsPerSeed = 7;
 
 /** The real S3 client, at a server that answers a deletion as Google's does for a missing object. */
-let answers404: ObjectStore;
+let responses404: ObjectStore;
 
 beforeAll(async () => {
   const server = createServer((_, response) => response.writeHead(404).end("<Error><Code>NoSuchKey</Code></Error>"));
   await once(server.listen(0, "127.0.0.1"), "listening");
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const credentials = { accessKeyId: "KEY", secretAccessKey: "secret" };
-  answers404 = openObjectStore("s3://bucket", { endpoint, credentials, region: "us-east-1" });
+  responses404 = openObjectStore("s3://bucket", { endpoint, credentials, region: "us-east-1" });
   return () => {
-    answers404.close?.();
+    responses404.close?.();
     server.close();
   };
 });
@@ -34,7 +34,7 @@ beforeAll(async () => {
 it.each(Array.from({ length: count }, (_, n) => first + n))("finds no violation with seed %i", async (seed) => {
   vi.stubEnv("AWS_EC2_METADATA_DISABLED", "true");
   onTestFinished(makeRepeatable(new SimulatedRandom(~seed)));
-  const world = new World(seed, answers404);
+  const world = new World(seed, responses404);
   let violation: string | undefined;
   world.bucket.onDelete = (object) => {
     violation ??= checkDeletion(world, object);

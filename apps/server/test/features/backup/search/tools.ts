@@ -17,7 +17,7 @@ import {
 } from "@quorate/backup";
 import { openReplica, readState, type State } from "./history.js";
 
-export type Refusal = Readonly<{ refusal: string }>;
+export type Rejection = Readonly<{ refusal: string }>;
 
 /** Restores are many and small, so they go to a file system in memory if there is one. */
 const scratch = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
@@ -27,7 +27,7 @@ export async function inDirectory<T>(work: (directory: string) => Promise<T>, pa
   return work(directory).finally(() => rmSync(directory, { recursive: true }));
 }
 
-function refusalOf(error: unknown): Refusal {
+function rejectionOf(error: unknown): Rejection {
   if (error instanceof ArchiveError || error instanceof StoreError) return { refusal: error.message };
   throw error;
 }
@@ -39,7 +39,7 @@ export function restore(archive: Archive, target: Target, timeline?: string) {
     const plan = await planRestore(archive, catalog, target, timeline);
     const { path } = await restorePoint(archive, { plan, directory }, { openReplica });
     return { ...readState(path), bumped: restartRevision(catalog) };
-  }).catch(refusalOf);
+  }).catch(rejectionOf);
 }
 
 /** @returns why it fails, or undefined. */
@@ -48,7 +48,7 @@ export function verify(archive: Archive, nowMs: number): Promise<string | undefi
     const verified = await verifyArchive(archive, { catalog: await readCatalog(archive), directory }, { openReplica });
     if (verified.record !== undefined) await writeVerification(archive, { ...verified.record, timeMs: nowMs });
     return verified.failures[0];
-  }).catch((error: unknown) => refusalOf(error).refusal);
+  }).catch((error: unknown) => rejectionOf(error).refusal);
 }
 
 export async function setDefault(archive: Archive, timeline: string): Promise<void> {

@@ -27,10 +27,10 @@ export class World implements Surroundings {
   /** When an object was last harmed, or entries were dropped before their upload. */
   lastLossMs = Number.NEGATIVE_INFINITY;
 
-  constructor(seed: number, answers404: ObjectStore) {
+  constructor(seed: number, responses404: ObjectStore) {
     const random = new SimulatedRandom(seed);
     this.random = random;
-    this.bucket = new Bucket(this.time, random.pick([5, 40, 1000]), answers404);
+    this.bucket = new Bucket(this.time, random.pick([5, 40, 1000]), responses404);
     const key = random.chance(0.3) ? parseKey(Buffer.from("5a".repeat(32))) : undefined;
     const retention = { ageMs: 72 * hourMs, count: 0, days: random.pick([0, 0, 5]) };
     this.settings = { lagMaxMs: 5 * secondMs, baseEveryMs: 6 * hourMs, retention, key };

@@ -290,7 +290,7 @@ export const simulatedRemedies: Remedies = {
     // A gap stays in the archive, so the remedy is for the next outage.
     const afterOutage = async (segmentsKept: number) => {
       const options = { catchUpBytes: 1, catchUpEntries: 4, snapshotCount: 10, segmentsKept };
-      const backup = await backedUp({ members: 1, options, settings: { heldBytesMax: 1 } });
+      const backup = await backedUp({ members: 1, options, settings: { retainedBytesMax: 1 } });
       backup.target.fault = () => "full";
       for (let round = 0; round < 3; round++) {
         await backup.put(30, new DataGenerator(round).token(4000));

@@ -3,21 +3,21 @@ import { MigrationMember_Hash as Hash, MigrationMember_Kind as Kind, type Migrat
 import type { MemberState } from "@quorate/state-machine";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
-import type { Comparison } from "./known-comparisons.js";
+import type { Comparison } from "./latest-comparisons.js";
 
-type SurveyParts = Readonly<{
+type Dependencies = Readonly<{
   state: MemberState;
-  others: OtherMembers;
+  otherMembers: OtherMembers;
   version: string;
   leader: MemberId | undefined;
 }>;
 
-const text = { decode: (bytes: Uint8Array): string => Buffer.from(bytes).toString() };
+const textDecoder = { decode: (bytes: Uint8Array): string => Buffer.from(bytes).toString() };
 
 /** Finds out what each member runs. A member counts as Quorate only if it responds as such to this query. */
-export async function surveyMembers(parts: SurveyParts, comparison: Comparison): Promise<MigrationMember[]> {
-  const { state, others, version, leader } = parts;
-  const answers = await others.requestAll(PeerRequestKind.migration, new Uint8Array(0), text);
+export async function describeMembers(dependencies: Dependencies, comparison: Comparison): Promise<MigrationMember[]> {
+  const { state, otherMembers, version, leader } = dependencies;
+  const responses = await otherMembers.requestAll(PeerRequestKind.migration, new Uint8Array(0), textDecoder);
   return state.membership.list().map(({ id, name, isLearner }) => {
     const member = { ID: id, name, isLearner, isLeader: id === leader };
     if (id === state.member) {
@@ -25,8 +25,8 @@ export async function surveyMembers(parts: SurveyParts, comparison: Comparison):
     }
     const compared = comparison.members.get(id);
     const hash = compared === undefined ? Hash.UNCHECKED : compared.isEqual ? Hash.EQUAL : Hash.DIFFERENT;
-    const answer = answers.find((one) => one.member === id)?.response;
-    if (answer !== undefined) return { ...member, kind: Kind.QUORATE, version: answer, hash };
+    const response = responses.find((one) => one.member === id)?.response;
+    if (response !== undefined) return { ...member, kind: Kind.QUORATE, version: response, hash };
     const peer = state.compatibility.peer(id);
     if (peer?.kind === "etcd") return { ...member, kind: Kind.ETCD, version: peer.version, hash };
     return { ...member, kind: Kind.UNKNOWN, version: "", hash };

@@ -1,14 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { encodeClientLabel } from "../../../src/core/contract/client-text.js";
-import { ChangeNotes } from "../../../src/features/diagnosis/change-notes.js";
-import { decodeBlocks } from "../../../src/features/diagnosis/note-blocks.js";
+import { RevisionMetadataTable } from "../../../src/features/diagnosis/revision-metadata.js";
+import { decodeBlocks } from "../../../src/features/diagnosis/revision-metadata-blocks.js";
 
 const ann = { user: "ann", client: encodeClientLabel("10.0.0.7", "grpc-go/1.80.0") };
 const nobody = { user: "", client: "" };
 
 describe("ChangeNotes", () => {
   it("knows when each revision was made, and by whom", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     notes.changed(2, 1_000.7, ann);
     notes.changed(3, 1_500, ann); // in the same second, so it counts as made with the one before
     notes.changed(4, 1_600, nobody);
@@ -21,7 +21,7 @@ describe("ChangeNotes", () => {
   });
 
   it("names the latest authors after thousands of others, also when it reads them from the file", () => {
-    const [notes, restored] = [new ChangeNotes(), new ChangeNotes()];
+    const [notes, restored] = [new RevisionMetadataTable(), new RevisionMetadataTable()];
     const addressOf = (revision: number) =>
       revision % 3 === 0 ? "10.0.0.7" : `10.1.${revision >> 8}.${revision & 255}`;
     const revisions = Array.from({ length: 20_000 }, (_, at) => at + 2);
@@ -42,7 +42,7 @@ describe("ChangeNotes", () => {
   });
 
   it("knows nothing of revisions that it has not seen", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     expect(notes.find(1)).toBeUndefined();
     notes.changed(10, 1_000, ann);
     notes.changed(20, 1_100, ann); // a snapshot came between
@@ -51,7 +51,7 @@ describe("ChangeNotes", () => {
   });
 
   it("finds the newest revision at a time", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     notes.changed(2, 1_000, ann);
     notes.changed(3, 5_000, ann);
     notes.changed(4, 5_100, ann);
@@ -59,14 +59,14 @@ describe("ChangeNotes", () => {
   });
 
   it("does not count a change to the second before it", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     notes.changed(2, 1_900, ann);
     notes.changed(3, 2_100, ann);
     expect([notes.revisionAt(2_000), notes.find(3)?.timeMs]).toEqual([2, 2_100]);
   });
 
   it("finds no revision at a time that the clock has shown twice", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     for (const [index, timeMs] of [10_000, 20_000, 30_000, 21_000, 40_000].entries()) {
       notes.changed(2 + index, timeMs, ann);
     }
@@ -74,13 +74,13 @@ describe("ChangeNotes", () => {
   });
 
   it("does not take a line of a user's name for an address", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     notes.changed(2, 1_000, { ...ann, user: "ann\n10.0.0.8" });
     expect(notes.find(2)).toMatchObject({ user: "ann\\n10.0.0.8", address: "10.0.0.7" });
   });
 
   it("forgets the oldest when there are too many", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     for (let revision = 2; revision < 150_000; revision++) notes.changed(revision, revision * 1_000, ann);
     expect(notes.find(2)).toBeUndefined();
     expect(notes.find(149_999)?.timeMs).toBe(149_999_000);
@@ -88,7 +88,7 @@ describe("ChangeNotes", () => {
   });
 
   it("remembers the client of a proposal until many others have come", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     notes.proposed(7, ann.client);
     expect([notes.clientOf(7), notes.clientOf(7 + 16_384)]).toEqual([ann.client, ""]);
     notes.proposed(7 + 16_384, "other");

@@ -6,7 +6,7 @@ import type { MemberFiles } from "@quorate/datadir";
  * The contents of the marker file `suspect`, which tells the member's next start that the database cannot be trusted. A
  * start reads little of the database, so it might not find the corruption itself.
  */
-export type DamageNote = Readonly<{
+export type CorruptionMarker = Readonly<{
   reason: string;
   /** The other members, if the member has restarted itself to be repaired. */
   peers?: readonly PeerAddress[] | undefined;
@@ -16,18 +16,18 @@ export type DamageNote = Readonly<{
   version?: string | undefined;
 }>;
 
-type StoredNote = Omit<DamageNote, "peers"> & { peers?: { member: string; urls: string[] }[] };
+type StoredMarker = Omit<CorruptionMarker, "peers"> & { peers?: { member: string; urls: string[] }[] };
 
 /**
  * Writes the marker file. On a full disk it deletes the file that reserves space, and tries again. Failing that, it
  * writes an empty marker, which takes no space and makes the next start check the database.
  * @returns false if no marker could be written.
  */
-export async function writeDamageNote(files: MemberFiles, note: DamageNote): Promise<boolean> {
-  const write = (): Promise<void> => files.write("suspect", encodeNote(note));
+export async function writeCorruptionMarker(files: MemberFiles, marker: CorruptionMarker): Promise<boolean> {
+  const write = (): Promise<void> => files.write("suspect", encodeMarker(marker));
   return write()
     .catch(() => files.write("spare", undefined).then(write))
-    .catch((error: unknown) => (note.isRequested === true ? Promise.reject(error) : files.write("suspect", "")))
+    .catch((error: unknown) => (marker.isRequested === true ? Promise.reject(error) : files.write("suspect", "")))
     .then(
       () => true,
       () => false,
@@ -35,8 +35,8 @@ export async function writeDamageNote(files: MemberFiles, note: DamageNote): Pro
 }
 
 /** For a process that is exiting. If the write fails, the next run has to detect the corruption again. */
-export function writeDamageNoteNow(files: MemberFiles, note: DamageNote): void {
-  for (const text of [encodeNote(note), ""]) {
+export function writeCorruptionMarkerSync(files: MemberFiles, marker: CorruptionMarker): void {
+  for (const text of [encodeMarker(marker), ""]) {
     try {
       return files.writeNow("suspect", text);
     } catch {
@@ -45,17 +45,17 @@ export function writeDamageNoteNow(files: MemberFiles, note: DamageNote): void {
   }
 }
 
-function encodeNote(note: DamageNote): string {
-  const peers = note.peers?.map(({ member, urls }) => ({ member: member.toString(16), urls }));
-  return `${JSON.stringify({ ...note, peers, version: productVersion })}\n`;
+function encodeMarker(marker: CorruptionMarker): string {
+  const peers = marker.peers?.map(({ member, urls }) => ({ member: member.toString(16), urls }));
+  return `${JSON.stringify({ ...marker, peers, version: productVersion })}\n`;
 }
 
-export function readDamageNote(files: MemberFiles): DamageNote | undefined {
+export function readCorruptionMarker(files: MemberFiles): CorruptionMarker | undefined {
   const text = files.read("suspect")?.trim();
   if (text === undefined) return undefined;
   if (text === "") return { reason: "corruption was found while the disk was full" };
   try {
-    const { reason, peers, isRequested, version } = JSON.parse(text) as StoredNote;
+    const { reason, peers, isRequested, version } = JSON.parse(text) as StoredMarker;
     if (typeof reason !== "string") return { reason: text };
     const addresses = peers?.map(({ member, urls }) => ({ member: BigInt(`0x${member}`) as MemberId, urls }));
     return { reason, peers: addresses, isRequested, version };

@@ -15,48 +15,51 @@ import type { RequestTraces } from "./request-traces.js";
 const limitDefault = 100;
 const limitMax = 1000;
 /** Allows for the peer to collect spans from the other members before it responds. */
-const showMs = 3000;
+const peerTimeoutMs = 3000;
 
-const unknown = { errorDetail: { code: "server/unknown-trace" } } as const;
+const unknownTraceError = { errorDetail: { code: "server/unknown-trace" } } as const;
 
 /** Serves `Traces` and `Trace`: lists the requests that all members retain, and shows one with all its spans. */
-export class TraceAnswers {
+export class TracesHandler {
   readonly #traces: RequestTraces;
-  readonly #others: OtherMembers;
+  readonly #otherMembers: OtherMembers;
 
   constructor(parts: { traces: RequestTraces; otherMembers: OtherMembers; peerRequests: PeerRequests }) {
     this.#traces = parts.traces;
-    this.#others = parts.otherMembers;
-    parts.peerRequests.register(PeerRequestKind.traces, async (body) =>
-      TracesResponse.encode({ traces: await this.#own(TracesRequest.decode(body)) }),
+    this.#otherMembers = parts.otherMembers;
+    parts.peerRequests.register(PeerRequestKind.traces, async (payload) =>
+      TracesResponse.encode({ traces: await this.#listLocal(TracesRequest.decode(payload)) }),
     );
-    parts.peerRequests.register(PeerRequestKind.trace, async (body) =>
-      TraceResponse.encode((await this.#find(TraceRequest.decode(body))) ?? {}),
+    parts.peerRequests.register(PeerRequestKind.trace, async (payload) =>
+      TraceResponse.encode((await this.#findLocal(TraceRequest.decode(payload))) ?? {}),
     );
   }
 
   /** The traces of all members in one list. */
   async list(request: TracesRequest): Promise<RpcResult<TracesResponse>> {
-    const others = this.#others;
-    const asked = request.local ? [] : others.ids;
+    const otherMembers = this.#otherMembers;
+    const asked = request.local ? [] : otherMembers.ids;
     // Peers return everything up to `limitMax`, since pagination applies to the merged list.
-    const question = TracesRequest.encode({ ...request, local: true, after: "", limit: BigInt(limitMax) });
-    const [own, answers] = await Promise.all([
-      this.#own(request),
-      others.requestAll(PeerRequestKind.traces, question, TracesResponse, { members: asked, timeoutMs: showMs }),
+    const query = TracesRequest.encode({ ...request, local: true, after: "", limit: BigInt(limitMax) });
+    const [own, responses] = await Promise.all([
+      this.#listLocal(request),
+      otherMembers.requestAll(PeerRequestKind.traces, query, TracesResponse, {
+        members: asked,
+        timeoutMs: peerTimeoutMs,
+      }),
     ]);
-    const all = [...own, ...answers.flatMap(({ response: answer }) => answer.traces)];
+    const all = [...own, ...responses.flatMap(({ response }) => response.traces)];
     all.sort(request.order === Order.NEWEST ? newestFirst : slowestFirst);
     const start = request.after === "" ? 0 : all.findIndex(({ id }) => id === request.after) + 1;
-    if (start === 0 && request.after !== "") return unknown;
+    if (start === 0 && request.after !== "") return unknownTraceError;
     const limit = request.limit <= 0n ? limitDefault : Math.min(limitMax, Number(request.limit));
-    const heard = new Set<MemberId>(answers.map(({ member }) => member));
+    const responded = new Set<MemberId>(responses.map(({ member }) => member));
     return {
       response: TracesResponse.create({
         traces: all.slice(start, start + limit),
         more: start + limit < all.length,
         count: BigInt(all.length),
-        silentMembers: asked.filter((id) => !heard.has(id)),
+        silentMembers: asked.filter((id) => !responded.has(id)),
       }),
     };
   }
@@ -65,14 +68,14 @@ export class TraceAnswers {
    * Finds a request at any member. For the ID of a client's trace, returns its slowest request and lists the others.
    */
   async show(asked: TraceRequest, trace?: SpanContext): Promise<RpcResult<TraceResponse>> {
-    const own = await this.#find(asked);
+    const own = await this.#findLocal(asked);
     if (own?.trace?.id === asked.id) return { response: own };
-    const question = TraceRequest.encode(asked);
-    const answers = await this.#others.requestAll(PeerRequestKind.trace, question, TraceResponse, {
-      timeoutMs: showMs,
+    const request = TraceRequest.encode(asked);
+    const responses = await this.#otherMembers.requestAll(PeerRequestKind.trace, request, TraceResponse, {
+      timeoutMs: peerTimeoutMs,
       trace,
     });
-    const found = [...(own === undefined ? [] : [own]), ...answers.map(({ response: answer }) => answer)];
+    const found = [...(own === undefined ? [] : [own]), ...responses.map(({ response }) => response)];
     const all = found.flatMap((one) => (one.trace === undefined ? [] : [one.trace, ...one.related]));
     const [slowest] = found.flatMap((one) => one.trace ?? []).sort(slowestFirst);
     const shown = slowest && found.find((one) => one.trace === slowest);
@@ -80,13 +83,13 @@ export class TraceAnswers {
       .filter((one) => one !== slowest)
       .sort(slowestFirst)
       .slice(0, limitDefault);
-    return shown === undefined ? unknown : { response: { ...shown, related } };
+    return shown === undefined ? unknownTraceError : { response: { ...shown, related } };
   }
 
-  async #own({ method, failed, minDurationUs, order }: TracesRequest): Promise<TraceSummary[]> {
+  async #listLocal({ method, failed, minDurationUs, order }: TracesRequest): Promise<TraceSummary[]> {
     // Take the list first: requests that end during the collection would have no peer spans yet.
     const kept = this.#traces.list();
-    await this.#traces.settle();
+    await this.#traces.collectOutstanding();
     return kept
       .map((request) => this.#traces.summaryOf(request))
       .filter((trace) => method === "" || trace.method === method)
@@ -96,7 +99,7 @@ export class TraceAnswers {
       .slice(0, limitMax);
   }
 
-  async #find(asked: TraceRequest): Promise<TraceResponse | undefined> {
+  async #findLocal(asked: TraceRequest): Promise<TraceResponse | undefined> {
     const [request, ...related] = this.#traces.find(asked.id);
     if (request === undefined) return undefined;
     await this.#traces.complete(request);
@@ -104,7 +107,7 @@ export class TraceAnswers {
     return TraceResponse.create({
       trace: this.#traces.summaryOf(request),
       spans,
-      silentMembers: [...new Set((request.steps ?? [request]).flatMap(({ silent }) => silent))],
+      silentMembers: [...new Set((request.steps ?? [request]).flatMap(({ silentMembers }) => silentMembers))],
       related: related.slice(0, limitDefault).map((one) => this.#traces.summaryOf(one)),
     });
   }

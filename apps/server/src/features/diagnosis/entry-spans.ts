@@ -4,7 +4,7 @@ import { microseconds } from "../../core/tracing/microseconds.js";
 import type { EntryStages } from "../../core/tracing/stages.js";
 
 /** A span that has no ID or parent yet. Times are in milliseconds on this member's monotonic clock. */
-export type Piece = Readonly<{
+export type SpanRecord = Readonly<{
   name: string;
   startMs: number;
   /** Undefined while the span is open. */
@@ -13,10 +13,10 @@ export type Piece = Readonly<{
 }>;
 
 /** The spans of one member's work on a log entry. Their names are unique. */
-export type MemberPart = Readonly<{
+export type MemberSpans = Readonly<{
   member: MemberId;
   isLeader: boolean;
-  pieces: readonly Piece[];
+  spanRecords: readonly SpanRecord[];
   /** When the member learned that the entry was committed. Known only for the local member. */
   committedMs?: number | undefined;
 }>;
@@ -27,44 +27,45 @@ export type MemberPart = Readonly<{
  * @param isAlone the cluster has no other member to replicate to.
  * @returns undefined if the entry's timestamps have been overwritten.
  */
-export function partOf(
+export function memberSpansOf(
   stages: EntryStages,
-  { member, index, isAlone }: { member: MemberId; index: LogIndex; isAlone: boolean },
-): MemberPart | undefined {
+  { member, index, isOnlyMember }: { member: MemberId; index: LogIndex; isOnlyMember: boolean },
+): MemberSpans | undefined {
   const { write, committed, applied } = stages;
   if (write === undefined) return undefined;
   const facts = [{ name: "raft.index", value: String(index) }];
-  const { arrivedMs, submittedMs: handedMs, persistedMs, acknowledgedMs: toldMs, isLeader } = write;
-  const pieces: Piece[] = [];
+  const { arrivedMs, submittedMs, persistedMs, acknowledgedMs, isLeader } = write;
+  const spanRecords: SpanRecord[] = [];
   if (isLeader) {
     const endMs = earliest(persistedMs, applied?.atMs);
-    pieces.push({ name: "core.propose", startMs: arrivedMs, endMs, facts });
-    pieces.push({ name: "wal.append", startMs: handedMs, endMs: persistedMs, facts });
+    spanRecords.push({ name: "core.propose", startMs: arrivedMs, endMs, facts });
+    spanRecords.push({ name: "wal.append", startMs: submittedMs, endMs: persistedMs, facts });
     const quorum =
       committed?.by === undefined ? [] : [{ name: "raft.quorum.member", value: committed.by.toString(16) }];
-    if (!isAlone) pieces.push({ name: "core.replicate", startMs: handedMs, endMs: committed?.atMs, facts: quorum });
+    if (!isOnlyMember)
+      spanRecords.push({ name: "core.replicate", startMs: submittedMs, endMs: committed?.atMs, facts: quorum });
   } else {
-    pieces.push({ name: "core.receive", startMs: arrivedMs, endMs: handedMs, facts });
-    pieces.push({ name: "core.sync", startMs: handedMs, endMs: persistedMs, facts });
+    spanRecords.push({ name: "core.receive", startMs: arrivedMs, endMs: submittedMs, facts });
+    spanRecords.push({ name: "core.sync", startMs: submittedMs, endMs: persistedMs, facts });
     if (persistedMs !== undefined)
-      pieces.push({ name: "core.acknowledge", startMs: persistedMs, endMs: toldMs, facts });
+      spanRecords.push({ name: "core.acknowledge", startMs: persistedMs, endMs: acknowledgedMs, facts });
   }
   if (applied !== undefined) {
     const { atMs, tookMs, watchMs } = applied;
     const doneMs = atMs + tookMs;
-    pieces.push({ name: "core.apply", startMs: atMs, endMs: doneMs + (watchMs ?? 0), facts });
-    if (watchMs !== undefined) pieces.push({ name: "core.watch", startMs: doneMs, endMs: doneMs + watchMs });
+    spanRecords.push({ name: "core.apply", startMs: atMs, endMs: doneMs + (watchMs ?? 0), facts });
+    if (watchMs !== undefined) spanRecords.push({ name: "core.watch", startMs: doneMs, endMs: doneMs + watchMs });
   }
-  return { member, isLeader, pieces, committedMs: committed?.atMs };
+  return { member, isLeader, spanRecords, committedMs: committed?.atMs };
 }
 
 /** Converts spans for a peer. Times become offsets from `nowMs`, since monotonic clocks differ between members. */
-export function encodablePart({ isLeader, pieces }: MemberPart, index: LogIndex, nowMs: number): EntryPart {
-  const spans = pieces.map((piece) => encodablePiece(piece, nowMs));
+export function toWireMemberSpans({ isLeader, spanRecords }: MemberSpans, index: LogIndex, nowMs: number): EntryPart {
+  const spans = spanRecords.map((spanRecord) => toWireSpan(spanRecord, nowMs));
   return EntryPart.create({ index: BigInt(index), led: isLeader, spans });
 }
 
-export function encodablePiece({ name, startMs, endMs, facts = [] }: Piece, nowMs: number): TraceSpan {
+export function toWireSpan({ name, startMs, endMs, facts = [] }: SpanRecord, nowMs: number): TraceSpan {
   return TraceSpan.create({
     name,
     offsetUs: microseconds(startMs - nowMs),
@@ -75,17 +76,17 @@ export function encodablePiece({ name, startMs, endMs, facts = [] }: Piece, nowM
 }
 
 /** @param nowMs the time on this member's clock at which the peer responded. */
-export function receivedPart({ led, spans }: EntryPart, member: MemberId, nowMs: number): MemberPart {
-  return { member, isLeader: led, pieces: spans.map((span) => receivedPiece(span, nowMs)) };
+export function fromWireMemberSpans({ led, spans }: EntryPart, member: MemberId, nowMs: number): MemberSpans {
+  return { member, isLeader: led, spanRecords: spans.map((span) => fromWireSpan(span, nowMs)) };
 }
 
-export function receivedPiece({ name, offsetUs, durationUs, open, attributes }: TraceSpan, nowMs: number): Piece {
+export function fromWireSpan({ name, offsetUs, durationUs, open, attributes }: TraceSpan, nowMs: number): SpanRecord {
   const startMs = nowMs + Number(offsetUs) / 1000;
   return { name, startMs, endMs: open ? undefined : startMs + Number(durationUs) / 1000, facts: attributes };
 }
 
-export function pieceNamed(part: MemberPart | undefined, name: string): Piece | undefined {
-  return part?.pieces.find((piece) => piece.name === name);
+export function findSpan(memberSpans: MemberSpans | undefined, name: string): SpanRecord | undefined {
+  return memberSpans?.spanRecords.find((spanRecord) => spanRecord.name === name);
 }
 
 function earliest(one: number | undefined, other: number | undefined): number | undefined {

@@ -6,20 +6,20 @@ export type Comparison = Readonly<{
   members: ReadonlyMap<MemberId, Readonly<{ hash: number; isEqual: boolean }>>;
 }>;
 
-export const unchecked: Comparison = { revision: 0, members: new Map() };
+export const emptyComparison: Comparison = { revision: 0, members: new Map() };
 
 type Result = Readonly<{ hash: number; isEqual: boolean; revision: number; wallMs: number }>;
 
 /**
  * The latest result for each peer. A known difference persists through comparisons in which that peer takes no part.
  */
-export class KnownComparisons {
+export class LatestComparisons {
   readonly #results = new Map<MemberId, Result>();
-  readonly #others: Readonly<{ ids: readonly MemberId[] }>;
+  readonly #otherMembers: Readonly<{ ids: readonly MemberId[] }>;
   readonly #startedMs: number;
 
-  constructor(others: Readonly<{ ids: readonly MemberId[] }>, startedMs: number) {
-    this.#others = others;
+  constructor(otherMembers: Readonly<{ ids: readonly MemberId[] }>, startedMs: number) {
+    this.#otherMembers = otherMembers;
     this.#startedMs = startedMs;
   }
 
@@ -27,13 +27,13 @@ export class KnownComparisons {
     for (const [id, result] of members) {
       if (revision >= (this.#results.get(id)?.revision ?? 0)) this.#results.set(id, { ...result, revision, wallMs });
     }
-    for (const id of this.#results.keys()) if (!this.#others.ids.includes(id)) this.#results.delete(id);
+    for (const id of this.#results.keys()) if (!this.#otherMembers.ids.includes(id)) this.#results.delete(id);
   }
 
   /** All results, under the lowest of their revisions. */
   get all(): Comparison {
-    const results = [...this.#results].filter(([id]) => this.#others.ids.includes(id));
-    if (results.length === 0) return unchecked;
+    const results = [...this.#results].filter(([id]) => this.#otherMembers.ids.includes(id));
+    if (results.length === 0) return emptyComparison;
     return { revision: Math.min(...results.map(([, { revision }]) => revision)), members: new Map(results) };
   }
 
@@ -45,7 +45,7 @@ export class KnownComparisons {
 
   /** The wall-clock time of the oldest result; that of this member's start while another member has none. */
   get uncheckedSinceMs(): number {
-    const times = this.#others.ids.map((id) => this.#results.get(id)?.wallMs ?? this.#startedMs);
+    const times = this.#otherMembers.ids.map((id) => this.#results.get(id)?.wallMs ?? this.#startedMs);
     return times.length === 0 ? this.#startedMs : Math.min(...times);
   }
 }

@@ -1,6 +1,6 @@
 import { AlarmType, LinkCondition, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type Evidence, findTroubles } from "../../../src/features/diagnosis/find-troubles.js";
+import { type Evidence, findProblems } from "../../../src/features/diagnosis/find-problems.js";
 
 const names = ["one", "two", "three"];
 
@@ -17,7 +17,7 @@ function buildEvidence(changes: Partial<Record<string, Partial<MemberCondition>>
   return { members, hasLeader: true, alarms: [], heartbeatMs: 100, slowRequests: [], nowMs: 0, ...more };
 }
 
-const sentencesOf = (evidence: Evidence): string[] => findTroubles(evidence).map(({ sentence }) => sentence);
+const sentencesOf = (evidence: Evidence): string[] => findProblems(evidence).map(({ sentence }) => sentence);
 
 /** One end of a link, as the member with the other id sees it. */
 const link = (memberId: bigint, change: Partial<PeerCondition>) => [
@@ -31,7 +31,7 @@ const refusing = [2n, 3n].map((memberId) =>
 
 describe("a diagnosis", () => {
   it("has nothing to say of a good cluster", () => {
-    expect(findTroubles(buildEvidence())).toEqual([]);
+    expect(findProblems(buildEvidence())).toEqual([]);
   });
 
   const cases: readonly (readonly [string, Evidence])[] = [
@@ -86,7 +86,7 @@ describe("a diagnosis", () => {
   ];
   it.each(cases)("says: %s", (sentence, evidence) => {
     expect(sentencesOf(evidence)).toEqual([sentence]);
-    expect(findTroubles(evidence)[0]?.advice).toMatch(/^[A-Z].{10,}/);
+    expect(findProblems(evidence)[0]?.advice).toMatch(/^[A-Z].{10,}/);
   });
 
   it("counts a member as behind by the entries that it has not applied", () => {
@@ -100,7 +100,7 @@ describe("a diagnosis", () => {
     const lonely = { peers: refusing, leader: false };
     const away = { silent: true, peers: [] };
     const evidence = buildEvidence({ one: lonely, two: away, three: away }, { hasLeader: false });
-    expect(findTroubles(evidence).map(({ kind, advice }) => [kind, advice.slice(0, 41)])).toEqual([
+    expect(findProblems(evidence).map(({ kind, advice }) => [kind, advice.slice(0, 41)])).toEqual([
       ["no-leader", "Start members two and three again: a majo"],
       ["member-away", "Restart it, or check its host and network"],
       ["member-away", "Restart it, or check its host and network"],
@@ -111,7 +111,7 @@ describe("a diagnosis", () => {
   const alone = { peers: [] };
 
   it.each([true, false])("advises recovery, not removal, without a quorum (leader still known: %s)", (hasLeader) => {
-    const [first] = findTroubles(buildEvidence({ one: { peers: refusing }, two: away, three: away }, { hasLeader }));
+    const [first] = findProblems(buildEvidence({ one: { peers: refusing }, two: away, three: away }, { hasLeader }));
     expect(first?.kind).toBe("no-leader");
     // The others may be a quorum behind a firewall that rejects connections.
     expect(first?.advice).toMatch(/firewall.*docs\/recovery.md/);
@@ -128,13 +128,13 @@ describe("a diagnosis", () => {
       const heard = { peers: [2n, 3n].map((memberId) => PeerCondition.create({ memberId, ...view })) };
       return [heard, away, { ...heard, learner: true }].map((three) => ({ one: heard, two: away, three }));
     });
-    const findings = scenes.flatMap((scene) => findTroubles(buildEvidence(scene)));
+    const findings = scenes.flatMap((scene) => findProblems(buildEvidence(scene)));
     expect(findings.map(({ kind }) => kind)).toEqual(expect.arrayContaining(["member-away", "no-leader"]));
     expect(findings.filter(({ advice }) => /remove|replace|force|restore|delete/i.test(advice))).toEqual([]);
   });
 
   it("advises no restart for a member that may still be running", () => {
-    expect(findTroubles(buildEvidence({ one: alone, two: alone, three: away }))).toMatchObject([
+    expect(findProblems(buildEvidence({ one: alone, two: alone, three: away }))).toMatchObject([
       { kind: "member-away", advice: expect.stringMatching(/^Check its process, its CPU limit/) },
     ]);
   });
@@ -149,12 +149,12 @@ describe("a diagnosis", () => {
         }),
       ],
     });
-    const findings = findTroubles(buildEvidence({ one: toThird(false), two: toThird(true), three: away }));
+    const findings = findProblems(buildEvidence({ one: toThird(false), two: toThird(true), three: away }));
     expect(findings).toMatchObject([{ kind: "member-away", memberIds: [3n] }]);
   });
 
   it("does not count learners towards a quorum", () => {
-    const kindsOf = (evidence: Evidence) => findTroubles(evidence).map(({ kind }) => kind);
+    const kindsOf = (evidence: Evidence) => findProblems(evidence).map(({ kind }) => kind);
     const learner = { ...away, learner: true };
     expect(kindsOf(buildEvidence({ one: alone, two: learner, three: learner }))).not.toContain("no-leader");
     expect(kindsOf(buildEvidence({ one: alone, two: away, three: { ...alone, learner: true } }))).toContain(
@@ -172,32 +172,32 @@ describe("a diagnosis", () => {
   it("does not blame the network for a round trip that a late main thread accounts for", () => {
     const peers = link(1n, { roundTripUs: 2_400_000n, clockDifferenceUs: 1_100_000n });
     const evidence = buildEvidence({ one: { delayMaxUs: 900_000n }, two: { peers, delayMaxUs: 2_000n } });
-    expect(findTroubles(evidence)).toEqual([]);
+    expect(findProblems(evidence)).toEqual([]);
   });
 
   it("blames the network for a round trip far above the delays of the main threads", () => {
     const peers = link(1n, { roundTripUs: 250_000n });
     const evidence = buildEvidence({ one: { delayMaxUs: 20_000n }, two: { peers, delayMaxUs: 20_000n } });
-    expect(findTroubles(evidence).map(({ kind }) => kind)).toEqual(["slow-link"]);
+    expect(findProblems(evidence).map(({ kind }) => kind)).toEqual(["slow-link"]);
   });
 
   it("blames the CPU for syncs that a late main thread accounts for", () => {
     const evidence = buildEvidence({ one: { syncMedianUs: 80_000n, delayMedianUs: 60_000n } });
-    expect(findTroubles(evidence)).toMatchObject([{ kind: "cpu-saturated", memberIds: [1n] }]);
+    expect(findProblems(evidence)).toMatchObject([{ kind: "cpu-saturated", memberIds: [1n] }]);
   });
 
   it("does not blame the disk for a sync during which the process was stalled", () => {
     const evidence = buildEvidence({ two: { syncMaxUs: 3_000_000n, busyMaxUs: 2_900_000n } });
-    expect(findTroubles(evidence).map(({ kind }) => kind)).toEqual(["busy-member"]);
+    expect(findProblems(evidence).map(({ kind }) => kind)).toEqual(["busy-member"]);
   });
 });
 
 it("blames the CPU limit of a throttled leader, and not its disk", () => {
   const syncs = { syncs: 100n, syncMedianUs: 95_000n, syncMaxUs: 1_200_000n, diskWaitUs: 3_000_000n };
   const one = { ...syncs, cpuLimitMillicores: 100n, cpuThrottledPercent: 80n };
-  expect(findTroubles(buildEvidence({ one }))).toMatchObject([
+  expect(findProblems(buildEvidence({ one }))).toMatchObject([
     { kind: "cpu-throttled", memberIds: [1n], sentence: expect.stringContaining("limit of 100m in 80 %") },
   ]);
-  const withSlowDisk = findTroubles(buildEvidence({ one: { ...one, syncMedianUs: 900_000n } }));
+  const withSlowDisk = findProblems(buildEvidence({ one: { ...one, syncMedianUs: 900_000n } }));
   expect(withSlowDisk.map(({ kind }) => kind)).toContain("slow-disk");
 });

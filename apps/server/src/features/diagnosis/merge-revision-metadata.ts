@@ -9,18 +9,19 @@ const spreadMaxUs = BigInt(lagMaxMs + 1_000) * 1000n;
  * Merges the metadata that several members have recorded into one record for each revision. The time is the earliest
  * that a majority of them agrees with, so one wrong clock is outvoted. Revisions without such a time are omitted.
  */
-export function agreedNotes(answers: readonly Pick<ChangesResponse, "changes">[]): Map<bigint, ChangeNote> {
+export function mergeRevisionMetadata(responses: readonly Pick<ChangesResponse, "changes">[]): Map<bigint, ChangeNote> {
   const byRevision = Map.groupBy(
-    answers.flatMap(({ changes }) => changes),
+    responses.flatMap(({ changes }) => changes),
     ({ revision }) => revision,
   );
   const agreed = new Map<bigint, ChangeNote>();
-  for (const [revision, notes] of byRevision) {
-    const timeUs = agreedTime(notes.map((note) => note.timeUs));
+  for (const [revision, records] of byRevision) {
+    const timeUs = agreedTime(records.map((record) => record.timeUs));
     if (timeUs === undefined) continue;
     // Only the member that received the request knows the client's address and program.
-    const { address = "", program = "" } = notes.find((note) => note.address !== "" || note.program !== "") ?? {};
-    const user = notes.find((note) => note.user !== "")?.user ?? "";
+    const { address = "", program = "" } =
+      records.find((record) => record.address !== "" || record.program !== "") ?? {};
+    const user = records.find((record) => record.user !== "")?.user ?? "";
     agreed.set(revision, { revision, timeUs, user, address, program });
   }
   return agreed;

@@ -12,16 +12,16 @@ export type Hashes = Readonly<{
   own: HistoryHash;
   peers: readonly PeerHash[];
   /** The members that have applied all entries, and have still not reached the revision. */
-  lacking?: readonly MemberId[];
+  missingRevision?: readonly MemberId[];
   /** An etcd member has not responded, and may still be scanning. */
   isEtcdBusy?: boolean;
 }>;
 
-type Scanned = Readonly<{ member: MemberId; outcome: PeerHash | "lacking" | "not-scanned" | "unknown" }>;
+type ScanResult = Readonly<{ member: MemberId; outcome: PeerHash | "lacking" | "not-scanned" | "unknown" }>;
 
 export type HashSources = Readonly<{
   state: MemberState;
-  others: OtherMembers;
+  otherMembers: OtherMembers;
   leader(): MemberId | undefined;
   isConnected(member: MemberId): boolean;
   /** A short wait, for a member that lags. */
@@ -29,7 +29,7 @@ export type HashSources = Readonly<{
 }>;
 
 /** The timeout of requests that need no scan. */
-const shortMs = 5000;
+const requestTimeoutMs = 5000;
 /** A member has this long to scan its store, plus the time to read it at this speed. */
 const [scanMs, scannedBytesPerMs] = [300_000, 10_000];
 const attemptsMax = 10;
@@ -41,16 +41,16 @@ const attemptsMax = 10;
  * it would scan. So this member must have applied one, and each peer first confirms that it has caught up.
  */
 export async function recordedHashes(sources: HashSources, revision: Revision): Promise<Hashes | undefined> {
-  const { state, others } = sources;
+  const { state, otherMembers } = sources;
   // In a request for a hash, revision 0 means the newest.
   if (revision <= 0 || revision >= (state.mvcc.compactedRevision ?? 0)) return undefined;
   const own = await ownHashIfAvailable(state, revision);
   if (own === undefined) return undefined;
   const members = await caughtUpAmong(
-    others,
-    others.ids.filter((id) => recordsHashes(state, id)),
+    otherMembers,
+    otherMembers.ids.filter((id) => recordsHashes(state, id)),
   );
-  return { revision, own, peers: await peerHashes(others, revision, { members, timeoutMs: shortMs }) };
+  return { revision, own, peers: await peerHashes(otherMembers, revision, { members, timeoutMs: requestTimeoutMs }) };
 }
 
 /**
@@ -58,14 +58,18 @@ export async function recordedHashes(sources: HashSources, revision: Revision): 
  * comes from the leader's compaction hash check, so the leader is certain to have the hash without a scan.
  */
 export async function hashesOfLeader(sources: HashSources, revision: Revision): Promise<Hashes | undefined> {
-  const { state, others } = sources;
+  const { state, otherMembers } = sources;
   const leader = sources.leader();
   if (leader === undefined || !isEtcd(state, leader) || !recordsHashes(state, leader)) return undefined;
   if (revision <= 0 || revision > (state.mvcc.compactedRevision ?? 0)) return undefined;
   const own = await ownHashIfAvailable(state, revision);
   // A recorded hash names the compaction before its own.
   if (own === undefined || own.compacted === revision) return undefined;
-  return { revision, own, peers: await peerHashes(others, revision, { members: [leader], timeoutMs: shortMs }) };
+  return {
+    revision,
+    own,
+    peers: await peerHashes(otherMembers, revision, { members: [leader], timeoutMs: requestTimeoutMs }),
+  };
 }
 
 /**
@@ -74,59 +78,59 @@ export async function hashesOfLeader(sources: HashSources, revision: Revision): 
  * etcd members scan one after the other, the leader last. Quorate members go on applying entries during a scan, so they
  * all begin at once: a compaction between two of their scans would make the hashes incomparable.
  */
-export async function scannedHashes(sources: HashSources, goesOn: () => boolean): Promise<Hashes | undefined> {
-  const { state, others } = sources;
-  if (!goesOn()) return undefined;
+export async function scannedHashes(sources: HashSources, shouldContinue: () => boolean): Promise<Hashes | undefined> {
+  const { state, otherMembers } = sources;
+  if (!shouldContinue()) return undefined;
   const { revision, compactedRevision } = state.mvcc;
   // At the revision of a compaction, a member would give its recorded hash or a new one, depending on when it started.
-  const request = { revision, asked: (revision === compactedRevision ? 0 : revision) as Revision };
-  const scanEtcdInTurn = async (): Promise<Scanned[]> => {
-    const scanned: Scanned[] = [];
-    const waiting = new Set(others.ids.filter((id) => isEtcd(state, id)));
+  const request = { revision, requestedRevision: (revision === compactedRevision ? 0 : revision) as Revision };
+  const scanEtcdSequentially = async (): Promise<ScanResult[]> => {
+    const scanned: ScanResult[] = [];
+    const waiting = new Set(otherMembers.ids.filter((id) => isEtcd(state, id)));
     // After an unknown outcome that member may still be scanning, and two paused members could cost the quorum.
-    while (waiting.size > 0 && goesOn() && scanned.at(-1)?.outcome !== "unknown") {
+    while (waiting.size > 0 && shouldContinue() && scanned.at(-1)?.outcome !== "unknown") {
       const member = [...waiting].find((id) => id !== sources.leader()) ?? ([...waiting][0] as MemberId);
       waiting.delete(member);
       scanned.push({ member, outcome: await scan(sources, member, request) });
     }
     return scanned;
   };
-  const [own, ofEtcd, ...ofQuorate] = await Promise.all([
-    ownHashIfAvailable(state, request.asked),
-    scanEtcdInTurn(),
-    ...others.ids
+  const [own, etcdResults, ...quorateResults] = await Promise.all([
+    ownHashIfAvailable(state, request.requestedRevision),
+    scanEtcdSequentially(),
+    ...otherMembers.ids
       .filter((id) => !isEtcd(state, id))
       .map(async (member) => ({ member, outcome: await scan(sources, member, request) })),
   ]);
-  const all = [...ofEtcd, ...ofQuorate];
+  const all = [...etcdResults, ...quorateResults];
   const peers = all.flatMap(({ outcome }) => (typeof outcome === "string" ? [] : [outcome]));
-  const lacking = all.filter(({ outcome }) => outcome === "lacking").map(({ member }) => member);
-  return own && { revision, own, peers, lacking, isEtcdBusy: ofEtcd.at(-1)?.outcome === "unknown" };
+  const missingRevision = all.filter(({ outcome }) => outcome === "lacking").map(({ member }) => member);
+  return own && { revision, own, peers, missingRevision, isEtcdBusy: etcdResults.at(-1)?.outcome === "unknown" };
 }
 
 /** Repeats the request only if the member has refused it, and may only be lagging. */
 async function scan(
-  { state, others, isConnected, pause }: HashSources,
+  { state, otherMembers, isConnected, pause }: HashSources,
   member: MemberId,
-  { revision, asked }: Readonly<{ revision: Revision; asked: Revision }>,
-): Promise<Scanned["outcome"]> {
+  { revision, requestedRevision }: Readonly<{ revision: Revision; requestedRevision: Revision }>,
+): Promise<ScanResult["outcome"]> {
   if (!isConnected(member)) return "not-scanned";
   const timeoutMs = scanMs + Math.ceil(state.mvcc.size().inUseBytes / scannedBytesPerMs);
-  const ask = async (at: number): Promise<PeerHash | "future" | "not-scanned" | "unknown"> => {
+  const requestHash = async (at: number): Promise<PeerHash | "future" | "not-scanned" | "unknown"> => {
     let reason = "";
-    const failed = (_: MemberId, error: unknown): void => {
+    const onFailure = (_: MemberId, error: unknown): void => {
       reason = String(error);
     };
-    const [hash] = await peerHashes(others, at as Revision, { members: [member], timeoutMs, onFailure: failed });
+    const [hash] = await peerHashes(otherMembers, at as Revision, { members: [member], timeoutMs, onFailure });
     if (reason.includes("mvcc/future-revision")) return "future";
     return hash ?? (reason.includes("mvcc/compacted") ? "not-scanned" : "unknown");
   };
   // etcd 3.4 cannot confirm this.
-  const isCaughtUp = (await caughtUpAmong(others, [member])).length > 0;
-  let found = await ask(asked);
+  const isCaughtUp = (await caughtUpAmong(otherMembers, [member])).length > 0;
+  let found = await requestHash(requestedRevision);
   for (let attempt = 1; found === "future" && !isCaughtUp && attempt < attemptsMax; attempt++) {
     await pause();
-    found = await ask(asked);
+    found = await requestHash(requestedRevision);
   }
   if (found === "future") return isCaughtUp ? "lacking" : "not-scanned";
   if (typeof found === "string") return found;
@@ -134,10 +138,15 @@ async function scan(
 }
 
 /** Those of the members that confirm to have applied every entry that is committed now. */
-async function caughtUpAmong(others: OtherMembers, members: readonly MemberId[]): Promise<MemberId[]> {
-  const options = { members, timeoutMs: shortMs };
-  const answers = await others.requestAll(PeerRequestKind.catchUp, new Uint8Array(0), { decode: () => true }, options);
-  return answers.map(({ member }) => member);
+async function caughtUpAmong(otherMembers: OtherMembers, members: readonly MemberId[]): Promise<MemberId[]> {
+  const options = { members, timeoutMs: requestTimeoutMs };
+  const responses = await otherMembers.requestAll(
+    PeerRequestKind.catchUp,
+    new Uint8Array(0),
+    { decode: () => true },
+    options,
+  );
+  return responses.map(({ member }) => member);
 }
 
 function isEtcd({ compatibility }: MemberState, member: MemberId): boolean {

@@ -27,7 +27,7 @@ const v2KeysMax = 100_000;
  *
  * Such an entry is recorded as unreplayable: a member that joins later must get a snapshot instead of it.
  */
-export class EntryWatch {
+export class EntryExaminer {
   readonly #state: MemberState;
   readonly #logger: Pick<Logger, "error">;
   readonly #alarms: AlarmHistory;
@@ -54,12 +54,17 @@ export class EntryWatch {
   /** Whether some release of the cluster's version may apply the entry differently. */
   dependsOnRelease({ kind, data }: Entry): boolean {
     const state = this.#state;
-    const isOlder = (difference: EtcdDifference): boolean => state.compatibility.mayHaveOlderBehaviour(difference);
+    const usesOlderBehavior = (difference: EtcdDifference): boolean =>
+      state.compatibility.mayHaveOlderBehaviour(difference);
     if (kind !== "normal") {
-      return isOlder(etcdDifference.learnerUpdate) && state.membership.list().some(({ isLearner }) => isLearner);
+      return (
+        usesOlderBehavior(etcdDifference.learnerUpdate) && state.membership.list().some(({ isLearner }) => isLearner)
+      );
     }
     const request = readEntry(data)?.request;
-    return request !== undefined && findDifference(state, request, { ...this.alarmOrder, isOlder }) !== undefined;
+    return (
+      request !== undefined && findDifference(state, request, { ...this.alarmOrder, usesOlderBehavior }) !== undefined
+    );
   }
 
   /** @returns undefined for an entry that is applied as by 3.7.1. */
@@ -67,7 +72,7 @@ export class EntryWatch {
     const { kind, data, index } = entry;
     if (kind !== "normal") return this.#examineChange(entry);
     if (data.length === 0) return undefined;
-    if (viewEntry(data).field === EntryField.v2) return this.#followV2(entry);
+    if (viewEntry(data).field === EntryField.v2) return this.#trackV2Request(entry);
     const read = readEntry(data);
     if (read === undefined) return this.#skip(index);
     const ruling = this.#examineRequest(read.request, index);
@@ -81,18 +86,19 @@ export class EntryWatch {
     const state = this.#state;
     const { compatibility } = state;
     const { alarmOrder } = this;
-    this.#notePublished(request, index);
+    this.#recordPublish(request, index);
     const mayBeOlder = (difference: EtcdDifference): boolean => compatibility.behaviourOf(difference) !== "current";
-    const found = findDifference(state, request, { ...alarmOrder, isOlder: mayBeOlder });
+    const found = findDifference(state, request, { ...alarmOrder, usesOlderBehavior: mayBeOlder });
     if (found === undefined) return undefined;
     compatibility.recordUnreplayable(index);
     // An etcd that restarted during an alarm checks permissions again. Follow the member that proposed the request.
-    const isChecked = this.#alarms.hasProposerRestarted(request.header?.ID ?? 0n, index);
-    const isOlder = (difference: EtcdDifference): boolean =>
+    const checksPermissions = this.#alarms.hasProposerRestarted(request.header?.ID ?? 0n, index);
+    const usesOlderBehavior = (difference: EtcdDifference): boolean =>
       compatibility.behaviourOf(difference) === "older" &&
-      !(isChecked && difference === etcdDifference.noSpacePermission);
-    if (found.difference === etcdDifference.rootRevoke && isOlder(found.difference)) return { rejection: found.fault };
-    return { waived: findWaivedChecks(state, request, { ...alarmOrder, isOlder }) };
+      !(checksPermissions && difference === etcdDifference.noSpacePermission);
+    if (found.difference === etcdDifference.rootRevoke && usesOlderBehavior(found.difference))
+      return { rejection: found.errorDetail };
+    return { waived: findWaivedChecks(state, request, { ...alarmOrder, usesOlderBehavior }) };
   }
 
   /**
@@ -110,11 +116,13 @@ export class EntryWatch {
       if (behaviour === "older") compatibility.recordMislistedLearner(change.record.id, index);
       return undefined;
     }
-    const mislisted = compatibility.mislistedLearners(index);
-    if (mislisted.length === 0) return undefined;
+    const learnersListedAsVoters = compatibility.mislistedLearners(index);
+    if (learnersListedAsVoters.length === 0) return undefined;
     compatibility.recordUnreplayable(index);
-    const isRefused = change?.kind === "promote" && mislisted.includes(change.id);
-    return isRefused ? { rejection: { code: "server/member-not-learner" } } : { extraLearners: mislisted.length };
+    const isRefused = change?.kind === "promote" && learnersListedAsVoters.includes(change.id);
+    return isRefused
+      ? { rejection: { code: "server/member-not-learner" } }
+      : { extraLearners: learnersListedAsVoters.length };
   }
 
   /** Skips an entry that cannot be decoded. The comparison of hashes shows whether it has changed any keys in etcd. */
@@ -124,13 +132,13 @@ export class EntryWatch {
     return { rejection: { code: "server/migrating", reason: "a request that cannot be decoded" } };
   }
 
-  #followV2({ data, index }: Entry): undefined {
+  #trackV2Request({ data, index }: Entry): undefined {
     if (this.#v2KeyCount < v2KeysMax) this.#v2.apply(data);
     const request = translateV2Request(data);
-    if (typeof request === "object") this.#notePublished(request, index);
+    if (typeof request === "object") this.#recordPublish(request, index);
   }
 
-  #notePublished({ clusterMemberAttrSet }: Partial<InternalRaftRequest>, index: number): void {
-    if (clusterMemberAttrSet !== undefined) this.#alarms.notePublished(clusterMemberAttrSet.memberID, index);
+  #recordPublish({ clusterMemberAttrSet }: Partial<InternalRaftRequest>, index: number): void {
+    if (clusterMemberAttrSet !== undefined) this.#alarms.recordPublish(clusterMemberAttrSet.memberID, index);
   }
 }

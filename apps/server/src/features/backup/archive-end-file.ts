@@ -7,7 +7,7 @@ const writeEveryMs = 30_000;
  * ends there, the name identifies the member's timeline after a restart. The log cannot identify it once a snapshot has
  * replaced the log, or once the log has been truncated during an outage of the target.
  */
-export class RecordedEnd {
+export class ArchiveEndFile {
   readonly #context: BackupContext;
   #dueMs = 0;
 
@@ -20,13 +20,13 @@ export class RecordedEnd {
   }
 
   write(): void {
-    const { known, journal, options, ports } = this.#context;
-    const tail = known.checkpoint?.tail;
-    if (tail === undefined || tail.name === known.recordedEnd || tail.at.index > journal.last.index) return;
-    known.recordedEnd = tail.name;
+    const { archiveState, journal, options, ports } = this.#context;
+    const tail = archiveState.checkpoint?.tail;
+    if (tail === undefined || tail.name === archiveState.recordedEnd || tail.at.index > journal.last.index) return;
+    archiveState.recordedEnd = tail.name;
     this.#dueMs = ports.clock.monotonicMs() + writeEveryMs;
     options.files.write("archived", tail.name).catch(({ message: error }: Error) => {
-      known.recordedEnd = undefined;
+      archiveState.recordedEnd = undefined;
       ports.logger.warn("cannot record the end of the backup", { error });
     });
   }

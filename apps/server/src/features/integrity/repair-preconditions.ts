@@ -5,27 +5,30 @@ import { type IntegrityCondition, MemberCondition } from "@quorate/proto";
 import { isQuorum, listedVoters } from "../../core/contract/quorum.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
-import { whyNot } from "./repair-protocol.js";
+import { describeObstacle } from "./repair-protocol.js";
 
 type Kernel = KernelView<"state" | "otherMembers" | "progress">;
 
-const empty = new Uint8Array(0);
+const emptyPayload = new Uint8Array(0);
 
 /** The members that offer a copy of their database, and why each of the others does not. */
 export async function findSources({
-  otherMembers: others,
-}: Kernel): Promise<{ sources: MemberId[]; refusals: string }> {
-  const refusals: string[] = [];
-  const failed = (member: MemberId, error: unknown): void => {
-    refusals.push(`${others.nameOf(member)}: ${whyNot(error)}`);
+  otherMembers,
+}: Kernel): Promise<{ sources: MemberId[]; rejectionReasons: string }> {
+  const rejectionReasons: string[] = [];
+  const onFailure = (member: MemberId, error: unknown): void => {
+    rejectionReasons.push(`${otherMembers.nameOf(member)}: ${describeObstacle(error)}`);
   };
-  const offers = await others.requestAll(
+  const offers = await otherMembers.requestAll(
     PeerRequestKind.repairOffer,
-    empty,
+    emptyPayload,
     { decode: () => true },
-    { onFailure: failed },
+    { onFailure },
   );
-  return { sources: offers.map(({ member }) => member), refusals: refusals.sort().join("; ") || "there is none" };
+  return {
+    sources: offers.map(({ member }) => member),
+    rejectionReasons: rejectionReasons.sort().join("; ") || "there is none",
+  };
 }
 
 export function isSoleVoter({ state }: Kernel): boolean {
@@ -33,13 +36,16 @@ export function isSoleVoter({ state }: Kernel): boolean {
 }
 
 /** Whether the member's restart must preserve the quorum, or may cause an outage. */
-export type Departure = "keeps-quorum" | "outage-accepted";
+export type OutagePolicy = "keeps-quorum" | "outage-accepted";
 
 /**
  * True if the cluster cannot spare this member. A peer that reports an upcoming repair counts as absent. Each member
  * reports its own before it queries the others, so of two that try at once, at least one sees the other.
  */
-export async function isNeeded(kernel: Kernel & KernelView<"witness">, departure: Departure): Promise<boolean> {
+export async function isNeededByCluster(
+  kernel: Kernel & KernelView<"witness">,
+  outagePolicy: OutagePolicy,
+): Promise<boolean> {
   const { state, progress } = kernel;
   const voters = listedVoters(state.membership.list());
   // A halted member whose log is full stores no entries until it is repaired, so staying cannot help the quorum.
@@ -47,28 +53,30 @@ export async function isNeeded(kernel: Kernel & KernelView<"witness">, departure
   // The witness names only this member. Its peer may lack committed entries, and so could neither continue alone nor
   // provide a recent enough copy.
   if (voters.ids.length > 1 && kernel.witness.policyFacts?.namesOnlySelf === true) return true;
-  const present = await presentVoters(kernel);
+  const present = await availableVoters(kernel);
   if (isQuorum(voters, [...present.keys()])) return false;
   // At least one other voter must be available to provide the copy.
-  if (departure === "outage-accepted") return present.size === 0 && voters.ids.length > 1;
+  if (outagePolicy === "outage-accepted") return present.size === 0 && voters.ids.length > 1;
   // If no available voter applies entries, this one included, the quorum serves no client and need not be kept.
   return progress.halt === undefined || [...present.values()].some(isApplying);
 }
 
 /** True when another voter runs and applies entries. */
 export async function hasApplyingVoter(kernel: Kernel): Promise<boolean> {
-  return [...(await presentVoters(kernel)).values()].some(isApplying);
+  return [...(await availableVoters(kernel)).values()].some(isApplying);
 }
 
 /** The conditions of the other voters that answer and are not leaving for a repair. */
-async function presentVoters({
+async function availableVoters({
   state,
-  otherMembers: others,
+  otherMembers,
 }: Kernel): Promise<Map<MemberId, IntegrityCondition | undefined>> {
   const members = state.membership.voters().flatMap(({ id }) => (id === state.member ? [] : [id]));
-  const answers = await others.requestAll(PeerRequestKind.condition, empty, MemberCondition, { members });
-  const staying = answers.filter(({ response: answer }) => !answer.integrity?.repairState);
-  return new Map(staying.map(({ member, response: answer }) => [member, answer.integrity]));
+  const responses = await otherMembers.requestAll(PeerRequestKind.condition, emptyPayload, MemberCondition, {
+    members,
+  });
+  const staying = responses.filter(({ response }) => !response.integrity?.repairState);
+  return new Map(staying.map(({ member, response }) => [member, response.integrity]));
 }
 
 function isApplying(integrity: IntegrityCondition | undefined): boolean {

@@ -1,26 +1,26 @@
 import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
-import { duration } from "./explain-request.js";
+import { formatDuration } from "./explain-request.js";
 import { type FindingKind, finding } from "../../core/condition/finding.js";
 
 /** A backup that exceeds its allowed lag by this much is critical. */
 const criticalLagUs = 300_000_000n;
-const sameSettings = "Start all members with the same --backup-url and --backup-key-file.";
+const sameSettingsAdvice = "Start all members with the same --backup-url and --backup-key-file.";
 
 /** What is wrong with continuous backup, if any member has it. */
-export function findBackupTroubles(members: readonly MemberCondition[]): Finding[] {
-  const answering = members.filter(({ silent }) => !silent);
-  if (answering.every(({ backup }) => backup === undefined)) return [];
-  return answering.flatMap(judge);
+export function findBackupProblems(members: readonly MemberCondition[]): Finding[] {
+  const responding = members.filter(({ silent }) => !silent);
+  if (responding.every(({ backup }) => backup === undefined)) return [];
+  return responding.flatMap(checkMemberBackup);
 }
 
-function judge({ backup, memberId, memberName: member, leader, learner }: MemberCondition): Finding[] {
+function checkMemberBackup({ backup, memberId, memberName: member, leader, learner }: MemberCondition): Finding[] {
   const found = (severity: number, kind: FindingKind, sentence: string, advice: string): Finding[] => [
     finding({ severity, kind, sentence, advice, about: [memberId] }, { member }),
   ];
   if (backup === undefined) {
     if (learner) return [];
     const sentence = `Member ${member} has no --backup-url: nothing is backed up while it is the leader${leader ? ", which it is now" : ""}.`;
-    return found(leader ? Severity.CRITICAL : Severity.WARNING, "backup-not-configured", sentence, sameSettings);
+    return found(leader ? Severity.CRITICAL : Severity.WARNING, "backup-not-configured", sentence, sameSettingsAdvice);
   }
   const { error, lagUs, maxLagUs, gapAfterRevision, gapBeforeRevision } = backup;
   const advice =
@@ -35,7 +35,7 @@ function judge({ backup, memberId, memberName: member, leader, learner }: Member
     );
   }
   const severity = lagUs > maxLagUs + criticalLagUs ? Severity.CRITICAL : Severity.WARNING;
-  const behind = `is ${duration(Number(lagUs) / 1000)} behind`;
+  const behind = `is ${formatDuration(Number(lagUs) / 1000)} behind`;
   if (error !== "")
     return found(severity, "backup-failing", `The backup at member ${member} fails and ${behind}: ${error}.`, advice);
   if (lagUs > maxLagUs) {

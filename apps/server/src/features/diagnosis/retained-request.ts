@@ -1,10 +1,10 @@
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { Interruption, KnownLeader } from "../../core/tracing/interruptions.js";
 import type { QueueTime } from "../../core/tracing/stages.js";
-import type { MemberPart } from "./entry-part.js";
+import type { MemberSpans } from "./entry-spans.js";
 
 /** A finished request that is retained for diagnosis, with its stages. Times are monotonic milliseconds. */
-export type KeptRequest = {
+export type RetainedRequest = {
   /**
    * 32 hexadecimal digits: the serving member's ID and the request ID, or the ID of a trace that began with this
    * request.
@@ -25,16 +25,16 @@ export type KeptRequest = {
   readonly code: number;
   readonly hasFailed: boolean;
   /** The error message that the client received. */
-  readonly refusal: string;
+  readonly rejection: string;
   readonly work: Work;
   /** The calls that the member has made to itself for a lock or an election. */
-  readonly steps?: readonly KeptRequest[] | undefined;
+  readonly steps?: readonly RetainedRequest[] | undefined;
   /** Its time in the scheduler's queue. Absent if it was not queued. */
   readonly queued?: QueueTime | undefined;
   /** Each member's spans for the request's log entry. */
-  parts: readonly MemberPart[];
+  memberSpans: readonly MemberSpans[];
   /** The members whose spans for the entry are missing. */
-  silent: readonly MemberId[];
+  silentMembers: readonly MemberId[];
   /** The interruptions (pauses, faulty links, slow disks) during the request, for each member that has reported. */
   readonly interruptions: Map<MemberId, readonly Interruption[]>;
   /** The leaders that this member knew until shortly after the request. */
@@ -50,7 +50,7 @@ export type Work =
       readonly isLinearizable: boolean;
       readonly isTxn: boolean;
       /** The cluster has no other member, so the read did not wait for a ReadIndex. */
-      readonly isAlone: boolean;
+      readonly isOnlyMember: boolean;
       readonly servedMs: number | undefined;
     }
   /** `index` is the index of the request's entry, or undefined if no entry has been found in the log. */

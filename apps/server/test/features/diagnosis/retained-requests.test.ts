@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { RequestShelves } from "../../../src/features/diagnosis/request-shelves.js";
+import { RetainedRequests } from "../../../src/features/diagnosis/retained-requests.js";
 
 const minute = 60_000;
 const request = (path: string, endMs: number, tookMs: number, hasFailed = false) => ({
@@ -10,7 +10,7 @@ const request = (path: string, endMs: number, tookMs: number, hasFailed = false)
 });
 
 /** Offers requests as calls end: only what is slow or has failed is added. */
-function fill(shelves: RequestShelves<ReturnType<typeof request>>, requests: readonly ReturnType<typeof request>[]) {
+function fill(shelves: RetainedRequests<ReturnType<typeof request>>, requests: readonly ReturnType<typeof request>[]) {
   let added = 0;
   for (const one of requests) {
     if (!one.hasFailed && !shelves.isSlow(one.path, one.endMs, one.tookMs)) continue;
@@ -24,7 +24,7 @@ const times = (list: readonly { tookMs: number }[]) => list.map(({ tookMs }) => 
 
 describe("RequestShelves", () => {
   it("keeps the slowest requests of each method, whatever the others are like", () => {
-    const shelves = new RequestShelves<ReturnType<typeof request>>();
+    const shelves = new RetainedRequests<ReturnType<typeof request>>();
     fill(
       shelves,
       Array.from({ length: 1000 }, (_, i) => request("put", i, (i * 7) % 1000)),
@@ -36,20 +36,20 @@ describe("RequestShelves", () => {
   });
 
   it("looks at few of many requests that take about the same time", () => {
-    const shelves = new RequestShelves<ReturnType<typeof request>>();
+    const shelves = new RetainedRequests<ReturnType<typeof request>>();
     const requests = Array.from({ length: 100_000 }, (_, i) => request("put", i / 1000, (i * 7919) % 99_991));
     expect(fill(shelves, requests)).toBeLessThan(300);
   });
 
   it("chooses anew every five minutes, and forgets after an hour", () => {
-    const shelves = new RequestShelves<ReturnType<typeof request>>();
+    const shelves = new RetainedRequests<ReturnType<typeof request>>();
     for (let at = 0; at <= 90; at += 5) fill(shelves, [request("put", at * minute, 100 - at)]);
     expect(times(shelves.list(90 * minute))).toEqual(Array.from({ length: 13 }, (_, i) => 70 - 5 * i));
     expect(shelves.list(200 * minute)).toEqual([]);
   });
 
   it("keeps failed requests beside them, and the newest of a flood", () => {
-    const shelves = new RequestShelves<ReturnType<typeof request>>();
+    const shelves = new RetainedRequests<ReturnType<typeof request>>();
     fill(shelves, [request("get", 0, 1, true)]);
     fill(
       shelves,

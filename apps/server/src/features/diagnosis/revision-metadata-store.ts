@@ -1,27 +1,30 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
 import type { NoteFile } from "../../ports/note-file.js";
-import { ChangeNotes } from "./change-notes.js";
-import { decodeBlocks } from "./note-blocks.js";
+import { RevisionMetadataTable } from "./revision-metadata.js";
+import { decodeBlocks } from "./revision-metadata-blocks.js";
 
-const everyMs = 1_000;
+const writeIntervalMs = 1_000;
 /** The file's contents are cached this long, since one lookup of a key's history is usually followed by more. */
-const rememberedMs = 10_000;
+const readCacheMs = 10_000;
 
 /** Appends new revision metadata to a file once a second, in the background, and reads older metadata back from it. */
-export class KeepNotes {
-  readonly #notes: ChangeNotes;
+export class RevisionMetadataStore {
+  readonly #metadata: RevisionMetadataTable;
   readonly #file: NoteFile | undefined;
   readonly #clock: Clock;
   readonly #logger: Logger;
   #timer: Timer | undefined;
   /** The result of a recent `read`. */
-  #older: ChangeNotes | undefined;
-  #forgetting: Timer | undefined;
+  #cachedFileContents: RevisionMetadataTable | undefined;
+  #cacheExpiry: Timer | undefined;
   #isWriting = false;
   #hasFailed = false;
 
-  constructor(notes: ChangeNotes, ports: { clock: Clock; logger: Logger; noteFile?: NoteFile | undefined }) {
-    this.#notes = notes;
+  constructor(
+    metadata: RevisionMetadataTable,
+    ports: { clock: Clock; logger: Logger; noteFile?: NoteFile | undefined },
+  ) {
+    this.#metadata = metadata;
     this.#file = ports.noteFile;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
@@ -33,14 +36,14 @@ export class KeepNotes {
       void this.#write();
       this.start();
     };
-    this.#timer = this.#clock.after(everyMs, write, "coarse");
+    this.#timer = this.#clock.after(writeIntervalMs, write, "coarse");
   }
 
   stop(): void {
     this.#timer?.cancel();
-    this.#forgetting?.cancel();
+    this.#cacheExpiry?.cancel();
     // Skip the last block if a write is in progress, since the two could be reordered. At most a second is lost.
-    const block = this.#isWriting ? undefined : this.#file && this.#notes.takeUnwritten();
+    const block = this.#isWriting ? undefined : this.#file && this.#metadata.takeUnwritten();
     if (block === undefined) return;
     try {
       this.#file?.appendNow(block);
@@ -50,23 +53,24 @@ export class KeepNotes {
   }
 
   /** Loads all metadata in the file. Lookups are rare, so the result is kept in memory only briefly. */
-  read(): ChangeNotes {
-    if (this.#older !== undefined) return this.#older;
-    const older = new ChangeNotes();
+  read(): RevisionMetadataTable {
+    if (this.#cachedFileContents !== undefined) return this.#cachedFileContents;
+    const cachedFileContents = new RevisionMetadataTable();
     try {
-      for (const file of this.#file?.read() ?? []) for (const block of decodeBlocks(file)) older.restore(block);
+      for (const file of this.#file?.read() ?? [])
+        for (const block of decodeBlocks(file)) cachedFileContents.restore(block);
     } catch (error) {
       this.#logger.warn("cannot read when revisions were made", { error: String(error) });
     }
-    this.#older = older;
-    this.#forgetting = this.#clock.after(rememberedMs, () => {
-      this.#older = undefined;
+    this.#cachedFileContents = cachedFileContents;
+    this.#cacheExpiry = this.#clock.after(readCacheMs, () => {
+      this.#cachedFileContents = undefined;
     });
-    return older;
+    return cachedFileContents;
   }
 
   async #write(): Promise<void> {
-    const block = this.#isWriting ? undefined : this.#file && this.#notes.takeUnwritten();
+    const block = this.#isWriting ? undefined : this.#file && this.#metadata.takeUnwritten();
     if (block === undefined) return;
     this.#isWriting = true;
     try {

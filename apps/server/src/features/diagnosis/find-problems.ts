@@ -15,9 +15,9 @@ import {
   slowSyncUs,
 } from "../../core/condition/disk-speed.js";
 import { findExpiringCertificates } from "./expiring-certificates.js";
-import { duration } from "./explain-request.js";
+import { formatDuration } from "./explain-request.js";
 import { findLeaderless, findSilent } from "./find-absent.js";
-import { findBackupTroubles } from "./find-backup-troubles.js";
+import { findBackupProblems } from "./find-backup-problems.js";
 import { findCorruption } from "./find-corruption.js";
 import { findCpuShortage } from "./find-cpu-shortage.js";
 import { findLinkFaults } from "./find-link-faults.js";
@@ -43,25 +43,25 @@ const stuckSyncUs = 1_000_000;
 const throttledStuckUs = 8_000_000;
 const clockDifferenceUsMax = 1_000_000;
 const busyUsMax = 1_000_000;
-const behindMax = 5000;
+const entriesBehindMax = 5000;
 const pendingEventsMax = 1000;
 
 /** Derives the findings from the evidence, the most severe first. It is a pure function. */
-export function findTroubles(evidence: Evidence): Finding[] {
+export function findProblems(evidence: Evidence): Finding[] {
   // A member that is being repaired reports no measurements.
   const members = evidence.members.filter((member, at) => at === 0 || (member.integrity?.repairState ?? "") === "");
   const links = mergeLinks(members, evidence.heartbeatMs);
   const findings = [
     ...findCorruption(evidence.members, evidence.nowMs),
     ...findLeaderless(evidence.members, evidence.hasLeader),
-    ...evidence.alarms.flatMap((alarm) => judgeAlarm(alarm, evidence.members)),
+    ...evidence.alarms.flatMap((alarm) => checkAlarm(alarm, evidence.members)),
     ...findSilent(evidence.members),
     ...findLinkFaults(links, members),
-    ...members.filter(({ silent }) => !silent).flatMap((member) => judgeMember(member, members)),
+    ...members.filter(({ silent }) => !silent).flatMap((member) => checkMember(member, members)),
     ...findCpuShortage(members),
     ...findClocksApart(members),
     ...findSlowClients(members),
-    ...findBackupTroubles(members),
+    ...findBackupProblems(members),
     ...findExpiringCertificates(members, evidence.nowMs),
     ...findSlowLeader(members),
     ...findSlowRequests(evidence.slowRequests),
@@ -69,7 +69,7 @@ export function findTroubles(evidence: Evidence): Finding[] {
   return findings.sort((a, b) => b.severity - a.severity);
 }
 
-function judgeAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCondition[]): Finding[] {
+function checkAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCondition[]): Finding[] {
   const name = members.find(({ memberId }) => memberId === memberID)?.memberName ?? memberID.toString(16);
   const about = memberID === 0n ? [] : [memberID];
   if (alarm === AlarmType.NOSPACE) {
@@ -91,10 +91,10 @@ function judgeAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCo
   return [finding({ severity: Severity.CRITICAL, kind: "different-data", sentence, advice, about }, { member: name })];
 }
 
-function judgeMember(member: MemberCondition, members: readonly MemberCondition[]): Finding[] {
+function checkMember(member: MemberCondition, members: readonly MemberCondition[]): Finding[] {
   const { memberName: name, memberId } = member;
   const found: Finding[] = [];
-  const tell = (
+  const report = (
     severity: number,
     kind: FindingKind,
     [sentence, advice]: readonly [string, string],
@@ -106,26 +106,26 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
   const syncMedianUs = latestSyncUs(member);
   const syncs = { syncMedianUs, syncMaxUs };
   if (syncMedianUs >= slowSyncUs && !isSyncCpuBound(member, syncMedianUs)) {
-    const sentence = `The disk of member ${name} is slow: median fsync latency is ${shown(syncMedianUs)}, the maximum ${shown(syncMaxUs)}.`;
+    const sentence = `The disk of member ${name} is slow: median fsync latency is ${formatMicroseconds(syncMedianUs)}, the maximum ${formatMicroseconds(syncMaxUs)}.`;
     const advice = "Move the WAL to a dedicated or faster disk (--wal-dir), or check for competing I/O.";
-    tell(Severity.WARNING, "slow-disk", [sentence, advice], syncs);
+    report(Severity.WARNING, "slow-disk", [sentence, advice], syncs);
   } else if (syncMaxUs - member.busyMaxUs >= stuckSyncUs && !isShortOfCpu(member)) {
     // A sync during which the whole process was stalled says nothing about the disk.
-    const sentence = `The disk of member ${name} had a latency spike: one fsync took ${shown(syncMaxUs)}, while the median is ${shown(syncMedianUs)}.`;
-    tell(Severity.NOTE, "slow-disk", [sentence, "Check for competing I/O on that disk."], syncs);
+    const sentence = `The disk of member ${name} had a latency spike: one fsync took ${formatMicroseconds(syncMaxUs)}, while the median is ${formatMicroseconds(syncMedianUs)}.`;
+    report(Severity.NOTE, "slow-disk", [sentence, "Check for competing I/O on that disk."], syncs);
   }
   if (
     member.diskWaitUs >= (isShortOfCpu(member) ? throttledStuckUs : stuckSyncUs) &&
     member.integrity?.halted !== true
   ) {
     const { diskWaitUs } = member;
-    const sentence = `The disk of member ${name} is stalled: the member has been waiting for it for ${shown(diskWaitUs)}.`;
+    const sentence = `The disk of member ${name} is stalled: the member has been waiting for it for ${formatMicroseconds(diskWaitUs)}.`;
     const advice = "Check the device and its free space; the member recovers by itself.";
-    tell(Severity.CRITICAL, "disk-stalled", [sentence, advice], { diskWaitUs });
+    report(Severity.CRITICAL, "disk-stalled", [sentence, advice], { diskWaitUs });
   }
   if (member.diskFull) {
     const sentence = `The disk of member ${name} is full: it rejects writes that add data.`;
-    tell(Severity.CRITICAL, "disk-full", [sentence, "Free some disk space; the member recovers by itself."], {});
+    report(Severity.CRITICAL, "disk-full", [sentence, "Free some disk space; the member recovers by itself."], {});
   }
   if (resources !== undefined && resources.memoryPressure !== "") {
     const { memoryPressure: pressure } = resources;
@@ -135,32 +135,32 @@ function judgeMember(member: MemberCondition, members: readonly MemberCondition[
         : [Severity.WARNING, "has emptied its caches, and admits fewer watchers and leases"];
     const sentence = `Member ${name} is short of memory: it ${effect}.`;
     const advice = "Raise its memory limit. Other processes and tmpfs files in its container count against it.";
-    tell(severity, "memory-pressure", [sentence, advice], { pressure });
+    report(severity, "memory-pressure", [sentence, advice], { pressure });
   }
   if (isNearQuota(member)) {
     const percent = Math.floor((100 * Number(databaseBytes)) / Number(quotaBytes));
     const sentence = `The database of member ${name} is near its quota: ${percent} % of ${megabytes(quotaBytes)} are used.`;
     const advice = "Compact the history and defragment, delete unneeded keys, or raise --quota-backend-bytes.";
-    tell(Severity.WARNING, "near-quota", [sentence, advice], { databaseBytes, quotaBytes });
+    report(Severity.WARNING, "near-quota", [sentence, advice], { databaseBytes, quotaBytes });
   }
   if (member.pendingEvents >= pendingEventsMax) {
     const { slowWatchers, pendingEvents } = member;
     const sentence = `${slowWatchers} watchers of member ${name} cannot keep up: ${pendingEvents} events are pending.`;
     const advice = "Their clients read too slowly. Watch fewer keys, or process events asynchronously.";
-    tell(Severity.NOTE, "slow-watcher", [sentence, advice], { slowWatchers, pendingEvents });
+    report(Severity.NOTE, "slow-watcher", [sentence, advice], { slowWatchers, pendingEvents });
   }
   if (member.busyMaxUs >= busyUsMax) {
-    const sentence = `Member ${name} was stalled for ${shown(member.busyMaxUs)}, which delayed its requests.`;
+    const sentence = `Member ${name} was stalled for ${formatMicroseconds(member.busyMaxUs)}, which delayed its requests.`;
     const advice = "Give it more CPU time, or read fewer keys per request.";
-    tell(Severity.WARNING, "busy-member", [sentence, advice], { busyMaxUs: member.busyMaxUs });
+    report(Severity.WARNING, "busy-member", [sentence, advice], { busyMaxUs: member.busyMaxUs });
   }
   const newest = Math.max(...members.map(({ committedIndex }) => Number(committedIndex)));
   const behind = newest - Number(member.appliedIndex);
   // An etcd member reports no indexes.
-  if (behind >= behindMax && member.committedIndex > 0n) {
+  if (behind >= entriesBehindMax && member.committedIndex > 0n) {
     const sentence = `Member ${name} is ${behind} entries behind.`;
     const advice = "If the replication lag does not shrink, check the member's disk and network latency.";
-    tell(Severity.WARNING, "member-behind", [sentence, advice], { behind });
+    report(Severity.WARNING, "member-behind", [sentence, advice], { behind });
   }
   return found;
 }
@@ -170,7 +170,7 @@ function findClocksApart(members: readonly MemberCondition[]): Finding[] {
   const found = new Map<string, Finding>();
   for (const member of members) {
     for (const peer of member.peers) {
-      for (const one of judgeClocks(member, peer, members)) {
+      for (const one of checkClocks(member, peer, members)) {
         const name = `${one.kind} ${one.memberIds}`;
         if (!found.has(name)) found.set(name, one);
       }
@@ -179,7 +179,7 @@ function findClocksApart(members: readonly MemberCondition[]): Finding[] {
   return [...found.values()];
 }
 
-function judgeClocks(member: MemberCondition, peer: PeerCondition, members: readonly MemberCondition[]): Finding[] {
+function checkClocks(member: MemberCondition, peer: PeerCondition, members: readonly MemberCondition[]): Finding[] {
   const about = [member.memberId, peer.memberId].sort((a, b) => (a < b ? -1 : 1));
   const at = members.find(({ memberId }) => memberId === peer.memberId);
   if (at === undefined || !peer.connected) return [];
@@ -188,7 +188,7 @@ function judgeClocks(member: MemberCondition, peer: PeerCondition, members: read
   const apart = clockDifferenceUs < 0n ? -clockDifferenceUs : clockDifferenceUs;
   // The estimate is off by up to half of the round trip that measured it.
   if (apart - roundTripUs / 2n < clockDifferenceUsMax) return [];
-  const sentence = `The clocks of members ${one} and ${other} are ${shown(apart)} apart.`;
+  const sentence = `The clocks of members ${one} and ${other} are ${formatMicroseconds(apart)} apart.`;
   const advice = "Synchronize both clocks with NTP.";
   const facts = { one, other, roundTripUs, clockDifferenceUs };
   return [finding({ severity: Severity.WARNING, kind: "clocks-apart", sentence, advice, about }, facts)];
@@ -199,7 +199,7 @@ function findSlowLeader(members: readonly MemberCondition[]): Finding[] {
   if (better === undefined) return [];
   const [leader, best] = better;
   if (latestSyncUs(leader) < slowSyncUs) return [];
-  const sentence = `The leader, member ${leader.memberName}, has a slow disk: its median fsync latency is ${shown(leader.syncMedianUs)}, against ${shown(best.syncMedianUs)} on member ${best.memberName}.`;
+  const sentence = `The leader, member ${leader.memberName}, has a slow disk: its median fsync latency is ${formatMicroseconds(leader.syncMedianUs)}, against ${formatMicroseconds(best.syncMedianUs)} on member ${best.memberName}.`;
   const advice = `A transfer to member ${best.memberName} saves the other members' writes one round trip. With the leader among the endpoints, run: move-leader ${best.memberId.toString(16)}`;
   const about = [leader.memberId, best.memberId];
   const facts = { leader: leader.memberName, better: best.memberName, betterId: best.memberId.toString(16) };
@@ -212,18 +212,18 @@ function findSlowRequests(requests: readonly TraceSummary[]): Finding[] {
   if (slowest === undefined) return [];
   const { id, memberId, explanation } = slowest;
   const more = requests.length > 1 ? ` It was the slowest of ${requests.length} slow requests.` : "";
-  const words = {
+  const findingFields = {
     severity: Severity.NOTE,
     kind: "slow-request",
     sentence: `${explanation}.${more}`,
     advice: `Show its spans: trace ${id}`,
     about: [memberId],
   } as const;
-  return [finding(words, { id })];
+  return [finding(findingFields, { id })];
 }
 
-function shown(us: bigint): string {
-  return duration(Number(us) / 1000);
+function formatMicroseconds(us: bigint): string {
+  return formatDuration(Number(us) / 1000);
 }
 
 function megabytes(bytes: bigint): string {

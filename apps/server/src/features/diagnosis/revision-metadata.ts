@@ -1,9 +1,9 @@
 import type { Revision } from "@quorate/common";
 import { encodeClientLabel } from "../../core/contract/client-text.js";
-import { encodeBlock, type NoteBlock, type Run } from "./note-blocks.js";
+import { encodeBlock, type MetadataBlock, type Run } from "./revision-metadata-blocks.js";
 
 /** When a revision was created, and by whom. An empty string means unknown. */
-export type ChangeNote = Readonly<{
+export type RevisionMetadata = Readonly<{
   revision: Revision;
   /** Since the Unix epoch, to the second. */
   timeMs: number;
@@ -13,7 +13,7 @@ export type ChangeNote = Readonly<{
 }>;
 
 /** The pseudo-client that is recorded as the author of deletions caused by the end of a lease. */
-export const endOfLease = encodeClientLabel("", "end of a lease");
+export const leaseExpiryClient = encodeClientLabel("", "end of a lease");
 
 /**
  * The size of the ring that maps request serials to clients. Reads use up serials too, so it exceeds the number of
@@ -26,7 +26,7 @@ const authorsMax = 4_096;
 const runMs = 1_000;
 /** The wall clock has jumped when it gains or loses this much against the monotonic one. */
 const jumpMinMs = 2_000;
-const nobody = 0;
+const unknownAuthor = 0;
 /** The revision of a store that has never been changed. */
 export const emptyRevision = 1;
 
@@ -37,7 +37,7 @@ export const emptyRevision = 1;
  * It is updated on every write, so it is run-length encoded. A run is a sequence of consecutive revisions that one
  * author (a user and a client) created within one second.
  */
-export class ChangeNotes {
+export class RevisionMetadataTable {
   readonly #serials = new Float64Array(proposalsMax);
   readonly #clients = new Array<string>(proposalsMax).fill("");
   /**
@@ -48,20 +48,20 @@ export class ChangeNotes {
   #times: number[] = [];
   #authors: number[] = [];
   /** The revision after the last recorded one. */
-  #next = 0;
+  #nextRevision = 0;
   /** The first run that is not in the file yet. Earlier runs are closed, since the file cannot extend a run. */
-  #unwritten = 0;
+  #firstUnwrittenRun = 0;
   /** "user\naddress\nprogram" for each author ID. The first stands for an unknown author. */
-  readonly #names: string[] = ["\n\n"];
+  readonly #authorNames: string[] = ["\n\n"];
   /**
    * Author IDs by client and user. The maps are nested, since concatenating a key would be the main cost of a write.
    */
-  readonly #numbers = new Map<string, Map<string, number>>();
+  readonly #authorIds = new Map<string, Map<string, number>>();
   /** The wall clock minus the monotonic one, when they were last read. */
   #offsetMs = Number.NaN;
   #lastUser = "";
   #lastClient = "";
-  #lastNumber = nobody;
+  #lastAuthorId = unknownAuthor;
 
   /** Remembers the client of a proposal until its entry is applied. */
   proposed(serial: number, client: string): void {
@@ -83,27 +83,33 @@ export class ChangeNotes {
 
   /** Records a revision that has just been created. Revisions that were skipped are marked as unknown. */
   changed(revision: number, nowMs: number, by: { readonly user: string; readonly client: string }): void {
-    if (this.#next !== 0 && revision !== this.#next) this.#begin(this.#next, 0, nobody);
+    if (this.#nextRevision !== 0 && revision !== this.#nextRevision)
+      this.#beginRun(this.#nextRevision, 0, unknownAuthor);
     const timeMs = Math.floor(nowMs); // The clock has sub-millisecond precision.
-    const author = this.#numberOf(by.user, by.client);
+    const author = this.#authorIdOf(by.user, by.client);
     const last = this.#times.length - 1;
     const startMs = this.#times[last] ?? 0;
     // A run ends at a full second of the wall clock, since that second is reported for all of its revisions.
     const isSameTime = timeMs >= startMs && Math.floor(timeMs / runMs) === Math.floor(startMs / runMs);
-    const goesOn = isSameTime && last >= this.#unwritten && revision === this.#next && this.#authors[last] === author;
-    if (!goesOn) this.#begin(revision, timeMs, author);
-    this.#next = revision + 1;
+    const continuesRun =
+      isSameTime &&
+      last >= this.#firstUnwrittenRun &&
+      revision === this.#nextRevision &&
+      this.#authors[last] === author;
+    if (!continuesRun) this.#beginRun(revision, timeMs, author);
+    this.#nextRevision = revision + 1;
   }
 
   /** Takes simultaneous readings of both clocks, and inserts a marker run if the wall clock has jumped. */
-  clockRead(monotonicMs: number, wallMs: number): void {
+  checkClockJump(monotonicMs: number, wallMs: number): void {
     const offsetMs = wallMs - monotonicMs;
-    if (this.#next !== 0 && Math.abs(offsetMs - this.#offsetMs) > jumpMinMs) this.#begin(this.#next, 0, nobody);
+    if (this.#nextRevision !== 0 && Math.abs(offsetMs - this.#offsetMs) > jumpMinMs)
+      this.#beginRun(this.#nextRevision, 0, unknownAuthor);
     this.#offsetMs = offsetMs;
   }
 
-  find(revision: number): ChangeNote | undefined {
-    if (revision >= this.#next) return undefined;
+  find(revision: number): RevisionMetadata | undefined {
+    if (revision >= this.#nextRevision) return undefined;
     let low = 0;
     let high = this.#revisions.length;
     while (low < high) {
@@ -113,7 +119,9 @@ export class ChangeNotes {
     }
     const timeMs = this.#times[low - 1] ?? 0;
     if (timeMs === 0) return undefined;
-    const [user = "", address = "", program = ""] = (this.#names[this.#authors[low - 1] as number] ?? "").split("\n");
+    const [user = "", address = "", program = ""] = (this.#authorNames[this.#authors[low - 1] as number] ?? "").split(
+      "\n",
+    );
     return { revision: revision as Revision, timeMs, user, address, program };
   }
 
@@ -124,7 +132,7 @@ export class ChangeNotes {
    * @returns `emptyRevision` for a time before the store's first change. Undefined if the time otherwise precedes all
    * metadata, or if a jump of the clock skipped or repeated it.
    */
-  revisionAt(timeMs: number, older?: ChangeNotes): number | undefined {
+  revisionAt(timeMs: number, older?: RevisionMetadataTable): number | undefined {
     const runs = [...(older === undefined ? [] : older.#runsBefore(this.first)), ...this.#runsBefore(Infinity)];
     const found: number[] = [];
     // After a jump of the clock, the time of the first change no longer shows what came before it.
@@ -146,40 +154,41 @@ export class ChangeNotes {
   *#runsBefore(limit: number): Generator<{ first: number; end: number; startMs: number }, void> {
     for (const [run, first] of this.#revisions.entries()) {
       if (first >= limit) return;
-      const end = Math.min(limit, this.#revisions[run + 1] ?? this.#next);
+      const end = Math.min(limit, this.#revisions[run + 1] ?? this.#nextRevision);
       yield { first, end, startMs: this.#times[run] as number };
     }
   }
 
   /** Encodes the runs added since the last call as a block for the file. Undefined if there are none. */
   takeUnwritten(): Uint8Array | undefined {
-    if (this.#unwritten === this.#revisions.length) return undefined;
+    if (this.#firstUnwrittenRun === this.#revisions.length) return undefined;
     const runs: Run[] = [];
     const names: Record<string, string> = {};
-    for (let run = this.#unwritten; run < this.#revisions.length; run++) {
+    for (let run = this.#firstUnwrittenRun; run < this.#revisions.length; run++) {
       const author = this.#authors[run] as number;
       runs.push([this.#revisions[run] as number, this.#times[run] as number, author]);
-      names[author] ??= this.#names[author] as string;
+      names[author] ??= this.#authorNames[author] as string;
     }
-    this.#unwritten = this.#revisions.length;
-    return encodeBlock({ next: this.#next, runs, names });
+    this.#firstUnwrittenRun = this.#revisions.length;
+    return encodeBlock({ nextRevision: this.#nextRevision, runs, names });
   }
 
   /** Adds a block from the file. Blocks must be restored oldest first. */
-  restore({ next, runs, names }: NoteBlock): void {
+  restore({ nextRevision, runs, names }: MetadataBlock): void {
     const [first] = runs;
     // Revisions that were created while the member was down have no metadata.
-    if (first !== undefined && this.#next !== 0 && first[0] > this.#next) this.#begin(this.#next, 0, nobody);
+    if (first !== undefined && this.#nextRevision !== 0 && first[0] > this.#nextRevision)
+      this.#beginRun(this.#nextRevision, 0, unknownAuthor);
     // Revisions that repeat mean that the member's data was replaced, so their earlier metadata is obsolete.
-    if (first !== undefined && first[0] < this.#next) this.#forgetFrom(first[0]);
+    if (first !== undefined && first[0] < this.#nextRevision) this.#forgetFrom(first[0]);
     for (const [revision, timeMs, author] of runs) {
       const [user = "", ...client] = (names[author] ?? "").split("\n");
-      this.#begin(revision, timeMs, this.#numberOf(user, client.join("\n")));
+      this.#beginRun(revision, timeMs, this.#authorIdOf(user, client.join("\n")));
     }
-    this.#next = next;
+    this.#nextRevision = nextRevision;
   }
 
-  #begin(revision: number, timeMs: number, author: number): void {
+  #beginRun(revision: number, timeMs: number, author: number): void {
     if (this.#revisions.length >= runsMax) this.#forgetHalf();
     this.#revisions.push(revision);
     this.#times.push(timeMs);
@@ -198,24 +207,24 @@ export class ChangeNotes {
     this.#revisions = this.#revisions.slice(from);
     this.#times = this.#times.slice(from);
     this.#authors = this.#authors.slice(from);
-    this.#unwritten = Math.max(0, this.#unwritten - from);
+    this.#firstUnwrittenRun = Math.max(0, this.#firstUnwrittenRun - from);
   }
 
-  #numberOf(user: string, client: string): number {
-    if (client === this.#lastClient && user === this.#lastUser) return this.#lastNumber;
-    const number = this.#numbers.get(client)?.get(user) ?? this.#add(user, client);
+  #authorIdOf(user: string, client: string): number {
+    if (client === this.#lastClient && user === this.#lastUser) return this.#lastAuthorId;
+    const authorId = this.#authorIds.get(client)?.get(user) ?? this.#addAuthor(user, client);
     this.#lastUser = user;
     this.#lastClient = client;
-    this.#lastNumber = number;
-    return number;
+    this.#lastAuthorId = authorId;
+    return authorId;
   }
 
-  #add(user: string, client: string): number {
-    if (this.#names.length >= authorsMax) this.#forgetOlderAuthors();
-    const number = this.#names.push(`${user.replaceAll("\n", "\\n")}\n${client === "" ? "\n" : client}`) - 1;
-    const users = this.#numbers.get(client) ?? new Map<string, number>();
-    this.#numbers.set(client, users.set(user, number));
-    return number;
+  #addAuthor(user: string, client: string): number {
+    if (this.#authorNames.length >= authorsMax) this.#forgetOlderAuthors();
+    const authorId = this.#authorNames.push(`${user.replaceAll("\n", "\\n")}\n${client === "" ? "\n" : client}`) - 1;
+    const users = this.#authorIds.get(client) ?? new Map<string, number>();
+    this.#authorIds.set(client, users.set(user, authorId));
+    return authorId;
   }
 
   /**
@@ -223,22 +232,22 @@ export class ChangeNotes {
    * Each block in the file has its own list of names, so the new numbers do not affect it.
    */
   #forgetOlderAuthors(): void {
-    const names = this.#names.slice();
-    const renumbered = new Map([[nobody, nobody]]);
-    this.#names.length = 1;
+    const names = this.#authorNames.slice();
+    const renumbered = new Map([[unknownAuthor, unknownAuthor]]);
+    this.#authorNames.length = 1;
     for (let run = this.#authors.length - 1; run >= 0; run--) {
       const old = this.#authors[run] as number;
-      if (!renumbered.has(old) && this.#names.length < authorsMax / 2)
-        renumbered.set(old, this.#names.push(names[old] as string) - 1);
-      this.#authors[run] = renumbered.get(old) ?? nobody;
+      if (!renumbered.has(old) && this.#authorNames.length < authorsMax / 2)
+        renumbered.set(old, this.#authorNames.push(names[old] as string) - 1);
+      this.#authors[run] = renumbered.get(old) ?? unknownAuthor;
     }
-    for (const [client, users] of this.#numbers) {
+    for (const [client, users] of this.#authorIds) {
       for (const [user, old] of users) {
-        const number = renumbered.get(old);
-        if (number === undefined) users.delete(user);
-        else users.set(user, number);
+        const authorId = renumbered.get(old);
+        if (authorId === undefined) users.delete(user);
+        else users.set(user, authorId);
       }
-      if (users.size === 0) this.#numbers.delete(client);
+      if (users.size === 0) this.#authorIds.delete(client);
     }
   }
 }

@@ -2,16 +2,16 @@ import { UnconfirmedUpload, type Written } from "@quorate/backup";
 import type { Clock } from "@quorate/common";
 
 /** The backoff is reset after this long without a failed upload. */
-const forgetAfterMs = 3_600_000;
+const resetAfterMs = 3_600_000;
 /** Some targets list a new object only after a few seconds, so the listing is tried this many times. */
 const listingsMax = 15;
 const listEveryMs = 1000;
 
 /** Exponential backoff for uploads that the target accepts but does not keep. The first retry is immediate. */
-export class UploadPace {
+export class UploadBackoff {
   readonly #pauseMs: readonly [first: number, max: number];
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
-  #count = 0;
+  #failureCount = 0;
   #failedMs = Number.NEGATIVE_INFINITY;
   #dueMs = 0;
   #pending: Readonly<{ upload: UnconfirmedUpload; done(written: Written): void }> | undefined;
@@ -30,10 +30,10 @@ export class UploadPace {
   failed(): void {
     const nowMs = this.#clock.monotonicMs();
     const [first, max] = this.#pauseMs;
-    if (nowMs - this.#failedMs > forgetAfterMs) this.#count = 0;
-    this.#dueMs = nowMs + (this.#count === 0 ? 0 : Math.min(first * 2 ** (this.#count - 1), max));
+    if (nowMs - this.#failedMs > resetAfterMs) this.#failureCount = 0;
+    this.#dueMs = nowMs + (this.#failureCount === 0 ? 0 : Math.min(first * 2 ** (this.#failureCount - 1), max));
     this.#failedMs = nowMs;
-    this.#count++;
+    this.#failureCount++;
   }
 
   skipPause(): void {
@@ -48,7 +48,7 @@ export class UploadPace {
       if (!(error instanceof UnconfirmedUpload)) throw error;
       this.#pending = { upload: error, done };
       this.failed();
-      throw explained(error);
+      throw withBackoffMessage(error);
     }
   }
 
@@ -72,11 +72,11 @@ export class UploadPace {
     const pending = this.#pending;
     if (pending === undefined) return false;
     const written = await pending.upload.confirm(signal).catch((error: Error) => {
-      if (this.isPaused || signal.aborted) throw explained(error);
+      if (this.isPaused || signal.aborted) throw withBackoffMessage(error);
     });
     this.#pending = undefined;
     if (written === undefined) return false;
-    this.#count = Math.max(0, this.#count - 1);
+    this.#failureCount = Math.max(0, this.#failureCount - 1);
     this.skipPause();
     pending.done(written);
     return true;
@@ -89,6 +89,6 @@ export class UploadPace {
 }
 
 /** Appended to the message of each failure that causes a backoff. */
-export const pacedNote = "the upload is repeated after growing pauses";
+export const backoffMessageSuffix = "the upload is repeated after growing pauses";
 
-const explained = (error: Error): Error => new Error(`${error.message}; ${pacedNote}`);
+const withBackoffMessage = (error: Error): Error => new Error(`${error.message}; ${backoffMessageSuffix}`);

@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { encodeClientLabel } from "../../../src/core/contract/client-text.js";
-import { ChangeNotes } from "../../../src/features/diagnosis/change-notes.js";
-import { KeepNotes } from "../../../src/features/diagnosis/keep-notes.js";
-import { decodeBlocks } from "../../../src/features/diagnosis/note-blocks.js";
+import { RevisionMetadataTable } from "../../../src/features/diagnosis/revision-metadata.js";
+import { RevisionMetadataStore } from "../../../src/features/diagnosis/revision-metadata-store.js";
+import { decodeBlocks } from "../../../src/features/diagnosis/revision-metadata-blocks.js";
 import { openNoteFile } from "../../../src/ports/note-file.js";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-notes-"));
@@ -14,16 +14,16 @@ afterAll(() => rmSync(directory, { recursive: true }));
 const ann = { user: "ann", client: encodeClientLabel("10.0.0.7", "grpc-go") };
 const bob = { user: "", client: encodeClientLabel("10.0.0.8", "quoratectl") };
 
-function keep(notes: ChangeNotes, path: string, warnings: string[] = []): KeepNotes {
+function keep(notes: RevisionMetadataTable, path: string, warnings: string[] = []): RevisionMetadataStore {
   const clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel() {} }) };
   const logger = { debug() {}, info() {}, warn: (message: string) => void warnings.push(message), error() {} };
-  return new KeepNotes(notes, { clock, logger, noteFile: openNoteFile(path) } as never);
+  return new RevisionMetadataStore(notes, { clock, logger, noteFile: openNoteFile(path) } as never);
 }
 
 describe("KeepNotes", () => {
   it("finds after a restart what was noted before it", () => {
     const path = join(directory, "restart");
-    const first = new ChangeNotes();
+    const first = new RevisionMetadataTable();
     const before = keep(first, path);
     first.changed(2, 1_000, ann);
     before.stop();
@@ -31,10 +31,10 @@ describe("KeepNotes", () => {
     first.changed(4, 1_200, bob);
     before.stop();
     before.stop(); // nothing new
-    const second = new ChangeNotes();
+    const second = new RevisionMetadataTable();
     second.changed(7, 9_000, bob);
     keep(second, path).stop();
-    const read = keep(new ChangeNotes(), path).read();
+    const read = keep(new RevisionMetadataTable(), path).read();
     expect([2, 3, 4, 5, 6, 7, 8].map((revision) => read.find(revision)?.timeMs)).toEqual([
       ...[1_000, 1_100, 1_200, undefined, undefined, 9_000, undefined],
     ]);
@@ -45,7 +45,7 @@ describe("KeepNotes", () => {
 
   it("reads a file up to where it is cut off", () => {
     const path = join(directory, "cut");
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     notes.changed(2, 1_000, ann);
     keep(notes, path).stop();
     openNoteFile(path).appendNow(Uint8Array.of(1, 2, 3));
@@ -53,7 +53,7 @@ describe("KeepNotes", () => {
   });
 
   it("skips a block that is cut off anywhere, and reads what follows it", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     const [first, cut, last] = [2, 3, 4].map((revision) => {
       notes.changed(revision, revision * 1_000, ann);
       return notes.takeUnwritten() as Uint8Array;
@@ -66,13 +66,13 @@ describe("KeepNotes", () => {
 
   it("forgets revisions that were made again", () => {
     const path = join(directory, "again");
-    const former = new ChangeNotes();
+    const former = new RevisionMetadataTable();
     for (const revision of [2, 3, 4]) former.changed(revision, revision * 1_000, ann);
     keep(former, path).stop();
-    const later = new ChangeNotes();
+    const later = new RevisionMetadataTable();
     later.changed(3, 9_000, bob);
     keep(later, path).stop();
-    const read = keep(new ChangeNotes(), path).read();
+    const read = keep(new RevisionMetadataTable(), path).read();
     expect([2, 3, 4].map((revision) => read.find(revision)?.timeMs)).toEqual([2_000, 9_000, undefined]);
   });
 
@@ -85,7 +85,7 @@ describe("KeepNotes", () => {
   });
 
   it("goes on when the file cannot be written", () => {
-    const notes = new ChangeNotes();
+    const notes = new RevisionMetadataTable();
     notes.changed(2, 1_000, ann);
     const warnings: string[] = [];
     keep(notes, join(directory, "no", "such", "place"), warnings).stop();

@@ -7,10 +7,10 @@ import { electionTimeoutMs } from "../../core/contract/core-options.js";
 import { listedVoters, toleratesFailure } from "../../core/contract/quorum.js";
 import type { KernelView } from "../../core/kernel.js";
 import { ClientDiversion, type DivertClients } from "./client-diversion.js";
-import { readDamageNote, writeDamageNote } from "./damage-note.js";
+import { readCorruptionMarker, writeCorruptionMarker } from "./corruption-marker.js";
 import type { IntegrityFile } from "./integrity-file.js";
-import { outvoted } from "./peer-comparison.js";
-import { type Departure, findSources, isNeeded, isSoleVoter } from "./repair-survey.js";
+import { outvotedReasonPrefix } from "./peer-comparison.js";
+import { type OutagePolicy, findSources, isNeededByCluster, isSoleVoter } from "./repair-preconditions.js";
 import { checkWal } from "./wal-scrub.js";
 
 type Kernel = KernelView<
@@ -24,7 +24,10 @@ type Kernel = KernelView<
 export type Restart = (cause: Error, options?: Readonly<{ isUrgent: boolean }>) => void;
 
 /** Without `restart` the member is never repaired while it runs. */
-export type DamagePorts = Readonly<{ restart: Restart | undefined; divertClients: DivertClients | undefined }>;
+export type CorruptionHandlerPorts = Readonly<{
+  restart: Restart | undefined;
+  divertClients: DivertClients | undefined;
+}>;
 
 export const restoreAdvice =
   'If no other member has intact data, restore a backup with "quorateutl snapshot restore" or "quorateutl backup restore".';
@@ -35,10 +38,10 @@ export const restartingMark = "restarting\n";
 const bugAdvice =
   "Report it with the member's log. Overwriting or deleting the key and then compacting removes the record. " +
   'If only one member is affected, run "quoratectl member repair" for it.';
-const quorumDepends = "the quorum depends on this member";
+const quorumObstacle = "the quorum depends on this member";
 
 /** What is wrong with a database, with the affected keys if they are known. */
-export function reasonOfDamage(error: Error): string {
+export function describeCorruption(error: Error): string {
   return error instanceof MvccError && "reason" in error.fault ? error.fault.reason : error.message;
 }
 
@@ -47,9 +50,9 @@ export function reasonOfDamage(error: Error): string {
  * the quorum can spare it. Then it writes a marker file, transfers leadership and restarts, and the startup code does
  * the repair. No in-memory state survives, so it does not matter which operation the corruption interrupted.
  */
-export class DamageResponse {
+export class CorruptionHandler {
   /** The number of times that corruption has been detected. */
-  findings = 0;
+  detectionCount = 0;
   readonly #kernel: Kernel;
   readonly #file: IntegrityFile;
   readonly #restart: Restart | undefined;
@@ -58,17 +61,17 @@ export class DamageResponse {
   readonly #stopping = new AbortController();
   /** The first corruption and the first probable bug since the last successful scrub. */
   #corruption: Error | undefined;
-  #bug: string | undefined;
+  #probableBug: string | undefined;
   #restartCause: Error | undefined;
   #failure: Error | undefined;
   /** While this is positive, the member reports to its peers that it is restarting, and checks that they are not. */
-  #announcements = 0;
-  #isConsidering = false;
+  #pendingLeaveChecks = 0;
+  #isRepairAttemptPending = false;
   #retry: Timer | undefined;
   #loggedObstacle: string | undefined;
-  #lacksEntries = false;
+  #isWalIncomplete = false;
 
-  constructor(kernel: Kernel, file: IntegrityFile, { restart, divertClients }: DamagePorts) {
+  constructor(kernel: Kernel, file: IntegrityFile, { restart, divertClients }: CorruptionHandlerPorts) {
     this.#kernel = kernel;
     this.#file = file;
     this.#restart = restart;
@@ -90,9 +93,11 @@ export class DamageResponse {
    */
   start(): void {
     const { files, options } = this.#kernel;
-    const reason = readDamageNote(files)?.reason;
+    const reason = readCorruptionMarker(files)?.reason;
     if (reason === undefined) return;
-    this.#distrust(new MvccError({ code: "mvcc/corrupt", kind: "inconsistent", path: options.databasePath, reason }));
+    this.#haltAndRepair(
+      new MvccError({ code: "mvcc/corrupt", kind: "inconsistent", path: options.databasePath, reason }),
+    );
   }
 
   /** True also after a restart that has not brought a repair, until a scrub passes. */
@@ -102,10 +107,10 @@ export class DamageResponse {
 
   condition(): Partial<IntegrityCondition> {
     return {
-      corruption: this.#corruption === undefined ? "" : reasonOfDamage(this.#corruption),
-      probableBug: this.#bug ?? "",
+      corruption: this.#corruption === undefined ? "" : describeCorruption(this.#corruption),
+      probableBug: this.#probableBug ?? "",
       halted: this.#kernel.progress.halt !== undefined,
-      repairState: this.#restartCause !== undefined || this.#announcements > 0 ? "restarting" : "",
+      repairState: this.#restartCause !== undefined || this.#pendingLeaveChecks > 0 ? "restarting" : "",
     };
   }
 
@@ -119,15 +124,15 @@ export class DamageResponse {
    * Handles corruption that made an operation fail without side effects. `halts` is set if the operation was applying
    * an entry.
    */
-  found(error: Error, { halts } = { halts: false }): void {
+  onCorruption(error: Error, { halts: haltsApply } = { halts: false }): void {
     // A halted member rejects requests with the error that halted it, which is not a new detection.
     if (error instanceof MvccError && error.fault === this.#kernel.progress.halt?.errorDetail) return;
-    this.findings++;
+    this.detectionCount++;
     const isBug = isProbableBug(error) || this.#hasSurvivedRepair(error);
     if (isBug) this.#reportBug(error);
     else if (this.#corruption === undefined) this.#report(error);
     const refusesReads = !isBug && isInconsistent(error);
-    if (halts || refusesReads) this.#halt(error, { refusesReads });
+    if (haltsApply || refusesReads) this.#halt(error, { refusesReads });
     if (!isBug) this.#considerRepair();
   }
 
@@ -135,10 +140,14 @@ export class DamageResponse {
    * Clears the corruption after a complete scrub has found none: a compaction or a snapshot has removed the cause.
    * @param findings the number of detections when the scrub began.
    */
-  scrubPassed(findings: number): void {
-    if (findings !== this.findings || this.#kernel.progress.halt !== undefined || this.#restartCause !== undefined)
+  onScrubPassed(detectionCount: number): void {
+    if (
+      detectionCount !== this.detectionCount ||
+      this.#kernel.progress.halt !== undefined ||
+      this.#restartCause !== undefined
+    )
       return;
-    this.#corruption = this.#bug = this.#loggedObstacle = undefined;
+    this.#corruption = this.#probableBug = this.#loggedObstacle = undefined;
     if (this.#file.contents.isUnrepaired === true) void this.#file.update({ isUnrepaired: undefined });
   }
 
@@ -146,16 +155,16 @@ export class DamageResponse {
    * Handles a store that can no longer write. The member can still vote, which needs only the WAL.
    * @returns false if the member cannot continue, and the caller must call `failed`.
    */
-  storeFailed(error: Error): boolean {
+  onStoreFailure(error: Error): boolean {
     const isLeaving = this.#restartCause !== undefined || this.#stopping.signal.aborted;
     if (!isCorruptionError(error) || isProbableBug(error) || isLeaving) return false;
-    if (this.#obstacle() !== undefined || isSoleVoter(this.#kernel)) return false;
-    this.#distrust(error);
+    if (this.#repairObstacle() !== undefined || isSoleVoter(this.#kernel)) return false;
+    this.#haltAndRepair(error);
     return true;
   }
 
   /** Handles an error after which the member cannot even vote. @returns false if its process has to exit. */
-  failed(error: Error): boolean {
+  onFatalError(error: Error): boolean {
     // The marker file could not be written.
     if (this.#failure === error && this.#restartCause === undefined) return false;
     this.#failure = error;
@@ -171,29 +180,30 @@ export class DamageResponse {
       return false;
     }
     this.#report(error);
-    if (this.#automaticObstacle() !== undefined) return false;
-    void this.#leave(error);
+    if (this.#autoRepairObstacle() !== undefined) return false;
+    void this.#leaveForRepair(error);
     return true;
   }
 
   /** Starts a repair that an operator has requested. @throws Error with the reason for rejecting it. */
-  async request(): Promise<void> {
-    const obstacle = this.#obstacle();
+  async requestRepair(): Promise<void> {
+    const obstacle = this.#repairObstacle();
     if (obstacle !== undefined) throw new Error(obstacle);
-    const { sources, refusals } = await findSources(this.#kernel);
-    if (sources.length === 0) throw new Error(`no other member can provide a copy (${refusals})`);
+    const { sources, rejectionReasons } = await findSources(this.#kernel);
+    if (sources.length === 0) throw new Error(`no other member can provide a copy (${rejectionReasons})`);
     const mayLeave = await this.#mayLeave(this.#acceptsOutage() ? "outage-accepted" : "keeps-quorum");
     if (this.#restartCause !== undefined) return;
     if (!mayLeave) {
       const state = this.isCorrupt ? "" : "its data is not known to be corrupt, and ";
       const why =
         sources.length < this.#kernel.otherMembers.ids.length
-          ? refusals
+          ? rejectionReasons
           : "another member is leaving; repair one at a time";
       throw new Error(`${state}the quorum depends on it (${why})`);
     }
     const cause = new Error("an operator has requested the repair");
-    if (!(await this.#leaveNote(cause, { isRequested: true }))) throw new Error("its data directory cannot be written");
+    if (!(await this.#writeMarker(cause, { isRequested: true })))
+      throw new Error("its data directory cannot be written");
     // Delay the restart, so that the response is sent first.
     this.#kernel.ports.clock.after(this.#kernel.options.raft.heartbeatMs, () => this.#handOverAndRestart(cause));
   }
@@ -202,10 +212,10 @@ export class DamageResponse {
    * Checks that the cluster can spare this member, before every voluntary restart. The caller must call `#leaveNote`
    * before it awaits anything else, so that peers see this member as restarting without a gap.
    */
-  async #mayLeave(departure: Departure): Promise<boolean> {
-    this.#announcements++;
-    const isKept = await isNeeded(this.#kernel, departure);
-    this.#announcements--;
+  async #mayLeave(departure: OutagePolicy): Promise<boolean> {
+    this.#pendingLeaveChecks++;
+    const isKept = await isNeededByCluster(this.#kernel, departure);
+    this.#pendingLeaveChecks--;
     return !isKept;
   }
 
@@ -226,15 +236,15 @@ export class DamageResponse {
   /** True when the database is fresh from a repair, and fails at the same record or differs in the same way. */
   #hasSurvivedRepair(error: Error): boolean {
     const { repairs, scrubbedAtMs = 0 } = this.#file.contents;
-    const [last, reason] = [repairs.at(-1), reasonOfDamage(error)];
-    const isSpecific = (error instanceof MvccError && "keys" in error.fault) || reason.startsWith(outvoted);
+    const [last, reason] = [repairs.at(-1), describeCorruption(error)];
+    const isSpecific = (error instanceof MvccError && "keys" in error.fault) || reason.startsWith(outvotedReasonPrefix);
     // An index that contradicts the history would mislead reads, whatever the cause is.
-    if (!isSpecific || (isInconsistent(error) && !reason.startsWith(outvoted))) return false;
+    if (!isSpecific || (isInconsistent(error) && !reason.startsWith(outvotedReasonPrefix))) return false;
     return last?.reason === reason && last.version === productVersion && last.atMs >= scrubbedAtMs;
   }
 
-  #distrust(error: Error): void {
-    this.findings++;
+  #haltAndRepair(error: Error): void {
+    this.detectionCount++;
     this.#report(error);
     this.#halt(error, { refusesReads: true });
     this.#considerRepair();
@@ -243,36 +253,35 @@ export class DamageResponse {
   #report(error: Error): void {
     const { options, ports } = this.#kernel;
     this.#corruption ??= error;
-    ports.logger.error("the database is corrupt", { path: options.databasePath, error: reasonOfDamage(error) });
+    ports.logger.error("the database is corrupt", { path: options.databasePath, error: describeCorruption(error) });
   }
 
   #reportBug(error: Error): void {
-    if (this.#bug !== undefined) return;
+    if (this.#probableBug !== undefined) return;
     const { options, ports } = this.#kernel;
-    this.#bug = isProbableBug(error) ? reasonOfDamage(error) : `${reasonOfDamage(error)}, again right after a repair`;
-    const fields = { path: options.databasePath, error: this.#bug, advice: bugAdvice };
+    this.#probableBug = isProbableBug(error)
+      ? describeCorruption(error)
+      : `${describeCorruption(error)}, again right after a repair`;
+    const fields = { path: options.databasePath, error: this.#probableBug, advice: bugAdvice };
     ports.logger.error("found a probable bug; a repair would not help, so only the affected requests fail", fields);
   }
 
-  #halt(error: Error, { refusesReads }: { refusesReads: boolean }): void {
+  #halt(error: Error, { refusesReads: rejectsReads }: { refusesReads: boolean }): void {
     const { progress, files, options, ports } = this.#kernel;
-    if (progress.halt?.rejectsReads === true || (progress.halt !== undefined && !refusesReads)) return;
-    const reason = reasonOfDamage(error);
-    progress.halt = {
-      errorDetail: { code: "mvcc/corrupt", path: options.databasePath, reason },
-      rejectsReads: refusesReads,
-    };
-    const fields = { error: reason, "applied-index": progress.applied.index, "serves-reads": !refusesReads };
+    if (progress.halt?.rejectsReads === true || (progress.halt !== undefined && !rejectsReads)) return;
+    const reason = describeCorruption(error);
+    progress.halt = { errorDetail: { code: "mvcc/corrupt", path: options.databasePath, reason }, rejectsReads };
+    const fields = { error: reason, "applied-index": progress.applied.index, "serves-reads": !rejectsReads };
     ports.logger.error("stopped applying entries, which could depend on corrupt data; this member still votes", fields);
-    this.#diversion.halted();
+    this.#diversion.onApplyHalted();
     // Persist the finding: reads do not detect this kind of corruption, so a restarted member would serve them.
-    if (refusesReads && this.#restartCause === undefined) void writeDamageNote(files, { reason });
+    if (rejectsReads && this.#restartCause === undefined) void writeCorruptionMarker(files, { reason });
   }
 
   /** Restarts for a repair if that is possible now, and otherwise tries again later. */
   #considerRepair(): void {
-    if (this.#isConsidering || this.#stopping.signal.aborted) return;
-    this.#isConsidering = true;
+    if (this.#isRepairAttemptPending || this.#stopping.signal.aborted) return;
+    this.#isRepairAttemptPending = true;
     const { options, ports } = this.#kernel;
     void this.#tryRepair().then((obstacle) => {
       if (this.#stopping.signal.aborted) return;
@@ -280,7 +289,7 @@ export class DamageResponse {
       const pauseMs = electionTimeoutMs(options.raft);
       // The delay is random, so that members that found corruption at the same time do not block each other again.
       this.#retry = ports.clock.after(ports.random.integer(pauseMs, 3 * pauseMs), () => {
-        this.#isConsidering = false;
+        this.#isRepairAttemptPending = false;
         if (this.#corruption !== undefined) this.#considerRepair();
       });
     });
@@ -289,39 +298,39 @@ export class DamageResponse {
   /** @returns the reason why the member does not restart for a repair, if it is worth logging. */
   async #tryRepair(): Promise<string | undefined> {
     if (this.#restartCause !== undefined) return undefined;
-    const obstacle = this.#automaticObstacle();
+    const obstacle = this.#autoRepairObstacle();
     if (obstacle !== undefined) return obstacle;
     // A restart of the only voter stops the cluster. That is acceptable only if its own WAL suffices for the repair.
     const isAlone = isSoleVoter(this.#kernel);
     if (isAlone && this.#file.isAtRepairLimit(this.#kernel.options)) return "it has been repaired too often";
-    const needsNobody = isAlone && (await this.#hasWholeLog());
-    if (!needsNobody) {
-      if (await isNeeded(this.#kernel, "keeps-quorum"))
-        return isAlone ? "it is the only voter, and its WAL is too short" : quorumDepends;
-      const { sources, refusals } = await findSources(this.#kernel);
-      const hasSource = sources.length > 0 || (await this.#hasWholeLog());
-      if (!hasSource) return `no other member can provide a copy (${refusals})`;
+    const canRepairFromWal = isAlone && (await this.#hasCompleteWal());
+    if (!canRepairFromWal) {
+      if (await isNeededByCluster(this.#kernel, "keeps-quorum"))
+        return isAlone ? "it is the only voter, and its WAL is too short" : quorumObstacle;
+      const { sources, rejectionReasons } = await findSources(this.#kernel);
+      const hasSource = sources.length > 0 || (await this.#hasCompleteWal());
+      if (!hasSource) return `no other member can provide a copy (${rejectionReasons})`;
     }
-    if (!(await this.#mayLeave(needsNobody ? "outage-accepted" : "keeps-quorum"))) return undefined;
+    if (!(await this.#mayLeave(canRepairFromWal ? "outage-accepted" : "keeps-quorum"))) return undefined;
     const cause = this.#corruption;
     if (cause === undefined || this.#restartCause !== undefined || this.#stopping.signal.aborted) return undefined;
-    return (await this.#leave(cause)) ? undefined : "a file in its data directory cannot be written";
+    return (await this.#leaveForRepair(cause)) ? undefined : "a file in its data directory cannot be written";
   }
 
   #logObstacle(obstacle: string): void {
     if (this.#corruption === undefined || obstacle === this.#loggedObstacle) return;
     this.#loggedObstacle = obstacle;
-    const { options, state, otherMembers: others, ports } = this.#kernel;
-    const repair = others.ids.length > 0 ? `Run "quoratectl member repair ${state.member.toString(16)}". ` : "";
+    const { options, state, otherMembers, ports } = this.#kernel;
+    const repair = otherMembers.ids.length > 0 ? `Run "quoratectl member repair ${state.member.toString(16)}". ` : "";
     ports.logger.error("the database is not repaired automatically; requests for corrupt records fail", {
       path: options.databasePath,
-      error: reasonOfDamage(this.#corruption),
+      error: describeCorruption(this.#corruption),
       reason: obstacle,
-      advice: `${obstacle === quorumDepends ? "Start the members that are down, or accept an outage. " : ""}${repair}${restoreAdvice}`,
+      advice: `${obstacle === quorumObstacle ? "Start the members that are down, or accept an outage. " : ""}${repair}${restoreAdvice}`,
     });
   }
 
-  #obstacle(): string | undefined {
+  #repairObstacle(): string | undefined {
     const { state } = this.#kernel;
     if (this.#restart === undefined) return "it cannot restart itself on this system";
     if (state.compatibility.isMigrating) return "its migration from etcd is not finished";
@@ -329,23 +338,23 @@ export class DamageResponse {
     return undefined;
   }
 
-  #automaticObstacle(): string | undefined {
-    return this.#kernel.options.integrity?.isAutoRepairOn === true ? this.#obstacle() : "--auto-repair is off";
+  #autoRepairObstacle(): string | undefined {
+    return this.#kernel.options.integrity?.isAutoRepairOn === true ? this.#repairObstacle() : "--auto-repair is off";
   }
 
   /** @returns false if the marker file could not be written. */
-  async #leave(cause: Error): Promise<boolean> {
-    if (!(await this.#leaveNote(cause, { isRequested: false }))) return false;
+  async #leaveForRepair(cause: Error): Promise<boolean> {
+    if (!(await this.#writeMarker(cause, { isRequested: false }))) return false;
     await this.#file.update({ isUnrepaired: true });
     // Restart in a later event loop iteration: the call that hit the corruption may still have to send its error.
     this.#kernel.ports.turn(() => this.#handOverAndRestart(cause));
     return true;
   }
 
-  async #leaveNote(cause: Error, { isRequested }: { isRequested: boolean }): Promise<boolean> {
+  async #writeMarker(cause: Error, { isRequested }: { isRequested: boolean }): Promise<boolean> {
     const { state, files, options } = this.#kernel;
-    const others = state.membership.known().filter(({ id }) => id !== state.member);
-    const peers = others.map(({ id, peerURLs }) => ({ member: id, urls: peerURLs }));
+    const otherMembers = state.membership.known().filter(({ id }) => id !== state.member);
+    const peers = otherMembers.map(({ id, peerURLs }) => ({ member: id, urls: peerURLs }));
     this.#restartCause = cause;
     const isForced = options.bootstrap.forcesNewCluster === true || files.has("forced");
     const isSafe =
@@ -356,8 +365,8 @@ export class DamageResponse {
       ));
     const isWritten =
       isSafe &&
-      (await writeDamageNote(files, {
-        reason: reasonOfDamage(cause),
+      (await writeCorruptionMarker(files, {
+        reason: describeCorruption(cause),
         peers,
         isRequested,
       }));
@@ -369,13 +378,13 @@ export class DamageResponse {
 
   #handOverAndRestart(cause: Error): void {
     const { leadership, ports } = this.#kernel;
-    ports.logger.warn("restarting to repair the database", { reason: reasonOfDamage(cause) });
+    ports.logger.warn("restarting to repair the database", { reason: describeCorruption(cause) });
     void leadership.transferBeforeStop().then(() => this.#restart?.(cause));
   }
 
   /** True if the WAL is intact from its first entry. A negative result is permanent, so it is cached. */
-  async #hasWholeLog(): Promise<boolean> {
-    this.#lacksEntries ||= !(await checkWal(this.#kernel, this.#stopping.signal).catch(() => false));
-    return !this.#lacksEntries;
+  async #hasCompleteWal(): Promise<boolean> {
+    this.#isWalIncomplete ||= !(await checkWal(this.#kernel, this.#stopping.signal).catch(() => false));
+    return !this.#isWalIncomplete;
   }
 }

@@ -1,4 +1,4 @@
-import { refusalOf } from "../../../apps/server/dist/api/gateway/refusals.js";
+import { errorResponseOf } from "../../../apps/server/dist/api/gateway/error-responses.js";
 import { publicErrors } from "../../../packages/state-machine/dist/index.js";
 import { type MethodDescriptor, services } from "../../../packages/proto/dist/index.js";
 import { Code } from "../../../packages/transport/dist/index.js";
@@ -38,7 +38,7 @@ function errorTable(): string {
     return sortedEntries(Object.groupBy(faults, ([, { message }]) => message)).map(([message, sharing = []]) => [
       code(message),
       `${name} (${status})`,
-      String(refusalOf({ code: status, message }).status),
+      String(errorResponseOf({ code: status, message }).status),
       codeList(sharing.map(([fault]) => fault)),
     ]);
   });

@@ -14,8 +14,8 @@ import {
 } from "../../../apps/server/dist/config/settings.js";
 import { flagsText } from "../../../apps/server/dist/config/usage.js";
 import { warnWithoutEffect } from "../../../apps/server/dist/config/without-effect.js";
-import type { FlagTable } from "../../../apps/server/dist/proxy/words/flag-table.js";
-import { gatewayFlags, grpcProxyFlags } from "../../../apps/server/dist/proxy/words/flags.js";
+import type { FlagTable } from "../../../apps/server/dist/proxy/flags/flag-table.js";
+import { gatewayFlags, grpcProxyFlags } from "../../../apps/server/dist/proxy/flags/flags.js";
 import { formatGoDuration } from "../../../packages/common/dist/internal.js";
 import { code, codeList, paragraphs, plain, type Sections, sortedEntries, table } from "../markdown.ts";
 import { etcdFlags } from "./etcd-flags.ts";

@@ -170,7 +170,7 @@ export class SimMember implements SimulatedProcess {
     const { front } = this.member;
     const startMs = clock?.monotonicMs() ?? 0;
     call.onEnded = ({ code }) => {
-      if (clock !== undefined) front.recorder.ended(call, code, startMs, clock.monotonicMs());
+      if (clock !== undefined) front.recorder.onCallEnded(call, code, startMs, clock.monotonicMs());
       if (code !== 0) front.abandon(call);
     };
     (this.#handlerOf(call.path) as UnaryHandler)(call, message);

@@ -50,7 +50,7 @@ export function httpPolicy(config: Config) {
   const { http, auth, limits, memory } = config;
   return {
     ...http,
-    takesCertificateNames: auth.authenticatesByCertificate,
+    authenticatesByCertificate: auth.authenticatesByCertificate,
     messageBytesMax: messageBytesMax(config),
     nestedMessagesMax: txnMessagesMax(limits.txnOperationsMax),
     heldBytesMax: memory.requestBytes,

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { MemberCondition } from "@quorate/proto";
 import { PeerRequestKind } from "../core/peers/peer-requests.js";
-import { methodNotAllowed, text } from "../api/http/answers.js";
+import { methodNotAllowed, textResponse } from "../api/http/responses.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 
 /** Translates the requests for a member's version, condition and catch-up, and serves etcd's downgrade status route. */
@@ -37,7 +37,7 @@ export function serveMemberFacts(peers: EtcdPeers): void {
 
   peers.route("/downgrade/enabled", ({ method }) => {
     if (method !== "GET") return methodNotAllowed();
-    const response = text(String(state.membership.downgrade !== undefined));
+    const response = textResponse(String(state.membership.downgrade !== undefined));
     response.headers.set("x-etcd-cluster-id", state.cluster.toString(16));
     return response;
   });

@@ -112,7 +112,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
    * The version that this member advertises to etcd. One above the cluster's version would let that rise, and a lower
    * one makes etcd 3.5 lower it. A member that replays its log passes through former versions, so it follows its peers.
    */
-  claimedVersion(): string {
+  advertisedEtcdVersion(): string {
     const { state, options } = this.#parts;
     const own = state.compatibility.advertisedVersion;
     const told = this.#peers.map(({ member }) => this.#wire.programOf(member)?.clusterVersion ?? "");
@@ -231,7 +231,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   #owner(): RafthttpOwner {
     const { options, state } = this.#parts;
     return {
-      version: () => this.claimedVersion(),
+      version: () => this.advertisedEtcdVersion(),
       isRemoved: (member) => options.isRemoved?.(member) === true,
       wasRemoved: (by) => options.onRemoved?.(by),
       hasNativeLink: (member) => this.#own.status(member)?.isConnected === true,

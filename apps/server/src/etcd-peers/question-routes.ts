@@ -12,7 +12,7 @@ import {
 } from "@quorate/proto";
 import { encodeLeasePayload, readSeconds } from "../core/lease/lease-payload.js";
 import { encodePeerRequest, PeerRequestKind } from "../core/peers/peer-requests.js";
-import { errorText, notFound } from "../api/http/answers.js";
+import { plainTextResponse, notFound } from "../api/http/responses.js";
 import { type EtcdRefusal, hashRefusals, leaseNotFound, promoteRefusals, questionPaths } from "./question-texts.js";
 
 /** An HTTP request of an etcd member. `clusterId` is its `X-Etcd-Cluster-ID`, which older releases omit. */
@@ -32,8 +32,8 @@ export async function answerEtcdQuestion(request: EtcdQuestion, local: QuestionA
   const { method, path, body, clusterId = "" } = request;
   const cluster = local.cluster.toString(16);
   const allow = path === questionPaths.hashKv ? "GET" : "POST";
-  if (method !== allow) return errorText(405, "Method Not Allowed\n", { allow });
-  if (clusterId !== "" && clusterId !== cluster) return errorText(412, "cluster ID mismatch\n");
+  if (method !== allow) return plainTextResponse(405, "Method Not Allowed\n", { allow });
+  if (clusterId !== "" && clusterId !== cluster) return plainTextResponse(412, "cluster ID mismatch\n");
   const response = await route(path, body, local);
   response.headers.set("x-etcd-cluster-id", cluster);
   return response;
@@ -51,8 +51,8 @@ async function renew(body: Uint8Array, local: QuestionAnswerer): Promise<Respons
   if (ID === undefined) return malformed();
   const question = encodePeerRequest(PeerRequestKind.leaseRenew, encodeLeasePayload(ID));
   const seconds = await local.answer(question).then(readSeconds, () => undefined);
-  if (seconds === undefined) return errorText(400, "not a primary lessor\n");
-  if (seconds <= 0) return errorText(404, `${leaseNotFound}\n`);
+  if (seconds === undefined) return plainTextResponse(400, "not a primary lessor\n");
+  if (seconds <= 0) return plainTextResponse(404, `${leaseNotFound}\n`);
   return protobuf(LeaseKeepAliveResponse.encode({ ID, TTL: BigInt(seconds) }));
 }
 
@@ -61,8 +61,8 @@ async function timeToLive(body: Uint8Array, local: QuestionAnswerer): Promise<Re
   if (request === undefined) return malformed();
   const question = encodePeerRequest(PeerRequestKind.leaseTimeToLive, encodeLeasePayload(request.ID, request.keys));
   const found = await local.answer(question).then(LeaseTimeToLiveResponse.decode, () => undefined);
-  if (found === undefined) return errorText(500, "not a primary lessor\n");
-  if (found.grantedTTL === 0n) return errorText(404, `${leaseNotFound}\n`);
+  if (found === undefined) return plainTextResponse(500, "not a primary lessor\n");
+  if (found.grantedTTL === 0n) return plainTextResponse(404, `${leaseNotFound}\n`);
   // etcd fills in the header without checking that there is one.
   const answer = { ...found, header: ResponseHeader.create({}) };
   return protobuf(LeasepbLeaseInternalResponse.encode({ LeaseTimeToLiveResponse: answer }));
@@ -89,7 +89,7 @@ async function hashKv(body: Uint8Array, local: QuestionAnswerer): Promise<Respon
 /** The member that forwards a promotion has checked the client's permission. */
 async function promote(idText: string, local: QuestionAnswerer): Promise<Response> {
   if (!/^\d{1,20}$/.test(idText) || BigInt(idText) >= 2n ** 64n) {
-    return errorText(404, `member ${idText} not found in cluster\n`);
+    return plainTextResponse(404, `member ${idText} not found in cluster\n`);
   }
   const learner = Buffer.alloc(8);
   learner.writeBigUInt64BE(BigInt(idText));
@@ -109,7 +109,7 @@ async function promote(idText: string, local: QuestionAnswerer): Promise<Respons
 function refusal(error: unknown, known: readonly EtcdRefusal[]): Response {
   const message = messageOf(error);
   const { status = 500, text = message } = known.find(({ code }) => message.endsWith(code)) ?? {};
-  return errorText(status, `${text}\n`);
+  return plainTextResponse(status, `${text}\n`);
 }
 
 function parsed<T>(parse: () => T): T | undefined {
@@ -121,7 +121,7 @@ function parsed<T>(parse: () => T): T | undefined {
 }
 
 function malformed(): Response {
-  return errorText(400, "error unmarshalling request\n");
+  return plainTextResponse(400, "error unmarshalling request\n");
 }
 
 function protobuf(bytes: Uint8Array): Response {

@@ -17,8 +17,8 @@ import { addMember, emptyDirectories, replaceOrRestore } from "../failure/advice
 import { FailedStart, fatal, panic, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
 import type { Readiness } from "../api/grpc/health-service.js";
-import { etcdRefusalLog } from "../api/http/etcd-refusal.js";
-import { viewMember } from "../api/http/show-member.js";
+import { etcdPeerRejectionLogger } from "../api/http/etcd-rejection.js";
+import { createMemberView } from "../api/http/running-member-view.js";
 import { checkGeneratedCertificate } from "../api/listen/generated-peer-certificate.js";
 import { peerTlsOf } from "../api/listen/peer-tls.js";
 import { hasPeerUrls } from "./member/force-new-cluster.js";
@@ -135,8 +135,8 @@ class ServingMember implements RunningMember {
     if (ports.sharesProcess !== true) {
       const { threads, clients } = this.#listeners;
       const resized = (): void => {
-        clients.resized();
-        threads.resized();
+        clients.onMemoryBudgetChanged();
+        threads.onMemoryBudgetChanged();
       };
       const host = realRuntime(config, { logger, cpuLimit: this.#cpuLimit, threads, resized });
       this.#runtime = new Runtime(host, { clock: ports.clock, logger });
@@ -188,10 +188,10 @@ class ServingMember implements RunningMember {
     }
     const versions = { server: serverVersion, storage: storageVersion };
     const probed = (isDone: boolean, seconds: number): void => this.#listeners.clients.calls.probed(isDone, seconds);
-    this.#listeners.view.open(viewMember(member, versions, { clock: this.#ports.clock, probed }));
+    this.#listeners.view.attach(createMemberView(member, versions, { clock: this.#ports.clock, onProbed: probed }));
     this.#listeners.clients.cpuLimit = this.#cpuLimit;
-    this.#listeners.clients.join(member.front, member.register, member.core.scheduling);
-    this.#listeners.threads.join(member);
+    this.#listeners.clients.attach(member.front, member.register, member.core.scheduling);
+    this.#listeners.threads.attach(member);
     collectClientLoad(metrics, () => sumOfLoads([this.#listeners.clients.load(), this.#listeners.threads.load()]));
     collectMember(metrics, { member, quotaBytes: shownQuota(config) });
     collectLoad(metrics, member);
@@ -453,7 +453,10 @@ class ServingMember implements RunningMember {
     if (state.compatibility.isMigrating) this.#mixed = this.#mix?.({ own, options, state, config }, ports);
     else {
       const ask = (url: string) => askPeer(url, { timeoutMs: 2000, tls: options.tls });
-      this.#etcdWatch = watchUnreachablePeers({ state, network: own, ask, foundEtcd: etcdRefusalLog(ports) }, ports);
+      this.#etcdWatch = watchUnreachablePeers(
+        { state, network: own, ask, foundEtcd: etcdPeerRejectionLogger(ports) },
+        ports,
+      );
     }
     const network = this.#mixed ?? own;
     network.register(this.#listeners.peerServices);

@@ -8,10 +8,10 @@ import type { TlsSettings } from "../config/config.js";
 import { loadRevocations, loadTlsFiles } from "../config/tls-paths.js";
 import { openSslSuite, parseTlsVersion, type TlsVersion, usualSuites } from "../config/tls-settings.js";
 import { ownCertificateFiles } from "../certificates/self-signed.js";
-import { CannotStart, checked } from "./cannot-start.js";
+import { StartupError, orStartupError } from "./startup-error.js";
 import { currentTls, type MemberTls } from "./members/member-transport.js";
-import type { FlagValues } from "./words/flag-table.js";
-import type { grpcProxyFlags } from "./words/flags.js";
+import type { FlagValues } from "./flags/flag-table.js";
+import type { grpcProxyFlags } from "./flags/flags.js";
 
 type Flags = FlagValues<typeof grpcProxyFlags>;
 
@@ -24,7 +24,7 @@ export function memberTls(flags: Flags, clock: Clock): MemberTls | undefined {
   const { cert, key, cacert } = flags;
   const insecureSkipVerify = flags["insecure-skip-tls-verify"];
   if (cert === "" && key === "" && cacert === "" && !insecureSkipVerify) return undefined;
-  if ((cert === "") !== (key === "")) throw new CannotStart("--cert and --key are needed together");
+  if ((cert === "") !== (key === "")) throw new StartupError("--cert and --key are needed together");
   const reload = reloading(
     () => readMemberFiles(flags),
     () => clock.monotonicMs(),
@@ -33,11 +33,11 @@ export function memberTls(flags: Flags, clock: Clock): MemberTls | undefined {
 }
 
 function readMemberFiles({ cert, key, cacert }: Flags): MemberTls {
-  const files = checked(() =>
+  const files = orStartupError(() =>
     readTlsFiles(loadTlsFiles({ certFile: cert, keyFile: key, trustedCaFile: cacert }, readRereadable)),
   );
   const name = files.cert && commonNameOf(new X509Certificate(files.cert).toLegacyObject());
-  if (name) throw new CannotStart(`cert has non empty Common Name (${name}): ${cert}`);
+  if (name) throw new StartupError(`cert has non empty Common Name (${name}): ${cert}`);
   return {
     ...(files.ca === undefined ? {} : { ca: files.ca }),
     ...(files.cert === undefined || files.key === undefined ? {} : { cert: files.cert, key: files.key }),
@@ -45,13 +45,13 @@ function readMemberFiles({ cert, key, cacert }: Flags): MemberTls {
 }
 
 /** The TLS settings for the members' HTTP endpoints. An `https` address needs them even if no TLS flag is set. */
-export function pagesTls(tls: MemberTls = {}): PeerTls {
+export function memberHttpTls(tls: MemberTls = {}): PeerTls {
   const { insecureSkipVerify, serverName } = tls;
   return {
     context() {
       const { ca, cert, key } = currentTls(tls);
-      const own = cert === undefined || key === undefined ? {} : { cert, key };
-      return { ca: ca ?? systemCaCertificates(), ...own, allowPartialTrustChain: true };
+      const clientCertificate = cert === undefined || key === undefined ? {} : { cert, key };
+      return { ca: ca ?? systemCaCertificates(), ...clientCertificate, allowPartialTrustChain: true };
     },
     verifiesServer: insecureSkipVerify !== true,
     serverName,
@@ -63,16 +63,16 @@ export function listenerTls(flags: Flags, host: string): TlsSettings | undefined
   const { "cert-file": certFile, "key-file": keyFile, "auto-tls": isAutomatic } = flags;
   const trustedCaFile = flags["trusted-ca-file"];
   const revocationFile = flags["client-crl-file"];
-  if ((certFile === "") !== (keyFile === "")) throw new CannotStart("--cert-file and --key-file are needed together");
+  if ((certFile === "") !== (keyFile === "")) throw new StartupError("--cert-file and --key-file are needed together");
   if (certFile === "" && !isAutomatic) {
     if (trustedCaFile === "" && revocationFile === "") return undefined;
-    throw new CannotStart("clients can be checked only over TLS: --cert-file and --key-file are missing");
+    throw new StartupError("clients can be checked only over TLS: --cert-file and --key-file are missing");
   }
   const directory = join(flags["data-dir"], "fixtures", "proxy");
-  const isOwn = certFile === "";
-  const files = isOwn ? ownCertificateFiles(directory) : { certFile, keyFile };
-  if (!isOwn) checked(() => readTlsFiles(loadTlsFiles({ ...files, trustedCaFile }, readFileSync)));
-  if (revocationFile !== "") checked(() => loadRevocations(revocationFile, readFileSync));
+  const isSelfSigned = certFile === "";
+  const files = isSelfSigned ? ownCertificateFiles(directory) : { certFile, keyFile };
+  if (!isSelfSigned) orStartupError(() => readTlsFiles(loadTlsFiles({ ...files, trustedCaFile }, readFileSync)));
+  if (revocationFile !== "") orStartupError(() => loadRevocations(revocationFile, readFileSync));
   return {
     ...files,
     trustedCaFile: trustedCaFile === "" ? undefined : trustedCaFile,
@@ -84,20 +84,22 @@ export function listenerTls(flags: Flags, host: string): TlsSettings | undefined
     minVersion: versionOf(flags["tls-min-version"]),
     maxVersion: versionOf(flags["tls-max-version"]),
     ciphers: suitesOf(flags["listen-cipher-suites"]),
-    ownCertificate: isOwn ? { directory, hosts: [host], validYears: flags["self-signed-cert-validity"] } : undefined,
+    ownCertificate: isSelfSigned
+      ? { directory, hosts: [host], validYears: flags["self-signed-cert-validity"] }
+      : undefined,
   };
 }
 
 function versionOf(name: string): TlsVersion | undefined {
   const parsed = parseTlsVersion(name);
-  if ("reason" in parsed) throw new CannotStart(parsed.reason);
+  if ("reason" in parsed) throw new StartupError(parsed.reason);
   return parsed.version;
 }
 
 function suitesOf(names: readonly string[]): string {
   const suites = names.map((name) => {
     const suite = openSslSuite(name);
-    if (suite === undefined) throw new CannotStart(`unexpected TLS cipher suite ${JSON.stringify(name)}`);
+    if (suite === undefined) throw new StartupError(`unexpected TLS cipher suite ${JSON.stringify(name)}`);
     return suite;
   });
   return (suites.length === 0 ? usualSuites : suites).join(":");

@@ -3,7 +3,7 @@ import { systemCaCertificates } from "@quorate/common/internal";
 import { openSocket } from "@quorate/transport/internal";
 import type { ResolveService, ServiceRecord } from "../lifecycle/start/cluster/srv-discovery.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
-import { CannotStart } from "./cannot-start.js";
+import { StartupError } from "./startup-error.js";
 import type { Route } from "./tcp/routes.js";
 
 /** The DNS domain whose SRV records list the members. */
@@ -16,17 +16,17 @@ export type ServiceDomain = Readonly<{
 }>;
 
 /** A member as its SRV record describes it. */
-export type FoundMember = Route & Readonly<{ url: string }>;
+export type DiscoveredMember = Route & Readonly<{ url: string }>;
 
-const handshakeMs = 5_000;
+const handshakeTimeoutMs = 5_000;
 
 /** Finds members by the SRV records of their client ports. @throws CannotStart if there are none. */
 export async function discoverMembers(
   { domain, suffix, isInsecure }: ServiceDomain,
   resolveService: ResolveService,
-): Promise<readonly FoundMember[]> {
+): Promise<readonly DiscoveredMember[]> {
   const problems: string[] = [];
-  const find = async (service: string, scheme: string): Promise<FoundMember[]> => {
+  const find = async (service: string, scheme: string): Promise<DiscoveredMember[]> => {
     const name = `_${service}${suffix === "" ? "" : `-${suffix}`}._tcp.${domain}`;
     try {
       return (await resolveService(name)).map((record) => memberOf(record, scheme));
@@ -37,11 +37,11 @@ export async function discoverMembers(
   };
   const found = await find("etcd-client-ssl", "https");
   if (isInsecure) found.push(...(await find("etcd-client", "http")));
-  if (found.length === 0) throw new CannotStart(problems.join("; ") || `no members are known for ${domain}`);
+  if (found.length === 0) throw new StartupError(problems.join("; ") || `no members are known for ${domain}`);
   return found;
 }
 
-function memberOf({ name, port, priority, weight = 0 }: ServiceRecord, scheme: string): FoundMember {
+function memberOf({ name, port, priority, weight = 0 }: ServiceRecord, scheme: string): DiscoveredMember {
   const host = name.replace(/\.$/, "");
   return { host, port, priority, weight, url: `${scheme}://${host}:${port}` };
 }
@@ -51,14 +51,14 @@ function memberOf({ name, port, priority, weight = 0 }: ServiceRecord, scheme: s
  * often cannot verify the member's name itself.
  * @throws CannotStart if no member is left.
  */
-export async function provenMembers(
-  members: readonly FoundMember[],
+export async function verifyMembers(
+  members: readonly DiscoveredMember[],
   { domain, tls }: { domain: string; tls: TlsMaterial },
-): Promise<readonly FoundMember[]> {
-  const problems = await Promise.all(members.map((member) => whyUnproven(member, domain, tls)));
-  const proven = members.filter((_, at) => problems[at] === undefined);
-  if (proven.length > 0) return proven;
-  throw new CannotStart(members.map(({ url }, at) => `${url}: ${problems[at]}`).join("; "));
+): Promise<readonly DiscoveredMember[]> {
+  const problems = await Promise.all(members.map((member) => findCertificateProblem(member, domain, tls)));
+  const verified = members.filter((_, at) => problems[at] === undefined);
+  if (verified.length > 0) return verified;
+  throw new StartupError(members.map(({ url }, at) => `${url}: ${problems[at]}`).join("; "));
 }
 
 /**
@@ -66,19 +66,23 @@ export async function provenMembers(
  * configured CA, a member's certificate must be valid for the domain. With one, the member's own host name suffices
  * too.
  */
-async function whyUnproven({ host, port }: FoundMember, domain: string, tls: TlsMaterial): Promise<string | undefined> {
+async function findCertificateProblem(
+  { host, port }: DiscoveredMember,
+  domain: string,
+  tls: TlsMaterial,
+): Promise<string | undefined> {
   const { ca = systemCaCertificates() } = tls;
   const trust = clientContext({ ca, allowPartialTrustChain: true });
   let problem: string | undefined;
   for (const serverName of tls.ca === undefined ? [domain] : [host, domain]) {
-    const late = AbortSignal.timeout(handshakeMs);
+    const timeout = AbortSignal.timeout(handshakeTimeoutMs);
     try {
-      (await openSocket({ host, port }, { ...trust, verifiesServer: true, serverName }, late)).destroy();
+      (await openSocket({ host, port }, { ...trust, verifiesServer: true, serverName }, timeout)).destroy();
       return undefined;
     } catch (error) {
       // For a certificate error the message is more informative than the code.
       const reason = /^E[A-Z]+$/.test(codeOf(error) ?? "") ? reasonOf(error) : (error as Error).message;
-      problem = late.aborted ? "the handshake takes too long" : reason;
+      problem = timeout.aborted ? "the handshake takes too long" : reason;
     }
   }
   return problem;

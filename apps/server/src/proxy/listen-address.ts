@@ -1,11 +1,11 @@
-import { CannotStart } from "./cannot-start.js";
+import { StartupError } from "./startup-error.js";
 
 /** Reads `host:port`. An empty host stands for all addresses. @throws CannotStart */
 export function readAddress(text: string): { host: string; port: number } {
   const [, bracketed, plain = "", digits = ""] = /^(?:\[([^\]]*)\]|([^:]*)):(\d+)$/.exec(text) ?? [];
   const port = Number(digits);
   if (digits === "" || port > 65_535) {
-    throw new CannotStart(
+    throw new StartupError(
       `cannot listen on ${JSON.stringify(text)}: expected a host and a port, as in 127.0.0.1:23790`,
     );
   }

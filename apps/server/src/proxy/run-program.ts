@@ -1,22 +1,22 @@
 import { findPathFlagProblem } from "@quorate/common/internal";
 import { noticeReady, noticeStopping } from "../lifecycle/process/init-notice.js";
 import { stopOnSignals } from "../lifecycle/process/signals.js";
-import { CannotStart } from "./cannot-start.js";
+import { StartupError } from "./startup-error.js";
 import type { ProgramPorts, RunningProgram } from "./running-program.js";
 import { startGateway } from "./start-gateway.js";
 import { startGrpcProxy } from "./start-grpc-proxy.js";
-import { commandIndex, flagLines, type FlagTable, type FlagValues, readFlags } from "./words/flag-table.js";
-import { gatewayFlags, grpcProxyFlags } from "./words/flags.js";
+import { commandIndex, formatFlagHelp, type FlagTable, type FlagValues, readFlags } from "./flags/flag-table.js";
+import { gatewayFlags, grpcProxyFlags } from "./flags/flags.js";
 
 /** The two proxy programs, named by the first argument of the command line. */
 export type ProgramName = "gateway" | "grpc-proxy";
 
-const abouts: Readonly<Record<ProgramName, string>> = {
+const descriptions: Readonly<Record<ProgramName, string>> = {
   gateway: "start the gateway, a TCP proxy that forwards connections to available members",
   "grpc-proxy": "start the gRPC proxy, which caches reads and coalesces watches",
 };
 /** The longest time that a graceful stop may take. */
-const deadlineMs = 5_000;
+const stopTimeoutMs = 5_000;
 
 /** Runs one of the programs. Returns once it is serving, or has printed help or an error. */
 export async function runProgram(name: ProgramName, ports: ProgramPorts): Promise<void> {
@@ -24,30 +24,35 @@ export async function runProgram(name: ProgramName, ports: ProgramPorts): Promis
   return run(name, { table: grpcProxyFlags, start: startGrpcProxy }, ports);
 }
 
-type Plan<Table extends FlagTable> = Readonly<{
+type ProgramDefinition<Table extends FlagTable> = Readonly<{
   table: Table;
   start: (flags: FlagValues<Table>, ports: ProgramPorts) => Promise<RunningProgram>;
 }>;
 
-async function run<Table extends FlagTable>(name: ProgramName, plan: Plan<Table>, ports: ProgramPorts): Promise<void> {
+async function run<Table extends FlagTable>(
+  name: ProgramName,
+  definition: ProgramDefinition<Table>,
+  ports: ProgramPorts,
+): Promise<void> {
   const { world } = ports;
-  const words = world.argv.slice(1);
-  const at = commandIndex(words, plan.table);
-  if (words[at] !== "start") return world.writeOut(helpOf(name));
-  const flags = readFlags(words.toSpliced(at, 1), plan.table);
-  if (flags.kind === "help") return world.writeOut(flagsHelpOf(name, plan.table));
-  if (flags.kind === "wrong") return refuse(`${flags.message}; "etcd ${name} start --help" lists the flags`, ports);
+  const args = world.argv.slice(1);
+  const at = commandIndex(args, definition.table);
+  if (args[at] !== "start") return world.writeOut(helpOf(name));
+  const flags = readFlags(args.toSpliced(at, 1), definition.table);
+  if (flags.kind === "help") return world.writeOut(flagsHelpOf(name, definition.table));
+  if (flags.kind === "wrong")
+    return exitWithError(`${flags.message}; "etcd ${name} start --help" lists the flags`, ports);
   const pathProblem = findPathFlagProblem(Object.entries(flags.values));
-  if (pathProblem !== undefined) return refuse(pathProblem, ports);
+  if (pathProblem !== undefined) return exitWithError(pathProblem, ports);
   try {
-    supervise(await plan.start(flags.values, ports), ports);
+    supervise(await definition.start(flags.values, ports), ports);
   } catch (error) {
-    if (!(error instanceof CannotStart)) throw error;
-    refuse(error.message, ports);
+    if (!(error instanceof StartupError)) throw error;
+    exitWithError(error.message, ports);
   }
 }
 
-function refuse(message: string, { world }: ProgramPorts): void {
+function exitWithError(message: string, { world }: ProgramPorts): void {
   world.writeError(`Error: ${message}\n`);
   world.exit(1);
 }
@@ -59,19 +64,19 @@ function supervise(program: RunningProgram, { world, clock }: ProgramPorts): voi
     isStopping = true;
     await Promise.all([noticeStopping(world.notifyInit, logger), program.stop()]);
   };
-  stopOnSignals(stop, { deadlineMs }, { process: world.signals, clock, logger });
+  stopOnSignals(stop, { deadlineMs: stopTimeoutMs }, { process: world.signals, clock, logger });
   void noticeReady(world.notifyInit, { logger, isOver: () => isStopping });
 }
 
 function helpOf(name: ProgramName): string {
-  const [about] = abouts[name].split(":");
+  const [description] = descriptions[name].split(":");
   return `${name} related command
 
 Usage:
   etcd ${name} [command]
 
 Available Commands:
-  start       ${about}
+  start       ${description}
 
 Flags:
   -h, --help   help for ${name}
@@ -81,12 +86,12 @@ Use "etcd ${name} [command] --help" for more information about a command.
 }
 
 function flagsHelpOf(name: ProgramName, table: FlagTable): string {
-  return `${abouts[name]}
+  return `${descriptions[name]}
 
 Usage:
   etcd ${name} start [flags]
 
 Flags:
-${flagLines(table)}  -h, --help   help for start
+${formatFlagHelp(table)}  -h, --help   help for start
 `;
 }

@@ -1,6 +1,6 @@
 import type { Clock, Random } from "@quorate/common";
 import type { AppLogger } from "@quorate/telemetry";
-import type { ProcessView } from "../api/http/debug-pages.js";
+import type { ProcessInfo } from "../api/http/debug-pages.js";
 import type { Wait } from "../api/http/profiles.js";
 import type { ProcessWorld } from "../lifecycle/process/daemon.js";
 
@@ -10,7 +10,7 @@ export type ProgramPorts = Readonly<{
   clock: Clock;
   random: Random;
   wait: Wait;
-  process: ProcessView;
+  process: ProcessInfo;
   hostname: string;
 }>;
 

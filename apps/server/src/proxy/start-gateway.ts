@@ -7,14 +7,14 @@ import { boundAddress } from "@quorate/transport/internal";
 import { defaultLogSettings } from "../config/log-settings.js";
 import { loadTlsFiles } from "../config/tls-paths.js";
 import { reasonOf } from "../failure/system-error.js";
-import { allOf, CannotStart, checked } from "./cannot-start.js";
-import { discoverMembers, provenMembers } from "./discover.js";
+import { readAll, StartupError, orStartupError } from "./startup-error.js";
+import { discoverMembers, verifyMembers } from "./discover.js";
 import { readAddress } from "./listen-address.js";
 import type { ProgramPorts, RunningProgram } from "./running-program.js";
 import type { Route } from "./tcp/routes.js";
 import { addressOf, TcpGateway } from "./tcp/tcp-gateway.js";
-import type { FlagValues } from "./words/flag-table.js";
-import type { gatewayFlags } from "./words/flags.js";
+import type { FlagValues } from "./flags/flag-table.js";
+import type { gatewayFlags } from "./flags/flags.js";
 
 type Flags = FlagValues<typeof gatewayFlags>;
 type Address = Readonly<{ host: string; port: number }>;
@@ -22,17 +22,17 @@ type Address = Readonly<{ host: string; port: number }>;
 /** Starts a gateway for TCP connections. @throws CannotStart */
 export async function startGateway(flags: Flags, ports: ProgramPorts): Promise<RunningProgram> {
   const { world } = ports;
-  const [listen, given] = allOf(
+  const [listen, configuredRoutes] = readAll(
     () => readAddress(flags["listen-addr"]),
-    () => allOf<Route[]>(...flags.endpoints.map((url) => () => routeTo(url))),
+    () => readAll<Route[]>(...flags.endpoints.map((url) => () => routeTo(url))),
   );
-  const routes = flags["discovery-srv"] === "" ? given : await discoverRoutes(flags, ports);
-  if (routes.length === 0) throw new CannotStart("no endpoints found");
-  await refuseRing(routes, listen, ports);
-  if ((flags.cert === "") !== (flags.key === "")) throw new CannotStart("--cert and --key are needed together");
+  const routes = flags["discovery-srv"] === "" ? configuredRoutes : await discoverRoutes(flags, ports);
+  if (routes.length === 0) throw new StartupError("no endpoints found");
+  await rejectSelfAsEndpoint(routes, listen, ports);
+  if ((flags.cert === "") !== (flags.key === "")) throw new StartupError("--cert and --key are needed together");
   const files = { certFile: flags.cert, keyFile: flags.key, trustedCaFile: "" };
   const certificate = reloading(
-    () => checked(() => readTlsFiles(loadTlsFiles(files, readRereadable))),
+    () => orStartupError(() => readTlsFiles(loadTlsFiles(files, readRereadable))),
     () => ports.clock.monotonicMs(),
   );
   const logger = createLogger(defaultLogSettings, world);
@@ -40,31 +40,31 @@ export async function startGateway(flags: Flags, ports: ProgramPorts): Promise<R
   try {
     await gateway.start();
   } catch (error) {
-    throw new CannotStart(`listen tcp ${addressOf(listen)}: bind: ${reasonOf(error)}`, { cause: error });
+    throw new StartupError(`listen tcp ${addressOf(listen)}: bind: ${reasonOf(error)}`, { cause: error });
   }
   return { logger, stop: () => gateway.stop() };
 }
 
 /** A gateway that lists itself as an endpoint would connect to itself endlessly. @throws CannotStart */
-async function refuseRing(routes: readonly Route[], listen: Address, { world }: ProgramPorts): Promise<void> {
+async function rejectSelfAsEndpoint(routes: readonly Route[], listen: Address, { world }: ProgramPorts): Promise<void> {
   const resolve = async (host: string): Promise<string[]> => [await world.resolve(host).catch(() => host)].flat();
-  const own = boundAddress(await resolve(listen.host));
-  const isOwn = (address: string): boolean =>
-    address === own || (own === "::" && /^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address));
-  const suspects = routes.filter(({ port }) => port === listen.port);
-  for (const [route, addresses] of suspects.map((one) => [one, resolve(one.host)] as const)) {
-    const address = (await addresses).find(isOwn);
+  const listenIp = boundAddress(await resolve(listen.host));
+  const isListenIp = (address: string): boolean =>
+    address === listenIp || (listenIp === "::" && /^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address));
+  const samePortRoutes = routes.filter(({ port }) => port === listen.port);
+  for (const [route, addresses] of samePortRoutes.map((one) => [one, resolve(one.host)] as const)) {
+    const address = (await addresses).find(isListenIp);
     if (address === undefined) continue;
     const member = `${addressOf(route)}->${addressOf({ host: address, port: route.port })}`;
-    throw new CannotStart(
+    throw new StartupError(
       `SRV or endpoint (${member}) should not resolve to the gateway listen addr (${addressOf(listen)})`,
     );
   }
 }
 
 function routeTo(url: string): Route {
-  const { host, port } = checked(() => parseEndpoint(url, false));
-  if (port === undefined) throw new CannotStart(`cannot use the endpoint "${url}": it is no TCP address`);
+  const { host, port } = orStartupError(() => parseEndpoint(url, false));
+  if (port === undefined) throw new StartupError(`cannot use the endpoint "${url}": it is no TCP address`);
   return { host, port, priority: 0, weight: 0 };
 }
 
@@ -77,6 +77,8 @@ async function discoverRoutes(flags: Flags, { world }: ProgramPorts): Promise<re
   );
   if (isInsecure) return found;
   const trustedCaFile = flags["trusted-ca-file"];
-  const tls = checked(() => readTlsFiles(loadTlsFiles({ certFile: "", keyFile: "", trustedCaFile }, readFileSync)));
-  return provenMembers(found, { domain, tls });
+  const tls = orStartupError(() =>
+    readTlsFiles(loadTlsFiles({ certFile: "", keyFile: "", trustedCaFile }, readFileSync)),
+  );
+  return verifyMembers(found, { domain, tls });
 }

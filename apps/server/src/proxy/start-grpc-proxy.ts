@@ -13,30 +13,30 @@ import { tlsOptionsOf } from "../api/listen/open-listeners.js";
 import { collectCertificates } from "../metrics/collect-certificates.js";
 import { countedMethods } from "../metrics/daemon-metrics.js";
 import { countCalls } from "../metrics/count-calls.js";
-import { Passing } from "./calls/passing.js";
+import { CallForwarder } from "./calls/call-forwarder.js";
 import { RangeCalls } from "./calls/range-calls.js";
 import { registerCalls } from "./calls/register-calls.js";
-import { allOf, CannotStart, checked } from "./cannot-start.js";
-import { listenerTls, memberTls, pagesTls } from "./client-tls.js";
+import { readAll, StartupError, orStartupError } from "./startup-error.js";
+import { listenerTls, memberTls, memberHttpTls } from "./client-tls.js";
 import { discoverMembers } from "./discover.js";
 import { Namespace } from "./keys/namespace.js";
 import { namespacedCalls } from "./keys/namespaced-calls.js";
 import { RenewalService } from "./lease/renewal-service.js";
 import { readAddress } from "./listen-address.js";
 import type { MemberTls } from "./members/member-transport.js";
-import { Members } from "./members/members.js";
+import { MemberPool } from "./members/member-pool.js";
 import { proxyPages } from "./pages/pages.js";
-import { Roster } from "./roster/roster.js";
+import { ProxyRegistry } from "./registry/proxy-registry.js";
 import type { ProgramPorts, RunningProgram } from "./running-program.js";
 import { addressOf } from "./tcp/tcp-gateway.js";
 import { WatchService } from "./watch/watch-service.js";
-import type { FlagValues } from "./words/flag-table.js";
-import type { grpcProxyFlags } from "./words/flags.js";
+import type { FlagValues } from "./flags/flag-table.js";
+import type { grpcProxyFlags } from "./flags/flags.js";
 
 type Flags = FlagValues<typeof grpcProxyFlags>;
 
 /** The limit on responses that are queued for clients. It is the same as a member's. */
-const answerBytesMax = 1_073_741_824;
+const responseBytesMax = 1_073_741_824;
 /** The bytes queued for one stream, beyond which its watchers get no new events and catch up from history later. */
 const streamHighWaterBytes = 1_048_576;
 /** An allowance for gRPC's overhead on top of the largest request. */
@@ -46,16 +46,16 @@ const graceMs = 2_000;
 
 /** Starts a proxy for etcd's API. @throws CannotStart */
 export async function startGrpcProxy(flags: Flags, ports: ProgramPorts): Promise<RunningProgram> {
-  const [given] = allOf(
+  const [configuredTls] = readAll(
     () => memberTls(flags, ports.clock),
-    () => refuseUnusable(flags),
+    () => validateFlags(flags),
     () => listenerTls(flags, ""),
     () => readAddress(flags["listen-addr"]),
-    () => flags["metrics-addr"] === "" || readPagesUrl(flags["metrics-addr"]),
-    ...flags.endpoints.map((url) => () => checked(() => parseEndpoint(url, false))),
+    () => flags["metrics-addr"] === "" || parseMetricsUrl(flags["metrics-addr"]),
+    ...flags.endpoints.map((url) => () => orStartupError(() => parseEndpoint(url, false))),
   );
-  const { endpoints, tls } = await findMembers(flags, given, ports);
-  const members = checked(() => new Members(membersOptions(flags, endpoints, tls), ports));
+  const { endpoints, tls } = await findMembers(flags, configuredTls, ports);
+  const members = orStartupError(() => new MemberPool(membersOptions(flags, endpoints, tls), ports));
   const proxy = new GrpcProxy(flags, members, tls, ports);
   try {
     await proxy.start();
@@ -69,19 +69,19 @@ export async function startGrpcProxy(flags: Flags, ports: ProgramPorts): Promise
 class GrpcProxy implements RunningProgram {
   readonly logger;
   readonly #flags: Flags;
-  readonly #members: Members;
+  readonly #members: MemberPool;
   readonly #tls: MemberTls | undefined;
   readonly #ports: ProgramPorts;
   readonly #metrics: Metrics;
   readonly #services = new GrpcServices({ borrowsMessages: true });
-  readonly #roster: Roster;
+  readonly #registry: ProxyRegistry;
   readonly #certificates: CertificateInventory;
   readonly #listeners: Listener[] = [];
-  #synced = "";
+  #lastSyncedEndpoints = "";
   #isStopped = false;
   #syncTimer: { cancel(): void } | undefined;
 
-  constructor(flags: Flags, members: Members, tls: MemberTls | undefined, ports: ProgramPorts) {
+  constructor(flags: Flags, members: MemberPool, tls: MemberTls | undefined, ports: ProgramPorts) {
     this.#flags = flags;
     this.#members = members;
     this.#tls = tls;
@@ -90,17 +90,17 @@ class GrpcProxy implements RunningProgram {
     this.#metrics = createMetrics({ grpcMethods: countedMethods(), hasProcessMetrics: true });
     const { namespace: prefix } = flags;
     const namespace = prefix === "" ? undefined : new Namespace(Buffer.from(prefix));
-    this.#roster = this.#makeRoster(namespace);
-    this.#serve(namespace);
+    this.#registry = this.#createRegistry(namespace);
+    this.#registerServices(namespace);
     const own = listenerTls(flags, "");
     const files = own === undefined ? [] : [{ ...own, certFlag: "cert-file", caFlag: "trusted-ca-file" }];
     this.#certificates = new CertificateInventory(files, ports.clock);
     // The files for the connections to members are read only once.
-    const toMembers = [
+    const memberCertificates = [
       ...expiriesIn(tls?.cert ?? "", "cert", flags.cert, { isChain: true }),
       ...expiriesIn(tls?.ca ?? "", "cacert", flags.cacert),
     ];
-    collectCertificates(this.#metrics, () => [...toMembers, ...this.#certificates.list()]);
+    collectCertificates(this.#metrics, () => [...memberCertificates, ...this.#certificates.list()]);
   }
 
   async start(): Promise<void> {
@@ -115,8 +115,8 @@ class GrpcProxy implements RunningProgram {
         ...httpTimeouts,
         maxConcurrentStreams: streamLimit(maxConcurrentStreams),
         streamHighWaterBytes,
-        queuedBytesPerConnection: answerBytesMax,
-        queuedBytesTotal: answerBytesMax,
+        queuedBytesPerConnection: responseBytesMax,
+        queuedBytesTotal: responseBytesMax,
         maxReceiveBytes: sendBytesMax + overheadBytes,
         keepAliveMinPingMs: this.#flags["grpc-keepalive-min-time"],
         keepAliveIntervalMs: this.#flags["grpc-keepalive-interval"],
@@ -131,45 +131,45 @@ class GrpcProxy implements RunningProgram {
     this.logger.info("listening for gRPC proxy client requests", { address: listenAddress });
     if (metricsUrl !== "") await this.#listenForMetrics(metricsUrl, http);
     this.logger.info("started gRPC proxy", { address: listenAddress });
-    void this.#roster.join();
+    void this.#registry.register();
     this.#syncLater();
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#syncTimer?.cancel();
-    await this.#roster.close();
+    await this.#registry.close();
     // Watch streams never finish, so they are closed after the grace period. Their clients then connect elsewhere.
     await Promise.all(this.#listeners.map((listener) => listener.stop({ graceMs })));
     this.#members.client.close();
   }
 
-  #makeRoster(namespace: Namespace | undefined): Roster {
+  #createRegistry(namespace: Namespace | undefined): ProxyRegistry {
     const { "advertise-client-url": advertised, "resolver-prefix": prefix, "resolver-ttl": ttlSeconds } = this.#flags;
-    const shared = prefix === "" ? undefined : { prefix, ttlSeconds };
+    const registration = prefix === "" ? undefined : { prefix, ttlSeconds };
     const { clock, hostname } = this.#ports;
     const { client } = this.#members;
-    return new Roster({ advertised, hostname, shared }, { client, namespace, logger: this.logger, clock });
+    return new ProxyRegistry({ advertised, hostname, registration }, { client, namespace, logger: this.logger, clock });
   }
 
-  #serve(namespace: Namespace | undefined): void {
+  #registerServices(namespace: Namespace | undefined): void {
     const { clock } = this.#ports;
     const members = this.#members;
     const keys = namespace === undefined ? new Map() : namespacedCalls(namespace);
-    const passing = new Passing({ members, clock, keys });
+    const forwarder = new CallForwarder({ members, clock, keys });
     const isOrdered = this.#flags["experimental-serializable-ordering"];
-    const ranges = new RangeCalls({ isOrdered }, { passing, members });
+    const ranges = new RangeCalls({ isOrdered }, { forwarder, members });
     const watches = new WatchService({ members, clock, namespace });
     watches.register(this.#services);
     new RenewalService({ members, clock }).register(this.#services);
-    const own = this.#roster.isShown
-      ? new Map([["/etcdserverpb.Cluster/MemberList", () => this.#roster.list()]])
+    const localHandlers = this.#registry.overridesMemberList
+      ? new Map([["/etcdserverpb.Cluster/MemberList", () => this.#registry.list()]])
       : new Map();
-    registerCalls(this.#services, { passing, ranges, own });
-    this.#collect(ranges, watches);
+    registerCalls(this.#services, { forwarder, ranges, localHandlers });
+    this.#registerMetrics(ranges, watches);
   }
 
-  #collect(ranges: RangeCalls, watches: WatchService): void {
+  #registerMetrics(ranges: RangeCalls, watches: WatchService): void {
     const { etcd } = this.#metrics;
     const count = countCalls(this.#metrics, this.#services);
     let events = 0;
@@ -180,7 +180,7 @@ class GrpcProxy implements RunningProgram {
       etcd.etcd_grpc_proxy_cache_misses_total.set(misses);
       etcd.etcd_grpc_proxy_cache_keys_total.set(keys);
       const shared = watches.stats();
-      etcd.etcd_grpc_proxy_watchers_coalescing_total.set(shared.spared);
+      etcd.etcd_grpc_proxy_watchers_coalescing_total.set(shared.coalescedWatchers);
       etcd.etcd_grpc_proxy_events_coalescing_total.add(shared.events - events);
       events = shared.events;
     });
@@ -188,14 +188,14 @@ class GrpcProxy implements RunningProgram {
 
   #pagesPorts() {
     const { world, process, wait } = this.#ports;
-    const { askPeer: askMember } = world;
-    const usualScheme: "http" | "https" = this.#tls === undefined ? "http" : "https";
-    const asking = { askMember, tls: pagesTls(this.#tls), usualScheme };
-    return { members: this.#members, metrics: this.#metrics, logger: this.logger, ...asking, process, wait };
+    const { askPeer: fetchFromMember } = world;
+    const defaultScheme: "http" | "https" = this.#tls === undefined ? "http" : "https";
+    const memberAccess = { fetchFromMember, tls: memberHttpTls(this.#tls), defaultScheme };
+    return { members: this.#members, metrics: this.#metrics, logger: this.logger, ...memberAccess, process, wait };
   }
 
   async #listenForMetrics(url: string, http: NonNullable<ListenerOptions["http"]>): Promise<void> {
-    const { address, isSecure } = readPagesUrl(url);
+    const { address, isSecure } = parseMetricsUrl(url);
     await this.#listen(address, { http, accepts: "httpOnly", limits: httpTimeouts, keepAliveOverTls: false }, isSecure);
     this.logger.info("gRPC proxy listening for metrics", { address: url });
   }
@@ -206,7 +206,7 @@ class GrpcProxy implements RunningProgram {
     const { logger } = this;
     const settings = isSecure === false ? undefined : listenerTls(this.#flags, address.host);
     if (isSecure === true && settings === undefined)
-      throw new CannotStart(
+      throw new StartupError(
         "--metrics-addr is https, but there is no certificate: --cert-file and --key-file are missing",
       );
     if (settings?.ownCertificate !== undefined)
@@ -214,7 +214,9 @@ class GrpcProxy implements RunningProgram {
     const plan: ListenerPlan = { address, urls: [], accepts: "combined", takesPlain: false, takesTls: true };
     const { observeClient } = this.#certificates;
     const tls =
-      settings === undefined ? {} : { tls: checked(() => tlsOptionsOf(settings, plan, { logger, observeClient })) };
+      settings === undefined
+        ? {}
+        : { tls: orStartupError(() => tlsOptionsOf(settings, plan, { logger, observeClient })) };
     // Read the certificates now, so that the inventory knows them even if the files later become unusable.
     this.#certificates.list();
     const meter = createMeter(this.#metrics);
@@ -223,7 +225,7 @@ class GrpcProxy implements RunningProgram {
     try {
       await listener.listen(address);
     } catch (error) {
-      throw new CannotStart(`listen tcp ${addressOf(address)}: bind: ${reasonOf(error)}`, { cause: error });
+      throw new StartupError(`listen tcp ${addressOf(address)}: bind: ${reasonOf(error)}`, { cause: error });
     }
   }
 
@@ -245,8 +247,8 @@ class GrpcProxy implements RunningProgram {
     }
     const endpoints = client.endpoints().map(({ url }) => url);
     this.logger.debug("set etcd endpoints by autoSync", { endpoints });
-    if (endpoints.join() !== this.#synced) this.logger.info("Resolver state updated", { endpoints });
-    this.#synced = endpoints.join();
+    if (endpoints.join() !== this.#lastSyncedEndpoints) this.logger.info("Resolver state updated", { endpoints });
+    this.#lastSyncedEndpoints = endpoints.join();
   }
 }
 
@@ -256,7 +258,7 @@ const pingMsDefault = 10_000;
 const syncMsMin = 1_000;
 const syncTimeoutMs = 5_000;
 
-function refuseUnusable(flags: Flags): void {
+function validateFlags(flags: Flags): void {
   const { "resolver-prefix": prefix, "resolver-ttl": ttl } = flags;
   const problems: string[] = [];
   if (prefix !== "" && ttl < 1) problems.push(`invalid resolver-ttl ${ttl}`);
@@ -268,28 +270,32 @@ function refuseUnusable(flags: Flags): void {
   for (const name of ["max-send-bytes", "max-recv-bytes", "max-concurrent-streams"] as const) {
     if (flags[name] < 1) problems.push(`--${name} has to be at least 1`);
   }
-  if (problems.length > 0) throw new CannotStart(problems.join("; "));
+  if (problems.length > 0) throw new StartupError(problems.join("; "));
 }
 
 /** Parses `--metrics-addr`. @throws CannotStart */
-function readPagesUrl(url: string): { address: { host: string; port: number }; isSecure: boolean } {
+function parseMetricsUrl(url: string): { address: { host: string; port: number }; isSecure: boolean } {
   const [, scheme, rest = ""] = /^(https?):\/\/([^/?#]+)/i.exec(url) ?? [];
   if (scheme === undefined) {
-    throw new CannotStart(`cannot parse "${url}": expected a URL, as in http://127.0.0.1:23791`);
+    throw new StartupError(`cannot parse "${url}": expected a URL, as in http://127.0.0.1:23791`);
   }
   return { address: readAddress(rest.replace("%25", "%")), isSecure: scheme.toLowerCase() === "https" };
 }
 
 /** The members' endpoints, and the TLS settings for them. */
-type Places = Readonly<{ endpoints: readonly string[]; tls: MemberTls | undefined }>;
+type MemberEndpoints = Readonly<{ endpoints: readonly string[]; tls: MemberTls | undefined }>;
 
-async function findMembers(flags: Flags, tls: MemberTls | undefined, { world }: ProgramPorts): Promise<Places> {
+async function findMembers(
+  flags: Flags,
+  tls: MemberTls | undefined,
+  { world }: ProgramPorts,
+): Promise<MemberEndpoints> {
   const domain = flags["discovery-srv"];
   if (domain === "") return { endpoints: flags.endpoints, tls };
   // TLS flags mean that the user does not want plaintext members.
   const isInsecure = flags["insecure-discovery"] && tls === undefined;
-  const where = { domain, suffix: flags["discovery-srv-name"], isInsecure };
-  const endpoints = (await discoverMembers(where, world.resolveService)).map(({ url }) => url);
+  const serviceDomain = { domain, suffix: flags["discovery-srv-name"], isInsecure };
+  const endpoints = (await discoverMembers(serviceDomain, world.resolveService)).map(({ url }) => url);
   // Without a configured CA, certificates must be valid for the domain, as for the gateway: see `provenMembers`.
   return { endpoints, tls: isInsecure || tls?.ca !== undefined ? tls : { ...tls, serverName: domain } };
 }

@@ -3,7 +3,7 @@ import { WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto"
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it, vi } from "vitest";
 import { createMetricsHandler } from "../../src/api/http/http-handler.js";
-import { viewMember } from "../../src/api/http/show-member.js";
+import { createMemberView } from "../../src/api/http/running-member-view.js";
 import { buildPorts } from "../api/http/fake-member.js";
 import { clusters } from "../support/clusters.js";
 import { memoryWith } from "../support/drawn-limits.js";
@@ -269,7 +269,11 @@ describe("a member that is cut off", () => {
 
   it("is not ready, but alive", async () => {
     const { harness, cluster, at, cutOff } = await started();
-    const view = viewMember(harness.member(at), { server: "", storage: "" }, { clock: cluster.clock, probed() {} });
+    const view = createMemberView(
+      harness.member(at),
+      { server: "", storage: "" },
+      { clock: cluster.clock, onProbed() {} },
+    );
     const pages = createMetricsHandler(buildPorts(view));
     const probe = async (target: string) =>
       (await pages(new Request(`http://localhost${target}`), { method: "GET", target } as never)).status;

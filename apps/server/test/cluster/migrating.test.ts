@@ -150,7 +150,7 @@ describe("a migrating cluster", () => {
     harness.cluster.enter(first, ({ member: { front } }) => {
       front.link.send({
         kind: "downgrade",
-        serial: front.expect(call),
+        serial: front.register(call),
         caller: anonymousCaller,
         action: 1,
         version: "3.5",

@@ -2,7 +2,7 @@ import type { HttpCall } from "@quorate/transport/internal";
 import { expect, it } from "vitest";
 import { createMetricsHandler } from "../../src/api/http/http-handler.js";
 import { monitoringCalls } from "../../src/api/http/monitoring-calls.js";
-import { viewMember } from "../../src/api/http/show-member.js";
+import { createMemberView } from "../../src/api/http/running-member-view.js";
 import { buildPorts } from "../api/http/fake-member.js";
 import { clusters } from "../support/clusters.js";
 
@@ -12,7 +12,11 @@ it("answers probes alike with and without Fetch, before and after the quorum is 
   const harness = await mustStart();
   const { cluster } = harness;
   const leader = await harness.led();
-  const view = viewMember(harness.member(leader), { server: "", storage: "" }, { clock: cluster.clock, probed() {} });
+  const view = createMemberView(
+    harness.member(leader),
+    { server: "", storage: "" },
+    { clock: cluster.clock, onProbed() {} },
+  );
   const ports = buildPorts(view);
   const probe = async (target: string): Promise<number> => {
     const direct = Promise.withResolvers<[number, string]>();

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
-import { viewMember } from "../../src/api/http/show-member.js";
+import { createMemberView } from "../../src/api/http/running-member-view.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { memoryWith } from "../support/drawn-limits.js";
@@ -242,8 +242,8 @@ describe("leadership and bad disks", () => {
 describe.each(faults)("a follower with a %s", (fault) => {
   it("passes renewals on and keeps its watches, but fails its readiness and sends readers elsewhere", async () => {
     const { harness, leader, follower } = await withLease(200n);
-    const ports = { clock: harness.cluster.clock, probed: () => {} };
-    const view = viewMember(harness.member(follower), { server: "", storage: "" }, ports);
+    const ports = { clock: harness.cluster.clock, onProbed: () => {} };
+    const view = createMemberView(harness.member(follower), { server: "", storage: "" }, ports);
     const { signal } = new AbortController();
     const requireLeader = { metadata: Metadata.fromWire([["hasleader", "true"]]) };
     const watch = harness.stream(follower, pathOf("Watch/Watch"), undefined, requireLeader);

@@ -39,5 +39,5 @@ it.each([
 
 it.each([true, false])("gives gRPC and HTTP the same rule for certificate names: %s", (isOn) => {
   const config = configOf([`--client-cert-auth=${isOn}`]);
-  expect([config.auth.authenticatesByCertificate, httpPolicy(config).takesCertificateNames]).toEqual([isOn, isOn]);
+  expect([config.auth.authenticatesByCertificate, httpPolicy(config).authenticatesByCertificate]).toEqual([isOn, isOn]);
 });

@@ -1,7 +1,7 @@
 import { createServer, type TlsOptions } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { makeCertificate } from "../../src/certificates/make-certificate.js";
-import { discoverMembers, provenMembers } from "../../src/proxy/discover.js";
+import { discoverMembers, verifyMembers } from "../../src/proxy/discover.js";
 
 const record = (name: string) => ({ name: `${name}.`, port: 2379, priority: 1, weight: 2 });
 
@@ -50,12 +50,12 @@ describe("provenMembers", () => {
     const certificates = await Promise.all(["localhost", domain, "other.test"].map(certificateFor));
     const members = await Promise.all(certificates.map(serve));
     const tls = { ca: certificates.map(({ cert }) => cert).join("\n"), allowPartialTrustChain: true as const };
-    expect(await provenMembers(members, { domain, tls })).toEqual(members.slice(0, 2));
+    expect(await verifyMembers(members, { domain, tls })).toEqual(members.slice(0, 2));
   });
 
   it("says of each why none is left", async () => {
     const stranger = await serve(await certificateFor("localhost"));
-    await expect(provenMembers([stranger], { domain, tls: { allowPartialTrustChain: true } })).rejects.toThrow(
+    await expect(verifyMembers([stranger], { domain, tls: { allowPartialTrustChain: true } })).rejects.toThrow(
       /^https:\/\/localhost:\d+: .*certificate/,
     );
   });

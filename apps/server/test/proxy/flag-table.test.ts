@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { readFlags } from "../../src/proxy/words/flag-table.js";
-import { gatewayFlags, grpcProxyFlags } from "../../src/proxy/words/flags.js";
+import { readFlags } from "../../src/proxy/flags/flag-table.js";
+import { gatewayFlags, grpcProxyFlags } from "../../src/proxy/flags/flags.js";
 
 describe("readFlags", () => {
   it("reads values behind a sign or as the next word, over the defaults", () => {

@@ -36,9 +36,11 @@ async function startMember(priority: number, isTls: boolean) {
     if (member.state === "silent") return;
     if (member.state === "closing") return stream.session?.destroy();
     const reason = member.state === "learner" ? "rpc not supported for learner" : "no leader";
-    const refusal = { "grpc-status": 14, "grpc-message": `etcdserver: ${reason}` };
+    const rejection = { "grpc-status": 14, "grpc-message": `etcdserver: ${reason}` };
     stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
-    stream.once("wantTrailers", () => stream.sendTrailers(member.state === "serving" ? { "grpc-status": 0 } : refusal));
+    stream.once("wantTrailers", () =>
+      stream.sendTrailers(member.state === "serving" ? { "grpc-status": 0 } : rejection),
+    );
     stream.end(Buffer.alloc(5));
   });
   return member;

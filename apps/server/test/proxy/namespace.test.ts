@@ -9,19 +9,19 @@ const text = (from: Uint8Array) => Buffer.from(from).toString("latin1");
 describe("Namespace", () => {
   it("puts keys and ranges behind its prefix, and takes it away", () => {
     const space = new Namespace(bytes("app/"));
-    expect(text(space.inside(bytes("a")))).toBe("app/a");
-    expect(text(space.outside(bytes("app/a")))).toBe("a");
-    expect(text(space.endInside(bytes("c")))).toBe("app/c");
-    expect(text(space.endInside(bytes("")))).toBe("");
+    expect(text(space.toStoreKey(bytes("a")))).toBe("app/a");
+    expect(text(space.toClientKey(bytes("app/a")))).toBe("a");
+    expect(text(space.toStoreRangeEnd(bytes("c")))).toBe("app/c");
+    expect(text(space.toStoreRangeEnd(bytes("")))).toBe("");
   });
 
   it("ends ranges without an end with itself", () => {
-    const end = (prefix: string) => text(new Namespace(bytes(prefix)).endInside(bytes("\0")));
+    const end = (prefix: string) => text(new Namespace(bytes(prefix)).toStoreRangeEnd(bytes("\0")));
     expect([end("app/"), end("a\xff"), end("\xff")]).toEqual(["app0", "b", "\0"]);
   });
 
   it("lets nobody out who names no key", () => {
-    expect(text(new Namespace(bytes("app/")).inside(bytes("")))).toBe("");
+    expect(text(new Namespace(bytes("app/")).toStoreKey(bytes("")))).toBe("");
   });
 });
 
@@ -40,8 +40,8 @@ describe("namespacedCalls", () => {
     });
     const kv = { key: bytes("app/a"), value: bytes("1"), createRevision: 1n, modRevision: 1n, version: 1n, lease: 0n };
     const answered = { kind: "responseRange" as const, value: RangeResponse.create({ kvs: [kv] }) };
-    const answer = TxnResponse.encode({ responses: [{ response: answered }] });
-    const told = TxnResponse.decode(change?.answer(answer) ?? answer).responses[0]?.response;
+    const response = TxnResponse.encode({ responses: [{ response: answered }] });
+    const told = TxnResponse.decode(change?.response(response) ?? response).responses[0]?.response;
     expect(told).toMatchObject({ value: { kvs: [{ key: new Uint8Array(bytes("a")) }] } });
   });
 

@@ -1,27 +1,27 @@
 import { PutRequest, PutResponse, RangeRequest, RangeResponse, ResponseHeader } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import type { Passing } from "../../src/proxy/calls/passing.js";
+import type { CallForwarder } from "../../src/proxy/calls/call-forwarder.js";
 import { RangeCalls } from "../../src/proxy/calls/range-calls.js";
-import type { Members } from "../../src/proxy/members/members.js";
-import { SeenHeader } from "../../src/proxy/members/seen-header.js";
+import type { MemberPool } from "../../src/proxy/members/member-pool.js";
+import { LatestHeader } from "../../src/proxy/members/latest-header.js";
 import { FakeUnary } from "../support/fake-call.js";
 
 const header = (revision: bigint) => ResponseHeader.create({ revision });
 
 /** A serializable read through a proxy whose clients have seen revision 5, of two members that are at these revisions in turn. */
 async function read(isOrdered: boolean, ...revisions: bigint[]) {
-  const seen = new SeenHeader();
-  seen.note(header(5n));
+  const latestHeader = new LatestHeader();
+  latestHeader.record(header(5n));
   let asked = 0;
-  const ask = async () => RangeResponse.encode({ header: header(revisions[asked++] ?? 0n) });
-  const members = { seen, client: { endpoints: () => ["one", "two"] } } as unknown as Members;
-  const ranges = new RangeCalls({ isOrdered }, { passing: { ask } as unknown as Passing, members });
+  const forward = async () => RangeResponse.encode({ header: header(revisions[asked++] ?? 0n) });
+  const members = { latestHeader, client: { endpoints: () => ["one", "two"] } } as unknown as MemberPool;
+  const ranges = new RangeCalls({ isOrdered }, { forwarder: { forward } as unknown as CallForwarder, members });
   const request = RangeRequest.encode({ key: Buffer.from("a"), serializable: true });
-  const answer = await ranges.range(new FakeUnary("/etcdserverpb.KV/Range"), request).then(
+  const response = await ranges.range(new FakeUnary("/etcdserverpb.KV/Range"), request).then(
     (bytes) => RangeResponse.decode(bytes).header?.revision,
     (error: Error) => error.message,
   );
-  return { asked, answer };
+  return { asked, answer: response };
 }
 
 describe("RangeCalls", () => {
@@ -31,13 +31,13 @@ describe("RangeCalls", () => {
       path.endsWith("Put")
         ? PutResponse.encode({ header: header(++revision) })
         : RangeResponse.encode({ header: header(revision) });
-    const passing = { ask: ({ path }: FakeUnary) => respond(path) } as unknown as Passing;
+    const forwarder = { forward: ({ path }: FakeUnary) => respond(path) } as unknown as CallForwarder;
     const members = {
-      seen: new SeenHeader(),
+      latestHeader: new LatestHeader(),
       call: respond,
       client: { endpoints: () => ["one"] },
-    } as unknown as Members;
-    const ranges = new RangeCalls({ isOrdered: false }, { passing, members });
+    } as unknown as MemberPool;
+    const ranges = new RangeCalls({ isOrdered: false }, { forwarder, members });
     const readAt = async (key: string) => {
       const request = RangeRequest.encode({ key: Buffer.from(key), serializable: true });
       return RangeResponse.decode(await ranges.range(new FakeUnary("/etcdserverpb.KV/Range"), request)).header
@@ -57,7 +57,7 @@ describe("RangeCalls", () => {
   });
 
   it("gives up when each member was behind twice", async () => {
-    const answer = "etcdclient: no cluster members have a revision higher than the previously received revision";
-    expect(await read(true, 3n, 3n, 4n, 4n, 5n)).toEqual({ asked: 4, answer });
+    const response = "etcdclient: no cluster members have a revision higher than the previously received revision";
+    expect(await read(true, 3n, 3n, 4n, 4n, 5n)).toEqual({ asked: 4, answer: response });
   });
 });

@@ -1,12 +1,12 @@
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { type Route, Routes } from "../../src/proxy/tcp/routes.js";
+import { type Route, RouteSelector } from "../../src/proxy/tcp/routes.js";
 
 const route = (host: string, priority = 0, weight = 0): Route => ({ host, port: 1, priority, weight });
 
 /** How often each one comes out of a number of choices. */
 function counts(candidates: Route[], times: number): Record<string, number> {
-  const routes = new Routes({ random: new SimulatedRandom(1) });
+  const routes = new RouteSelector({ random: new SimulatedRandom(1) });
   const found: Record<string, number> = {};
   for (let i = 0; i < times; i++) {
     const host = routes.choose(candidates)?.host ?? "none";

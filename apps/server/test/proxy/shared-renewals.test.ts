@@ -37,7 +37,7 @@ class Member {
     this.hooks?.onOpen();
   }
 
-  answer(ID: bigint): void {
+  respond(ID: bigint): void {
     this.hooks?.onMessage(LeaseKeepAliveResponse.encode({ ID, TTL: 10n }));
   }
 }
@@ -48,8 +48,8 @@ function setUp() {
   const renewals = new SharedRenewals({ clock, open: member.open });
   const client = () => {
     const heard: string[] = [];
-    const answer = (message: Uint8Array) => void heard.push(`${LeaseKeepAliveResponse.decode(message).ID}`);
-    return { heard, answer, fail: ({ message }: { message: string }) => void heard.push(message) };
+    const respond = (message: Uint8Array) => void heard.push(`${LeaseKeepAliveResponse.decode(message).ID}`);
+    return { heard, respond, fail: ({ message }: { message: string }) => void heard.push(message) };
   };
   return { member, clock, renewals, client };
 }
@@ -60,10 +60,10 @@ describe("SharedRenewals", () => {
     const clients = [client(), client(), client()];
     for (const one of clients) renewals.renew(7n, one);
     expect(member.asked).toEqual([7n]);
-    member.answer(7n);
+    member.respond(7n);
     expect(clients.map(({ heard }) => heard)).toEqual([["7"], [], []]);
     expect(member.asked).toEqual([7n, 7n]);
-    member.answer(7n);
+    member.respond(7n);
     expect(clients.map(({ heard }) => heard)).toEqual([["7"], ["7"], ["7"]]);
     expect(member.asked).toEqual([7n, 7n]);
   });

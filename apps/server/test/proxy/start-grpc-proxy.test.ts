@@ -4,8 +4,8 @@ import { findFreePort } from "@quorate/tests-harness";
 import { expect, describe, it, onTestFinished } from "vitest";
 import type { ProcessWorld } from "../../src/lifecycle/process/daemon.js";
 import { startGrpcProxy } from "../../src/proxy/start-grpc-proxy.js";
-import { readFlags } from "../../src/proxy/words/flag-table.js";
-import { grpcProxyFlags } from "../../src/proxy/words/flags.js";
+import { readFlags } from "../../src/proxy/flags/flag-table.js";
+import { grpcProxyFlags } from "../../src/proxy/flags/flags.js";
 
 /** What the proxy asks a member for its page of metrics with, when it was started with these flags. */
 async function asksWith(...words: string[]) {

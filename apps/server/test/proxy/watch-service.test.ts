@@ -3,8 +3,8 @@ import { WatchResponse } from "@quorate/proto";
 import { SimulatedClock } from "@quorate/testkit";
 import { type GrpcServices, Metadata } from "@quorate/transport";
 import { expect, it } from "vitest";
-import type { Members } from "../../src/proxy/members/members.js";
-import { SeenHeader } from "../../src/proxy/members/seen-header.js";
+import type { MemberPool } from "../../src/proxy/members/member-pool.js";
+import { LatestHeader } from "../../src/proxy/members/latest-header.js";
 import { WatchService } from "../../src/proxy/watch/watch-service.js";
 import { FakeStream } from "../support/fake-call.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";
@@ -18,7 +18,7 @@ const wantsProgress = { progressNotify: true };
 function setUp() {
   const member = new WatchingMember();
   const keepStream = (_path: string, _metadata: unknown, hooks: PersistentStreamHooks) => member.open(hooks);
-  const members = { seen: new SeenHeader(), keepStream } as unknown as Members;
+  const members = { latestHeader: new LatestHeader(), keepStream } as unknown as MemberPool;
   let serve = (_call: FakeStream): void => {};
   const bidi = (_path: string, handler: typeof serve): void => {
     serve = handler;

@@ -1,12 +1,12 @@
 import { type Event, type WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { textOf } from "../../src/proxy/keys/key-span.js";
-import { tellsProgressRightly } from "../../src/proxy/members/progress-trust.js";
-import { SeenHeader } from "../../src/proxy/members/seen-header.js";
-import type { ClientHabits } from "../../src/proxy/watch/client-habits.js";
+import { toLatin1 } from "../../src/proxy/keys/key-span.js";
+import { hasReliableProgress } from "../../src/proxy/members/progress-trust.js";
+import { LatestHeader } from "../../src/proxy/members/latest-header.js";
+import type { ClientBehavior } from "../../src/proxy/watch/client-behavior.js";
 import { ClientStream } from "../../src/proxy/watch/client-stream.js";
-import { Histories } from "../../src/proxy/watch/histories.js";
+import { CatchUpPool } from "../../src/proxy/watch/catch-up-pool.js";
 import { SharedWatches } from "../../src/proxy/watch/shared-watches.js";
 import { FakeStream } from "../support/fake-call.js";
 import { WatchingMember } from "./watching-member.js";
@@ -15,25 +15,26 @@ import { WatchingMember } from "./watching-member.js";
 function setUp() {
   const clock = new SimulatedClock();
   const member = new WatchingMember();
-  const shared = { events: 0 };
+  const coalescingStats = { events: 0 };
   const decode = (bytes: Uint8Array) => WatchResponse.decode(bytes);
-  const ports = { clock, open: member.open, decode, trusts: () => !member.isHasty, shared };
-  const histories = new Histories(ports);
-  const watches = new SharedWatches({ ...ports, histories, needsLeader: false });
+  const ports = { clock, open: member.open, decode, trustsProgress: () => !member.isHasty, coalescingStats };
+  const catchUpPool = new CatchUpPool(ports);
+  const watches = new SharedWatches({ ...ports, catchUpPool, needsLeader: false });
   const home = {
     join: watches.join.bind(watches),
     create: watches.create.bind(watches),
     leave: watches.leave.bind(watches),
-    resume: histories.resume.bind(histories),
-    askProgress: watches.askProgress.bind(watches),
-    forget: watches.forget.bind(watches),
+    resume: catchUpPool.resume.bind(catchUpPool),
+    requestProgress: watches.requestProgress.bind(watches),
+    removeClient: watches.removeClient.bind(watches),
   };
-  const seen = new SeenHeader();
-  const connect = (habits: Partial<ClientHabits> = {}) =>
+  const seen = new LatestHeader();
+  const connect = (habits: Partial<ClientBehavior> = {}) =>
     new Client(
-      (call) => new ClientStream(call, { moves: "if-expecting-progress", logsInLater: false, ...habits }, home, seen),
+      (call) =>
+        new ClientStream(call, { failover: "if-expecting-progress", logsInLater: false, ...habits }, home, seen),
     );
-  return { clock, member, watches, shared, connect };
+  return { clock, member, watches, shared: coalescingStats, connect };
 }
 
 class Client {
@@ -62,8 +63,8 @@ class Client {
   /** What has come since the last time, without headers and defaults. */
   heard(): string[] {
     return this.call.take().map((bytes) => {
-      const answer = WatchResponse.decode(bytes);
-      const { watchId, created, canceled, compactRevision, cancelReason, events, header } = answer;
+      const response = WatchResponse.decode(bytes);
+      const { watchId, created, canceled, compactRevision, cancelReason, events, header } = response;
       if (created) this.createdAt = header?.revision ?? 0n;
       const said = [
         created ? "created" : "",
@@ -77,7 +78,7 @@ class Client {
   }
 
   #say(requestUnion: WatchRequest["requestUnion"]): void {
-    this.#stream.take(WatchRequest.decode(WatchRequest.encode({ requestUnion })));
+    this.#stream.handleRequest(WatchRequest.decode(WatchRequest.encode({ requestUnion })));
   }
 }
 
@@ -97,7 +98,7 @@ describe("SharedWatches", () => {
     member.put("a", "one");
     await member.settle();
     for (const client of clients) expect(client.heard()).toEqual(["0: created", "0: one"]);
-    expect({ ...shared, spared: watches.spared }).toEqual({ events: 2, spared: 2 });
+    expect({ ...shared, spared: watches.coalescedWatchers }).toEqual({ events: 2, spared: 2 });
   });
 
   it("tells nobody of what was written before the watch", async () => {
@@ -210,7 +211,7 @@ describe("SharedWatches", () => {
 
   it("may move only while the stream of every client may", async () => {
     const { member, connect, watches } = setUp();
-    const [asking, expecting, withToken] = [connect({ moves: "always" }), connect(), connect({ moves: "never" })];
+    const [asking, expecting, withToken] = [connect({ failover: "always" }), connect(), connect({ failover: "never" })];
     const steps: [() => void, boolean][] = [
       [() => asking.watch("a"), true],
       [() => expecting.watch("a", { progressNotify: true }), true],
@@ -279,7 +280,7 @@ describe("a client of shared watches", () => {
       }
       for (const { client, key, from, heard } of watchers) {
         const first = from === 0n ? client.createdAt + 1n : from;
-        const isMeant = ({ kv }: Event) => (kv?.modRevision ?? 0n) >= first && textOf(kv?.key ?? none) === key;
+        const isMeant = ({ kv }: Event) => (kv?.modRevision ?? 0n) >= first && toLatin1(kv?.key ?? none) === key;
         const events = member.events.filter(isMeant);
         const wanted = events.map(({ kv }) => `${Buffer.from(kv?.value ?? [])}`);
         const got = heard.flatMap((line) => line.slice("0: ".length).split(" ")).filter((word) => /^\d/.test(word));
@@ -294,6 +295,6 @@ describe("tellsProgressRightly", () => {
   it("knows the versions of etcd that do", () => {
     const right = ["3.4.25", "3.5.8", "3.6.0", "3.7.1", "3.10.0"];
     const wrong = ["3.3.27", "3.4.23", "3.5.7", ""];
-    expect([...right, ...wrong].filter(tellsProgressRightly)).toEqual(right);
+    expect([...right, ...wrong].filter(hasReliableProgress)).toEqual(right);
   });
 });

@@ -1,7 +1,7 @@
 import { ClientError, type PersistentStreamHooks } from "@quorate/client";
 import { type Event, type WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
-import { spanOf, textOf } from "../../src/proxy/keys/key-span.js";
-import type { KeptStream } from "../../src/proxy/watch/kept-stream.js";
+import { spanOf, toLatin1 } from "../../src/proxy/keys/key-span.js";
+import type { WatchStream } from "../../src/proxy/watch/watch-stream.js";
 
 type Watcher = { id: bigint; request: WatchCreateRequest; next: bigint };
 
@@ -48,11 +48,11 @@ export class WatchingMember {
 }
 
 /** One stream to the member, as the proxy holds it. */
-export class MemberStream implements KeptStream {
+export class MemberStream implements WatchStream {
   readonly watchers = new Map<bigint, Watcher>();
   readonly #member: WatchingMember;
   readonly #hooks: PersistentStreamHooks;
-  #answers: WatchResponse[] = [];
+  #responses: WatchResponse[] = [];
   isOpen = false;
   isPaused = false;
 
@@ -70,7 +70,7 @@ export class MemberStream implements KeptStream {
   stop(): void {
     this.isOpen = false;
     this.watchers.clear();
-    this.#answers = [];
+    this.#responses = [];
   }
 
   /** The connection breaks, and is there again at once. What was on its way is lost. */
@@ -90,9 +90,9 @@ export class MemberStream implements KeptStream {
 
   /** Authentication has been enabled. */
   refuseCaller(): void {
-    for (const watchId of this.watchers.keys()) this.#answer({ watchId });
+    for (const watchId of this.watchers.keys()) this.#respond({ watchId });
     for (const watchId of this.watchers.keys())
-      this.#answer({ watchId, canceled: true, cancelReason: "etcdserver: user name is empty" });
+      this.#respond({ watchId, canceled: true, cancelReason: "etcdserver: user name is empty" });
     this.watchers.clear();
   }
 
@@ -109,47 +109,47 @@ export class MemberStream implements KeptStream {
     if (requestUnion?.kind === "createRequest") this.#create(requestUnion.value);
     else if (requestUnion?.kind === "cancelRequest") {
       const { watchId } = requestUnion.value;
-      if (this.watchers.delete(watchId)) this.#answer({ watchId, canceled: true });
-    } else if (this.#isCurrent()) this.#answer({ watchId: -1n });
+      if (this.watchers.delete(watchId)) this.#respond({ watchId, canceled: true });
+    } else if (this.#isCurrent()) this.#respond({ watchId: -1n });
   }
 
   /** Lets one answer through. @returns whether there was one. */
   step(): boolean {
     if (!this.isOpen || this.isPaused) return false;
-    if (this.#answers.length === 0) for (const watcher of this.watchers.values()) this.#read(watcher);
-    const answer = this.#answers.shift();
-    if (answer !== undefined) this.#hooks.onMessage(WatchResponse.encode(answer));
-    return answer !== undefined;
+    if (this.#responses.length === 0) for (const watcher of this.watchers.values()) this.#read(watcher);
+    const response = this.#responses.shift();
+    if (response !== undefined) this.#hooks.onMessage(WatchResponse.encode(response));
+    return response !== undefined;
   }
 
   #create(request: WatchCreateRequest): void {
     const id = request.watchId;
     if (request.startRevision < 0n) {
-      this.#answer({ watchId: -1n, created: true, canceled: true, cancelReason: "compacted" });
+      this.#respond({ watchId: -1n, created: true, canceled: true, cancelReason: "compacted" });
       return;
     }
     const next = request.startRevision === 0n ? this.#member.revision + 1n : request.startRevision;
     this.watchers.set(id, { id, request, next });
-    this.#answer({ watchId: id, created: true });
+    this.#respond({ watchId: id, created: true });
   }
 
   #read(watcher: Watcher): void {
     const { compacted } = this.#member;
     if (watcher.next < compacted) {
       this.watchers.delete(watcher.id);
-      this.#answer({ watchId: watcher.id, canceled: true, compactRevision: compacted });
+      this.#respond({ watchId: watcher.id, canceled: true, compactRevision: compacted });
       return;
     }
     const span = spanOf(watcher.request.key, watcher.request.rangeEnd);
     const isMeant = ({ kv }: Event): boolean => {
-      const key = textOf(kv?.key ?? new Uint8Array());
+      const key = toLatin1(kv?.key ?? new Uint8Array());
       const isInside = key >= span.start && (span.end === undefined || key < span.end);
       return (kv?.modRevision ?? 0n) >= watcher.next && isInside;
     };
     const events = this.#member.events.filter(isMeant).slice(0, batchMax);
     if (events.length === 0) return;
     watcher.next = (events.at(-1)?.kv?.modRevision ?? 0n) + 1n;
-    this.#answer({ watchId: watcher.id, events });
+    this.#respond({ watchId: watcher.id, events });
   }
 
   #isCurrent(): boolean {
@@ -158,14 +158,14 @@ export class MemberStream implements KeptStream {
     return [...this.watchers.values()].every(({ next, request }) => {
       const { start, end } = spanOf(request.key, request.rangeEnd);
       return !events.some(({ kv }) => {
-        const key = textOf(kv?.key ?? new Uint8Array());
+        const key = toLatin1(kv?.key ?? new Uint8Array());
         return (kv?.modRevision ?? 0n) >= next && key >= start && (end === undefined || key < end);
       });
     });
   }
 
-  #answer(parts: Partial<WatchResponse>): void {
+  #respond(parts: Partial<WatchResponse>): void {
     const header = { clusterId: 1n, memberId: 2n, revision: this.#member.revision, raftTerm: 2n };
-    this.#answers.push(WatchResponse.create({ header, ...parts }));
+    this.#responses.push(WatchResponse.create({ header, ...parts }));
   }
 }

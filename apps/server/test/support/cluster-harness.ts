@@ -150,7 +150,7 @@ export class ClusterHarness {
     const message = request instanceof Uint8Array ? request : encodeRequest(method, request);
     this.cluster.enter(at, ({ services, member: { front }, clock }) => {
       const startMs = clock.monotonicMs();
-      call.onEnded = (code) => front.recorder.ended(call, code, startMs, clock.monotonicMs());
+      call.onEnded = (code) => front.recorder.onCallEnded(call, code, startMs, clock.monotonicMs());
       const refusal = services.runInterceptors(call);
       if (refusal !== undefined) call.fail(refusal);
       else lend(message, (lent) => (this.#handlerOf(services, path) as UnaryHandler)(call, lent));

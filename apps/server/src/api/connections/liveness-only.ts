@@ -24,8 +24,8 @@ export function livenessOnly(): NonNullable<ListenerOptions["probes"]> {
  */
 function statusOfOtherCall(metadata: Metadata, path?: string): Status | undefined {
   const agent = metadata.get("user-agent") ?? "";
-  const isRepeated = agent.includes("grpc-node-js/") || (agent.includes("grpc-go/") && !streamPath.test(path ?? ""));
-  if (!isRepeated || metadata.get("client-api-version") === undefined) return undefined;
+  const clientRetries = agent.includes("grpc-node-js/") || (agent.includes("grpc-go/") && !streamPath.test(path ?? ""));
+  if (!clientRetries || metadata.get("client-api-version") === undefined) return undefined;
   const { status, message } = publicError({ code: "server/try-another-member" });
   return { code: status, message };
 }

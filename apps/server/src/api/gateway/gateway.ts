@@ -1,14 +1,14 @@
 import type { LocalCaller, LocalOrigin } from "@quorate/transport";
 import type { HeaderPairs, HttpCall, HttpCalls, HttpInfo } from "@quorate/transport/internal";
-import { type AccessPolicy, accessRefusal, allowedOrigin, corsHeaders } from "../http/front-door.js";
+import { type AccessPolicy, checkAccess, allowedOrigin, corsHeaders } from "../http/access-checks.js";
 import { findPath } from "../http/request-path.js";
-import { ManyAnswers, OneAnswer, refuse } from "./answers.js";
-import { type ClientTurn, sliceBytes } from "./large-answer.js";
-import { type Origin, readOrigin } from "./origin.js";
-import { refusalOf, unknownPath, wrongMethod } from "./refusals.js";
-import { BodyBudget, encodeRequest, ManyMessages, WholeBody } from "./request-body.js";
+import { StreamResponseWriter, UnaryResponseWriter, sendError } from "./response-writers.js";
+import { type DeferForClient, sliceBytes } from "./large-response.js";
+import { type CallMetadataResult, parseCallMetadata } from "./call-metadata.js";
+import { errorResponseOf, unknownPath, wrongMethod } from "./error-responses.js";
+import { BodyBudget, encodeRequest, StreamBodyReader, UnaryBodyReader } from "./request-body.js";
 import { type Route, routes } from "./routes.js";
-import { type ChunkBudget, WholeChunks } from "./whole-chunks.js";
+import { type ChunkBudget, ChunkAssembler } from "./chunk-assembler.js";
 
 export type GatewayOptions = AccessPolicy &
   Readonly<{
@@ -24,14 +24,14 @@ export type GatewayOptions = AccessPolicy &
   }>;
 
 /** JSON is larger than protobuf: base64 adds a third, and field names and quotes can be several times the data. */
-const jsonPerMessage = 8;
+const jsonExpansionFactor = 8;
 /** The default limit on the bytes of incomplete request bodies. It is the same as for gRPC. */
 const heldBytesDefault = 536_870_912;
 /** A chunk is encoded in one step, so a longer one would delay heartbeats. */
 const responseChunkBytesMax = 67_108_864;
 
 /** The call metadata from a request's headers, and the headers to add to its response. */
-type Headers = Readonly<{ read: Origin; common: HeaderPairs }>;
+type ParsedHeaders = Readonly<{ parsed: CallMetadataResult; commonHeaders: HeaderPairs }>;
 
 /**
  * Serves the whole API to clients that use HTTP and JSON instead of gRPC. Each request is converted to protobuf and
@@ -43,12 +43,12 @@ export class Gateway implements HttpCalls {
   readonly webSocketBytesMax: number;
   readonly #options: GatewayOptions;
   readonly #caller: LocalCaller;
-  readonly #needsCallers: () => boolean;
-  readonly #turn: ClientTurn;
+  readonly #isAuthEnabled: () => boolean;
+  readonly #defer: DeferForClient;
   readonly #budget: BodyBudget;
   readonly #chunkBudget: ChunkBudget;
   readonly #mayAssemble: (bytes: number) => boolean;
-  readonly #known = new WeakMap<HeaderPairs, Headers>();
+  readonly #parsedHeaders = new WeakMap<HeaderPairs, ParsedHeaders>();
 
   /**
    * @param ports.needsCallers whether authentication is enabled.
@@ -56,19 +56,19 @@ export class Gateway implements HttpCalls {
    */
   constructor(
     options: GatewayOptions,
-    ports: { caller: LocalCaller; needsCallers: () => boolean; turn: ClientTurn; unsentBytes: () => number },
+    ports: { caller: LocalCaller; isAuthEnabled: () => boolean; defer: DeferForClient; unsentBytes: () => number },
   ) {
     this.#options = options;
     this.#caller = ports.caller;
-    this.#needsCallers = ports.needsCallers;
-    this.#turn = ports.turn;
+    this.#isAuthEnabled = ports.isAuthEnabled;
+    this.#defer = ports.defer;
     this.#chunkBudget = { freeBytes: options.assembledBytesMax };
     // An assembled response is buffered in its socket in full, where a string takes twice its length. That must not use
     // up the memory of other clients. A short response is always allowed: it is no larger than one slice of a long one.
     this.#mayAssemble = (bytes) =>
       bytes <= sliceBytes ||
       (bytes <= responseChunkBytesMax && ports.unsentBytes() + 2 * bytes <= 2 * options.assembledBytesMax);
-    const bytesMax = options.messageBytesMax * jsonPerMessage;
+    const bytesMax = options.messageBytesMax * jsonExpansionFactor;
     this.webSocketBytesMax = bytesMax;
     this.#budget = new BodyBudget({
       bytesMax,
@@ -78,39 +78,39 @@ export class Gateway implements HttpCalls {
 
   /** Any path below `/v3/` may be upgraded to a WebSocket. An unknown path gets its error as the only message. */
   upgrades(info: HttpInfo): boolean {
-    return this.#isWelcome(info) && findPath(info.target)?.startsWith("/v3/") === true;
+    return this.#isAllowed(info) && findPath(info.target)?.startsWith("/v3/") === true;
   }
 
   readonly handle = (http: HttpCall): boolean => {
     const { info } = http;
-    if (info.method !== "POST" || !this.#isWelcome(info)) return false;
+    if (info.method !== "POST" || !this.#isAllowed(info)) return false;
     const route = routes.get(info.target) ?? routes.get(findPath(info.target) ?? "");
     if (route !== undefined) this.#serve(http, route);
-    else if (info.isWebSocket === true) refuse(http, unknownPath, []);
+    else if (info.isWebSocket === true) sendError(http, unknownPath, []);
     else return false;
     return true;
   };
 
-  #isWelcome(info: HttpInfo): boolean {
-    return accessRefusal(info, this.#options, this.#needsCallers) === undefined;
+  #isAllowed(info: HttpInfo): boolean {
+    return checkAccess(info, this.#options, this.#isAuthEnabled) === undefined;
   }
 
   #serve(http: HttpCall, route: Route): void {
-    const { common, read } = this.#readHeaders(http);
-    if (read.kind === "refused") return refuse(http, refusalOf(read.status), common);
-    if (read.isOverridden) return refuse(http, wrongMethod, common);
-    if (route.takesMany) this.#serveMany(http, route, read.origin, common);
-    else this.#serveOne(http, route, read.origin, common);
+    const { commonHeaders, parsed } = this.#readHeaders(http);
+    if (parsed.kind === "refused") return sendError(http, errorResponseOf(parsed.status), commonHeaders);
+    if (parsed.isMethodOverridden) return sendError(http, wrongMethod, commonHeaders);
+    if (route.isClientStreaming) this.#serveRequestStream(http, route, parsed.origin, commonHeaders);
+    else this.#serveSingleRequest(http, route, parsed.origin, commonHeaders);
   }
 
   /** A connection passes the same array when a client repeats its headers, so the result is cached by identity. */
-  #readHeaders(http: HttpCall): Headers {
+  #readHeaders(http: HttpCall): ParsedHeaders {
     const { headers } = http;
-    const known = this.#known.get(headers);
-    if (known !== undefined) return known;
-    const read = { common: this.#commonHeaders(headers), read: readOrigin(http.info, headers) };
-    this.#known.set(headers, read);
-    return read;
+    const cached = this.#parsedHeaders.get(headers);
+    if (cached !== undefined) return cached;
+    const parsed = { commonHeaders: this.#commonHeaders(headers), parsed: parseCallMetadata(http.info, headers) };
+    this.#parsedHeaders.set(headers, parsed);
+    return parsed;
   }
 
   #commonHeaders(headers: HeaderPairs): HeaderPairs {
@@ -121,46 +121,63 @@ export class Gateway implements HttpCalls {
     return origin === undefined ? [] : corsHeaders(origin);
   }
 
-  #serveOne(http: HttpCall, route: Route, origin: LocalOrigin, common: HeaderPairs): void {
+  #serveSingleRequest(http: HttpCall, route: Route, origin: LocalOrigin, commonHeaders: HeaderPairs): void {
     const call = (body: Uint8Array): void => {
-      const message = encodeRequest(route, body, this.#options.nestedMessagesMax);
-      if ("code" in message) return refuse(http, refusalOf(message), common);
-      const local = this.#call(http, route, origin, common);
-      local.request(message);
-      local.halfClose();
+      const encodedRequest = encodeRequest(route, body, this.#options.nestedMessagesMax);
+      if ("code" in encodedRequest) return sendError(http, errorResponseOf(encodedRequest), commonHeaders);
+      const localCall = this.#call(http, route, origin, commonHeaders);
+      localCall.request(encodedRequest);
+      localCall.halfClose();
     };
     http.readBody(
-      new WholeBody(http, this.#budget, call, (status) => refuse(http, refusalOf(status), common), this.#turn),
+      new UnaryBodyReader(
+        http,
+        this.#budget,
+        call,
+        (status) => sendError(http, errorResponseOf(status), commonHeaders),
+        this.#defer,
+      ),
     );
   }
 
-  #serveMany(http: HttpCall, route: Route, origin: LocalOrigin, common: HeaderPairs): void {
-    const local = this.#call(http, route, origin, common);
-    http.readBody(new ManyMessages(route, http, local, this.#budget, (run) => this.#turn(run, origin.peer)));
+  #serveRequestStream(http: HttpCall, route: Route, origin: LocalOrigin, commonHeaders: HeaderPairs): void {
+    const localCall = this.#call(http, route, origin, commonHeaders);
+    http.readBody(new StreamBodyReader(route, http, localCall, this.#budget, (run) => this.#defer(run, origin.peer)));
   }
 
-  #call(http: HttpCall, route: Route, origin: LocalOrigin, common: HeaderPairs): ReturnType<LocalCaller["call"]> {
-    const resume = (): void => local.resume();
-    const to = { http, route, common, turn: this.#turn, resume };
-    const chunks = new WholeChunks(http, this.#chunkBudget, route.answersMany ? undefined : this.#mayAssemble);
-    const local = this.#caller.call(
+  #call(
+    http: HttpCall,
+    route: Route,
+    origin: LocalOrigin,
+    commonHeaders: HeaderPairs,
+  ): ReturnType<LocalCaller["call"]> {
+    const resume = (): void => localCall.resume();
+    const target = { http, route, commonHeaders, defer: this.#defer, resume };
+    const assembler = new ChunkAssembler(
+      http,
+      this.#chunkBudget,
+      route.isServerStreaming ? undefined : this.#mayAssemble,
+    );
+    const localCall = this.#caller.call(
       route.path,
       origin,
-      route.answersMany ? new ManyAnswers(to, chunks) : new OneAnswer(to, chunks),
+      route.isServerStreaming
+        ? new StreamResponseWriter(target, assembler)
+        : new UnaryResponseWriter(target, assembler),
     );
     http.onGone(() => {
-      chunks.release();
-      local.cancel();
+      assembler.release();
+      localCall.cancel();
     });
-    if (route.answersMany) http.onDrain(resume);
-    return local;
+    if (route.isServerStreaming) http.onDrain(resume);
+    return localCall;
   }
 }
 
 /**
  * The error for a request under `/v3/` that the gateway did not handle: an unknown path, or a method other than POST.
  */
-export function strayCallPage(path: string): Response {
+export function unroutedResponse(path: string): Response {
   const { status, headers, body } = routes.has(path) ? wrongMethod : unknownPath;
   return new Response(body, { status, headers: headers.map(([name, value]): [string, string] => [name, value]) });
 }

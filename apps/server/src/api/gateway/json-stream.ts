@@ -7,64 +7,64 @@ const containers: ReadonlySet<string> = new Set(
 );
 
 /** A message whose JSON object is still open. `last` is 0 before its first field. */
-type Frame = { readonly type: string; restBytes: number; last: number; isInList: boolean };
+type OpenMessage = { readonly type: string; remainingBytes: number; lastFieldNumber: number; isInList: boolean };
 
 /** An encoded field. Its content lies from `start` to `end`, which may be beyond the bytes received so far. */
 type Field = Readonly<{ number: number; start: number; end: number }>;
 
-const nothing = new Uint8Array(0);
+const noBytes = new Uint8Array(0);
 
 /**
  * Converts a protobuf message to JSON incrementally, wherever its chunks end. Fields must arrive in the order of their
  * numbers. The input is not validated, because the server itself has encoded it.
  */
 export class JsonStream {
-  readonly #frames: Frame[];
+  readonly #stack: OpenMessage[];
   readonly #sliceBytes: number;
   /** The received part of an incomplete field. */
-  #unread: Uint8Array = nothing;
+  #unread: Uint8Array = noBytes;
   #hasBegun = false;
 
   /** @param sliceBytes the approximate amount of input for each yielded string. */
   constructor(type: string, messageBytes: number, sliceBytes: number) {
-    this.#frames = [{ type, restBytes: messageBytes, last: 0, isInList: false }];
+    this.#stack = [{ type, remainingBytes: messageBytes, lastFieldNumber: 0, isInList: false }];
     this.#sliceBytes = sliceBytes;
   }
 
   /** Yields as much JSON as the input so far determines. */
-  *push(piece: Uint8Array): Generator<string> {
+  *push(chunk: Uint8Array): Generator<string> {
     if (!this.#hasBegun) yield "{";
     this.#hasBegun = true;
-    let bytes = this.#unread.length === 0 ? piece : Buffer.concat([this.#unread, piece]);
-    for (let frame = this.#frames.at(-1); frame !== undefined; frame = this.#frames.at(-1)) {
-      if (frame.restBytes === 0) {
-        this.#frames.pop();
-        yield frame.isInList ? "]}" : "}";
+    let bytes = this.#unread.length === 0 ? chunk : Buffer.concat([this.#unread, chunk]);
+    for (let current = this.#stack.at(-1); current !== undefined; current = this.#stack.at(-1)) {
+      if (current.remainingBytes === 0) {
+        this.#stack.pop();
+        yield current.isInList ? "]}" : "}";
         continue;
       }
       const field = fieldAt(bytes, 0);
       if (field === undefined) break;
-      const type = field.end > Math.min(bytes.length, this.#sliceBytes) ? containerOf(frame, field) : undefined;
+      const type = field.end > Math.min(bytes.length, this.#sliceBytes) ? containerOf(current, field) : undefined;
       if (type !== undefined) {
         // Format the same field with empty content, to get its JSON name and whether it is a list.
-        const text = joined(frame, field.number, Uint8Array.of(field.number * 8 + 2, 0));
-        frame.restBytes -= field.end;
-        this.#frames.push({ type, restBytes: field.end - field.start, last: 0, isInList: false });
+        const text = fieldsToJson(current, field.number, Uint8Array.of(field.number * 8 + 2, 0));
+        current.remainingBytes -= field.end;
+        this.#stack.push({ type, remainingBytes: field.end - field.start, lastFieldNumber: 0, isInList: false });
         bytes = bytes.subarray(field.start);
         yield text.slice(0, -1);
       } else if (field.end <= bytes.length) {
-        const end = this.#endOfRun(bytes.subarray(0, frame.restBytes), field);
-        const text = joined(frame, field.number, bytes.subarray(0, end));
-        frame.restBytes -= end;
+        const end = this.#endOfRepeatedFields(bytes.subarray(0, current.remainingBytes), field);
+        const text = fieldsToJson(current, field.number, bytes.subarray(0, end));
+        current.remainingBytes -= end;
         bytes = bytes.subarray(end);
         yield text;
       } else break;
     }
-    this.#unread = bytes.length === 0 ? nothing : bytes;
+    this.#unread = bytes.length === 0 ? noBytes : bytes;
   }
 
   /** The end of the complete fields that repeat the number of `first` and together fit into one slice. */
-  #endOfRun(bytes: Uint8Array, first: Field): number {
+  #endOfRepeatedFields(bytes: Uint8Array, first: Field): number {
     let { end } = first;
     for (;;) {
       const next = fieldAt(bytes, end);
@@ -75,21 +75,21 @@ export class JsonStream {
 }
 
 /** Formats fields that share one number, as a continuation of their message's JSON. A list is left open. */
-function joined(frame: Frame, number: number, fields: Uint8Array): string {
-  const member = jsonCodecOf(frame.type)
-    .format(codecOf(frame.type).decode(fields) as object)
+function fieldsToJson(current: OpenMessage, number: number, fields: Uint8Array): string {
+  const member = jsonCodecOf(current.type)
+    .format(codecOf(current.type).decode(fields) as object)
     .slice(1, -1);
   if (member === "") return "";
-  const { last, isInList } = frame;
-  frame.last = number;
-  frame.isInList = member.endsWith("]");
-  const open = frame.isInList ? member.slice(0, -1) : member;
-  if (last === number) return `,${open.slice(open.indexOf("[") + 1)}`;
-  return `${isInList ? "]" : ""}${last === 0 ? "" : ","}${open}`;
+  const { lastFieldNumber, isInList } = current;
+  current.lastFieldNumber = number;
+  current.isInList = member.endsWith("]");
+  const open = current.isInList ? member.slice(0, -1) : member;
+  if (lastFieldNumber === number) return `,${open.slice(open.indexOf("[") + 1)}`;
+  return `${isInList ? "]" : ""}${lastFieldNumber === 0 ? "" : ","}${open}`;
 }
 
-function containerOf(frame: Frame, { number }: Field): string | undefined {
-  const type = messages.get(frame.type)?.fields.find((field) => field.number === number)?.type;
+function containerOf(current: OpenMessage, { number }: Field): string | undefined {
+  const type = messages.get(current.type)?.fields.find((field) => field.number === number)?.type;
   return type !== undefined && containers.has(type) ? type : undefined;
 }
 

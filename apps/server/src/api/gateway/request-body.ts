@@ -3,8 +3,8 @@ import { ProtoError, tooManyMessages } from "@quorate/proto";
 import { publicError } from "@quorate/state-machine";
 import { Code, type LocalCall, type Status } from "@quorate/transport";
 import type { BodyReader, HttpCall } from "@quorate/transport/internal";
-import { JsonMessages } from "./json-messages.js";
-import type { ClientTurn } from "./large-answer.js";
+import { JsonSplitter } from "./json-splitter.js";
+import type { DeferForClient } from "./large-response.js";
 import type { Route } from "./routes.js";
 
 type Resumable = Pick<HttpCall, "resumeBody">;
@@ -16,7 +16,7 @@ const smallBodyBytes = 16_384;
 export class BodyBudget {
   readonly bytesMax: number;
   readonly totalMax: number;
-  #held = 0;
+  #heldBytes = 0;
   /** While memory is scarce: the bodies that have a slot to continue, and those that wait for one. */
   readonly #running = new Set<Resumable>();
   readonly #waiting = new Set<Resumable>();
@@ -28,13 +28,13 @@ export class BodyBudget {
   }
 
   get held(): number {
-    return this.#held;
+    return this.#heldBytes;
   }
 
   /** Accounts for buffered bytes, or for released ones if negative. @returns false if the total is over the limit. */
   hold(bytes: number): boolean {
-    this.#held += bytes;
-    return this.#held <= this.totalMax;
+    this.#heldBytes += bytes;
+    return this.#heldBytes <= this.totalMax;
   }
 
   /**
@@ -43,16 +43,16 @@ export class BodyBudget {
    * @returns false if the body has to wait for `resumeBody`.
    */
   mayContinue(body: Resumable): boolean {
-    if (this.#held <= this.totalMax / 4 || this.#running.has(body)) return true;
-    const isFree = this.#running.size === 0 || (this.#running.size + 1) * this.bytesMax <= this.totalMax / 4;
-    (isFree ? this.#running : this.#waiting).add(body);
-    return isFree;
+    if (this.#heldBytes <= this.totalMax / 4 || this.#running.has(body)) return true;
+    const hasSlot = this.#running.size === 0 || (this.#running.size + 1) * this.bytesMax <= this.totalMax / 4;
+    (hasSlot ? this.#running : this.#waiting).add(body);
+    return hasSlot;
   }
 
   /** Frees the slot of a body that is complete or has failed, and resumes waiting bodies. */
-  leave(body: Resumable): void {
+  release(body: Resumable): void {
     this.#waiting.delete(body);
-    if (!this.#running.delete(body) && this.#held > this.totalMax / 4) return;
+    if (!this.#running.delete(body) && this.#heldBytes > this.totalMax / 4) return;
     for (const next of this.#waiting) {
       if (!this.mayContinue(next)) return;
       this.#waiting.delete(next);
@@ -85,15 +85,15 @@ function invalid(message: string): Status {
 /**
  * Buffers the body of a request with a single message. Data after the first JSON value is ignored, but is still read.
  */
-export class WholeBody implements BodyReader {
+export class UnaryBodyReader implements BodyReader {
   readonly #budget: BodyBudget;
   readonly #http: HttpCall;
   readonly #done: (body: Uint8Array) => void;
   readonly #failed: (status: Status) => void;
-  readonly #turn: ClientTurn | undefined;
+  readonly #defer: DeferForClient | undefined;
   #parts: Uint8Array[] = [];
   #length = 0;
-  #isOver = false;
+  #isFinished = false;
 
   /**
    * Calls either `done` or `failed`, once. A large body is delivered through `turn`, so that it is scheduled fairly.
@@ -103,9 +103,9 @@ export class WholeBody implements BodyReader {
     budget: BodyBudget,
     done: (body: Uint8Array) => void,
     failed: (status: Status) => void,
-    turn?: ClientTurn,
+    defer?: DeferForClient,
   ) {
-    this.#turn = turn;
+    this.#defer = defer;
     this.#http = http;
     this.#budget = budget;
     this.#done = done;
@@ -113,46 +113,46 @@ export class WholeBody implements BodyReader {
   }
 
   chunk(bytes: Uint8Array): boolean {
-    if (this.#isOver) return true;
+    if (this.#isFinished) return true;
     this.#length += bytes.length;
     const fits = this.#budget.hold(bytes.length);
-    if (this.#length > this.#budget.bytesMax) this.#refuse(`the body is larger than ${this.#budget.bytesMax} bytes`);
-    else if (!fits) this.#refuse("too many bytes of unfinished requests");
+    if (this.#length > this.#budget.bytesMax) this.#reject(`the body is larger than ${this.#budget.bytesMax} bytes`);
+    else if (!fits) this.#reject("too many bytes of unfinished requests");
     else this.#parts.push(Uint8Array.prototype.slice.call(bytes));
     // HTTP/2 flow control has already admitted a large body, before it was sent.
-    if (this.#isOver || this.#length <= smallBodyBytes || this.#http.info.protocol === "HTTP/2") return true;
+    if (this.#isFinished || this.#length <= smallBodyBytes || this.#http.info.protocol === "HTTP/2") return true;
     return this.#budget.mayContinue(this.#http);
   }
 
-  #refuse(message: string): void {
+  #reject(message: string): void {
     this.#release();
     this.#failed({ code: Code.ResourceExhausted, message });
   }
 
   end(): void {
-    if (this.#turn === undefined || this.#length <= smallBodyBytes) return this.#handOver();
-    this.#http.onGone(() => this.#isOver || this.#release());
-    this.#turn(() => this.#handOver(), this.#http.info);
+    if (this.#defer === undefined || this.#length <= smallBodyBytes) return this.#deliver();
+    this.#http.onGone(() => this.#isFinished || this.#release());
+    this.#defer(() => this.#deliver(), this.#http.info);
   }
 
-  #handOver(): void {
-    if (this.#isOver) return;
+  #deliver(): void {
+    if (this.#isFinished) return;
     const body = this.#parts.length === 1 ? (this.#parts[0] as Uint8Array) : Buffer.concat(this.#parts);
     this.#release();
     this.#done(body);
   }
 
   fail(error: Error): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     this.#release();
     this.#failed(invalid(error.message));
   }
 
   #release(): void {
-    this.#isOver = true;
+    this.#isFinished = true;
     this.#budget.hold(-this.#length);
     this.#parts = [];
-    this.#budget.leave(this.#http);
+    this.#budget.release(this.#http);
   }
 }
 
@@ -160,79 +160,79 @@ export class WholeBody implements BodyReader {
  * Delivers each message of a streamed body as soon as it is complete. As in etcd, a malformed message half-closes the
  * call without an error, and earlier requests continue.
  */
-export class ManyMessages implements BodyReader {
+export class StreamBodyReader implements BodyReader {
   readonly #route: Route;
   readonly #http: HttpCall;
   readonly #call: LocalCall;
   readonly #budget: BodyBudget;
-  readonly #messages: JsonMessages;
+  readonly #messages: JsonSplitter;
   /** Complete messages that wait until the handler resumes reading. */
   #waiting: Uint8Array[] = [];
-  #held = 0;
-  #isOver = false;
+  #heldBytes = 0;
+  #isFinished = false;
   #hasEnded = false;
-  readonly #turn: (run: () => void) => void;
+  readonly #defer: (run: () => void) => void;
   /** Bytes received since this reader last yielded to the scheduler. */
-  #turnBytes = 0;
-  #isWanted = true;
+  #bytesSinceYield = 0;
+  #handlerWantsMore = true;
 
   /** @param turn yields to the scheduler, so that a long body is read no faster than its messages are handled. */
-  constructor(route: Route, http: HttpCall, call: LocalCall, budget: BodyBudget, turn: (run: () => void) => void) {
-    this.#turn = turn;
+  constructor(route: Route, http: HttpCall, call: LocalCall, budget: BodyBudget, defer: (run: () => void) => void) {
+    this.#defer = defer;
     this.#route = route;
     this.#http = http;
     this.#call = call;
     this.#budget = budget;
-    this.#messages = new JsonMessages(budget);
+    this.#messages = new JsonSplitter(budget);
     call.onReading(() => {
-      if (this.#waiting.length > 0) this.#handOver();
-      this.#isWanted = this.#waiting.length === 0;
+      if (this.#waiting.length > 0) this.#deliver();
+      this.#handlerWantsMore = this.#waiting.length === 0;
       this.#resume();
     });
   }
 
   chunk(bytes: Uint8Array): boolean {
-    if (this.#isOver) return true;
+    if (this.#isFinished) return true;
     this.#waiting.push(...this.#messages.push(bytes));
-    this.#isWanted = this.#handOver();
+    this.#handlerWantsMore = this.#deliver();
     if (this.#messages.isBroken && this.#waiting.length === 0) this.#finish();
-    const hadTurn = this.#hasTurn;
-    this.#turnBytes += bytes.length;
-    if (hadTurn && !this.#hasTurn) {
-      this.#turn(() => {
-        this.#turnBytes = 0;
+    const couldRead = this.#mayReadWithoutYield;
+    this.#bytesSinceYield += bytes.length;
+    if (couldRead && !this.#mayReadWithoutYield) {
+      this.#defer(() => {
+        this.#bytesSinceYield = 0;
         this.#resume();
       });
     }
-    return this.#isWanted && this.#hasTurn;
+    return this.#handlerWantsMore && this.#mayReadWithoutYield;
   }
 
-  get #hasTurn(): boolean {
-    return this.#turnBytes <= smallBodyBytes;
+  get #mayReadWithoutYield(): boolean {
+    return this.#bytesSinceYield <= smallBodyBytes;
   }
 
   #resume(): void {
-    if (this.#isWanted && this.#hasTurn) this.#http.resumeBody();
+    if (this.#handlerWantsMore && this.#mayReadWithoutYield) this.#http.resumeBody();
   }
 
   /** @returns whether the handler accepts more messages. */
-  #handOver(): boolean {
+  #deliver(): boolean {
     let wants = true;
-    while (wants && !this.#isOver && this.#waiting.length > 0) {
+    while (wants && !this.#isFinished && this.#waiting.length > 0) {
       const message = encodeRequest(this.#route, this.#waiting.shift() as Uint8Array);
       if ("code" in message) this.#finish();
       else wants = this.#call.request(message);
     }
-    this.#count();
+    this.#updateBudget();
     if (this.#hasEnded && wants) this.#finish();
     return wants;
   }
 
-  #count(): void {
-    const held = this.#waiting.reduce((sum, { length }) => sum + length, this.#messages.heldBytes);
-    const fits = this.#budget.hold(held - this.#held);
-    this.#held = held;
-    if (!fits && held > 0) this.#finish();
+  #updateBudget(): void {
+    const heldBytes = this.#waiting.reduce((sum, { length }) => sum + length, this.#messages.heldBytes);
+    const fits = this.#budget.hold(heldBytes - this.#heldBytes);
+    this.#heldBytes = heldBytes;
+    if (!fits && heldBytes > 0) this.#finish();
   }
 
   end(): void {
@@ -245,11 +245,11 @@ export class ManyMessages implements BodyReader {
   }
 
   #finish(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isFinished) return;
+    this.#isFinished = true;
     this.#waiting = [];
-    this.#budget.hold(-this.#held);
-    this.#held = 0;
+    this.#budget.hold(-this.#heldBytes);
+    this.#heldBytes = 0;
     this.#call.halfClose();
   }
 }

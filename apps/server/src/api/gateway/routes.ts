@@ -12,8 +12,8 @@ export type Route = Readonly<{
   /** The path of the gRPC method. */
   path: string;
   /** The body holds a stream of messages, each of which is delivered when it arrives. */
-  takesMany: boolean;
-  answersMany: boolean;
+  isClientStreaming: boolean;
+  isServerStreaming: boolean;
   /** The full name of the response message. */
   responseType: string;
   request: Readonly<{ json: JsonCodec; wire: MessageCodec<unknown> }>;
@@ -28,21 +28,21 @@ export const routes: ReadonlyMap<string, Route> = new Map(
 );
 
 function routeOf(method: MethodDescriptor): Route {
-  const both = (name: string): Route["request"] => ({ json: jsonCodecOf(name), wire: codecOf(name) });
+  const codecsOf = (name: string): Route["request"] => ({ json: jsonCodecOf(name), wire: codecOf(name) });
   // Codecs are built lazily: building all would slow the start, and few members get gateway requests.
   let request: Route["request"] | undefined;
   let response: Route["response"] | undefined;
   return {
     path: method.path,
     responseType: method.response,
-    takesMany: method.clientStreaming,
-    answersMany: method.serverStreaming,
+    isClientStreaming: method.clientStreaming,
+    isServerStreaming: method.serverStreaming,
     get request() {
-      request ??= both(method.request);
+      request ??= codecsOf(method.request);
       return request;
     },
     get response() {
-      response ??= both(method.response);
+      response ??= codecsOf(method.response);
       return response;
     },
   };

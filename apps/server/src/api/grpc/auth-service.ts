@@ -22,14 +22,14 @@ import { EntryField } from "@quorate/state-machine";
 import type { UnaryCall } from "@quorate/transport";
 import type { PasswordChange } from "../../core/contract/core-link.js";
 import { callerOf } from "./caller.js";
-import { decodeRequest, type Front } from "./front.js";
+import { decodeRequest, type ApiLayer } from "./api-layer.js";
 import { propose } from "./kv-service.js";
-import type { Routes } from "./failover/refusable-routes.js";
+import type { Routes } from "./failover/rejectable-routes.js";
 
 const service = "/etcdserverpb.Auth/";
 
 /** Methods whose requests are proposed to Raft unchanged. That includes the reads, which makes them linearizable. */
-const logged = [
+const proposedMethods = [
   ["AuthEnable", EntryField.authEnable, AuthEnableRequest],
   ["AuthDisable", EntryField.authDisable, AuthDisableRequest],
   ["AuthStatus", EntryField.authStatus, AuthStatusRequest],
@@ -47,39 +47,39 @@ const logged = [
 ] as const;
 
 /** Registers the Auth service: users, roles, permissions and logins. */
-export function registerAuth(services: Routes, front: Front): void {
-  for (const [method, field, codec] of logged) {
-    services.unary(`${service}${method}`, (call, message) => {
-      if (decodeRequest<unknown>(call, codec, message) !== undefined) propose(front, call, field, message);
+export function registerAuth(services: Routes, api: ApiLayer): void {
+  for (const [method, field, codec] of proposedMethods) {
+    services.unary(`${service}${method}`, (call, encodedRequest) => {
+      if (decodeRequest<unknown>(call, codec, encodedRequest) !== undefined) propose(api, call, field, encodedRequest);
     });
   }
-  services.unary(`${service}Authenticate`, (call, message) => {
-    const request = decodeRequest(call, AuthenticateRequest, message);
+  services.unary(`${service}Authenticate`, (call, encodedRequest) => {
+    const request = decodeRequest(call, AuthenticateRequest, encodedRequest);
     if (request === undefined) return;
-    const serial = expectPatiently(front, call);
+    const serial = registerCancellable(api, call);
     const trace = call.span?.spanContext();
-    front.link.send({
+    api.link.send({
       kind: "login",
       serial,
-      caller: callerOf(front, call),
+      caller: callerOf(api, call),
       user: request.name,
       password: request.password,
       trace,
     });
   });
-  services.unary(`${service}UserAdd`, (call, message) => {
-    const request = decodeRequest(call, AuthUserAddRequest, message);
+  services.unary(`${service}UserAdd`, (call, encodedRequest) => {
+    const request = decodeRequest(call, AuthUserAddRequest, encodedRequest);
     if (request === undefined) return;
     const password = request.options?.noPassword === true ? undefined : request.password;
-    setPassword(front, call, { kind: "add-user", user: request.name, password });
+    setPassword(api, call, { kind: "add-user", user: request.name, password });
   });
-  services.unary(`${service}UserChangePassword`, (call, message) => {
-    const request = decodeRequest(call, AuthUserChangePasswordRequest, message);
+  services.unary(`${service}UserChangePassword`, (call, encodedRequest) => {
+    const request = decodeRequest(call, AuthUserChangePasswordRequest, encodedRequest);
     if (request === undefined) return;
     const { name: user, password, hashedPassword } = request;
     // etcd reports this error while applying. Here the hash never reaches the log, which etcd members may share.
-    if (password === "" && !isBase64(hashedPassword)) return front.fail(call, { code: "auth/no-password-user" });
-    setPassword(front, call, { kind: "change-password", user, password, hashedPassword });
+    if (password === "" && !isBase64(hashedPassword)) return api.fail(call, { code: "auth/no-password-user" });
+    setPassword(api, call, { kind: "change-password", user, password, hashedPassword });
   });
 }
 
@@ -90,21 +90,21 @@ function isBase64(text: string): boolean {
 }
 
 /** Passwords are hashed before anything goes into the log. As in etcd, their length is checked before the caller. */
-function setPassword(front: Front, call: UnaryCall, change: PasswordChange): void {
-  const fault = findPasswordError(change.password ?? "");
-  if (fault !== undefined) return front.fail(call, fault);
-  front.link.send({
+function setPassword(api: ApiLayer, call: UnaryCall, change: PasswordChange): void {
+  const errorDetail = findPasswordError(change.password ?? "");
+  if (errorDetail !== undefined) return api.fail(call, errorDetail);
+  api.link.send({
     kind: "set-password",
-    serial: expectPatiently(front, call),
-    caller: callerOf(front, call),
+    serial: registerCancellable(api, call),
+    caller: callerOf(api, call),
     change,
     trace: call.span?.spanContext(),
   });
 }
 
 /** Password hashing has a queue, so the call gets no server timeout. A cancelled call is removed from the queue. */
-function expectPatiently(front: Front, call: UnaryCall): number {
-  const serial = front.expectLong(call);
-  call.onCancel(() => front.forget(serial));
+function registerCancellable(api: ApiLayer, call: UnaryCall): number {
+  const serial = api.registerWithoutTimeout(call);
+  call.onCancel(() => api.cancel(serial));
   return serial;
 }

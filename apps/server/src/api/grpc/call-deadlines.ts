@@ -34,7 +34,7 @@ export class CallDeadlines {
       newest.serials = newest.serials.filter(this.#calls.isOpen);
     }
     this.#groups.push({ sinceMs: nowMs, serials: [serial] });
-    this.#wait(nowMs);
+    this.#armTimer(nowMs);
   }
 
   clear(): void {
@@ -43,7 +43,7 @@ export class CallDeadlines {
     this.#groups = [];
   }
 
-  #wait(nowMs: number): void {
+  #armTimer(nowMs: number): void {
     const oldest = this.#groups[0];
     if (oldest === undefined) return;
     this.#timer ??= this.#clock.after(Math.ceil(oldest.sinceMs + this.#timeoutMs - nowMs), () => this.#expire());
@@ -55,7 +55,7 @@ export class CallDeadlines {
     const due = open.filter(({ sinceMs }) => sinceMs + this.#timeoutMs <= nowMs);
     this.#groups = open.slice(due.length);
     this.#timer = undefined;
-    this.#wait(nowMs);
+    this.#armTimer(nowMs);
     for (const { sinceMs, serials } of due)
       for (const serial of serials) this.#calls.expire(serial, Math.max(0, nowMs - sinceMs - groupMs));
   }

@@ -7,40 +7,40 @@ import { ifSampled } from "../../core/tracing/sampled.js";
 import { type CallStep, CallSteps } from "./call-steps.js";
 
 /** The metadata key with which a client asks for the stage timings of its request in the response's trailers. */
-const askKey = "quorate-trace";
+const traceRequestKey = "quorate-trace";
 /** The metadata key that marks a periodic request of the web console. Such requests are not retained. */
 export const pollKey = "quorate-poll";
 /** The path prefix of the diagnostics service, whose own calls are not retained. */
-export const insightPath = "/quoratepb.Insight/";
+export const diagnosticsPath = "/quoratepb.Insight/";
 /** At most this many concurrent calls get their stage timings. Further ones are served without. */
-const askedMax = 10_000;
+const tracedCallsMax = 10_000;
 
 /** A finished call whose trace is to be retained. Times are monotonic milliseconds. */
 export type EndedCall = Readonly<{
   path: string;
   /** The request that was sent to the core, if any. */
-  question: ToCore | undefined;
+  request: ToCore | undefined;
   steps?: readonly CallStep[] | undefined;
   startMs: number;
   endMs: number;
   /** The gRPC status code. */
   code: number;
   /** The error message that the client received, or an empty string. */
-  refusal: string;
+  rejection: string;
   /** The trace ID from the client's `traceparent`, or an empty string. */
-  clientTrace: string;
+  clientTraceId: string;
   /** The ID of the exported trace, or an empty text if the call is not sampled. */
   traceId: string;
   /** The client has asked for the stage timings. */
-  isAsked: boolean;
+  wantsTrace: boolean;
 }>;
 
 /** Retains the traces of selected requests for diagnostics. */
-export interface RequestMemory {
+export interface TraceStore {
   isSlow(path: string, endMs: number, tookMs: number): boolean;
   retain(call: EndedCall): void;
   /** Passes the stage timings of a call that is about to be answered to `take`, possibly asynchronously. */
-  stagesNow(call: EndedCall, take: (stages: RequestStages) => void): void;
+  getStages(call: EndedCall, callback: (stages: RequestStages) => void): void;
 }
 
 /** The stage timings of one request, as they are returned to its client. */
@@ -48,22 +48,22 @@ export type RequestStages = Readonly<{ id: string; spans: readonly TraceSpan[] }
 
 /** Selects the finished calls whose traces are retained: slow ones, failed ones, and those whose clients ask for it. */
 export class CallRecorder {
-  readonly #memory: RequestMemory;
+  readonly #traceStore: TraceStore;
   readonly #clock: Clock;
   /** The start times of the calls whose clients have asked for stage timings. */
-  readonly #asked = new Map<object, number>();
+  readonly #tracedCalls = new Map<object, number>();
   readonly #steps = new WeakMap<object, CallSteps>();
   /** The error message of the call that is being failed right now. */
-  #refusal: { readonly call: object; readonly message: string } | undefined;
+  #rejection: { readonly call: object; readonly message: string } | undefined;
 
-  constructor(memory: RequestMemory, ports: { clock: Clock }) {
-    this.#memory = memory;
+  constructor(traceStore: TraceStore, ports: { clock: Clock }) {
+    this.#traceStore = traceStore;
     this.#clock = ports.clock;
   }
 
-  begun(call: CallInfo): void {
-    if (call.metadata.get(askKey) === undefined || this.#asked.size >= askedMax) return;
-    this.#asked.set(call, this.#clock.monotonicMs());
+  onCallStarted(call: CallInfo): void {
+    if (call.metadata.get(traceRequestKey) === undefined || this.#tracedCalls.size >= tracedCallsMax) return;
+    this.#tracedCalls.set(call, this.#clock.monotonicMs());
   }
 
   /** Begins the record of a call that is served in several steps. */
@@ -74,35 +74,35 @@ export class CallRecorder {
   }
 
   /** Records the error message with which a call is about to fail. */
-  refusing(call: object, message: string): void {
-    this.#refusal = { call, message };
+  recordRejection(call: object, message: string): void {
+    this.#rejection = { call, message };
   }
 
   /** A call has ended. */
-  ended(call: CallInfo, code: number, startMs: number, endMs: number): void {
-    const isAsked = this.#asked.size > 0 && this.#asked.delete(call);
+  onCallEnded(call: CallInfo, code: number, startMs: number, endMs: number): void {
+    const wantsTrace = this.#tracedCalls.size > 0 && this.#tracedCalls.delete(call);
     const isUnary = call.kind === "unary";
     if (code === Code.OK) {
-      if (!isAsked && !(isUnary && this.#memory.isSlow(call.path, endMs, endMs - startMs))) return;
+      if (!wantsTrace && !(isUnary && this.#traceStore.isSlow(call.path, endMs, endMs - startMs))) return;
     } else if (code === Code.Canceled && !isUnary) return; // Clients normally end streams by cancelling.
-    if (call.path.startsWith(insightPath) || call.metadata.get(pollKey) !== undefined) return;
-    this.#memory.retain({ ...this.#describe(call, startMs, endMs), code, isAsked });
+    if (call.path.startsWith(diagnosticsPath) || call.metadata.get(pollKey) !== undefined) return;
+    this.#traceStore.retain({ ...this.#describe(call, startMs, endMs), code, wantsTrace });
   }
 
   /** Whether the client wants the stage timings of this call in the response's trailers. */
-  isAsked(call: object): boolean {
-    return this.#asked.size > 0 && this.#asked.has(call);
+  wantsTrace(call: object): boolean {
+    return this.#tracedCalls.size > 0 && this.#tracedCalls.has(call);
   }
 
   /**
    * Builds the trailers with the stage timings of a call that is about to be answered.
    * @param refusal the error message if the call fails, or else an empty string.
    */
-  findTrailers(call: object, refusal: string, take: (trailers: Metadata) => void): void {
+  getTraceTrailers(call: object, rejection: string, callback: (trailers: Metadata) => void): void {
     const endMs = this.#clock.monotonicMs();
-    const described = this.#describe(call as CallInfo, this.#asked.get(call) ?? endMs, endMs);
-    this.#memory.stagesNow({ ...described, refusal, code: Code.OK, isAsked: true }, ({ id, spans }) => {
-      take(
+    const described = this.#describe(call as CallInfo, this.#tracedCalls.get(call) ?? endMs, endMs);
+    this.#traceStore.getStages({ ...described, rejection, code: Code.OK, wantsTrace: true }, ({ id, spans }) => {
+      callback(
         new Metadata([
           ["quorate-trace-id", described.traceId || id],
           ["quorate-request-id", id],
@@ -112,13 +112,13 @@ export class CallRecorder {
     });
   }
 
-  #describe(call: CallInfo, startMs: number, endMs: number): Omit<EndedCall, "code" | "isAsked"> {
-    const refusal = this.#refusal?.call === call ? this.#refusal.message : "";
-    const clientTrace = /^[0-9a-f]{2}-([0-9a-f]{32})-/.exec(call.metadata.get("traceparent") ?? "")?.[1] ?? "";
+  #describe(call: CallInfo, startMs: number, endMs: number): Omit<EndedCall, "code" | "wantsTrace"> {
+    const rejection = this.#rejection?.call === call ? this.#rejection.message : "";
+    const clientTraceId = /^[0-9a-f]{2}-([0-9a-f]{32})-/.exec(call.metadata.get("traceparent") ?? "")?.[1] ?? "";
     const traceId = ifSampled(call.span?.spanContext())?.traceId ?? "";
-    const question = call.context as ToCore | undefined;
+    const request = call.context as ToCore | undefined;
     const steps = this.#steps.get(call)?.list;
-    return { path: call.path, question, steps, startMs, endMs, refusal, clientTrace, traceId };
+    return { path: call.path, request, steps, startMs, endMs, rejection, clientTraceId, traceId };
   }
 }
 

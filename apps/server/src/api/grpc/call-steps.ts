@@ -2,14 +2,14 @@ import type { Clock } from "@quorate/common";
 import type { ToCore } from "../../core/contract/core-link.js";
 
 /** The fields that identify a request in the core's recorded stage timings. It holds no key or value. */
-export type RequestMark = Readonly<{
+export type RequestSummary = Readonly<{
   kind: ToCore["kind"];
   serial?: number | undefined;
   serializable?: boolean | undefined;
 }>;
 
 /** One internal call that the member makes to itself while it serves a lock or election request. */
-export type CallStep = { readonly path: string; readonly startMs: number; endMs?: number; question?: RequestMark };
+export type CallStep = { readonly path: string; readonly startMs: number; endMs?: number; request?: RequestSummary };
 
 /** A call with more steps keeps the first and the latest half of this many. */
 const stepsMax = 16;
@@ -23,13 +23,13 @@ export class CallSteps {
     this.#clock = clock;
   }
 
-  begin(path: string): { asked(question: RequestMark | undefined): void; end(): void } {
+  begin(path: string): { recordRequest(request: RequestSummary | undefined): void; end(): void } {
     const step: CallStep = { path, startMs: this.#clock.monotonicMs() };
     if (this.list.push(step) > stepsMax) this.list.splice(stepsMax / 2, 1);
     return {
-      asked(question) {
-        if (question === undefined) return;
-        step.question = { kind: question.kind, serial: question.serial, serializable: question.serializable };
+      recordRequest(request) {
+        if (request === undefined) return;
+        step.request = { kind: request.kind, serial: request.serial, serializable: request.serializable };
       },
       end: () => {
         step.endMs ??= this.#clock.monotonicMs();

@@ -3,60 +3,60 @@ import type { CallInfo } from "@quorate/transport/internal";
 import { encodeConnection } from "../../core/contract/client-connection.js";
 import { encodeClientLabel } from "../../core/contract/client-text.js";
 import type { Caller } from "../../core/contract/core-link.js";
-import type { Front } from "./front.js";
+import type { ApiLayer } from "./api-layer.js";
 
 /**
  * The credentials of a call. They are read even while authentication is disabled, which can change before the call is
  * served.
  */
-export function callerOf(front: Front, call: CallInfo): Caller {
+export function callerOf(api: ApiLayer, call: CallInfo): Caller {
   const { metadata, peer } = call;
-  const { connection, anonymous } = describe(call);
+  const { connection, anonymous } = connectionInfoOf(call);
   const token = metadata.get("token") ?? metadata.get("authorization");
   if (token !== undefined) return { token: withoutScheme(token), certificateName: undefined, connection };
   // An external gRPC gateway presents its own certificate, which does not identify the original caller.
-  const isNamed = front.takesCertificateNames && metadata.get("grpcgateway-accept") === undefined;
-  return isNamed ? { token: undefined, certificateName: peer.commonName, connection } : anonymous;
+  const usesCertificateName = api.authenticatesByCertificate && metadata.get("grpcgateway-accept") === undefined;
+  return usesCertificateName ? { token: undefined, certificateName: peer.commonName, connection } : anonymous;
 }
 
 /**
  * Whether the client is etcd's Go client, which logs in before it opens a stream, and resumes its watches after
  * `Unavailable`. Other clients would lose all watches of a stream that is ended.
  */
-export function logsInForEachStream({ metadata }: CallInfo): boolean {
+export function reauthenticatesPerStream({ metadata }: CallInfo): boolean {
   return metadata.get("client-api-version") !== undefined && metadata.get("user-agent")?.includes("grpc-go/") === true;
 }
 
 /** `label` is a certificate name that identifies the client in reports, and does not authenticate it. */
 export type LabeledPeer = PeerInfo & Readonly<{ label?: string | undefined }>;
 
-type Description = Readonly<{ client: string; connection: string; anonymous: Caller }>;
+type ConnectionInfo = Readonly<{ client: string; connection: string; anonymous: Caller }>;
 
 /** A client sends the same user agent on all calls of a connection, so it is read once. */
-const descriptions = new WeakMap<PeerInfo, Description>();
+const connectionInfos = new WeakMap<PeerInfo, ConnectionInfo>();
 /** Unix sockets have no port, and get negative numbers instead. */
 let lastUnixId = 0;
 
 /** The client's address and user agent, which are recorded in the metadata of the revisions that it writes. */
-export function clientOf(call: CallInfo): string {
-  return describe(call).client;
+export function clientDescriptionOf(call: CallInfo): string {
+  return connectionInfoOf(call).client;
 }
 
 /** The encoded `ClientConnection` of a peer. Its user agent is unknown before its first call. */
 export function connectionOf(peer: PeerInfo): string {
-  return descriptions.get(peer)?.connection ?? encodePeer(peer, "");
+  return connectionInfos.get(peer)?.connection ?? encodePeer(peer, "");
 }
 
-function describe({ metadata, peer }: CallInfo): Description {
-  let description = descriptions.get(peer);
-  if (description === undefined) {
-    const program = metadata.get("grpcgateway-user-agent") ?? metadata.get("user-agent") ?? "";
-    const connection = encodePeer(peer, program);
+function connectionInfoOf({ metadata, peer }: CallInfo): ConnectionInfo {
+  let info = connectionInfos.get(peer);
+  if (info === undefined) {
+    const userAgent = metadata.get("grpcgateway-user-agent") ?? metadata.get("user-agent") ?? "";
+    const connection = encodePeer(peer, userAgent);
     const anonymous = { token: undefined, certificateName: undefined, connection };
-    description = { client: encodeClientLabel(peer.remoteAddress, program), connection, anonymous };
-    descriptions.set(peer, description);
+    info = { client: encodeClientLabel(peer.remoteAddress, userAgent), connection, anonymous };
+    connectionInfos.set(peer, info);
   }
-  return description;
+  return info;
 }
 
 function encodePeer(

@@ -1,9 +1,9 @@
 import { type ErrorDetail, publicError } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
-import type { Front } from "./front.js";
+import type { ApiLayer } from "./api-layer.js";
 
-function fail(call: StreamCall, fault: ErrorDetail): void {
-  const { status, message } = publicError(fault);
+function fail(call: StreamCall, errorDetail: ErrorDetail): void {
+  const { status, message } = publicError(errorDetail);
   call.fail({ code: status, message });
 }
 
@@ -12,25 +12,25 @@ function fail(call: StreamCall, fault: ErrorDetail): void {
  * the socket's buffer has space, so a slow client holds one chunk in memory and not the whole response.
  * @param ask sends the request to the core, under the given request ID.
  */
-function open(front: Front, call: StreamCall, ask: (serial: number) => void): void {
-  const serial = front.expectChunks({
-    chunk: (parts, last) => {
+function open(api: ApiLayer, call: StreamCall, sendRequest: (serial: number) => void): void {
+  const serial = api.registerChunkReader({
+    chunk: (parts, isLast) => {
       if (call.isOver) return;
-      const hasRoom = call.sendParts(parts);
-      if (last) call.end();
-      else if (hasRoom) front.link.send({ kind: "pull", serial });
-      else call.onDrain(() => front.link.send({ kind: "pull", serial }));
+      const isWritable = call.sendParts(parts);
+      if (isLast) call.end();
+      else if (isWritable) api.link.send({ kind: "pull", serial });
+      else call.onDrain(() => api.link.send({ kind: "pull", serial }));
     },
-    fail: (fault) => {
-      if (!call.isOver) fail(call, fault);
+    fail: (errorDetail) => {
+      if (!call.isOver) fail(call, errorDetail);
     },
   });
-  front.failover.streams.join(call, (fault) => {
-    front.forgetChunks(serial);
-    fail(call, fault);
+  api.failover.streams.track(call, (errorDetail) => {
+    api.cancelChunkReader(serial);
+    fail(call, errorDetail);
   });
-  call.onCancel(() => front.forgetChunks(serial));
-  ask(serial);
+  call.onCancel(() => api.cancelChunkReader(serial));
+  sendRequest(serial);
 }
 
 /** Helpers for server-streaming calls. */

@@ -10,53 +10,53 @@ import {
 import type { MemberRequest } from "@quorate/state-machine";
 import type { UnaryCall } from "@quorate/transport";
 import { callerOf } from "./caller.js";
-import { decodeRequest, type Front } from "./front.js";
-import type { Routes } from "./failover/refusable-routes.js";
+import { decodeRequest, type ApiLayer } from "./api-layer.js";
+import type { Routes } from "./failover/rejectable-routes.js";
 
 const service = "/etcdserverpb.Cluster/";
 
 /** Registers the Cluster service, which lists and changes the members. */
-export function registerCluster(services: Routes, front: Front): void {
-  services.unary(`${service}MemberList`, (call, message) => {
-    const request = decodeRequest(call, MemberListRequest, message);
+export function registerCluster(services: Routes, api: ApiLayer): void {
+  services.unary(`${service}MemberList`, (call, encodedRequest) => {
+    const request = decodeRequest(call, MemberListRequest, encodedRequest);
     if (request === undefined) return;
     const { linearizable } = request;
-    front.link.send({
+    api.link.send({
       kind: "member-list",
-      serial: front.expect(call),
-      caller: callerOf(front, call),
+      serial: api.register(call),
+      caller: callerOf(api, call),
       linearizable,
       trace: call.span?.spanContext(),
     });
   });
-  services.unary(`${service}MemberAdd`, (call, message) => {
-    const request = decodeRequest(call, MemberAddRequest, message);
+  services.unary(`${service}MemberAdd`, (call, encodedRequest) => {
+    const request = decodeRequest(call, MemberAddRequest, encodedRequest);
     if (request === undefined) return;
     const parsed = parseUrls(request.peerURLs);
-    if (parsed.kind === "invalid") return front.fail(call, { code: "server/bad-member-urls" });
+    if (parsed.kind === "invalid") return api.fail(call, { code: "server/bad-member-urls" });
     const peerURLs = parsed.urls.map((url) => url.text);
-    change(front, call, { kind: "add", peerURLs, isLearner: request.isLearner });
+    requestMemberChange(api, call, { kind: "add", peerURLs, isLearner: request.isLearner });
   });
-  services.unary(`${service}MemberRemove`, (call, message) => {
-    const request = decodeRequest(call, MemberRemoveRequest, message);
-    if (request !== undefined) change(front, call, { kind: "remove", id: request.ID as MemberId });
+  services.unary(`${service}MemberRemove`, (call, encodedRequest) => {
+    const request = decodeRequest(call, MemberRemoveRequest, encodedRequest);
+    if (request !== undefined) requestMemberChange(api, call, { kind: "remove", id: request.ID as MemberId });
   });
-  services.unary(`${service}MemberUpdate`, (call, message) => {
-    const request = decodeRequest(call, MemberUpdateRequest, message);
+  services.unary(`${service}MemberUpdate`, (call, encodedRequest) => {
+    const request = decodeRequest(call, MemberUpdateRequest, encodedRequest);
     if (request === undefined) return;
     // As in etcd, the URLs are not validated.
-    change(front, call, { kind: "update", id: request.ID as MemberId, peerURLs: [...request.peerURLs] });
+    requestMemberChange(api, call, { kind: "update", id: request.ID as MemberId, peerURLs: [...request.peerURLs] });
   });
-  services.unary(`${service}MemberPromote`, (call, message) => {
-    const request = decodeRequest(call, MemberPromoteRequest, message);
-    if (request !== undefined) change(front, call, { kind: "promote", id: request.ID as MemberId });
+  services.unary(`${service}MemberPromote`, (call, encodedRequest) => {
+    const request = decodeRequest(call, MemberPromoteRequest, encodedRequest);
+    if (request !== undefined) requestMemberChange(api, call, { kind: "promote", id: request.ID as MemberId });
   });
 }
 
 /** A membership change has no server timeout, and waits for a quorum until its caller gives up. */
-function change(front: Front, call: UnaryCall, request: MemberRequest): void {
-  const serial = front.expectLong(call);
-  call.onCancel(() => front.forget(serial));
+function requestMemberChange(api: ApiLayer, call: UnaryCall, request: MemberRequest): void {
+  const serial = api.registerWithoutTimeout(call);
+  call.onCancel(() => api.cancel(serial));
   const trace = call.span?.spanContext();
-  front.link.send({ kind: "member-change", serial, caller: callerOf(front, call), request, trace });
+  api.link.send({ kind: "member-change", serial, caller: callerOf(api, call), request, trace });
 }

@@ -6,7 +6,7 @@ import {
   HealthCheckResponse_ServingStatus as Serving,
 } from "@quorate/proto";
 import { Code, type GrpcServices, type StreamCall } from "@quorate/transport";
-import { decodeRequest } from "./front.js";
+import { decodeRequest } from "./api-layer.js";
 
 export const healthPath = "/grpc.health.v1.Health/";
 const names = { liveness: "", readiness: "readiness" } as const;
@@ -51,18 +51,18 @@ export class HealthService {
   report(isReady: boolean): void {
     if (this.#isReady === isReady) return;
     this.#isReady = isReady;
-    this.#tellWatchers();
+    this.#notifyWatchers();
   }
 
   /** Reports `NOT_SERVING` from now on, and ends the streams, which would delay the stop. */
   stop(): void {
     this.#isStopped = true;
-    this.#tellWatchers();
+    this.#notifyWatchers();
     for (const call of [...this.#watchers.keys()]) if (!call.isOver) call.end();
     this.#watchers.clear();
   }
 
-  #tellWatchers(): void {
+  #notifyWatchers(): void {
     for (const [call, watcher] of this.#watchers) {
       const status = this.#statusOf(watcher.name);
       if (status === watcher.status || call.isOver) continue;

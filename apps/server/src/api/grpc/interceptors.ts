@@ -2,8 +2,8 @@ import { isUtf8 } from "node:buffer";
 import { publicError, type ServerErrorDetail } from "@quorate/state-machine";
 import type { GrpcServices, Status } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
-import { insightPath } from "./call-recorder.js";
-import type { Front } from "./front.js";
+import { diagnosticsPath } from "./call-recorder.js";
+import type { ApiLayer } from "./api-layer.js";
 import { healthPath } from "./health-service.js";
 
 const learnerPaths: ReadonlySet<string> = new Set([
@@ -19,39 +19,39 @@ const learnerPaths: ReadonlySet<string> = new Set([
  */
 export function registerInterceptors(
   services: GrpcServices,
-  front: Front,
-  begun: (call: CallInfo) => void = () => {},
+  api: ApiLayer,
+  onCallStarted: (call: CallInfo) => void = () => {},
 ): void {
   services.intercept((call) => {
-    begun(call);
-    front.recorder.begun(call);
-    return refusalOf(front, call);
+    onCallStarted(call);
+    api.recorder.onCallStarted(call);
+    return rejectionOf(api, call);
   });
 }
 
-function refusalOf(front: Front, call: CallInfo): Status | undefined {
-  if (front.state.isLearner && !isForLearners(call.path)) return statusOf({ code: "server/learner" });
-  if (!isText(call.metadata.get("client-api-version"))) return statusOf({ code: "server/client-version" });
+function rejectionOf(api: ApiLayer, call: CallInfo): Status | undefined {
+  if (api.state.isLearner && !isAllowedOnLearner(call.path)) return statusOf({ code: "server/learner" });
+  if (!isValidUtf8(call.metadata.get("client-api-version"))) return statusOf({ code: "server/client-version" });
   if (
-    front.state.leader === undefined &&
+    api.state.leader === undefined &&
     call.metadata.get("hasleader") === "true" &&
-    !front.failover.streams.readmits(call)
+    !api.failover.streams.admitsWithoutLeader(call)
   )
     return statusOf({ code: "server/no-leader" });
   return undefined;
 }
 
 /** etcd refuses health checks at a learner, which then fails its liveness probe although no restart can help. */
-function isForLearners(path: string): boolean {
-  return learnerPaths.has(path) || path.startsWith(insightPath) || path.startsWith(healthPath);
+function isAllowedOnLearner(path: string): boolean {
+  return learnerPaths.has(path) || path.startsWith(diagnosticsPath) || path.startsWith(healthPath);
 }
 
 /** @param latin1 a metadata value, in which each character represents one byte. */
-function isText(latin1: string | undefined): boolean {
+function isValidUtf8(latin1: string | undefined): boolean {
   return latin1 === undefined || !/[\x80-\xff]/.test(latin1) || isUtf8(Buffer.from(latin1, "latin1"));
 }
 
-function statusOf(fault: ServerErrorDetail): Status {
-  const { status, message } = publicError(fault);
+function statusOf(errorDetail: ServerErrorDetail): Status {
+  const { status, message } = publicError(errorDetail);
   return { code: status, message };
 }

@@ -32,101 +32,105 @@ import {
 } from "@quorate/state-machine";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
 import type { ToCore } from "../../core/contract/core-link.js";
-import { callerOf, clientOf } from "./caller.js";
+import { callerOf, clientDescriptionOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
-import { decodeRequest, type Front } from "./front.js";
-import type { Routes } from "./failover/refusable-routes.js";
+import { decodeRequest, type ApiLayer } from "./api-layer.js";
+import type { Routes } from "./failover/rejectable-routes.js";
 
 const service = "/etcdserverpb.KV/";
 /** Writes are rejected while more entries than this are committed but not yet applied. */
 const applyBacklogMax = 5000;
 
 /** Registers the methods of the KV service. */
-export function registerKv(services: Routes, front: Front): void {
-  services.unary(`${service}Range`, (call, message) => range(front, call, message));
-  services.unary(`${service}Put`, (call, message) => put(front, call, message));
-  services.unary(`${service}DeleteRange`, (call, message) => deleteRange(front, call, message));
-  services.unary(`${service}Txn`, (call, message) => txn(front, call, message));
-  services.unary(`${service}Compact`, (call, message) => compact(front, call, message));
-  services.serverStream(`${service}RangeStream`, (call, message) => rangeStream(front, call, message));
+export function registerKv(services: Routes, api: ApiLayer): void {
+  services.unary(`${service}Range`, (call, encodedRequest) => range(api, call, encodedRequest));
+  services.unary(`${service}Put`, (call, encodedRequest) => put(api, call, encodedRequest));
+  services.unary(`${service}DeleteRange`, (call, encodedRequest) => deleteRange(api, call, encodedRequest));
+  services.unary(`${service}Txn`, (call, encodedRequest) => txn(api, call, encodedRequest));
+  services.unary(`${service}Compact`, (call, encodedRequest) => compact(api, call, encodedRequest));
+  services.serverStream(`${service}RangeStream`, (call, encodedRequest) => rangeStream(api, call, encodedRequest));
 }
 
-function range(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, RangeRequest, message);
+function range(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, RangeRequest, encodedRequest);
   if (request === undefined) return;
   // As in etcd, a learner serves only serializable reads.
-  if (front.state.isLearner && !request.serializable) return front.fail(call, { code: "server/learner" });
-  const fault = checkRange(request);
-  if (fault !== undefined) return front.fail(call, fault);
+  if (api.state.isLearner && !request.serializable) return api.fail(call, { code: "server/learner" });
+  const errorDetail = checkRange(request);
+  if (errorDetail !== undefined) return api.fail(call, errorDetail);
   const query = rangeQueryFromWire(request);
   const trace = call.span?.spanContext();
-  const caller = callerOf(front, call);
+  const caller = callerOf(api, call);
   const { serializable } = request;
-  ask(front, call, { kind: "range", serial: front.expect(call), caller, query, serializable, trace });
+  sendToCore(api, call, { kind: "range", serial: api.register(call), caller, query, serializable, trace });
 }
 
-function rangeStream(front: Front, call: StreamCall, message: Uint8Array): void {
-  const request = decodeRequest(call, RangeRequest, message);
+function rangeStream(api: ApiLayer, call: StreamCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, RangeRequest, encodedRequest);
   if (request === undefined) return;
-  const fault = checkRangeStream(request);
-  if (fault !== undefined) return streamChunks.fail(call, fault);
+  const errorDetail = checkRangeStream(request);
+  if (errorDetail !== undefined) return streamChunks.fail(call, errorDetail);
   const query = rangeQueryFromWire(request);
-  const caller = callerOf(front, call);
+  const caller = callerOf(api, call);
   const trace = call.span?.spanContext();
-  streamChunks.open(front, call, (serial) => {
-    front.link.send({ kind: "range-stream", serial, caller, query, serializable: request.serializable, trace });
+  streamChunks.open(api, call, (serial) => {
+    api.link.send({ kind: "range-stream", serial, caller, query, serializable: request.serializable, trace });
   });
 }
 
-function put(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, PutRequest, message);
+function put(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, PutRequest, encodedRequest);
   if (request === undefined) return;
-  const fault = findQuotaFault(front, putCost(request)) ?? checkPut(request);
-  if (fault !== undefined) return front.fail(call, fault);
-  propose(front, call, EntryField.put, message, call.roomAroundMessage, request.ignoreValue);
+  const errorDetail = checkQuota(api, putCost(request)) ?? checkPut(request);
+  if (errorDetail !== undefined) return api.fail(call, errorDetail);
+  propose(api, call, EntryField.put, encodedRequest, call.roomAroundMessage, request.ignoreValue);
 }
 
-function deleteRange(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, DeleteRangeRequest, message);
+function deleteRange(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, DeleteRangeRequest, encodedRequest);
   if (request === undefined) return;
-  const fault = checkDeleteRange(request);
-  if (fault !== undefined) return front.fail(call, fault);
-  propose(front, call, EntryField.deleteRange, message, 0, request.rangeEnd.length > 0);
+  const errorDetail = checkDeleteRange(request);
+  if (errorDetail !== undefined) return api.fail(call, errorDetail);
+  propose(api, call, EntryField.deleteRange, encodedRequest, 0, request.rangeEnd.length > 0);
 }
 
-function txn(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, TxnRequest, message, txnMessagesMax(front.limits.txnOperationsMax));
+function txn(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, TxnRequest, encodedRequest, txnMessagesMax(api.limits.txnOperationsMax));
   if (request === undefined) return;
-  const fault: ServerErrorDetail | undefined =
-    findQuotaFault(front, txnCost(request)) ?? checkTxn(request, front.limits.txnOperationsMax);
-  if (fault !== undefined) return front.fail(call, fault);
+  const errorDetail: ServerErrorDetail | undefined =
+    checkQuota(api, txnCost(request)) ?? checkTxn(request, api.limits.txnOperationsMax);
+  if (errorDetail !== undefined) return api.fail(call, errorDetail);
   if (!isReadOnly(request))
-    return propose(front, call, EntryField.txn, message, call.roomAroundMessage, hasRange(request));
+    return propose(api, call, EntryField.txn, encodedRequest, call.roomAroundMessage, mayTouchManyBytes(request));
   const serializable = isSerializable(request);
   const trace = call.span?.spanContext();
   const newestRevision = serializable ? newestRevisionOf(request) : undefined;
-  const asked = { request: new Uint8Array(message), serializable, newestRevision, trace };
-  ask(front, call, { kind: "read-txn", serial: front.expect(call), caller: callerOf(front, call), ...asked });
+  const fields = { request: new Uint8Array(encodedRequest), serializable, newestRevision, trace };
+  sendToCore(api, call, { kind: "read-txn", serial: api.register(call), caller: callerOf(api, call), ...fields });
 }
 
 /**
  * Whether a transaction may read or write much more than its own size: it has a key range, or a put that reuses a
  * value.
  */
-function hasRange({ compare, success, failure }: TxnRequest): boolean {
-  return compare.some(({ rangeEnd }) => rangeEnd.length > 0) || success.some(isRange) || failure.some(isRange);
+function mayTouchManyBytes({ compare, success, failure }: TxnRequest): boolean {
+  return (
+    compare.some(({ rangeEnd }) => rangeEnd.length > 0) ||
+    success.some(opMayTouchManyBytes) ||
+    failure.some(opMayTouchManyBytes)
+  );
 }
 
-function isRange({ request }: RequestOp): boolean {
+function opMayTouchManyBytes({ request }: RequestOp): boolean {
   if (request === undefined) return false;
   if (request.kind === "requestPut") return request.value.ignoreValue;
-  return request.kind === "requestTxn" ? hasRange(request.value) : request.value.rangeEnd.length > 0;
+  return request.kind === "requestTxn" ? mayTouchManyBytes(request.value) : request.value.rangeEnd.length > 0;
 }
 
-function compact(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, CompactionRequest, message);
+function compact(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, CompactionRequest, encodedRequest);
   if (request === undefined) return;
-  propose(front, call, EntryField.compaction, message);
+  propose(api, call, EntryField.compaction, encodedRequest);
 }
 
 /**
@@ -136,41 +140,49 @@ function compact(front: Front, call: UnaryCall, message: Uint8Array): void {
  * @param coversRange whether applying the request may touch much more data than the request holds.
  */
 export function propose(
-  front: Front,
+  api: ApiLayer,
   call: UnaryCall,
   field: number,
-  body: Uint8Array,
-  room = 0,
+  encodedRequest: Uint8Array,
+  paddingBytes = 0,
   coversRange = false,
 ): void {
-  if (front.state.applyBacklog > applyBacklogMax) return front.fail(call, { code: "server/too-many-requests" });
-  const serial = front.ids.next();
-  const entry = encodeEntry(field, body, { proposer: front.ids.proposer, serial }, room);
+  if (api.state.applyBacklog > applyBacklogMax) return api.fail(call, { code: "server/too-many-requests" });
+  const serial = api.ids.next();
+  const entry = encodeEntry(field, encodedRequest, { proposer: api.ids.proposer, serial }, paddingBytes);
   // With authentication enabled, its errors take precedence, so the core checks the size after the credentials.
-  if (entry.length > front.limits.requestBytesMax && !front.state.isAuthEnabled)
-    return front.fail(call, { code: "server/request-too-large" } satisfies ErrorDetail);
-  front.expectAs(serial, call);
+  if (entry.length > api.limits.requestBytesMax && !api.state.isAuthEnabled)
+    return api.fail(call, { code: "server/request-too-large" } satisfies ErrorDetail);
+  api.registerWithId(serial, call);
   const trace = call.span?.spanContext();
-  const caller = callerOf(front, call);
-  ask(front, call, { kind: "propose", serial, caller, entry, trace, client: clientOf(call), coversRange });
+  const caller = callerOf(api, call);
+  sendToCore(api, call, {
+    kind: "propose",
+    serial,
+    caller,
+    entry,
+    trace,
+    client: clientDescriptionOf(call),
+    coversRange,
+  });
 }
 
 /** Sends a request to the core. The call keeps a reference to it for the slow-request log line. */
-function ask(front: Front, call: UnaryCall, question: ToCore): void {
-  call.context = question;
-  front.link.send(question);
+function sendToCore(api: ApiLayer, call: UnaryCall, request: ToCore): void {
+  call.context = request;
+  api.link.send(request);
 }
 
 /**
  * Rejects a write for which memory, disk space or the quota is lacking, and raises the NOSPACE alarm for the quota. A
  * request that adds no data always passes.
  */
-export function findQuotaFault(front: Front, cost: number): ServerErrorDetail | undefined {
-  const { databaseBytes, quotaBytes, hasFreeSpace: hasRoom } = front.state;
-  if (cost > 0 && !front.state.hasMemory) return { code: "server/too-many-requests" };
+export function checkQuota(api: ApiLayer, costBytes: number): ServerErrorDetail | undefined {
+  const { databaseBytes, quotaBytes, hasFreeSpace } = api.state;
+  if (costBytes > 0 && !api.state.hasMemory) return { code: "server/too-many-requests" };
   // A full disk affects only this member, so it does not raise the cluster-wide alarm.
-  if (cost > 0 && !hasRoom) return { code: "server/no-space" };
-  if (cost === 0 || quotaBytes === undefined || databaseBytes + cost < quotaBytes) return undefined;
-  front.link.send({ kind: "raise-no-space" });
+  if (costBytes > 0 && !hasFreeSpace) return { code: "server/no-space" };
+  if (costBytes === 0 || quotaBytes === undefined || databaseBytes + costBytes < quotaBytes) return undefined;
+  api.link.send({ kind: "raise-no-space" });
   return { code: "server/no-space" };
 }

@@ -11,57 +11,57 @@ import { EntryField, type ErrorDetail, leaseGrantCost } from "@quorate/state-mac
 import type { StreamCall, UnaryCall } from "@quorate/transport";
 import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
-import { decodeRequest, type Front } from "./front.js";
-import { findQuotaFault, propose } from "./kv-service.js";
-import type { Routes } from "./failover/refusable-routes.js";
+import { decodeRequest, type ApiLayer } from "./api-layer.js";
+import { checkQuota, propose } from "./kv-service.js";
+import type { Routes } from "./failover/rejectable-routes.js";
 
 const service = "/etcdserverpb.Lease/";
 
 /** The lease service. */
-export function registerLease(services: Routes, front: Front): void {
-  services.unary(`${service}LeaseGrant`, (call, message) => grant(front, call, message));
-  services.unary(`${service}LeaseRevoke`, (call, message) => revoke(front, call, message));
-  services.unary(`${service}LeaseTimeToLive`, (call, message) => timeToLive(front, call, message));
-  services.unary(`${service}LeaseLeases`, (call, message) => list(front, call, message));
-  services.bidi(`${service}LeaseKeepAlive`, (call) => new KeepAliveStream(front, call));
+export function registerLease(services: Routes, api: ApiLayer): void {
+  services.unary(`${service}LeaseGrant`, (call, encodedRequest) => grant(api, call, encodedRequest));
+  services.unary(`${service}LeaseRevoke`, (call, encodedRequest) => revoke(api, call, encodedRequest));
+  services.unary(`${service}LeaseTimeToLive`, (call, encodedRequest) => timeToLive(api, call, encodedRequest));
+  services.unary(`${service}LeaseLeases`, (call, encodedRequest) => list(api, call, encodedRequest));
+  services.bidi(`${service}LeaseKeepAlive`, (call) => new KeepAliveStream(api, call));
 }
 
-function grant(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, LeaseGrantRequest, message);
+function grant(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, LeaseGrantRequest, encodedRequest);
   if (request === undefined) return;
-  const fault = findQuotaFault(front, leaseGrantCost);
-  if (fault !== undefined) return front.fail(call, fault);
-  if (request.ID !== 0n) return propose(front, call, EntryField.leaseGrant, message);
-  const chosen = LeaseGrantRequest.encode({ TTL: request.TTL, ID: front.ids.nextLeaseId() });
-  propose(front, call, EntryField.leaseGrant, chosen);
+  const fault = checkQuota(api, leaseGrantCost);
+  if (fault !== undefined) return api.fail(call, fault);
+  if (request.ID !== 0n) return propose(api, call, EntryField.leaseGrant, encodedRequest);
+  const requestWithId = LeaseGrantRequest.encode({ TTL: request.TTL, ID: api.ids.nextLeaseId() });
+  propose(api, call, EntryField.leaseGrant, requestWithId);
 }
 
-function revoke(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, LeaseRevokeRequest, message);
-  if (request !== undefined) propose(front, call, EntryField.leaseRevoke, message, 0, true);
+function revoke(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, LeaseRevokeRequest, encodedRequest);
+  if (request !== undefined) propose(api, call, EntryField.leaseRevoke, encodedRequest, 0, true);
 }
 
-function timeToLive(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, LeaseTimeToLiveRequest, message);
+function timeToLive(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, LeaseTimeToLiveRequest, encodedRequest);
   if (request === undefined) return;
-  const serial = front.expectLong(call); // The core applies its own deadline, with a more specific error.
-  front.link.send({
-    ...{ kind: "lease-time-to-live", serial, caller: callerOf(front, call) },
+  const serial = api.registerWithoutTimeout(call); // The core applies its own deadline, with a more specific error.
+  api.link.send({
+    ...{ kind: "lease-time-to-live", serial, caller: callerOf(api, call) },
     ...{ lease: request.ID as LeaseId, keys: request.keys, trace: call.span?.spanContext() },
   });
 }
 
-function list(front: Front, call: UnaryCall, message: Uint8Array): void {
-  if (decodeRequest(call, LeaseLeasesRequest, message) === undefined) return;
+function list(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  if (decodeRequest(call, LeaseLeasesRequest, encodedRequest) === undefined) return;
   const trace = call.span?.spanContext();
-  front.link.send({ kind: "lease-list", serial: front.expect(call), caller: callerOf(front, call), trace });
+  api.link.send({ kind: "lease-list", serial: api.register(call), caller: callerOf(api, call), trace });
 }
 
 /** With more unanswered renewals than this, a stream is not read until some are answered. */
-const waitingMax = 1000;
+const pendingRenewalsMax = 1000;
 
 /** Renewals of one stream that the core works on at once. At a follower each takes a round trip to the leader. */
-const askedMax = 64;
+const inFlightRenewalsMax = 64;
 
 /** A renewal that was sent to the core, and its outcome once that is known. */
 type Renewal = {
@@ -75,84 +75,84 @@ type Renewal = {
  * answered.
  */
 class KeepAliveStream {
-  readonly #front: Front;
+  readonly #api: ApiLayer;
   readonly #call: StreamCall;
   #queue: LeaseId[] = [];
   /** The oldest first. */
-  readonly #asked: Renewal[] = [];
-  #isAsking = false;
+  readonly #inFlight: Renewal[] = [];
+  #isPumping = false;
   #isHalfClosed = false;
 
-  constructor(front: Front, call: StreamCall) {
-    this.#front = front;
+  constructor(api: ApiLayer, call: StreamCall) {
+    this.#api = api;
     this.#call = call;
-    front.joinStreams(this);
-    front.failover.streams.join(call, (fault) => this.end(fault));
-    call.onMessage((message) => this.#take(message));
+    api.addStream(this);
+    api.failover.streams.track(call, (fault) => this.end(fault));
+    call.onMessage((encodedRequest) => this.#onRequest(encodedRequest));
     call.onHalfClose(() => {
       this.#isHalfClosed = true;
-      this.#next();
+      this.#pump();
     });
-    call.onCancel(() => this.#leave());
+    call.onCancel(() => this.#release());
   }
 
   /** Ends the stream with an error, because the member stops or moves it. */
   end(fault: ErrorDetail): void {
     if (!this.#call.isOver) streamChunks.fail(this.#call, fault);
-    this.#leave();
+    this.#release();
   }
 
-  #take(message: Uint8Array): void {
+  #onRequest(encodedRequest: Uint8Array): void {
     if (this.#call.isOver) return;
-    const request = decodeRequest(this.#call, LeaseKeepAliveRequest, message);
-    if (request === undefined) return this.#leave();
+    const request = decodeRequest(this.#call, LeaseKeepAliveRequest, encodedRequest);
+    if (request === undefined) return this.#release();
     this.#queue.push(request.ID as LeaseId);
-    if (this.#queue.length + this.#asked.length > waitingMax) this.#call.pauseReading();
-    this.#next();
+    if (this.#queue.length + this.#inFlight.length > pendingRenewalsMax) this.#call.pauseReading();
+    this.#pump();
   }
 
   /**
    * Sends finished responses in order, and passes queued renewals to the core. Most complete synchronously, so this
    * loops instead of recursing, which could overflow the stack.
    */
-  #next(): void {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+  #pump(): void {
+    if (this.#isPumping) return;
+    this.#isPumping = true;
     while (!this.#call.isOver) {
-      const outcome = this.#asked[0]?.outcome;
+      const outcome = this.#inFlight[0]?.outcome;
       if (outcome !== undefined) {
-        this.#asked.shift();
+        this.#inFlight.shift();
         if ("fault" in outcome) this.end(outcome.fault);
         else this.#call.sendParts(outcome.parts);
         continue;
       }
-      if (this.#queue.length === 0 || this.#asked.length >= askedMax) break;
+      if (this.#queue.length === 0 || this.#inFlight.length >= inFlightRenewalsMax) break;
       const lease = this.#queue.shift() as LeaseId;
-      if (this.#queue.length === waitingMax >> 1) this.#call.resumeReading();
-      this.#ask(lease);
+      if (this.#queue.length === pendingRenewalsMax >> 1) this.#call.resumeReading();
+      this.#sendRenewal(lease);
     }
-    this.#isAsking = false;
-    if (this.#asked.length > 0 || this.#call.isOver || !this.#isHalfClosed) return;
+    this.#isPumping = false;
+    if (this.#inFlight.length > 0 || this.#call.isOver || !this.#isHalfClosed) return;
     this.#call.end();
-    this.#leave();
+    this.#release();
   }
 
-  #ask(lease: LeaseId): void {
+  #sendRenewal(lease: LeaseId): void {
     const span = this.#startTrace(lease);
     const settle = (outcome: Renewal["outcome"]): void => {
       renewal.outcome = outcome;
       if (outcome !== undefined && "fault" in outcome) span?.setAttribute("error.type", outcome.fault.code);
       span?.end();
-      this.#next();
+      this.#pump();
     };
-    const serial = this.#front.expectChunks({
+    const serial = this.#api.registerChunkReader({
       chunk: (parts) => settle({ parts }),
       fail: (fault) => settle({ fault }),
     });
     const renewal: Renewal = { serial, span, outcome: undefined };
-    this.#asked.push(renewal);
+    this.#inFlight.push(renewal);
     const trace = span?.spanContext();
-    this.#front.link.send({ kind: "lease-renew", serial, caller: callerOf(this.#front, this.#call), lease, trace });
+    this.#api.link.send({ kind: "lease-renew", serial, caller: callerOf(this.#api, this.#call), lease, trace });
   }
 
   /** A stream lasts for hours, so each renewal of a traced one is a trace of its own, linked to the stream. */
@@ -161,15 +161,15 @@ class KeepAliveStream {
     if (stream?.isRecording() !== true) return undefined;
     const links = [{ context: stream.spanContext() }];
     const attributes = { "lease.id": lease.toString(16) };
-    return this.#front.tracer?.startSpan("core.keep-alive", { root: true, links, attributes });
+    return this.#api.tracer?.startSpan("core.keep-alive", { root: true, links, attributes });
   }
 
   /** Unregisters the stream and cancels its pending renewals. */
-  #leave(): void {
-    this.#front.leaveStreams(this);
+  #release(): void {
+    this.#api.removeStream(this);
     this.#queue = [];
-    for (const { serial, span } of this.#asked.splice(0)) {
-      this.#front.forgetChunks(serial);
+    for (const { serial, span } of this.#inFlight.splice(0)) {
+      this.#api.cancelChunkReader(serial);
       if (span?.isRecording() === true) span.end();
     }
   }

@@ -8,34 +8,34 @@ import {
 import { EntryField } from "@quorate/state-machine";
 import type { GrpcServices, UnaryCall } from "@quorate/transport";
 import { callerOf } from "./caller.js";
-import { decodeRequest, type Front } from "./front.js";
+import { decodeRequest, type ApiLayer } from "./api-layer.js";
 import { propose } from "./kv-service.js";
 
 const service = "/etcdserverpb.Maintenance/";
 
 /** The methods of the maintenance service that use the log or leadership. `features/maintenance` has the others. */
-export function registerMaintenance(services: GrpcServices, front: Front): void {
-  services.unary(`${service}Alarm`, (call, message) => alarm(front, call, message));
-  services.unary(`${service}Downgrade`, (call, message) => {
-    const request = decodeRequest(call, DowngradeRequest, message);
+export function registerMaintenance(services: GrpcServices, api: ApiLayer): void {
+  services.unary(`${service}Alarm`, (call, encodedRequest) => alarm(api, call, encodedRequest));
+  services.unary(`${service}Downgrade`, (call, encodedRequest) => {
+    const request = decodeRequest(call, DowngradeRequest, encodedRequest);
     if (request === undefined) return;
     const { action, version } = request;
-    front.link.send({
+    api.link.send({
       kind: "downgrade",
-      serial: front.expect(call),
-      caller: callerOf(front, call),
+      serial: api.register(call),
+      caller: callerOf(api, call),
       action,
       version,
       trace: call.span?.spanContext(),
     });
   });
-  services.unary(`${service}MoveLeader`, (call, message) => {
-    const request = decodeRequest(call, MoveLeaderRequest, message);
+  services.unary(`${service}MoveLeader`, (call, encodedRequest) => {
+    const request = decodeRequest(call, MoveLeaderRequest, encodedRequest);
     if (request === undefined) return;
-    const caller = callerOf(front, call);
-    front.link.send({
+    const caller = callerOf(api, call);
+    api.link.send({
       kind: "move-leader",
-      serial: front.expectLong(call),
+      serial: api.registerWithoutTimeout(call),
       caller,
       to: request.targetID as MemberId,
       trace: call.span?.spanContext(),
@@ -43,11 +43,11 @@ export function registerMaintenance(services: GrpcServices, front: Front): void 
   });
 }
 
-function alarm(front: Front, call: UnaryCall, message: Uint8Array): void {
-  const request = decodeRequest(call, AlarmRequest, message);
+function alarm(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
+  const request = decodeRequest(call, AlarmRequest, encodedRequest);
   if (request === undefined) return;
   const isKnown = Object.values<number>(AlarmAction).includes(request.action);
   // etcd proposes an unknown action, and then every member crashes on that entry at each start.
-  if (!isKnown) return front.fail(call, { code: "server/unknown-alarm-action", action: request.action });
-  propose(front, call, EntryField.alarm, message);
+  if (!isKnown) return api.fail(call, { code: "server/unknown-alarm-action", action: request.action });
+  propose(api, call, EntryField.alarm, encodedRequest);
 }

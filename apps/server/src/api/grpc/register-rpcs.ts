@@ -3,29 +3,29 @@ import type { CallInfo } from "@quorate/transport/internal";
 import type { Rpc } from "../../core/contract/rpc.js";
 import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
-import { decodeRequest, type Front } from "./front.js";
+import { decodeRequest, type ApiLayer } from "./api-layer.js";
 
 /**
  * Serves the RPCs of features: each call is decoded here and handled in the core's thread.
  * The message is copied, because the transport reuses its memory while the request is queued.
  */
-export function registerRpcs(services: GrpcServices, front: Front, rpcs: readonly Rpc[]): void {
+export function registerRpcs(services: GrpcServices, api: ApiLayer, rpcs: readonly Rpc[]): void {
   for (const { path, request: codec, duration, isAbandonable, metadataKey } of rpcs) {
     const send = (call: CallInfo, serial: number, request: unknown): void => {
       const metadata = metadataKey === undefined ? undefined : call.metadata.get(metadataKey);
       const trace = call.span?.spanContext();
-      front.link.send({ kind: "rpc", serial, caller: callerOf(front, call), path, request, metadata, trace });
+      api.link.send({ kind: "rpc", serial, caller: callerOf(api, call), path, request, metadata, trace });
     };
     if (duration === "stream") {
-      services.serverStream(path, (call, message) => {
-        const request = decodeRequest(call, codec, new Uint8Array(message));
-        if (request !== undefined) streamChunks.open(front, call, (serial) => send(call, serial, request));
+      services.serverStream(path, (call, encodedRequest) => {
+        const request = decodeRequest(call, codec, new Uint8Array(encodedRequest));
+        if (request !== undefined) streamChunks.open(api, call, (serial) => send(call, serial, request));
       });
     } else {
-      services.unary(path, (call, message) => {
-        const request = decodeRequest(call, codec, new Uint8Array(message));
+      services.unary(path, (call, encodedRequest) => {
+        const request = decodeRequest(call, codec, new Uint8Array(encodedRequest));
         if (request === undefined) return;
-        const serial = duration === "long" ? front.expectLong(call) : front.expect(call);
+        const serial = duration === "long" ? api.registerWithoutTimeout(call) : api.register(call);
         if (isAbandonable) call.context = { kind: "rpc", serial };
         send(call, serial, request);
       });

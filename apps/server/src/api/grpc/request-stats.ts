@@ -23,7 +23,7 @@ export type EndedCall = Readonly<{
   /** Its `context` is the request that was sent to the core, if any. */
   call: Pick<CallInfo, "path" | "peer" | "context"> & Partial<Pick<CallInfo, "span">>;
   /** The reply in parts; undefined when the call has failed. */
-  answer: readonly Uint8Array[] | undefined;
+  response: readonly Uint8Array[] | undefined;
   tookMs: number;
   /** Milliseconds since the Unix epoch. */
   endedWallMs: number;
@@ -41,16 +41,19 @@ type Stats = Readonly<{
 type StatsOfRequest = Omit<Stats, "responseBytes"> & Partial<Stats>;
 
 /** For each response that was sent in chunks: its first bytes, its last bytes, and its total size. */
-const piecewise = new WeakMap<object, { ends: Uint8Array[]; bytes: number }>();
+const chunkedResponses = new WeakMap<object, { ends: Uint8Array[]; bytes: number }>();
 
 /** Keeps the parts of a response chunk that the log line needs. */
-export function notePiece(call: object, parts: readonly Uint8Array[], restBytes: number): void {
+export function recordResponseChunk(call: object, parts: readonly Uint8Array[], remainingBytes: number): void {
   const [first] = parts;
   if (first === undefined || first.length === 0) return;
-  const noted = piecewise.get(call) ?? { ends: [first.slice(0, leadingBytes)], bytes: lengthOf(parts) + restBytes };
-  piecewise.set(call, noted);
+  const recorded = chunkedResponses.get(call) ?? {
+    ends: [first.slice(0, leadingBytes)],
+    bytes: lengthOf(parts) + remainingBytes,
+  };
+  chunkedResponses.set(call, recorded);
   // A copy: the part is freed once it has been sent.
-  if (restBytes === 0) noted.ends.push(Uint8Array.from((parts.at(-1) as Uint8Array).subarray(-trailingBytes)));
+  if (remainingBytes === 0) recorded.ends.push(Uint8Array.from((parts.at(-1) as Uint8Array).subarray(-trailingBytes)));
 }
 
 /** The header of a response and the field after it fit into this. */
@@ -78,9 +81,9 @@ export function logRequestStats(
   logger.write(level, "request stats", () => fieldsOf(ended));
 }
 
-function fieldsOf({ call, answer, tookMs, endedWallMs }: EndedCall): LogFields {
-  const pieces = piecewise.get(call);
-  const stats = statsOf(call, pieces?.ends ?? answer ?? [], pieces?.bytes ?? lengthOf(answer ?? []));
+function fieldsOf({ call, response, tookMs, endedWallMs }: EndedCall): LogFields {
+  const chunks = chunkedResponses.get(call);
+  const stats = statsOf(call, chunks?.ends ?? response ?? [], chunks?.bytes ?? lengthOf(response ?? []));
   return {
     "start time": logTime(endedWallMs - tookMs),
     "time spent": formatGoDuration(tookMs),
@@ -95,46 +98,46 @@ function fieldsOf({ call, answer, tookMs, endedWallMs }: EndedCall): LogFields {
   };
 }
 
-function statsOf({ path, context }: EndedCall["call"], answer: readonly Uint8Array[], responseBytes: number): Stats {
-  const question = context as ToCore | undefined;
-  const [first = new Uint8Array()] = answer;
-  switch (question?.kind) {
+function statsOf({ path, context }: EndedCall["call"], response: readonly Uint8Array[], responseBytes: number): Stats {
+  const query = context as ToCore | undefined;
+  const [first = new Uint8Array()] = response;
+  switch (query?.kind) {
     case "range": {
-      const request = rangeRequestOf(question);
+      const request = rangeRequestOf(query);
       const requestBytes = RangeRequest.encode(request).length;
-      const responses = trailingCount(answer.at(-1) ?? first);
+      const responses = trailingCount(response.at(-1) ?? first);
       return { requests: 0, requestBytes, responses, responseBytes, content: describe(request) };
     }
     case "read-txn":
-      return { responseBytes, ...txnStats(question.request, first) };
+      return { responseBytes, ...txnStats(query.request, first) };
     case "propose": {
-      const { start, end } = viewEntry(question.entry);
-      return { responseBytes, ...writeStats(path, question.entry.subarray(start, end), first) };
+      const { start, end } = viewEntry(query.entry);
+      return { responseBytes, ...writeStats(path, query.entry.subarray(start, end), first) };
     }
     default:
       return uncounted;
   }
 }
 
-function writeStats(path: string, request: Uint8Array, answer: Uint8Array): StatsOfRequest {
+function writeStats(path: string, request: Uint8Array, response: Uint8Array): StatsOfRequest {
   const requestBytes = request.length;
   switch (path) {
     case "/etcdserverpb.KV/Put":
       return { requests: 1, requestBytes, responses: 0, content: describe(PutRequest.decode(request)) };
     case "/etcdserverpb.KV/DeleteRange": {
-      const responses = secondField(answer);
+      const responses = secondField(response);
       return { requests: 0, requestBytes, responses, content: describe(DeleteRangeRequest.decode(request)) };
     }
     case "/etcdserverpb.KV/Txn":
-      return txnStats(request, answer);
+      return txnStats(request, response);
     default:
       return uncounted;
   }
 }
 
-function txnStats(request: Uint8Array, answer: Uint8Array): StatsOfRequest {
+function txnStats(request: Uint8Array, response: Uint8Array): StatsOfRequest {
   const txn = TxnRequest.decode(request);
-  const operations = secondField(answer) !== 0 ? txn.success : txn.failure;
+  const operations = secondField(response) !== 0 ? txn.success : txn.failure;
   const requestBytes = operations.reduce((sum, operation) => sum + RequestOp.encode(operation).length, 0);
   return { requests: operations.length, requestBytes, responses: 0, content: describeTxn(txn) };
 }
@@ -158,16 +161,16 @@ function varintAt(bytes: Uint8Array, from: number): number {
 }
 
 /** Formats a transaction as etcd does, which has a special format in order to omit the values. */
-function describeTxn({ compare, success, failure }: TxnRequest, left = { items: describedItemsMax }): string {
+function describeTxn({ compare, success, failure }: TxnRequest, budget = { items: describedItemsMax }): string {
   const listed = <Item>(items: readonly Item[], describeItem: (item: Item) => string): string => {
     const texts: string[] = [];
-    for (const item of items) if (left.items-- > 0) texts.push(describeItem(item));
+    for (const item of items) if (budget.items-- > 0) texts.push(describeItem(item));
     if (texts.length < items.length) texts.push(`(${items.length - texts.length} more)`);
     return texts.join(" ");
   };
   const describeOperation = (operation: RequestOp): string => {
     const { request } = operation;
-    if (request?.kind === "requestTxn") return `request_txn:<${describeTxn(request.value, left)}>`;
+    if (request?.kind === "requestTxn") return `request_txn:<${describeTxn(request.value, budget)}>`;
     return request?.kind === "requestPut" ? `request_put:<${describe(request.value)}>` : describe(operation);
   };
   const conditions = listed(compare, describe);
@@ -199,7 +202,7 @@ function rangeRequestOf({ query, serializable }: Extract<ToCore, { kind: "range"
 }
 
 /** The enum of each enum-valued field, to print names instead of numbers. */
-const words: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+const enumsByField: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   sortOrder: RangeRequest_SortOrder,
   sortTarget: RangeRequest_SortTarget,
   result: Compare_CompareResult,
@@ -217,18 +220,18 @@ function describe(message: object): string {
 }
 
 function describeField(name: string, value: unknown): string {
-  const shown = name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+  const snakeCaseName = name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
   if (value instanceof Uint8Array) {
     if (value.length === 0) return "";
     if (name === "value") return `value_size:${value.length}`;
     const rest = value.length > describedKeyBytesMax ? `...(${value.length} bytes)` : "";
-    return `${shown}:${quoteGoBytes(value.subarray(0, describedKeyBytesMax))}${rest}`;
+    return `${snakeCaseName}:${quoteGoBytes(value.subarray(0, describedKeyBytesMax))}${rest}`;
   }
   if (typeof value !== "object" || value === null) {
-    const word = Object.entries(words[name] ?? {}).find(([, number]) => number === value)?.[0];
-    return value ? `${shown}:${word ?? String(value)}` : "";
+    const enumName = Object.entries(enumsByField[name] ?? {}).find(([, number]) => number === value)?.[0];
+    return value ? `${snakeCaseName}:${enumName ?? String(value)}` : "";
   }
   // A `oneof` field, which carries its own name.
   if ("kind" in value && "value" in value) return describeField(String(value.kind), value.value);
-  return `${shown}:{${describe(value)}}`;
+  return `${snakeCaseName}:{${describe(value)}}`;
 }

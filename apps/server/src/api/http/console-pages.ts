@@ -1,7 +1,7 @@
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { ConsoleFiles } from "../../ports/console-files.js";
-import { errorText, methodNotAllowed, notFound } from "./answers.js";
+import { plainTextResponse, methodNotAllowed, notFound } from "./responses.js";
 
 /** Whether the web console is served, and whether it offers to change anything. */
 export type ConsoleMode = "on" | "read-only" | "off";
@@ -13,9 +13,9 @@ export type ConsolePorts = Readonly<{
 }>;
 
 export const consoleRoot = "/console/";
-const firstPage = "index.html";
+const indexFile = "index.html";
 
-const types: Readonly<Record<string, string>> = {
+const contentTypes: Readonly<Record<string, string>> = {
   html: "text/html; charset=utf-8",
   js: "text/javascript; charset=utf-8",
   css: "text/css; charset=utf-8",
@@ -48,7 +48,7 @@ export class ConsolePages {
   ): Promise<Response> | Response | undefined {
     if (this.#mode === "off" || !path.startsWith(consoleRoot)) return undefined;
     if (request.method !== "GET" && request.method !== "HEAD") return methodNotAllowed();
-    const name = path.slice(consoleRoot.length) || firstPage;
+    const name = path.slice(consoleRoot.length) || indexFile;
     if (name === "settings.json") return this.#settings();
     return this.#file(name, /\bgzip\b/.test(request.headers.get("accept-encoding") ?? ""));
   }
@@ -58,29 +58,29 @@ export class ConsolePages {
     return new Response(JSON.stringify({ isReadOnly: this.#mode === "read-only" }), { headers });
   }
 
-  async #file(name: string, takesGzip: boolean): Promise<Response> {
+  async #file(name: string, acceptsGzip: boolean): Promise<Response> {
     this.#names ??= this.#ports.files.names().then((names) => new Set(names));
     const names = await this.#names;
     if (!names.has(name)) {
-      return names.size > 0 ? notFound() : errorText(404, "the web console is not part of this build\n");
+      return names.size > 0 ? notFound() : plainTextResponse(404, "the web console is not part of this build\n");
     }
     const body = await this.#body(name);
     const headers = new Headers({
-      "content-type": types[name.slice(name.lastIndexOf(".") + 1)] ?? "application/octet-stream",
+      "content-type": contentTypes[name.slice(name.lastIndexOf(".") + 1)] ?? "application/octet-stream",
       // A hash of the content is part of the names in this folder.
       "cache-control": name.startsWith("assets/") ? "public, max-age=31536000, immutable" : "no-cache",
       "x-content-type-options": "nosniff",
       "referrer-policy": "no-referrer",
       vary: "accept-encoding",
     });
-    if (name === firstPage) headers.set("content-security-policy", this.#contentPolicy());
-    if (takesGzip) headers.set("content-encoding", "gzip");
-    return new Response(takesGzip ? body.gzipped : body.plain, { headers });
+    if (name === indexFile) headers.set("content-security-policy", this.#contentPolicy());
+    if (acceptsGzip) headers.set("content-encoding", "gzip");
+    return new Response(acceptsGzip ? body.gzipped : body.plain, { headers });
   }
 
   #body(name: string): Promise<Body> {
-    const known = this.#bodies.get(name);
-    if (known !== undefined) return known;
+    const cached = this.#bodies.get(name);
+    if (cached !== undefined) return cached;
     const read = this.#ports.files.read(name).then(async (bytes) => {
       const plain = new Uint8Array(bytes);
       return { plain, gzipped: new Uint8Array(await promisify(gzip)(plain, { level: 9 })) };

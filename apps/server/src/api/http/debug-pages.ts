@@ -1,9 +1,9 @@
-import { errorText, methodNotAllowed, withoutBody } from "./answers.js";
+import { plainTextResponse, methodNotAllowed, withoutBody } from "./responses.js";
 import type { MemberView } from "./member-view.js";
 import { type ProfileName, type Profiler, profileNames } from "./profiles.js";
 
 /** Read-only information about the running process. */
-export interface ProcessView {
+export interface ProcessInfo {
   /** The command line. */
   readonly argv: readonly string[];
   /** Bytes of memory by kind. */
@@ -17,7 +17,7 @@ export interface ProcessView {
 }
 
 /** `/debug/vars`. */
-export function varsPage(method: string, member: MemberView, process: ProcessView): Response {
+export function varsPage(method: string, member: MemberView, process: ProcessInfo): Response {
   if (method === "HEAD") return withoutBody(methodNotAllowed());
   if (method !== "GET") return methodNotAllowed("");
   const vars = {
@@ -35,23 +35,23 @@ export async function profilePage(
   name: string,
   query: URLSearchParams,
   signal: AbortSignal,
-  ports: Readonly<{ process: ProcessView; profiler: Profiler }>,
+  ports: Readonly<{ process: ProcessInfo; profiler: Profiler }>,
 ): Promise<Response> {
   if (name === "") return indexPage();
   const known = profileNames.find((one) => one === name);
-  if (known === undefined) return errorText(404, "Unknown profile\n", { "x-go-pprof": "1" });
+  if (known === undefined) return plainTextResponse(404, "Unknown profile\n", { "x-go-pprof": "1" });
   const seconds = Number(query.get("seconds") ?? Number.NaN);
   const body = await bodyOf(known, Number.isFinite(seconds) && seconds > 0 ? seconds : undefined, signal, ports);
-  if (body === undefined) return errorText(500, "another profile is being taken\n");
+  if (body === undefined) return plainTextResponse(500, "another profile is being taken\n");
   const type = known === "cmdline" || known === "symbol" ? "text/plain; charset=utf-8" : "application/octet-stream";
-  return errorText(200, body, { "content-type": type });
+  return plainTextResponse(200, body, { "content-type": type });
 }
 
 async function bodyOf(
   name: ProfileName,
   seconds: number | undefined,
   signal: AbortSignal,
-  { process, profiler }: Readonly<{ process: ProcessView; profiler: Profiler }>,
+  { process, profiler }: Readonly<{ process: ProcessInfo; profiler: Profiler }>,
 ): Promise<string | undefined> {
   switch (name) {
     case "cmdline":
@@ -78,5 +78,5 @@ function countEach(names: readonly string[]): Readonly<Record<string, number>> {
 function indexPage(): Response {
   const items = profileNames.map((name) => `<li><a href="${name}">${name}</a></li>`).join("\n");
   const page = `<html><head><title>/debug/pprof/</title></head><body><p>Profiles of Node.js: <code>profile</code> and <code>trace</code> are .cpuprofile files, <code>heap</code> and <code>allocs</code> .heapprofile files.</p>\n<ul>\n${items}\n</ul></body></html>\n`;
-  return errorText(200, page, { "content-type": "text/html; charset=utf-8" });
+  return plainTextResponse(200, page, { "content-type": "text/html; charset=utf-8" });
 }

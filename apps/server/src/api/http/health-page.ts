@@ -1,6 +1,6 @@
 import type { Logger } from "@quorate/common";
 import type { Metrics } from "@quorate/telemetry";
-import { errorText, text } from "./answers.js";
+import { plainTextResponse, textResponse } from "./responses.js";
 import type { MemberView } from "./member-view.js";
 
 /** The dependencies of the health endpoints. */
@@ -8,19 +8,19 @@ export type HealthPorts = Readonly<{ member: MemberView; metrics: Metrics; logge
 
 /** `/health`: checks for alarms, a leader and a successful read, and reports the first failure. */
 export async function healthPage(query: URLSearchParams, signal: AbortSignal, ports: HealthPorts): Promise<Response> {
-  const reason = await findTrouble(query, signal, ports.member);
+  const reason = await findUnhealthyReason(query, signal, ports.member);
   const { etcd } = ports.metrics;
   if (reason === undefined) {
     etcd.etcd_server_health_success.add();
-    return text('{"health":"true","reason":""}');
+    return textResponse('{"health":"true","reason":""}');
   }
   etcd.etcd_server_health_failures.add();
   const body = JSON.stringify({ health: "false", reason });
   ports.logger.warn("/health error", { output: body, "status-code": 503 });
-  return errorText(503, `${body}\n`);
+  return plainTextResponse(503, `${body}\n`);
 }
 
-async function findTrouble(
+async function findUnhealthyReason(
   query: URLSearchParams,
   signal: AbortSignal,
   member: MemberView,
@@ -29,9 +29,9 @@ async function findTrouble(
   const isSerializable = query.get("serializable") === "true";
   const alarm = member.alarms().find((name) => !excluded.includes(name));
   if (alarm !== undefined) return `ALARM ${alarm}`;
-  if (!isSerializable && !member.hasLeader()) return member.repair?.() ?? "RAFT NO LEADER";
+  if (!isSerializable && !member.hasLeader()) return member.repairStatus?.() ?? "RAFT NO LEADER";
   const error = isSerializable ? await member.serializableRead(signal) : await member.linearizableRead(signal);
   // With `serializable=true` this is a liveness probe, which must not depend on the client ports.
-  const reason = error ?? (isSerializable ? undefined : await member.closedPorts?.());
+  const reason = error ?? (isSerializable ? undefined : await member.whyClientPortsClosed?.());
   return reason === undefined ? undefined : `RANGE ERROR:${reason}`;
 }

@@ -1,14 +1,14 @@
 import type { HttpHandler } from "@quorate/transport";
 import type { HttpInfo } from "@quorate/transport/internal";
-import { errorText, methodNotAllowed, notFound, responseOf, text, withoutBody } from "./answers.js";
+import { plainTextResponse, methodNotAllowed, notFound, responseOf, textResponse, withoutBody } from "./responses.js";
 import { type ConsoleMode, ConsolePages, type ConsolePorts, consoleRoot } from "./console-pages.js";
-import { type ProcessView, profilePage, varsPage } from "./debug-pages.js";
-import { type AccessPolicy, accessRefusal, addCorsHeaders, allowedOrigin, isCallPath } from "./front-door.js";
+import { type ProcessInfo, profilePage, varsPage } from "./debug-pages.js";
+import { type AccessPolicy, checkAccess, addCorsHeaders, allowedOrigin, isCallPath } from "./access-checks.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import { metricsPage } from "./metrics-page.js";
 import { isProbePath, type Probe, probePage } from "./probe-pages.js";
 import { Profiler, type Wait } from "./profiles.js";
-import { cleanPath, currentPath, parseTarget, redirect } from "./request-path.js";
+import { cleanPath, rewriteLegacyPath, parseTarget, redirect } from "./request-path.js";
 
 /** Which HTTP endpoints are enabled, and who may use them. */
 export type HttpOptions = AccessPolicy &
@@ -23,16 +23,16 @@ export type HttpOptions = AccessPolicy &
 /** The dependencies of the HTTP pages, which are the endpoints other than RPCs. */
 export type HttpPorts = HealthPorts &
   Readonly<{
-    process: ProcessView;
+    process: ProcessInfo;
     wait: Wait;
     console: ConsolePorts;
     /** Responds to a request under `/v3/` or `/quorate/` that has an unknown path or the wrong HTTP method. */
-    strayCalls(path: string): Response;
+    unroutedResponse(path: string): Response;
   }>;
 
-type Visit = Readonly<{ request: Request; info: HttpInfo; path: string; query: URLSearchParams }>;
+type PageRequest = Readonly<{ request: Request; info: HttpInfo; path: string; query: URLSearchParams }>;
 /** Returns undefined for a path that it does not serve. */
-type Pages = (visit: Visit) => Promise<Response> | Response | undefined;
+type PageHandler = (pageRequest: PageRequest) => Promise<Response> | Response | undefined;
 
 /**
  * Handles the requests on a client port that are not RPCs. The steps are in etcd's order: rewriting of legacy paths,
@@ -47,14 +47,14 @@ export function createClientHandler(options: HttpOptions, ports: HttpPorts): Htt
     memberPages(ports),
   ]);
   return async (request, info) => {
-    const refusal = accessRefusal(info, options, () => ports.member.needsCallers());
-    if (refusal !== undefined) return finish(refusal, info);
+    const rejection = checkAccess(info, options, () => ports.member.isAuthEnabled());
+    if (rejection !== undefined) return finish(rejection, info);
     const origin = allowedOrigin(request.headers.get("origin") ?? undefined, options.corsOrigins);
-    const answer =
+    const response =
       info.method === "OPTIONS"
         ? new Response(null, { status: 200 })
         : await route(pages, request, info, redirectedPrefixes(options));
-    return finish(origin === undefined ? answer : addCorsHeaders(answer, origin), info);
+    return finish(origin === undefined ? response : addCorsHeaders(response, origin), info);
   };
 }
 
@@ -77,35 +77,40 @@ function redirectedPrefixes(options: HttpOptions): readonly string[] {
   ];
 }
 
-function firstOf(all: readonly Pages[]): Pages {
-  return (visit) => {
+function firstOf(all: readonly PageHandler[]): PageHandler {
+  return (pageRequest) => {
     for (const pages of all) {
-      const answer = pages(visit);
-      if (answer !== undefined) return answer;
+      const response = pages(pageRequest);
+      if (response !== undefined) return response;
     }
     return undefined;
   };
 }
 
-async function route(pages: Pages, request: Request, info: HttpInfo, prefixes: readonly string[]): Promise<Response> {
+async function route(
+  pages: PageHandler,
+  request: Request,
+  info: HttpInfo,
+  prefixes: readonly string[],
+): Promise<Response> {
   const target = parseTarget(info.target);
-  if (target.kind === "invalid") return errorText(400, "400 Bad Request", { connection: "close" });
-  const escaped = currentPath(target.escaped);
+  if (target.kind === "invalid") return plainTextResponse(400, "400 Bad Request", { connection: "close" });
+  const escaped = rewriteLegacyPath(target.escaped);
   // The target of CONNECT is not a path, so it is not normalized.
   const clean = info.method === "CONNECT" ? escaped : cleanPath(escaped);
   if (prefixes.includes(clean)) return redirect(info.method, `${clean}/`, target.query);
   if (clean !== escaped) return redirect(info.method, clean, target.query);
   // An escaped slash is part of a segment. Leave such a path escaped, so that it matches no page.
   const path = target.segments.some((segment) => segment.includes("/")) ? escaped : decodeURIComponent(escaped);
-  const answer = pages({ request, info, path, query: new URLSearchParams(target.query) });
-  return answer === undefined ? notFound() : answer;
+  const response = pages({ request, info, path, query: new URLSearchParams(target.query) });
+  return response === undefined ? notFound() : response;
 }
 
-function gatewayPages(options: HttpOptions, ports: HttpPorts): Pages {
-  return ({ path }) => (options.isGatewayOn && isCallPath(path) ? ports.strayCalls(path) : undefined);
+function gatewayPages(options: HttpOptions, ports: HttpPorts): PageHandler {
+  return ({ path }) => (options.isGatewayOn && isCallPath(path) ? ports.unroutedResponse(path) : undefined);
 }
 
-function debugPages(options: HttpOptions, ports: HttpPorts): Pages {
+function debugPages(options: HttpOptions, ports: HttpPorts): PageHandler {
   const profiler = new Profiler(ports.wait);
   const root = "/debug/pprof/";
   return ({ request, info, path, query }) => {
@@ -119,41 +124,41 @@ function consoleModeOf(options: HttpOptions): ConsoleMode {
   return options.isGatewayOn ? options.console : "off";
 }
 
-function consolePages(options: HttpOptions, ports: HttpPorts): Pages {
+function consolePages(options: HttpOptions, ports: HttpPorts): PageHandler {
   const pages = new ConsolePages(consoleModeOf(options), ports.console);
   return ({ request, info, path }) => pages.page(path, { method: info.method, headers: request.headers });
 }
 
-function memberPages(ports: HttpPorts): Pages {
+function memberPages(ports: HttpPorts): PageHandler {
   const health = healthPages(ports);
-  return (visit) => {
-    if (visit.path !== "/version") return health(visit);
-    return onlyGet(visit, () => versionPage(ports));
+  return (pageRequest) => {
+    if (pageRequest.path !== "/version") return health(pageRequest);
+    return onlyGet(pageRequest, () => versionPage(ports));
   };
 }
 
-function healthPages(ports: HealthPorts): Pages {
-  return (visit) => {
-    const { request, path, query } = visit;
+function healthPages(ports: HealthPorts): PageHandler {
+  return (pageRequest) => {
+    const { request, path, query } = pageRequest;
     if (path === "/metrics") return metricsPage(request, query, ports.metrics).then(responseOf);
-    if (path === "/health") return onlyGet(visit, () => healthPage(query, request.signal, ports));
+    if (path === "/health") return onlyGet(pageRequest, () => healthPage(query, request.signal, ports));
     const found = /^\/(livez|readyz)(?:\/(.*))?$/s.exec(path);
     if (found === null) return undefined;
     const [, probe = "", name] = found as unknown as [string, Probe, string | undefined];
     if (!isProbePath(probe as Probe, name)) return undefined;
-    const asked = { probe: probe as Probe, name, query, signal: request.signal };
-    return onlyGet(visit, () => probePage(asked, ports).then(responseOf));
+    const probeRequest = { probe: probe as Probe, name, query, signal: request.signal };
+    return onlyGet(pageRequest, () => probePage(probeRequest, ports).then(responseOf));
   };
 }
 
-function onlyGet({ info }: Visit, page: () => Promise<Response> | Response): Promise<Response> | Response {
+function onlyGet({ info }: PageRequest, page: () => Promise<Response> | Response): Promise<Response> | Response {
   return info.method === "GET" ? page() : methodNotAllowed();
 }
 
 function versionPage({ member }: HttpPorts): Response {
   const { server, cluster, storage } = member.versions();
   const body = { etcdserver: server, etcdcluster: cluster ?? "not_decided", storage: storage ?? "unknown" };
-  const answer = text(JSON.stringify(body));
-  answer.headers.set("content-type", "application/json");
-  return answer;
+  const response = textResponse(JSON.stringify(body));
+  response.headers.set("content-type", "application/json");
+  return response;
 }

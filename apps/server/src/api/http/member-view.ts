@@ -12,14 +12,14 @@ export interface MemberView {
   /** Names of the kinds of alarms that are active, each once: "NOSPACE", "CORRUPT", "UNKNOWN". */
   alarms(): readonly string[];
   /** Describes the progress of a repair. Present only while the member is being repaired. */
-  repair?(): string;
+  repairStatus?(): string;
   /** The error that a linearizable read would end with, while the member knows that it cannot serve. */
-  refusal?(): string | undefined;
+  knownReadError?(): string | undefined;
   /**
    * Waits for the client ports to open, if the member has a leader.
    * @returns why they are closed, or undefined.
    */
-  closedPorts?(): Promise<string | undefined>;
+  whyClientPortsClosed?(): Promise<string | undefined>;
   hasLeader(): boolean;
   /** The client URLs of all members, including this one. */
   clientUrls(): readonly string[];
@@ -27,7 +27,7 @@ export interface MemberView {
   /** Whether writes are refused because this member's disk is full. */
   isDiskFull(): boolean;
   /** Whether authentication is enabled. */
-  needsCallers(): boolean;
+  isAuthEnabled(): boolean;
   /** The state of consensus for `/debug/vars`; plain values only. */
   raftStatus(): Readonly<Record<string, unknown>>;
 }

@@ -2,7 +2,7 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Metrics } from "@quorate/telemetry";
 import { openMetricsContentType } from "@quorate/telemetry/internal";
-import type { Page } from "./answers.js";
+import type { Page } from "./responses.js";
 
 /**
  * `/metrics`: exactly etcd's metric families, so that dashboards for etcd work unchanged. With `?quorate` it adds
@@ -17,9 +17,9 @@ export async function metricsPage(
   const isOpenMetrics = withOwn && prefersOpenMetrics(request.headers.get("accept") ?? "");
   const body = await metrics.expose({ withOwn, isOpenMetrics });
   const headers = { "content-type": isOpenMetrics ? openMetricsContentType : metrics.contentType };
-  if (!takesGzip(request.headers.get("accept-encoding") ?? "")) return { status: 200, headers, body };
-  const packed = await promisify(gzip)(body);
-  return { status: 200, body: packed, headers: { ...headers, "content-encoding": "gzip" } };
+  if (!acceptsGzip(request.headers.get("accept-encoding") ?? "")) return { status: 200, headers, body };
+  const compressed = await promisify(gzip)(body);
+  return { status: 200, body: compressed, headers: { ...headers, "content-encoding": "gzip" } };
 }
 
 /** Prometheus names several formats, each with a weight. */
@@ -36,7 +36,7 @@ function prefersOpenMetrics(accepted: string): boolean {
   return weight > 0 && weight >= weightOf("text/plain");
 }
 
-function takesGzip(accepted: string): boolean {
+function acceptsGzip(accepted: string): boolean {
   return accepted.split(",").some((part) => {
     const [coding = "", ...parameters] = part.split(";").map((word) => word.trim().toLowerCase());
     return coding === "gzip" && !parameters.some((parameter) => /^q=0(\.0*)?$/.test(parameter));

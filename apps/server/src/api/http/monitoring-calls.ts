@@ -1,6 +1,6 @@
 import { AssertionError } from "@quorate/common";
 import type { HttpCall, HttpCalls } from "@quorate/transport/internal";
-import { errorPage, type Page } from "./answers.js";
+import { plainTextPage, type Page } from "./responses.js";
 import type { HealthPorts } from "./health-page.js";
 import { metricsPage } from "./metrics-page.js";
 import { type Probe, probePage } from "./probe-pages.js";
@@ -13,7 +13,7 @@ export function monitoringCalls(ports: HealthPorts): HttpCalls {
   const failed = ({ info }: HttpCall, error: unknown): Page => {
     if (error instanceof AssertionError) throw error;
     ports.logger.error("http handler failed", { "url.path": info.target, error: String(error) });
-    return errorPage(500, "Internal Server Error\n");
+    return plainTextPage(500, "Internal Server Error\n");
   };
   const handle = (call: HttpCall): boolean => {
     const [, name, query] = /^\/(livez|readyz|metrics)(?:\?([\w=&]*))?$/.exec(call.info.target) ?? [];

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { HttpHandler } from "@quorate/transport";
-import { errorText, methodNotAllowed, notFound } from "./answers.js";
-import { etcdRefusal } from "./etcd-refusal.js";
+import { plainTextResponse, methodNotAllowed, notFound } from "./responses.js";
+import { etcdPeerRejectionMessage } from "./etcd-rejection.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import type { Member } from "../../lifecycle/member/member.js";
 
@@ -11,30 +11,34 @@ const leasePaths: readonly string[] = ["/leases", "/leases/internal"];
 /** Names the process that has answered `/version`, so that a joining member can tell whether a URL leads to itself. */
 export const instanceHeader = "x-quorate-instance";
 
-type PeerPorts = HealthPorts & Readonly<{ instance?: string | undefined }>;
+type PeerPorts = HealthPorts & Readonly<{ instanceId?: string | undefined }>;
 
 /** The routes of etcd's peer protocol, which a migrating member serves. */
 export interface EtcdPages {
   /** False once the migration is finished. */
   readonly isOpen: boolean;
-  claimedVersion(): string;
+  advertisedEtcdVersion(): string;
   /** @returns undefined for other paths. */
   serve(request: Request, body: ReadableStream<Uint8Array> | undefined): Promise<Response> | undefined;
 }
 
 /** How the peer port treats etcd. */
-export type EtcdSide = Readonly<{
+export type EtcdPeerHandling = Readonly<{
   /** "starting" while it is not known yet whether the member migrates. */
   pages(): EtcdPages | "starting" | undefined;
   /** Called when a call from the etcd member with this ID was rejected. */
-  refused(peer: string): void;
+  onRejected(peer: string): void;
 }>;
 
 /**
  * Handles plain HTTP on the peer port: `/version`, `/members` and `/health`. etcd's peer protocol is served only during
  * a migration.
  */
-export function createPeerHandler(ports: PeerPorts, member: () => Member | undefined, etcd?: EtcdSide): HttpHandler {
+export function createPeerHandler(
+  ports: PeerPorts,
+  member: () => Member | undefined,
+  etcd?: EtcdPeerHandling,
+): HttpHandler {
   return (request, info, body) => {
     const { pathname: path, searchParams } = new URL(request.url);
     const pages = etcd?.pages();
@@ -42,20 +46,21 @@ export function createPeerHandler(ports: PeerPorts, member: () => Member | undef
     if (!paths.includes(path)) {
       const served = migration?.serve(request, body);
       if (served !== undefined) return served;
-      if (pages === "starting") return errorText(503, "not started\n");
+      if (pages === "starting") return plainTextResponse(503, "not started\n");
       // etcd reads any 404 here as "lease not found" and passes that on to the lease's holder.
-      if (info.method === "POST" && leasePaths.includes(path)) return errorText(503, "not serving etcd members\n");
+      if (info.method === "POST" && leasePaths.includes(path))
+        return plainTextResponse(503, "not serving etcd members\n");
       const caller = request.headers.get("x-server-from");
       if (caller === null || !path.startsWith("/raft")) return notFound();
-      etcd?.refused(caller);
+      etcd?.onRejected(caller);
       reportEtcdCall(request.headers, member());
-      return errorText(404, `${etcdRefusal}\n`);
+      return plainTextResponse(404, `${etcdPeerRejectionMessage}\n`);
     }
     if (info.method !== "GET") return methodNotAllowed();
     if (path === "/health") return healthPage(searchParams, request.signal, ports);
     if (path === "/version") return versionPage(ports, migration, member());
     const running = member();
-    if (running === undefined) return errorText(503, "not started\n");
+    if (running === undefined) return plainTextResponse(503, "not started\n");
     // Ids are numbers of 64 bits here, which JSON.stringify cannot write.
     const members = running.state.membership.known().map(({ id, peerURLs, name, clientURLs, isLearner }) => {
       const rest = JSON.stringify({ peerURLs, ...(isLearner ? { isLearner } : {}), name, clientURLs });
@@ -82,10 +87,10 @@ function reportEtcdCall(headers: Headers, member: Member | undefined): void {
 function versionPage(ports: PeerPorts, migration: EtcdPages | undefined, member: Member | undefined): Response {
   const { server, cluster, storage } = ports.member.versions();
   const versions = { etcdserver: server, etcdcluster: cluster ?? "not_decided", storage: storage ?? "unknown" };
-  const claim = migration && { etcdserver: migration.claimedVersion(), quorate: server, migrating: true };
+  const claim = migration && { etcdserver: migration.advertisedEtcdVersion(), quorate: server, migrating: true };
   // The header tells a migrating member which protocol to speak with this one.
   const headers = new Headers({ "content-type": "application/json", "x-quorate-server": server });
-  if (ports.instance !== undefined) headers.set(instanceHeader, ports.instance);
+  if (ports.instanceId !== undefined) headers.set(instanceHeader, ports.instanceId);
   if (member !== undefined) headers.set("x-quorate-data-format", String(member.state.mvcc.format));
   return new Response(JSON.stringify({ ...versions, ...claim }), { headers });
 }

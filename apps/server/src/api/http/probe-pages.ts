@@ -1,4 +1,4 @@
-import { errorPage, type Page } from "./answers.js";
+import { plainTextPage, type Page } from "./responses.js";
 import type { HealthPorts } from "./health-page.js";
 import type { MemberView } from "./member-view.js";
 
@@ -7,9 +7,10 @@ type CheckName = "data_corruption" | "serializable_read" | "linearizable_read" |
 type Check = (member: MemberView, signal: AbortSignal) => Promise<string | undefined> | string | undefined;
 
 const checks: Readonly<Record<CheckName, Check>> = {
-  data_corruption: (member) => (member.alarms().includes("CORRUPT") ? "alarm activated: CORRUPT" : member.repair?.()),
+  data_corruption: (member) =>
+    member.alarms().includes("CORRUPT") ? "alarm activated: CORRUPT" : member.repairStatus?.(),
   serializable_read: (member, signal) => member.serializableRead(signal),
-  linearizable_read: (member, signal) => member.refusal?.() ?? member.linearizableRead(signal),
+  linearizable_read: (member, signal) => member.knownReadError?.() ?? member.linearizableRead(signal),
   non_learner: (member) => (member.isLearner() ? "not supported for learner" : undefined),
 };
 
@@ -56,36 +57,36 @@ export async function probePage(
     ports.logger.warn("some health checks cannot be excluded", { "missing-health-checks": unknown.join(",") });
   }
   const lines: string[] = [];
-  let isGood = true;
+  let isHealthy = true;
   for (const check of all) {
     if (excluded.includes(check)) continue;
     const reason = await checks[check](ports.member, signal);
     record(probe, check, reason === undefined, ports);
-    isGood &&= reason === undefined;
+    isHealthy &&= reason === undefined;
     lines.push(reason === undefined ? `[+]${check} ok\n` : `[-]${check} failed: ${reason}\n`);
   }
   if (probe === "readyz" && name === undefined && !excluded.includes(diskCheck) && ports.member.isDiskFull()) {
-    isGood = false;
+    isHealthy = false;
     lines.push(`[-]${diskCheck} failed: the disk is full\n`);
   }
   // Only the linearizable read implies that clients can be served, so only it also needs the client ports.
   const needsPorts = all.includes("linearizable_read") && !excluded.includes(portsCheck);
-  const closed = isGood && needsPorts ? await ports.member.closedPorts?.() : undefined;
+  const closed = isHealthy && needsPorts ? await ports.member.whyClientPortsClosed?.() : undefined;
   if (closed !== undefined) {
-    isGood = false;
+    isHealthy = false;
     lines.push(`[-]${portsCheck} failed: ${closed}\n`);
   }
   const report = lines.join("");
-  if (isGood) return errorPage(200, `${query.has("verbose") ? report : ""}ok\n`);
+  if (isHealthy) return plainTextPage(200, `${query.has("verbose") ? report : ""}ok\n`);
   ports.logger.error("Health check error", {
     path: `/${probe}${name === undefined ? "" : `/${name}`}`,
     reason: report,
     "status-code": 503,
   });
-  return errorPage(503, `${report}\n`);
+  return plainTextPage(503, `${report}\n`);
 }
 
-function record(probe: Probe, check: CheckName, isGood: boolean, { metrics }: HealthPorts): void {
-  metrics.etcd.etcd_server_healthcheck.with(probe, check).set(isGood ? 1 : 0);
-  metrics.etcd.etcd_server_healthchecks_total.with(probe, check, isGood ? "success" : "error").add();
+function record(probe: Probe, check: CheckName, isHealthy: boolean, { metrics }: HealthPorts): void {
+  metrics.etcd.etcd_server_healthcheck.with(probe, check).set(isHealthy ? 1 : 0);
+  metrics.etcd.etcd_server_healthchecks_total.with(probe, check, isHealthy ? "success" : "error").add();
 }

@@ -15,7 +15,7 @@ export const profileNames = [
 ] as const;
 export type ProfileName = (typeof profileNames)[number];
 
-const usualSeconds: Readonly<Partial<Record<ProfileName, number>>> = {
+const defaultSeconds: Readonly<Partial<Record<ProfileName, number>>> = {
   profile: 30,
   trace: 1,
   heap: 0.25,
@@ -42,7 +42,7 @@ export class Profiler {
    */
   async sample(
     name: "profile" | "trace" | "heap" | "allocs",
-    given: number | undefined,
+    requestedSeconds: number | undefined,
     signal: AbortSignal,
   ): Promise<string | undefined> {
     if (this.#isBusy) return undefined;
@@ -50,10 +50,10 @@ export class Profiler {
     const session = new Session();
     session.connect();
     try {
-      const seconds = Math.min(given ?? usualSeconds[name] ?? 1, secondsMax);
+      const seconds = Math.min(requestedSeconds ?? defaultSeconds[name] ?? 1, secondsMax);
       const wait = (): Promise<void> => this.#wait(seconds * 1000, signal);
       const profile =
-        name === "heap" || name === "allocs" ? await sampleHeap(session, wait) : await sampleTime(session, wait);
+        name === "heap" || name === "allocs" ? await sampleHeap(session, wait) : await sampleCpu(session, wait);
       return JSON.stringify(profile);
     } finally {
       session.disconnect();
@@ -62,7 +62,7 @@ export class Profiler {
   }
 }
 
-async function sampleTime(session: Session, wait: () => Promise<void>): Promise<unknown> {
+async function sampleCpu(session: Session, wait: () => Promise<void>): Promise<unknown> {
   await session.post("Profiler.enable");
   await session.post("Profiler.start");
   await wait();

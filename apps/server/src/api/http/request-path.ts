@@ -13,10 +13,10 @@ export function hostOfTarget(target: string): string | undefined {
 
 /** Parses a request target. Each segment is percent-decoded separately, so that an escaped slash is not a separator. */
 export function parseTarget(target: string): RequestPath {
-  const local = target.replace(/^[a-zA-Z][a-zA-Z0-9+.-]*:\/\/[^/?#]*/, "");
-  const question = local.indexOf("?");
-  const escaped = (question < 0 ? local : local.slice(0, question)) || "/";
-  const query = question < 0 ? "" : local.slice(question + 1);
+  const originForm = target.replace(/^[a-zA-Z][a-zA-Z0-9+.-]*:\/\/[^/?#]*/, "");
+  const queryStart = originForm.indexOf("?");
+  const escaped = (queryStart < 0 ? originForm : originForm.slice(0, queryStart)) || "/";
+  const query = queryStart < 0 ? "" : originForm.slice(queryStart + 1);
   try {
     return { kind: "path", segments: escaped.split("/").map(decodeURIComponent), escaped, query };
   } catch {
@@ -30,12 +30,12 @@ export function parseTarget(target: string): RequestPath {
 export function findPath(target: string): string | undefined {
   const parsed = parseTarget(target);
   if (parsed.kind === "invalid") return undefined;
-  const escaped = currentPath(parsed.escaped);
+  const escaped = rewriteLegacyPath(parsed.escaped);
   return cleanPath(escaped) === escaped ? decodeURIComponent(escaped) : undefined;
 }
 
 /** Rewrites the legacy prefix `/v3beta/`. */
-export function currentPath(escaped: string): string {
+export function rewriteLegacyPath(escaped: string): string {
   return escaped.replace(/^\/v3beta\//, "/v3/");
 }
 

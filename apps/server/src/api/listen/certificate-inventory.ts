@@ -6,7 +6,7 @@ import type { Config } from "../../config/config.js";
 import { loadTlsFiles, type TlsPaths } from "../../config/tls-paths.js";
 import { keepLastGood } from "./last-good.js";
 import { type ClientObserver, observeClients } from "./observe-clients.js";
-import { holdTheSame } from "./tls-context.js";
+import { haveSameContents } from "./tls-context.js";
 
 /** Files that are loaded together, and the flags that name the certificate and the authorities. */
 export type CertificateFiles = TlsPaths & Readonly<{ certFlag: string; caFlag: string }>;
@@ -28,7 +28,7 @@ export class CertificateInventory {
   }
 
   /** Records a client certificate, also one that another thread has observed. */
-  readonly recordClient = (sighting: ClientSighting): void => this.#clients.record(sighting);
+  readonly recordClient = (observation: ClientSighting): void => this.#clients.record(observation);
 
   /** Reads the files as a handshake would, so a renewal shows without one. Call it once when they are first loaded. */
   readonly list = (): CertificateExpiry[] => [...this.#readers.flatMap((read) => read()), ...this.#clients.list()];
@@ -58,7 +58,7 @@ function expiryReader(paths: CertificateFiles): () => readonly CertificateExpiry
   const read = keepLastGood<{ files: TlsFiles; expiries: CertificateExpiry[] }>(
     (last) => {
       const files = loadTlsFiles(paths, readFileSync);
-      if (last !== undefined && holdTheSame(files, last.files)) return last;
+      if (last !== undefined && haveSameContents(files, last.files)) return last;
       const { cert = "", ca = "" } = readTlsFiles(files);
       const own = expiriesIn(cert, paths.certFlag, paths.certFile, { isChain: true });
       return { files, expiries: [...own, ...expiriesIn(ca, paths.caFlag, paths.trustedCaFile ?? "")] };

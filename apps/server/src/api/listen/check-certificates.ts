@@ -33,22 +33,22 @@ export async function checkCertificates(
     const certificates = readCertificates(file);
     const found = certificates.length === 0 ? [] : await findIncompatibilities(certificates, use);
     const certain = found.filter(({ isCertain }) => isCertain);
-    const trustsNobody = use === "authorities" && certain.length === certificates.length;
-    let refusal = beginsMigration || trustsNobody ? certain[0]?.reason : undefined;
+    const hasNoUsableCa = use === "authorities" && certain.length === certificates.length;
+    let rejection = beginsMigration || hasNoUsableCa ? certain[0]?.reason : undefined;
     const isOfPeers = [peerTls?.certFile, peerTls?.clientCertFile, peerTls?.trustedCaFile].includes(file);
     if (beginsMigration && found.length > 0 && isOfPeers && peerTls !== undefined && !(await acceptsItself(peerTls))) {
-      refusal ??= found[0]?.reason;
+      rejection ??= found[0]?.reason;
     }
-    if (refusal !== undefined) {
+    if (rejection !== undefined) {
       const advice = `Replace the certificate in ${file}, or remove it if it is an unused authority, on every member. No data was changed.`;
-      return withAdvice(discoveryFailed(`${file}: ${refusal}`), advice);
+      return withAdvice(discoveryFailed(`${file}: ${rejection}`), advice);
     }
-    for (const { reason } of found) logger.warn(mayFail, { file, reason });
+    for (const { reason } of found) logger.warn(mayFailWarning, { file, reason });
   }
   return undefined;
 }
 
-const mayFail = "connections that need this certificate may fail";
+const mayFailWarning = "connections that need this certificate may fail";
 
 /** Returns nothing for an unreadable file. The validation of the settings has already reported those that are needed. */
 export function readCertificates(name: string | undefined): ReturnType<typeof certificatesIn> {
@@ -69,13 +69,18 @@ async function acceptsItself(settings: PeerTlsSettings): Promise<boolean> {
   const serving = optionsOf(settings.certFile, settings.keyFile);
   const dialing = optionsOf(settings.clientCertFile, settings.clientKeyFile);
   const authorities = authoritiesOf(serving);
-  const [near, far] = duplexPair();
+  const [clientEnd, serverEnd] = duplexPair();
   // The client side does the verification, because it can trust a partial chain and Node's server cannot.
-  createServer(serving).emit("connection", far);
-  const socket = connect({ ...dialing, socket: near, rejectUnauthorized: false, checkServerIdentity: () => undefined });
+  createServer(serving).emit("connection", serverEnd);
+  const socket = connect({
+    ...dialing,
+    socket: clientEnd,
+    rejectUnauthorized: false,
+    checkServerIdentity: () => undefined,
+  });
   return new Promise<boolean>((resolve) => {
     socket.on("error", () => resolve(false));
-    far.on("close", () => resolve(false));
+    serverEnd.on("close", () => resolve(false));
     socket.on("secureConnect", () => {
       const presented = presentedCertificates(socket);
       const hostnames = namedHosts(presented[0]?.subjectAltName);
@@ -87,7 +92,7 @@ async function acceptsItself(settings: PeerTlsSettings): Promise<boolean> {
     });
   }).finally(() => {
     socket.destroy();
-    far.destroy();
+    serverEnd.destroy();
   });
 }
 

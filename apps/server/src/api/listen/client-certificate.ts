@@ -28,31 +28,31 @@ const systemNames: NameService = { namesOf: lookUpNames, addressesOf: lookUpAddr
  */
 export type CertificateCheck = (
   socket: TLSSocket,
-  deviates?: () => boolean,
+  chainFailsGoRules?: () => boolean,
 ) => string | undefined | Promise<string | undefined>;
 
 /** Builds the check of allowed names, revocation and client address. Undefined if the settings require none of them. */
 export function clientCertificateCheck(
   settings: TlsSettings,
-  { logger, names = systemNames }: { logger: Logger; names?: NameService },
+  { logger, nameService = systemNames }: { logger: Logger; nameService?: NameService },
 ): CertificateCheck | undefined {
   const { allowedCommonNames, allowedHostnames, checksClientAddress, revocationFile } = settings;
   const isRestricted = allowedCommonNames.length > 0 || allowedHostnames.length > 0;
   if (!isRestricted && !checksClientAddress && revocationFile === undefined) return undefined;
   const revoked = revocationFile === undefined ? undefined : revocationReader(revocationFile, { logger });
-  return (socket, deviates) => {
+  return (socket, chainFailsGoRules) => {
     const presented = presentedCertificates(socket);
     const [certificate] = presented;
     if (certificate === undefined) return undefined; // The listener does not require a certificate.
     const commonName = commonNameOf(socket.getPeerCertificate());
     // Only Go ignores a trailing dot in a name, so such a name must not admit a chain that only OpenSSL accepts.
-    const isFor = (name: string): boolean =>
-      matchesHostname(certificate.subjectAltName, name) && !(name.endsWith(".") && deviates?.());
-    if (!isAllowed(settings, { commonName, isFor })) return notAllowed;
+    const matchesHost = (name: string): boolean =>
+      matchesHostname(certificate.subjectAltName, name) && !(name.endsWith(".") && chainFailsGoRules?.());
+    if (!isAllowed(settings, { commonName, matchesHost })) return notAllowedMessage;
     const serial = revoked === undefined ? undefined : revokedSerial(presented, revoked());
     if (serial !== undefined) return `transport: certificate serial ${serial} revoked`;
     if (!checksClientAddress || socket.remoteAddress === undefined) return undefined;
-    return whyElsewhere(certificate, withoutZone(unmappedAddress(socket.remoteAddress)), names);
+    return checkClientAddress(certificate, withoutZone(unmappedAddress(socket.remoteAddress)), nameService);
   };
 }
 
@@ -64,15 +64,15 @@ function revokedSerial(presented: readonly X509Certificate[], revoked: ReadonlyS
 }
 
 /** etcd's error message. */
-export const notAllowed = "client certificate authentication failed";
+export const notAllowedMessage = "client certificate authentication failed";
 
 /** Whether a certificate with these names passes the allowed common names or host names. */
 export function isAllowed(
   { allowedCommonNames, allowedHostnames }: Pick<TlsSettings, "allowedCommonNames" | "allowedHostnames">,
-  { commonName, isFor }: { commonName: string | undefined; isFor(name: string): boolean },
+  { commonName, matchesHost }: { commonName: string | undefined; matchesHost(name: string): boolean },
 ): boolean {
   if (allowedCommonNames.length > 0) return commonName !== undefined && allowedCommonNames.includes(commonName);
-  return allowedHostnames.length === 0 || allowedHostnames.some(isFor);
+  return allowedHostnames.length === 0 || allowedHostnames.some(matchesHost);
 }
 
 /**
@@ -80,10 +80,10 @@ export function isAllowed(
  * them must match, by forward or reverse DNS lookup.
  * @returns etcd's error message, or undefined.
  */
-export async function whyElsewhere(
+export async function checkClientAddress(
   certificate: X509Certificate,
   address: string,
-  names: NameService,
+  nameService: NameService,
 ): Promise<string | undefined> {
   const { hosts, addresses } = subjectAltNames(certificate.subjectAltName);
   if (matchesHostname(certificate.subjectAltName, address)) return undefined;
@@ -91,28 +91,34 @@ export async function whyElsewhere(
     if (addresses.length === 0) return undefined;
     return `x509: certificate is valid for ${addresses.join(", ")}, not ${address}`;
   }
-  if (await isHostOf(hosts, address, names)) return undefined;
+  if (await isHostOf(hosts, address, nameService)) return undefined;
   return `tls: "${address}" does not match any of DNSNames [${hosts.map((host) => JSON.stringify(host)).join(" ")}]`;
 }
 
 /** All lookups run at once, and the first match ends the wait: a slow name must not delay one that is known. */
-function isHostOf(hosts: readonly string[], address: string, names: NameService): Promise<boolean> {
+function isHostOf(hosts: readonly string[], address: string, nameService: NameService): Promise<boolean> {
   const forward = hosts
     .filter((host) => !host.startsWith("*."))
-    .map(async (host) => (await names.addressesOf(host).catch(none)).includes(address));
+    .map(async (host) => (await nameService.addressesOf(host).catch(noResults)).includes(address));
   return new Promise((resolve, reject) => {
-    const checks = [...forward, hasName(address, hosts, names)].map(async (check) => (await check) && resolve(true));
+    const checks = [...forward, hasName(address, hosts, nameService)].map(
+      async (check) => (await check) && resolve(true),
+    );
     Promise.all(checks).then(() => resolve(false), reject);
   });
 }
 
 /** As in etcd, a wildcard covers any depth here: `*.etcd.svc` admits `pod.peers.etcd.svc`. */
-async function hasName(address: string, hosts: readonly string[], names: NameService): Promise<boolean> {
-  const own = (await names.namesOf(address).catch(none)).map((name) => name.toLowerCase().replace(/\.$/, ""));
+async function hasName(address: string, hosts: readonly string[], nameService: NameService): Promise<boolean> {
+  const reverseNames = (await nameService.namesOf(address).catch(noResults)).map((name) =>
+    name.toLowerCase().replace(/\.$/, ""),
+  );
   return hosts
     .map((host) => host.toLowerCase())
-    .some((host) => own.some((name) => (host.startsWith("*.") ? name.endsWith(host.slice(1)) : name === host)));
+    .some((host) =>
+      reverseNames.some((name) => (host.startsWith("*.") ? name.endsWith(host.slice(1)) : name === host)),
+    );
 }
 
 /** The result of a lookup that failed. */
-const none = (): readonly string[] => [];
+const noResults = (): readonly string[] => [];

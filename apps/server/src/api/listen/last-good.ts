@@ -8,7 +8,7 @@ import { messageOf } from "@quorate/common/internal";
  */
 export function keepLastGood<Value extends object>(
   read: (last: Value | undefined) => Value,
-  complain: (problem: string) => void,
+  onError: (problem: string) => void,
 ): () => Value {
   let last: Value | undefined;
   let lastProblem: string | undefined;
@@ -19,7 +19,7 @@ export function keepLastGood<Value extends object>(
     } catch (error) {
       if (last === undefined) throw error;
       const problem = messageOf(error);
-      if (problem !== lastProblem) complain(problem);
+      if (problem !== lastProblem) onError(problem);
       lastProblem = problem;
     }
     return last;

@@ -14,7 +14,7 @@ const longLivedMs = 30 * dayMs;
 export type ClientObserver = (socket: Pick<TLSSocket, "getPeerX509Certificate" | "destroyed" | "once">) => void;
 
 /** Reports the certificates of one thread's clients. Its timer ends with the last connection. */
-export function observeClients(report: (sighting: ClientSighting) => void, clock: Clock): ClientObserver {
+export function observeClients(report: (observation: ClientSighting) => void, clock: Clock): ClientObserver {
   const open = new Map<string, { readonly certificate: CertificateExpiry; connections: number }>();
   let timer: Timer | undefined;
   const reportLater = (): Timer =>

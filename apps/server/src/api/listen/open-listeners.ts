@@ -22,7 +22,7 @@ export type OpenListener = Readonly<{ plan: ListenerPlan; listener: Listener }>;
  * fails.
  */
 export async function openListeners(
-  wanted: Readonly<{
+  spec: Readonly<{
     kind: ListenerKind;
     plans: readonly ListenerPlan[];
     optionsFor(plan: ListenerPlan): ListenerOptions;
@@ -30,12 +30,12 @@ export async function openListeners(
   opened: OpenListener[],
   ports: ListenerPorts,
 ): Promise<StartFailure | undefined> {
-  for (const plan of wanted.plans) {
-    const listener = createListener(wanted.optionsFor(plan), ports);
+  for (const plan of spec.plans) {
+    const listener = createListener(spec.optionsFor(plan), ports);
     try {
       await listener.listen(plan.address);
     } catch (error) {
-      return listenFailed(wanted.kind, plan.address, error);
+      return listenFailed(spec.kind, plan.address, error);
     }
     opened.push({ plan, listener });
   }
@@ -57,30 +57,30 @@ export function listenerOptions(
 export function tlsOptionsOf(
   settings: TlsSettings,
   plan: ListenerPlan,
-  ports: { logger: Logger; names?: NameService; observeClient?: ClientObserver | undefined },
+  ports: { logger: Logger; nameService?: NameService; observeClient?: ClientObserver | undefined },
 ): TlsOptions {
-  const unasked = settings.trustedCaFile === undefined ? "none" : "ifGiven";
-  const clientCertificate = settings.requiresClientCertificate ? "verify" : unasked;
+  const whenNotRequired = settings.trustedCaFile === undefined ? "none" : "ifGiven";
+  const clientCertificate = settings.requiresClientCertificate ? "verify" : whenNotRequired;
   const context = tlsContextReader(settings, { trustsSystem: clientCertificate !== "none" }, ports);
   // Loading the system's CAs is slow, so do it at startup instead of in the first handshake.
   context();
-  const checkClient = observed(clientCertificateCheck(settings, ports), ports.observeClient);
+  const checkClient = withObserver(clientCertificateCheck(settings, ports), ports.observeClient);
   const options = { context, clientCertificate, allowsPlain: plan.takesPlain } as const;
   return checkClient === undefined ? options : { ...options, checkClient };
 }
 
 /** Adds the observer to a check. It gets only the connections that pass. */
-function observed(
+function withObserver(
   check: CertificateCheck | undefined,
   observe: ClientObserver | undefined,
 ): CertificateCheck | undefined {
   if (observe === undefined) return check;
-  return (socket, deviates) => {
-    const pass = (refusal: string | undefined): string | undefined => {
-      if (refusal === undefined) observe(socket);
-      return refusal;
+  return (socket, chainFailsGoRules) => {
+    const pass = (rejection: string | undefined): string | undefined => {
+      if (rejection === undefined) observe(socket);
+      return rejection;
     };
-    const verdict = check?.(socket, deviates);
+    const verdict = check?.(socket, chainFailsGoRules);
     return verdict instanceof Promise ? verdict.then(pass) : pass(verdict);
   };
 }

@@ -2,7 +2,7 @@ import type { Logger } from "@quorate/common";
 import { commonNameOf, matchesHostname, systemCaCertificates } from "@quorate/common/internal";
 import type { PeerTls } from "@quorate/transport";
 import type { Config } from "../../config/config.js";
-import { isAllowed, notAllowed } from "./client-certificate.js";
+import { isAllowed, notAllowedMessage } from "./client-certificate.js";
 import { tlsContextReader } from "./tls-context.js";
 
 /**
@@ -18,11 +18,11 @@ export function peerTlsOf({ peerTls }: Pick<Config, "peerTls">, ports: { logger:
     verifiesServer,
     checkServer: (certificate) => {
       const commonName = commonNameOf(certificate);
-      const isFor = (name: string): boolean => matchesHostname(certificate.subjectaltname, name);
-      if (isAllowed(peerTls, { commonName, isFor })) return undefined;
+      const matchesHost = (name: string): boolean => matchesHostname(certificate.subjectaltname, name);
+      if (isAllowed(peerTls, { commonName, matchesHost })) return undefined;
       const flag = `--peer-cert-allowed-${peerTls.allowedCommonNames.length > 0 ? "cn" : "hostname"}`;
       return new Error(
-        `${notAllowed}: ${flag} does not allow the peer's certificate (common name "${commonName ?? ""}")`,
+        `${notAllowedMessage}: ${flag} does not allow the peer's certificate (common name "${commonName ?? ""}")`,
       );
     },
   };

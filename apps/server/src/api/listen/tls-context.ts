@@ -22,7 +22,7 @@ export function tlsContextReader(
   const read = keepLastGood<{ files: TlsFiles; context: SecureContextOptions }>(
     (last) => {
       const files = loadTlsFiles(settings, readFileSync);
-      if (last !== undefined && holdTheSame(files, last.files)) return last;
+      if (last !== undefined && haveSameContents(files, last.files)) return last;
       return { files, context: contextOf(files, settings, options) };
     },
     (problem) => {
@@ -51,8 +51,8 @@ function contextOf(
   };
 }
 
-export function holdTheSame(files: TlsFiles, others: TlsFiles): boolean {
+export function haveSameContents(files: TlsFiles, others: TlsFiles): boolean {
   const kinds = ["certificate", "key", "authorities"] as const;
-  const nothing = new Uint8Array();
-  return kinds.every((kind) => equalBytes(files[kind]?.bytes ?? nothing, others[kind]?.bytes ?? nothing));
+  const noBytes = new Uint8Array();
+  return kinds.every((kind) => equalBytes(files[kind]?.bytes ?? noBytes, others[kind]?.bytes ?? noBytes));
 }

@@ -26,7 +26,7 @@ export class PendingCalls {
     return this.#counts.get(flow)?.calls ?? 0;
   }
 
-  asked(message: ToCore): void {
+  onRequest(message: ToCore): void {
     if (message.kind === "cancel") return this.#end(message.serial);
     if (message.kind !== "propose" && message.kind !== "range" && message.kind !== "read-txn") return;
     const { connection } = message.caller;
@@ -37,7 +37,7 @@ export class PendingCalls {
     this.#calls.set(message.serial, count);
   }
 
-  answered(message: FromCore): void {
+  onResponse(message: FromCore): void {
     if ("serial" in message) this.#end(message.serial);
   }
 

@@ -9,22 +9,22 @@ const quietMs = 10_000;
 /** Tracks whether the read rate is high. Only then is a read replica of the store worth its memory. */
 export class ReadDemand {
   readonly #clock: Clock;
-  readonly #over: () => void;
+  readonly #onQuiet: () => void;
   #keys = 0;
   #sinceMs = 0;
   #isHigh = false;
 
   /** @param over is called when demand changes from high to low. */
-  constructor(clock: Clock, over: () => void) {
+  constructor(clock: Clock, onQuiet: () => void) {
     this.#clock = clock;
-    this.#over = over;
+    this.#onQuiet = onQuiet;
   }
 
   get isHigh(): boolean {
     return this.#isHigh;
   }
 
-  note(keys: number): void {
+  record(keys: number): void {
     this.#keys += keys;
     if (this.#isHigh) return;
     const nowMs = this.#clock.monotonicMs();
@@ -34,15 +34,15 @@ export class ReadDemand {
     }
     if (this.#keys < keysMin) return;
     this.#isHigh = true;
-    this.#lookLater();
+    this.#scheduleQuietCheck();
   }
 
-  #lookLater(): void {
+  #scheduleQuietCheck(): void {
     this.#keys = 0;
     this.#clock.after(quietMs, () => {
-      if (this.#keys >= keysMin) return this.#lookLater();
+      if (this.#keys >= keysMin) return this.#scheduleQuietCheck();
       this.#isHigh = false;
-      this.#over();
+      this.#onQuiet();
     });
   }
 }

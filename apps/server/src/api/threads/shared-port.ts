@@ -22,9 +22,9 @@ export async function canSharePorts(): Promise<boolean> {
  * by mistake would both serve on it. So the port is first bound exclusively for a moment.
  * @throws the system's error: EADDRINUSE, EACCES, ...
  */
-export async function claimPort(address: Port): Promise<Port> {
+export async function reservePort(address: Port): Promise<Port> {
   if (address.port === 0) return { ...address, port: await listenOnce(address), sharesPort: true };
-  if (address.sharesPort !== true) await bindHost(address.host, (host) => bindUnseen(host, address.port));
+  if (address.sharesPort !== true) await bindHost(address.host, (host) => bindWithoutListening(host, address.port));
   return { ...address, sharesPort: true };
 }
 
@@ -32,7 +32,7 @@ export async function claimPort(address: Port): Promise<Port> {
  * Binds without listening. Otherwise a client that waits for the port would find it open, and then be refused until the
  * threads have started. Node binds without listening only for an outgoing socket, so this connects to port 0.
  */
-async function bindUnseen(address: string, port: number): Promise<void> {
+async function bindWithoutListening(address: string, port: number): Promise<void> {
   const loopback = address.includes(":") ? "::1" : "127.0.0.1";
   const socket = connect({ localAddress: address, localPort: port, host: loopback, port: 0 });
   await new Promise((resolve, reject) => {

@@ -14,13 +14,13 @@ import type { Readiness } from "../grpc/health-service.js";
 import type { ClientLoad } from "../../metrics/collect-traffic.js";
 
 /** The `workerData` of an API thread. */
-export type FrontThreadData = Readonly<{
+export type ApiThreadData = Readonly<{
   config: Config;
   /** The listeners that it shares with the other API threads. */
   plans: readonly ListenerPlan[];
   /** The limit on client connections, which all threads share. */
-  room: RoomSize;
-  place: ApiThreadSlot;
+  connectionLimit: RoomSize;
+  threadSlot: ApiThreadSlot;
   /** The origin of the main thread's monotonic clock. */
   clockOriginMs: number;
 }>;
@@ -41,7 +41,7 @@ export type PageRequest = Readonly<{
   info: HttpInfo;
 }>;
 
-export type PageAnswer =
+export type PageResponse =
   | Readonly<{
       kind: "page";
       status: number;
@@ -51,7 +51,7 @@ export type PageAnswer =
   | Readonly<{ kind: "failed"; reason: string }>;
 
 /** Messages from the main thread to an API thread. An `ArrayBuffer` is a batch of the core's responses. */
-export type ToFrontThread =
+export type ToApiThread =
   | ArrayBuffer
   /** The member is open, and the thread can connect to its core. */
   | { kind: "join"; member: MemberId; startMs: number; store: MirrorPlace }
@@ -60,13 +60,13 @@ export type ToFrontThread =
   | { kind: "collect-garbage"; scope: "all" | "all-and-shrink" }
   | { kind: "resized"; memory: Config["memory"] }
   | { kind: "count" }
-  | { kind: "page"; id: number; answer: PageAnswer }
+  | { kind: "page"; id: number; response: PageResponse }
   | { kind: "stages"; id: number; stages: RequestStages }
   | { kind: "end-streams" }
   | { kind: "stop"; graceMs: number };
 
 /** Messages from an API thread to the main thread. An `ArrayBuffer` is a batch of requests to the core. */
-export type FromFrontThread =
+export type FromApiThread =
   | ArrayBuffer
   | { kind: "listening"; failure: StartFailure | undefined }
   /** A line for the log. */
@@ -81,5 +81,5 @@ export type FromFrontThread =
   | { kind: "stages"; id: number; call: EndedCall }
   /** The reads that the thread has served itself. */
   | { kind: "load"; period: LoadPeriod }
-  | { kind: "client-certificate"; sighting: ClientSighting }
+  | { kind: "client-certificate"; observation: ClientSighting }
   | { kind: "stopped" };

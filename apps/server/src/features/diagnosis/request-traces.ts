@@ -13,7 +13,7 @@ import type { StageRecorder } from "../../core/tracing/stages.js";
 import type { RequestIds } from "../../core/wire/request-ids.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import type { EndedCall } from "../../api/grpc/call-recorder.js";
-import type { CallStep, RequestMark } from "../../api/grpc/call-steps.js";
+import type { CallStep, RequestSummary } from "../../api/grpc/call-steps.js";
 import {
   toWireMemberSpans,
   toWireSpan,
@@ -93,7 +93,7 @@ export class RequestTraces {
   retain(call: EndedCall): void {
     if (this.#isStopped) return;
     const request = this.#requestOf(call);
-    if (call.isAsked) this.#retained.addExplicitlyTraced(request);
+    if (call.wantsTrace) this.#retained.addExplicitlyTraced(request);
     if (request.hasFailed || this.isSlow(call.path, call.endMs, request.tookMs)) this.#retained.add(request);
     const staged = readsAndWritesOf(request);
     if (staged.length === 0) return;
@@ -103,7 +103,7 @@ export class RequestTraces {
   }
 
   /** Passes this member's spans of a call that is about to be answered to `take`, for the response's trailers. */
-  stagesNow(call: EndedCall, take: (stages: { id: string; spans: readonly TraceSpan[] }) => void): void {
+  getStages(call: EndedCall, take: (stages: { id: string; spans: readonly TraceSpan[] }) => void): void {
     const request = this.#requestOf(call);
     take({
       id: request.id,
@@ -196,16 +196,7 @@ export class RequestTraces {
   }
 
   #requestOf(call: EndedCall): RetainedRequest {
-    const {
-      path,
-      question: query,
-      startMs,
-      endMs,
-      code,
-      refusal: rejection,
-      clientTrace: clientTraceId,
-      traceId,
-    } = call;
+    const { path, request: query, startMs, endMs, code, rejection, clientTraceId, traceId } = call;
     const { state, requestIds } = this.#dependencies;
     const serial = query !== undefined && "serial" in query ? query.serial : requestIds.next();
     // A trace that began here has only this request, so one ID serves for both.
@@ -230,7 +221,7 @@ export class RequestTraces {
   }
 
   #stepOf(request: RetainedRequest, step: CallStep): RetainedRequest {
-    const { path, question: query, startMs, endMs = request.endMs } = step;
+    const { path, request: query, startMs, endMs = request.endMs } = step;
     // After a long wait for a lock, the stages of its first steps may have been overwritten.
     const isOpen = step.endMs === undefined;
     const isKnown =
@@ -240,7 +231,7 @@ export class RequestTraces {
   }
 
   #stagesOf(
-    request: RequestMark | undefined,
+    request: RequestSummary | undefined,
   ): Pick<RetainedRequest, "work" | "queued" | "memberSpans" | "silentMembers" | "interruptions" | "leaders"> {
     const work = this.#workOf(request);
     const own = work.kind === "write" && work.index !== undefined ? this.#localSpans(work.index) : undefined;
@@ -254,7 +245,7 @@ export class RequestTraces {
     };
   }
 
-  #workOf(request: RequestMark | undefined): Work {
+  #workOf(request: RequestSummary | undefined): Work {
     if (request?.serial === undefined) return { kind: "none" };
     if (request.kind === "range" || request.kind === "read-txn") {
       const servedMs = this.#dependencies.stages.findServed(request.serial)?.atMs;

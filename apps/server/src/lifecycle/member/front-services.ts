@@ -1,14 +1,14 @@
 import type { Clock, Logger } from "@quorate/common";
 import type { GrpcServices } from "@quorate/transport";
 import { featureRpcs } from "../../features/feature-rpcs.js";
-import { registerAbsent } from "../../api/grpc/absent-services.js";
+import { registerUnimplemented } from "../../api/grpc/unimplemented-methods.js";
 import { registerAuth } from "../../api/grpc/auth-service.js";
 import { registerCluster } from "../../api/grpc/cluster-service.js";
 import { registerElection } from "../../api/grpc/concurrency/election-service.js";
 import { registerLock } from "../../api/grpc/concurrency/lock-service.js";
-import { WaitingCalls } from "../../api/grpc/concurrency/waiting-calls.js";
-import { refusableRoutes } from "../../api/grpc/failover/refusable-routes.js";
-import type { Front } from "../../api/grpc/front.js";
+import { ConcurrencyCalls } from "../../api/grpc/concurrency/concurrency-calls.js";
+import { rejectableRoutes } from "../../api/grpc/failover/rejectable-routes.js";
+import type { ApiLayer } from "../../api/grpc/api-layer.js";
 import { HealthService, type Readiness } from "../../api/grpc/health-service.js";
 import { registerKv } from "../../api/grpc/kv-service.js";
 import { registerLease } from "../../api/grpc/lease-service.js";
@@ -18,12 +18,12 @@ import { registerWatch } from "../../api/grpc/watch-service.js";
 
 /** Registers all gRPC services for clients on one API layer. */
 export class FrontServices {
-  readonly #front: Front;
+  readonly #front: ApiLayer;
   readonly #ports: { clock: Clock; logger: Logger };
   readonly #health = new HealthService();
   #readiness: Readiness = "ready";
 
-  constructor(front: Front, ports: { clock: Clock; logger: Logger }) {
+  constructor(front: ApiLayer, ports: { clock: Clock; logger: Logger }) {
     this.#front = front;
     this.#ports = ports;
     front.onStateChanged = () => this.reportReadiness(this.#readiness);
@@ -32,19 +32,19 @@ export class FrontServices {
 
   register(services: GrpcServices): void {
     const front = this.#front;
-    const refusable = refusableRoutes(services, front.failover, front.limits.txnOperationsMax);
+    const refusable = rejectableRoutes(services, front.failover, front.limits.txnOperationsMax);
     registerKv(refusable, front);
     registerWatch(refusable, front);
     registerLease(refusable, front);
     registerMaintenance(services, front);
     registerCluster(refusable, front);
     registerAuth(refusable, front);
-    const waiting = new WaitingCalls(front, this.#ports);
+    const waiting = new ConcurrencyCalls(front, this.#ports);
     registerLock(refusable, waiting);
     registerElection(refusable, waiting);
     this.#health.register(services);
     registerRpcs(services, front, featureRpcs);
-    registerAbsent(services);
+    registerUnimplemented(services);
   }
 
   reportReadiness(readiness: Readiness): void {

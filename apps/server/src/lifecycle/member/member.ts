@@ -22,7 +22,7 @@ import { RequestIds } from "../../core/wire/request-ids.js";
 import { writeCorruptionMarkerSync } from "../../features/integrity/corruption-marker.js";
 import { type CorruptionHandler, describeCorruption } from "../../features/integrity/corruption-handler.js";
 import { type FeatureAccess, openFeatures } from "../../features/open-features.js";
-import { Front } from "../../api/grpc/front.js";
+import { ApiLayer } from "../../api/grpc/api-layer.js";
 import type { Readiness } from "../../api/grpc/health-service.js";
 import { FrontRouter } from "./front-router.js";
 import { FrontServices } from "./front-services.js";
@@ -42,7 +42,7 @@ export type Member = Readonly<{
   files: MemberFiles;
   core: MemberCore & FeatureAccess;
   /** The API layer on the main thread. */
-  front: Front;
+  front: ApiLayer;
   /** When this member was started, in milliseconds since the Unix epoch. It seeds the request IDs. */
   startMs: number;
   /** Registers the receiver of the responses for an API thread, which sends its requests to `core`. */
@@ -133,7 +133,7 @@ export async function startMember(
   });
   const core = Object.assign(new MemberCore(kernel, features), access);
   damage = access.integrity.corruptionHandler;
-  const front = new Front({ link: core, ids, memory: core.traces }, settings, ports);
+  const front = new ApiLayer({ link: core, ids, memory: core.traces }, settings, ports);
   router.join(0, (message) => front.receive(message));
   const clients = new FrontServices(front, ports);
   core.start();

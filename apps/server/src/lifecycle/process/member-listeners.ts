@@ -8,7 +8,7 @@ import {
   type ListenerPorts,
 } from "@quorate/transport";
 import { ensureOwnCertificate } from "../../certificates/self-signed.js";
-import { ClientSide } from "../../api/connections/client-side.js";
+import { ClientServer } from "../../api/connections/client-server.js";
 import type { ListenerPlan } from "../../config/config.js";
 import { httpPolicy } from "../../config/listener-policy.js";
 import { serverVersion } from "../../config/usage.js";
@@ -16,17 +16,17 @@ import { repairPath } from "../../failure/advice.js";
 import { discoveryFailed, FailedStart, type StartFailure, withAdvice } from "../../failure/start-failure.js";
 import { reasonOf } from "../../failure/system-error.js";
 import { historyPath, type PeerHistory } from "../../origin/claim.js";
-import { strayCallPage } from "../../api/gateway/gateway.js";
-import type { ProcessView } from "../../api/http/debug-pages.js";
-import { etcdRefusalLog } from "../../api/http/etcd-refusal.js";
+import { unroutedResponse } from "../../api/gateway/gateway.js";
+import type { ProcessInfo } from "../../api/http/debug-pages.js";
+import { etcdPeerRejectionLogger } from "../../api/http/etcd-rejection.js";
 import type { HealthPorts } from "../../api/http/health-page.js";
 import { createClientHandler, createMetricsHandler } from "../../api/http/http-handler.js";
 import { monitoringCalls } from "../../api/http/monitoring-calls.js";
-import { LateView } from "../../api/http/late-view.js";
+import { DeferredMemberView } from "../../api/http/deferred-member-view.js";
 import { createPeerHandler, type EtcdPages } from "../../api/http/peer-pages.js";
 import type { Wait } from "../../api/http/profiles.js";
 import { CertificateInventory, certificateFilesOf } from "../../api/listen/certificate-inventory.js";
-import { type ConnectionRooms, connectionRooms } from "../../api/listen/connection-rooms.js";
+import { type ConnectionLimits, connectionLimits } from "../../api/listen/connection-limits.js";
 import { checkCertificates } from "../../api/listen/check-certificates.js";
 import { listenerOptions, type OpenListener, openListeners } from "../../api/listen/open-listeners.js";
 import type { Member } from "../member/member.js";
@@ -35,11 +35,11 @@ import { realConsoleFiles } from "../../ports/console-files.js";
 import type { Turn } from "../../ports/turn.js";
 import type { PeerRepair } from "../start/peer-repair.js";
 import type { RepairEnd } from "../start/host.js";
-import { FrontThreads } from "../../api/threads/front-threads.js";
+import { ApiThreads } from "../../api/threads/api-threads.js";
 import type { StartContext } from "./daemon.js";
 import { serveRepair } from "./serve-repair.js";
 
-export type ListenerWorld = Readonly<{ clock: Clock; random: Random; turn: Turn; wait: Wait; process: ProcessView }>;
+export type ListenerWorld = Readonly<{ clock: Clock; random: Random; turn: Turn; wait: Wait; process: ProcessInfo }>;
 
 /** The data that the peer port serves. It becomes available when the member is open. */
 type Served = Readonly<{
@@ -51,17 +51,17 @@ type Served = Readonly<{
 /** The peer, client and metrics listeners of a member. They are bound before its data directory is opened. */
 export class MemberListeners {
   readonly peerServices = new GrpcServices({ borrowsMessages: true });
-  readonly clients: ClientSide;
-  readonly threads: FrontThreads;
+  readonly clients: ClientServer;
+  readonly threads: ApiThreads;
   readonly certificates: CertificateInventory;
-  readonly view: LateView;
+  readonly view: DeferredMemberView;
   /** A random ID that the peer port reports, by which this process recognizes itself behind a URL. */
   readonly instance: string;
   readonly #context: StartContext;
   readonly #ports: ListenerWorld;
   readonly #served: Served;
   readonly #others: OpenListener[] = [];
-  readonly #rooms: ConnectionRooms;
+  readonly #rooms: ConnectionLimits;
 
   constructor(context: StartContext, ports: ListenerWorld, served: Served) {
     this.#context = context;
@@ -73,17 +73,33 @@ export class MemberListeners {
       peers: config.peerListeners.length,
       metrics: config.metricsListeners.length,
     };
-    this.#rooms = connectionRooms(ports.process.fileDescriptorLimit(), counts, config.frontThreads);
+    this.#rooms = connectionLimits(ports.process.fileDescriptorLimit(), counts, config.frontThreads);
     this.instance = Buffer.from(ports.random.bytes(16)).toString("hex");
     const room = this.#rooms.clients;
-    this.view = new LateView({ serverVersion, waitMs: config.limits.requestTimeoutMs }, ports);
+    this.view = new DeferredMemberView({ serverVersion, waitMs: config.limits.requestTimeoutMs }, ports);
     const pages = this.#clientPages();
     const tracer = tracing?.tracer("@quorate/transport");
     this.certificates = new CertificateInventory(certificateFilesOf(config), ports.clock);
     const { observeClient, recordClient, list } = this.certificates;
     collectCertificates(metrics, list);
-    this.clients = new ClientSide(config, { ...ports, logger, metrics, tracer, pages, room, observeClient });
-    this.threads = new FrontThreads(config, { ...ports, logger, metrics, pages, room, fatal, recordClient });
+    this.clients = new ClientServer(config, {
+      ...ports,
+      logger,
+      metrics,
+      tracer,
+      pages,
+      connectionLimit: room,
+      observeClient,
+    });
+    this.threads = new ApiThreads(config, {
+      ...ports,
+      logger,
+      metrics,
+      pages,
+      connectionLimit: room,
+      fatal,
+      recordClient,
+    });
   }
 
   /** @throws FailedStart. */
@@ -165,9 +181,9 @@ export class MemberListeners {
     this.certificates.list();
     const { member, etcdPages } = this.#served;
     const health = this.#healthPorts();
-    const peerPages = createPeerHandler({ ...health, instance: this.instance }, member, {
+    const peerPages = createPeerHandler({ ...health, instanceId: this.instance }, member, {
       pages: () => (config.migrateFromEtcd && member() === undefined ? "starting" : etcdPages()),
-      refused: etcdRefusalLog(ports),
+      onRejected: etcdPeerRejectionLogger(ports),
     });
     const peerHandler: HttpHandler = (request, info, body) => {
       const history = info.method === "GET" && request.url.endsWith(historyPath) ? this.#served.history() : undefined;
@@ -209,7 +225,7 @@ export class MemberListeners {
       ...health,
       process,
       wait,
-      strayCalls: strayCallPage,
+      unroutedResponse,
       console: { files: realConsoleFiles, clientUrls: () => health.member.clientUrls() },
     });
   }

@@ -4,7 +4,7 @@ import process from "node:process";
 import { getHeapStatistics } from "node:v8";
 import { withoutSecrets } from "../../config/secrets.js";
 import type { Wait } from "../../api/http/profiles.js";
-import type { ProcessView } from "../../api/http/debug-pages.js";
+import type { ProcessInfo } from "../../api/http/debug-pages.js";
 import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/telemetry/internal";
 import { RealClock } from "@quorate/common";
 import { containerMemory, exitDespiteLookups, lookUpAddresses, lookUpService, toError } from "@quorate/common/internal";
@@ -85,7 +85,7 @@ export function realMachine(): Pick<
 }
 
 /** The process as `/debug` shows it. */
-export const realProcessView: ProcessView = {
+export const realProcessView: ProcessInfo = {
   argv: withoutSecrets(process.argv),
   memory: () => ({ ...readMemoryUsage() }),
   heapBytesMax: () => getHeapStatistics().heap_size_limit,

@@ -9,14 +9,14 @@ import type { CpuLimit } from "../../ports/cpu-limit.js";
 import { pollText } from "../../ports/poll-text.js";
 import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../../ports/process-memory.js";
 import { loadSystemCalls } from "../../ports/system-calls.js";
-import type { FrontThreads } from "../../api/threads/front-threads.js";
+import type { ApiThreads } from "../../api/threads/api-threads.js";
 import type { RuntimeHost } from "./runtime.js";
 import { flagWriter } from "./v8-flags.js";
 
 type Ports = Readonly<{
   logger: Logger;
   cpuLimit: CpuLimit;
-  threads: Pick<FrontThreads, "collectGarbage">;
+  threads: Pick<ApiThreads, "collectGarbage">;
   resized(): void;
 }>;
 

@@ -12,8 +12,8 @@ import type { ListenerPlan } from "../../config/config.js";
 import { httpPolicy } from "../../config/listener-policy.js";
 import { serverVersion } from "../../config/usage.js";
 import type { StartFailure } from "../../failure/start-failure.js";
-import { refusalOf } from "../../api/gateway/refusals.js";
-import type { ProcessView } from "../../api/http/debug-pages.js";
+import { errorResponseOf } from "../../api/gateway/error-responses.js";
+import type { ProcessInfo } from "../../api/http/debug-pages.js";
 import { createClientHandler, createMetricsHandler } from "../../api/http/http-handler.js";
 import type { MemberView } from "../../api/http/member-view.js";
 import { createPeerHandler } from "../../api/http/peer-pages.js";
@@ -28,7 +28,7 @@ type RepairWorld = Readonly<{
   clock: Clock;
   random: Random;
   wait: Wait;
-  process: ProcessView;
+  process: ProcessInfo;
   /** The limit on client connections. */
   room: ConnectionRoom;
   connect(onRemoved: (by: MemberId) => void): GrpcPeerNetwork;
@@ -50,9 +50,9 @@ export async function serveRepair(
   const pages = createClientHandler(httpPolicy(config), {
     ...world,
     ...health,
-    strayCalls: (path) => {
+    unroutedResponse: (path) => {
       if (path.startsWith("/v3/")) return closedConnection();
-      const { status, body } = refusalOf({ code: Code.Unavailable, message: message() });
+      const { status, body } = errorResponseOf({ code: Code.Unavailable, message: message() });
       return new Response(body, { status, headers: { "content-type": "application/json" } });
     },
     console: { files: realConsoleFiles, clientUrls: () => [] },
@@ -110,13 +110,13 @@ function repairView(message: () => string): MemberView {
     // Liveness probes use this read, and a restart would only begin the repair again.
     serializableRead: async () => undefined,
     linearizableRead: async () => message(),
-    repair: message,
+    repairStatus: message,
     alarms: () => [],
     hasLeader: () => false,
     clientUrls: () => [],
     isLearner: () => false,
     isDiskFull: () => false,
-    needsCallers: () => false,
+    isAuthEnabled: () => false,
     raftStatus: () => ({}),
   };
 }

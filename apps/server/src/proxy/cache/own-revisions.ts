@@ -1,26 +1,26 @@
 /**
  * The most revisions that wait for an earlier one. Beyond this, the missing revision is assumed to be another writer's.
  */
-const aheadMax = 1_000;
+const outOfOrderMax = 1_000;
 
 /** Tracks the latest range of consecutive revisions that were all created by writes through this proxy. */
 export class OwnRevisions {
   #from = 0n;
   #to = 0n;
-  #ahead = new Set<bigint>();
+  #outOfOrder = new Set<bigint>();
 
   /** Records a revision that a write through this proxy has created. Responses may arrive out of order. */
-  note(revision: bigint): void {
+  recordOwnWrite(revision: bigint): void {
     if (revision <= this.#to) return;
-    this.#ahead.add(revision);
+    this.#outOfOrder.add(revision);
     this.#catchUp();
-    if (this.#ahead.size > aheadMax) this.#ahead = new Set();
+    if (this.#outOfOrder.size > outOfOrderMax) this.#outOfOrder = new Set();
   }
 
   /**
    * Records a revision of the store. One beyond the tracked range may be another writer's, so a new range starts there.
    */
-  saw(revision: bigint): void {
+  recordStoreRevision(revision: bigint): void {
     if (revision <= this.#to) return;
     this.#from = revision;
     this.#to = revision;
@@ -28,11 +28,11 @@ export class OwnRevisions {
   }
 
   /** Whether all revisions in (`after`, `upTo`] were created through this proxy. */
-  knows(after: bigint, upTo: bigint): boolean {
+  areAllOwn(after: bigint, upTo: bigint): boolean {
     return upTo <= after || (after >= this.#from && upTo <= this.#to);
   }
 
   #catchUp(): void {
-    while (this.#ahead.delete(this.#to + 1n)) this.#to += 1n;
+    while (this.#outOfOrder.delete(this.#to + 1n)) this.#to += 1n;
   }
 }

@@ -11,20 +11,20 @@ import {
 import { allKeys, type KeySpan, spanOf } from "../keys/key-span.js";
 
 /** Methods that write keys which their requests do not name. */
-const writesSomewhere = /^\/(?:etcdserverpb\.Lease\/LeaseRevoke$|v3lockpb\.|v3electionpb\.)/;
+const writesUnknownKeys = /^\/(?:etcdserverpb\.Lease\/LeaseRevoke$|v3lockpb\.|v3electionpb\.)/;
 
 /** The keys that a request may write. */
 export function writtenBy(path: string, request: Uint8Array): readonly KeySpan[] {
   try {
     switch (path) {
       case "/etcdserverpb.KV/Put":
-        return [spanOf(PutRequest.decode(request).key, nothing)];
+        return [spanOf(PutRequest.decode(request).key, emptyBytes)];
       case "/etcdserverpb.KV/DeleteRange":
         return [spanOfDelete(DeleteRangeRequest.decode(request))];
       case "/etcdserverpb.KV/Txn":
         return spansOfTxn(TxnRequest.decode(request));
       default:
-        return writesSomewhere.test(path) ? [allKeys] : [];
+        return writesUnknownKeys.test(path) ? [allKeys] : [];
     }
   } catch (error) {
     if (error instanceof ProtoError) return []; // The member will reject the request.
@@ -33,15 +33,15 @@ export function writtenBy(path: string, request: Uint8Array): readonly KeySpan[]
 }
 
 /** Whether a write has created a revision. The response of one that changed nothing has another write's revision. */
-export function hasWritten(path: string, answer: Uint8Array): boolean {
+export function hasWritten(path: string, response: Uint8Array): boolean {
   try {
     switch (path) {
       case "/etcdserverpb.KV/Put":
         return true;
       case "/etcdserverpb.KV/DeleteRange":
-        return DeleteRangeResponse.decode(answer).deleted > 0n;
+        return DeleteRangeResponse.decode(response).deleted > 0n;
       case "/etcdserverpb.KV/Txn":
-        return TxnResponse.decode(answer).responses.some(hasChanged);
+        return TxnResponse.decode(response).responses.some(hasChanged);
       default:
         return false;
     }
@@ -51,7 +51,7 @@ export function hasWritten(path: string, answer: Uint8Array): boolean {
   }
 }
 
-const nothing = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 
 function spanOfDelete({ key, rangeEnd }: DeleteRangeRequest): KeySpan {
   return spanOf(key, rangeEnd);
@@ -64,7 +64,7 @@ function spansOfTxn({ success, failure }: TxnRequest): KeySpan[] {
 function spansOfOperation({ request }: RequestOp): KeySpan[] {
   switch (request?.kind) {
     case "requestPut":
-      return [spanOf(request.value.key, nothing)];
+      return [spanOf(request.value.key, emptyBytes)];
     case "requestDeleteRange":
       return [spanOfDelete(request.value)];
     case "requestTxn":

@@ -1,37 +1,37 @@
 import { services as allServices } from "@quorate/proto";
 import type { GrpcServices, UnaryCall } from "@quorate/transport";
-import { statusOf } from "../members/members.js";
-import type { Passing } from "./passing.js";
+import { statusOf } from "../members/member-pool.js";
+import type { CallForwarder } from "./call-forwarder.js";
 import type { RangeCalls } from "./range-calls.js";
 
-const carried = /^(?:etcdserverpb|v3lockpb|v3electionpb|grpc\.health\.v1)\./;
+const forwardedServices = /^(?:etcdserverpb|v3lockpb|v3electionpb|grpc\.health\.v1)\./;
 const rangePath = "/etcdserverpb.KV/Range";
 
 /** A handler that responds to a call in the proxy. */
-export type OwnAnswer = (call: UnaryCall, request: Uint8Array) => Promise<Uint8Array>;
+export type LocalHandler = (call: UnaryCall, request: Uint8Array) => Promise<Uint8Array>;
 
 /** Registers forwarding for every method of etcd's API that has no handler yet. It must be called last. */
 export function registerCalls(
   services: GrpcServices,
-  ports: Readonly<{ passing: Passing; ranges: RangeCalls; own: ReadonlyMap<string, OwnAnswer> }>,
+  ports: Readonly<{ forwarder: CallForwarder; ranges: RangeCalls; localHandlers: ReadonlyMap<string, LocalHandler> }>,
 ): void {
-  const { passing, ranges, own } = ports;
+  const { forwarder, ranges, localHandlers } = ports;
   const present = new Set(services.list().map(({ path }) => path));
-  const methods = [...allServices].flatMap(([name, service]) => (carried.test(name) ? service.methods : []));
+  const methods = [...allServices].flatMap(([name, service]) => (forwardedServices.test(name) ? service.methods : []));
   for (const { path, clientStreaming, serverStreaming } of methods) {
     if (present.has(path) || clientStreaming) continue;
     if (serverStreaming) {
-      services.serverStream(path, (call, message) => void passing.stream(call, passing.requestOf(call, message)));
+      services.serverStream(path, (call, message) => void forwarder.stream(call, forwarder.requestOf(call, message)));
       continue;
     }
-    const answer: OwnAnswer =
-      own.get(path) ??
+    const handler: LocalHandler =
+      localHandlers.get(path) ??
       (path === rangePath
         ? (call, request) => ranges.range(call, request)
         : (call, request) => ranges.write(call, request));
     services.unary(path, (call, message) => {
-      answer(call, passing.requestOf(call, message)).then(
-        (reply) => passing.reply(call, reply),
+      handler(call, forwarder.requestOf(call, message)).then(
+        (reply) => forwarder.reply(call, reply),
         (error: unknown) => call.fail(statusOf(error)),
       );
     });

@@ -10,9 +10,9 @@ export const allKeys: KeySpan = { start: "", end: undefined };
 
 /** The keys that a request means by `key` and `range_end`. */
 export function spanOf(key: Uint8Array, rangeEnd: Uint8Array): KeySpan {
-  const start = textOf(key);
+  const start = toLatin1(key);
   if (rangeEnd.length === 0) return { start, end: `${start}\0` };
-  return { start, end: rangeEnd.length === 1 && rangeEnd[0] === 0 ? undefined : textOf(rangeEnd) };
+  return { start, end: rangeEnd.length === 1 && rangeEnd[0] === 0 ? undefined : toLatin1(rangeEnd) };
 }
 
 /** Whether the two ranges have a key in common. */
@@ -21,6 +21,6 @@ export function overlaps(one: KeySpan, other: KeySpan): boolean {
 }
 
 /** Bytes as a string with one character for each. */
-export function textOf(bytes: Uint8Array): string {
+export function toLatin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }

@@ -1,6 +1,6 @@
 import { prefixEnd } from "@quorate/common/internal";
 
-const nothing = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 
 /** Implements `--namespace`: adds a prefix to all keys of the proxy's clients, and removes it from responses. */
 export class Namespace {
@@ -15,24 +15,24 @@ export class Namespace {
   }
 
   /** Adds the prefix to a client's key. An empty key stays empty, so that members reject it as usual. */
-  inside(key: Uint8Array): Uint8Array {
+  toStoreKey(key: Uint8Array): Uint8Array {
     return key.length === 0 ? key : this.prefixed(key);
   }
 
   /** Adds the prefix, also to an empty name. */
   prefixed(name: Uint8Array): Uint8Array {
-    return joined(this.#prefix, name);
+    return concat(this.#prefix, name);
   }
 
   /** Adds the prefix to a client's `range_end`. An unbounded range ends at the end of the namespace. */
-  endInside(rangeEnd: Uint8Array): Uint8Array {
+  toStoreRangeEnd(rangeEnd: Uint8Array): Uint8Array {
     if (rangeEnd.length === 1 && rangeEnd[0] === 0) return this.#end;
-    return rangeEnd.length === 0 ? rangeEnd : joined(this.#prefix, rangeEnd);
+    return rangeEnd.length === 0 ? rangeEnd : concat(this.#prefix, rangeEnd);
   }
 
   /** Removes the prefix from a key of the store. A key outside the namespace becomes empty. */
-  outside(key: Uint8Array): Uint8Array {
-    return this.has(key) ? key.subarray(this.#prefix.length) : nothing;
+  toClientKey(key: Uint8Array): Uint8Array {
+    return this.has(key) ? key.subarray(this.#prefix.length) : emptyBytes;
   }
 
   /** Whether a key of the store belongs to the namespace. */
@@ -41,9 +41,9 @@ export class Namespace {
   }
 }
 
-function joined(start: Uint8Array, rest: Uint8Array): Uint8Array {
-  const whole = new Uint8Array(start.length + rest.length);
-  whole.set(start);
-  whole.set(rest, start.length);
-  return whole;
+function concat(start: Uint8Array, rest: Uint8Array): Uint8Array {
+  const result = new Uint8Array(start.length + rest.length);
+  result.set(start);
+  result.set(rest, start.length);
+  return result;
 }

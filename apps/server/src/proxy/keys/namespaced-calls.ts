@@ -27,36 +27,36 @@ import {
 } from "@quorate/proto";
 import type { Namespace } from "./namespace.js";
 
-type Change = (message: Uint8Array) => Uint8Array;
+type Rewrite = (message: Uint8Array) => Uint8Array;
 
 /** Adds the namespace prefix to the keys in a method's request, and removes it from those in its response. */
-export type KeyChange = Readonly<{ request: Change; answer: Change }>;
+export type KeyRewriter = Readonly<{ request: Rewrite; response: Rewrite }>;
 
-const same: Change = (message) => message;
+const unchanged: Rewrite = (message) => message;
 
 /** The methods that name keys, by path. Watches are rewritten by `WatchService`. */
-export function namespacedCalls(space: Namespace): ReadonlyMap<string, KeyChange> {
-  const inward = new Inward(space);
-  const outward = new Outward(space);
-  return new Map<string, KeyChange>([
-    ["/etcdserverpb.KV/Range", { request: inward.range, answer: outward.range }],
-    ["/etcdserverpb.KV/RangeStream", { request: inward.range, answer: outward.rangePart }],
-    ["/etcdserverpb.KV/Put", { request: inward.put, answer: outward.put }],
-    ["/etcdserverpb.KV/DeleteRange", { request: inward.deleteRange, answer: outward.deleteRange }],
-    ["/etcdserverpb.KV/Txn", { request: inward.txn, answer: outward.txn }],
-    ["/etcdserverpb.Lease/LeaseTimeToLive", { request: same, answer: outward.leaseKeys }],
-    ["/v3lockpb.Lock/Lock", { request: inward.lock, answer: outward.lock }],
-    ["/v3lockpb.Lock/Unlock", { request: inward.unlock, answer: same }],
-    ["/v3electionpb.Election/Campaign", { request: inward.campaign, answer: outward.campaign }],
-    ["/v3electionpb.Election/Proclaim", { request: inward.proclaim, answer: same }],
-    ["/v3electionpb.Election/Resign", { request: inward.resign, answer: same }],
-    ["/v3electionpb.Election/Leader", { request: inward.leader, answer: outward.leader }],
-    ["/v3electionpb.Election/Observe", { request: inward.leader, answer: outward.leader }],
+export function namespacedCalls(namespace: Namespace): ReadonlyMap<string, KeyRewriter> {
+  const requests = new RequestRewriter(namespace);
+  const responses = new ResponseRewriter(namespace);
+  return new Map<string, KeyRewriter>([
+    ["/etcdserverpb.KV/Range", { request: requests.range, response: responses.range }],
+    ["/etcdserverpb.KV/RangeStream", { request: requests.range, response: responses.rangeChunk }],
+    ["/etcdserverpb.KV/Put", { request: requests.put, response: responses.put }],
+    ["/etcdserverpb.KV/DeleteRange", { request: requests.deleteRange, response: responses.deleteRange }],
+    ["/etcdserverpb.KV/Txn", { request: requests.txn, response: responses.txn }],
+    ["/etcdserverpb.Lease/LeaseTimeToLive", { request: unchanged, response: responses.leaseKeys }],
+    ["/v3lockpb.Lock/Lock", { request: requests.lock, response: responses.lock }],
+    ["/v3lockpb.Lock/Unlock", { request: requests.unlock, response: unchanged }],
+    ["/v3electionpb.Election/Campaign", { request: requests.campaign, response: responses.campaign }],
+    ["/v3electionpb.Election/Proclaim", { request: requests.proclaim, response: unchanged }],
+    ["/v3electionpb.Election/Resign", { request: requests.resign, response: unchanged }],
+    ["/v3electionpb.Election/Leader", { request: requests.leader, response: responses.leader }],
+    ["/v3electionpb.Election/Observe", { request: requests.leader, response: responses.leader }],
   ]);
 }
 
 /** Decodes, changes and encodes a message. A malformed one passes unchanged, so that the member reports the error. */
-function changed<T>(codec: MessageCodec<T>, change: (message: T) => void): Change {
+function rewriting<T>(codec: MessageCodec<T>, change: (message: T) => void): Rewrite {
   return (bytes) => {
     try {
       const message = codec.decode(bytes);
@@ -71,35 +71,35 @@ function changed<T>(codec: MessageCodec<T>, change: (message: T) => void): Chang
 
 type Ranged = { key: Uint8Array; rangeEnd: Uint8Array };
 
-class Inward {
-  readonly range = changed(RangeRequest, (request) => this.#span(request));
-  readonly put = changed(PutRequest, (request) => this.#key(request));
-  readonly deleteRange = changed(DeleteRangeRequest, (request) => this.#span(request));
-  readonly txn = changed(TxnRequest, (request) => this.#txn(request));
-  readonly lock = changed(LockRequest, (request) => this.#name(request));
-  readonly unlock = changed(UnlockRequest, (request) => this.#key(request));
-  readonly campaign = changed(CampaignRequest, (request) => this.#name(request));
-  readonly leader = changed(LeaderRequest, (request) => this.#name(request));
-  readonly proclaim = changed(ProclaimRequest, ({ leader }) => this.#leaderKey(leader));
-  readonly resign = changed(ResignRequest, ({ leader }) => this.#leaderKey(leader));
-  readonly #space: Namespace;
+class RequestRewriter {
+  readonly range = rewriting(RangeRequest, (request) => this.#span(request));
+  readonly put = rewriting(PutRequest, (request) => this.#key(request));
+  readonly deleteRange = rewriting(DeleteRangeRequest, (request) => this.#span(request));
+  readonly txn = rewriting(TxnRequest, (request) => this.#txn(request));
+  readonly lock = rewriting(LockRequest, (request) => this.#name(request));
+  readonly unlock = rewriting(UnlockRequest, (request) => this.#key(request));
+  readonly campaign = rewriting(CampaignRequest, (request) => this.#name(request));
+  readonly leader = rewriting(LeaderRequest, (request) => this.#name(request));
+  readonly proclaim = rewriting(ProclaimRequest, ({ leader }) => this.#leaderKey(leader));
+  readonly resign = rewriting(ResignRequest, ({ leader }) => this.#leaderKey(leader));
+  readonly #namespace: Namespace;
 
-  constructor(space: Namespace) {
-    this.#space = space;
+  constructor(namespace: Namespace) {
+    this.#namespace = namespace;
   }
 
   #key(request: { key: Uint8Array }): void {
-    request.key = this.#space.inside(request.key);
+    request.key = this.#namespace.toStoreKey(request.key);
   }
 
   #span(request: Ranged): void {
     this.#key(request);
-    request.rangeEnd = this.#space.endInside(request.rangeEnd);
+    request.rangeEnd = this.#namespace.toStoreRangeEnd(request.rangeEnd);
   }
 
   /** Keys of locks and elections begin with the name, which may be empty. */
   #name(request: { name: Uint8Array }): void {
-    request.name = this.#space.prefixed(request.name);
+    request.name = this.#namespace.prefixed(request.name);
   }
 
   #leaderKey(leader: LeaderKey | undefined): void {
@@ -126,35 +126,37 @@ class Inward {
   }
 }
 
-class Outward {
-  readonly range = changed(RangeResponse, (answer) => this.#range(answer));
-  readonly rangePart = changed(RangeStreamResponse, ({ rangeResponse }) => {
+class ResponseRewriter {
+  readonly range = rewriting(RangeResponse, (response) => this.#range(response));
+  readonly rangeChunk = rewriting(RangeStreamResponse, ({ rangeResponse }) => {
     if (rangeResponse !== undefined) this.#range(rangeResponse);
   });
-  readonly put = changed(PutResponse, (answer) => this.#put(answer));
-  readonly deleteRange = changed(DeleteRangeResponse, (answer) => this.#deleted(answer));
-  readonly txn = changed(TxnResponse, (answer) => this.#txn(answer));
-  readonly lock = changed(LockResponse, (answer) => this.#key(answer));
-  readonly leader = changed(LeaderResponse, ({ kv }) => {
+  readonly put = rewriting(PutResponse, (response) => this.#put(response));
+  readonly deleteRange = rewriting(DeleteRangeResponse, (response) => this.#deleted(response));
+  readonly txn = rewriting(TxnResponse, (response) => this.#txn(response));
+  readonly lock = rewriting(LockResponse, (response) => this.#key(response));
+  readonly leader = rewriting(LeaderResponse, ({ kv }) => {
     if (kv !== undefined) this.#key(kv);
   });
-  readonly campaign = changed(CampaignResponse, ({ leader }) => {
+  readonly campaign = rewriting(CampaignResponse, ({ leader }) => {
     if (leader === undefined) return;
     this.#key(leader);
-    leader.name = this.#space.outside(leader.name);
+    leader.name = this.#namespace.toClientKey(leader.name);
   });
   /** A lease may also hold keys outside the namespace, which are left out. */
-  readonly leaseKeys = changed(LeaseTimeToLiveResponse, (answer) => {
-    answer.keys = answer.keys.filter((key) => this.#space.has(key)).map((key) => this.#space.outside(key));
+  readonly leaseKeys = rewriting(LeaseTimeToLiveResponse, (response) => {
+    response.keys = response.keys
+      .filter((key) => this.#namespace.has(key))
+      .map((key) => this.#namespace.toClientKey(key));
   });
-  readonly #space: Namespace;
+  readonly #namespace: Namespace;
 
-  constructor(space: Namespace) {
-    this.#space = space;
+  constructor(namespace: Namespace) {
+    this.#namespace = namespace;
   }
 
   #key(of: { key: Uint8Array }): void {
-    of.key = this.#space.outside(of.key);
+    of.key = this.#namespace.toClientKey(of.key);
   }
 
   #keys(all: readonly KeyValue[]): void {

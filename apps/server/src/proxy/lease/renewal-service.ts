@@ -2,23 +2,23 @@ import type { Clock } from "@quorate/common";
 import { LeaseKeepAliveRequest } from "@quorate/proto";
 import type { GrpcServices, Status, StreamCall } from "@quorate/transport";
 import { identityOf } from "../members/caller-identity.js";
-import { decodeOr } from "../members/malformed.js";
-import type { Members } from "../members/members.js";
+import { decodeOrReject } from "../members/decode.js";
+import type { MemberPool } from "../members/member-pool.js";
 import { type RenewingClient, SharedRenewals } from "./shared-renewals.js";
 
 const path = "/etcdserverpb.Lease/LeaseKeepAlive";
 /** The most renewals of one client that wait for a response. At this limit, reading from the client pauses. */
 const waitingMax = 1_000;
 
-type Home = { readonly renewals: SharedRenewals; streams: number };
+type CallerGroup = { readonly renewals: SharedRenewals; streams: number };
 
 /** Serves clients' `LeaseKeepAlive` streams. Clients with the same credentials share one stream to a member. */
 export class RenewalService {
-  readonly #members: Members;
+  readonly #members: MemberPool;
   readonly #clock: Clock;
-  readonly #homes = new Map<string, Home>();
+  readonly #groups = new Map<string, CallerGroup>();
 
-  constructor(ports: { members: Members; clock: Clock }) {
+  constructor(ports: { members: MemberPool; clock: Clock }) {
     this.#members = ports.members;
     this.#clock = ports.clock;
   }
@@ -26,15 +26,15 @@ export class RenewalService {
   register(services: GrpcServices): void {
     services.bidi(path, (call) => {
       const identity = identityOf(call.metadata);
-      const name = JSON.stringify(identity);
-      const home = this.#homes.get(name) ?? { renewals: this.#renewalsFor(identity), streams: 0 };
-      this.#homes.set(name, home);
-      home.streams += 1;
-      new RenewalStream(call, home.renewals, () => {
-        home.streams -= 1;
-        if (home.streams > 0) return;
-        home.renewals.close();
-        this.#homes.delete(name);
+      const groupKey = JSON.stringify(identity);
+      const group = this.#groups.get(groupKey) ?? { renewals: this.#renewalsFor(identity), streams: 0 };
+      this.#groups.set(groupKey, group);
+      group.streams += 1;
+      new RenewalStream(call, group.renewals, () => {
+        group.streams -= 1;
+        if (group.streams > 0) return;
+        group.renewals.close();
+        this.#groups.delete(groupKey);
       });
     });
   }
@@ -50,25 +50,25 @@ export class RenewalService {
 class RenewalStream implements RenewingClient {
   readonly #call: StreamCall;
   readonly #renewals: SharedRenewals;
-  readonly #left: () => void;
+  readonly #onClose: () => void;
   #waiting = 0;
   #isHalfClosed = false;
-  #isGone = false;
+  #isClosed = false;
 
-  constructor(call: StreamCall, renewals: SharedRenewals, left: () => void) {
+  constructor(call: StreamCall, renewals: SharedRenewals, onClose: () => void) {
     this.#call = call;
     this.#renewals = renewals;
-    this.#left = left;
-    call.onMessage((message) => this.#take(message));
+    this.#onClose = onClose;
+    call.onMessage((message) => this.#handleRequest(message));
     call.onHalfClose(() => {
       this.#isHalfClosed = true;
       this.#endIfDone();
     });
-    call.onCancel(() => this.#leave());
+    call.onCancel(() => this.#close());
   }
 
-  answer(message: Uint8Array): void {
-    if (this.#isGone) return;
+  respond(message: Uint8Array): void {
+    if (this.#isClosed) return;
     this.#call.send(message);
     this.#waiting -= 1;
     if (this.#waiting === waitingMax - 1) this.#call.resumeReading();
@@ -76,28 +76,28 @@ class RenewalStream implements RenewingClient {
   }
 
   fail(status: Status): void {
-    if (this.#isGone) return;
+    if (this.#isClosed) return;
     this.#call.fail(status);
-    this.#leave();
+    this.#close();
   }
 
-  #take(message: Uint8Array): void {
-    const request = decodeOr(LeaseKeepAliveRequest, message, (status) => this.fail(status));
-    if (request === undefined || this.#isGone) return;
+  #handleRequest(message: Uint8Array): void {
+    const request = decodeOrReject(LeaseKeepAliveRequest, message, (status) => this.fail(status));
+    if (request === undefined || this.#isClosed) return;
     this.#waiting += 1;
     if (this.#waiting === waitingMax) this.#call.pauseReading();
     this.#renewals.renew(request.ID, this);
   }
 
   #endIfDone(): void {
-    if (!this.#isHalfClosed || this.#waiting > 0 || this.#isGone) return;
+    if (!this.#isHalfClosed || this.#waiting > 0 || this.#isClosed) return;
     this.#call.end();
-    this.#leave();
+    this.#close();
   }
 
-  #leave(): void {
-    if (this.#isGone) return;
-    this.#isGone = true;
-    this.#left();
+  #close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#onClose();
   }
 }

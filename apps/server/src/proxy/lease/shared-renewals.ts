@@ -2,25 +2,25 @@ import { ClientError, type PersistentStream, type PersistentStreamHooks } from "
 import type { Clock, Timer } from "@quorate/common";
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "@quorate/proto";
 import { Code, type Status } from "@quorate/transport";
-import { decodeIfSound } from "../members/malformed.js";
+import { tryDecode } from "../members/decode.js";
 
 /** If a member has not responded for this long, the stream is reopened at another one. */
-const silenceMs = 2_000;
+const responseTimeoutMs = 2_000;
 /**
  * How long renewals wait for a working member before they fail. Leases are short, so their owners must learn of it
  * soon.
  */
-const patienceMs = 5_000;
+const reconnectTimeoutMs = 5_000;
 
 /** A client that renews leases. */
 export interface RenewingClient {
   /** Delivers the member's response unchanged. */
-  answer(message: Uint8Array): void;
+  respond(message: Uint8Array): void;
   fail(status: Status): void;
 }
 
 /** The clients that wait for the renewal in flight, and those whose requests arrived after it was sent. */
-type Lease = { asked: readonly RenewingClient[]; later: RenewingClient[] };
+type LeaseWaiters = { inFlight: readonly RenewingClient[]; queued: RenewingClient[] };
 
 type Stream = Pick<PersistentStream, "isOpen" | "start" | "send" | "stop" | "markHealthy" | "restart">;
 
@@ -32,27 +32,27 @@ type Stream = Pick<PersistentStream, "isOpen" | "start" | "send" | "stop" | "mar
 export class SharedRenewals {
   readonly #clock: Clock;
   readonly #stream: Stream;
-  readonly #leases = new Map<bigint, Lease>();
+  readonly #leases = new Map<bigint, LeaseWaiters>();
   #brokenSinceMs: number | undefined;
   #timer: Timer | undefined;
 
   constructor(ports: { clock: Clock; open: (hooks: PersistentStreamHooks) => Stream }) {
     this.#clock = ports.clock;
     this.#stream = ports.open({
-      onOpen: () => this.#askAgain(),
+      onOpen: () => this.#resendAll(),
       onMessage: (message) => this.#receive(message),
-      onBroken: (error, isFinal) => this.#broken(error, isFinal),
+      onBroken: (error, isFinal) => this.#onBroken(error, isFinal),
     });
   }
 
   renew(id: bigint, client: RenewingClient): void {
     const lease = this.#leases.get(id);
     if (lease !== undefined) {
-      lease.later.push(client);
+      lease.queued.push(client);
       return;
     }
-    this.#leases.set(id, { asked: [client], later: [] });
-    if (this.#stream.isOpen) this.#ask(id);
+    this.#leases.set(id, { inFlight: [client], queued: [] });
+    if (this.#stream.isOpen) this.#sendRenewal(id);
     else this.#stream.start();
   }
 
@@ -62,44 +62,45 @@ export class SharedRenewals {
     this.#leases.clear();
   }
 
-  #ask(ID: bigint): void {
+  #sendRenewal(ID: bigint): void {
     this.#stream.send(LeaseKeepAliveRequest.encode({ ID }));
-    this.#timer ??= this.#clock.after(silenceMs, () => this.#silent());
+    this.#timer ??= this.#clock.after(responseTimeoutMs, () => this.#onResponseTimeout());
   }
 
-  #askAgain(): void {
-    for (const id of this.#leases.keys()) this.#ask(id);
+  #resendAll(): void {
+    for (const id of this.#leases.keys()) this.#sendRenewal(id);
   }
 
   #receive(message: Uint8Array): void {
-    const id = decodeIfSound(LeaseKeepAliveResponse, message)?.ID;
+    const id = tryDecode(LeaseKeepAliveResponse, message)?.ID;
     const lease = id === undefined ? undefined : this.#leases.get(id);
     if (id === undefined || lease === undefined) return;
     this.#stream.markHealthy();
     this.#brokenSinceMs = undefined;
     this.#timer?.cancel();
     this.#timer = undefined;
-    const { asked, later } = lease;
+    const { inFlight, queued } = lease;
     this.#leases.delete(id);
-    if (later.length > 0) {
-      this.#leases.set(id, { asked: later, later: [] });
-      this.#ask(id);
-    } else if (this.#leases.size > 0) this.#timer = this.#clock.after(silenceMs, () => this.#silent());
-    for (const client of asked) client.answer(message);
+    if (queued.length > 0) {
+      this.#leases.set(id, { inFlight: queued, queued: [] });
+      this.#sendRenewal(id);
+    } else if (this.#leases.size > 0)
+      this.#timer = this.#clock.after(responseTimeoutMs, () => this.#onResponseTimeout());
+    for (const client of inFlight) client.respond(message);
   }
 
-  #silent(): void {
+  #onResponseTimeout(): void {
     this.#timer = undefined;
-    if (this.#leases.size > 0) this.#stream.restart(silence());
+    if (this.#leases.size > 0) this.#stream.restart(responseTimeoutError());
   }
 
-  #broken(error: ClientError, isFinal: boolean): void {
+  #onBroken(error: ClientError, isFinal: boolean): void {
     this.#timer?.cancel();
     this.#timer = undefined;
     const nowMs = this.#clock.monotonicMs();
     this.#brokenSinceMs ??= nowMs;
-    if (!isFinal && error.code !== "etcd/no-leader" && nowMs - this.#brokenSinceMs < patienceMs) return;
-    const waiting = new Set([...this.#leases.values()].flatMap(({ asked, later }) => [...asked, ...later]));
+    if (!isFinal && error.code !== "etcd/no-leader" && nowMs - this.#brokenSinceMs < reconnectTimeoutMs) return;
+    const waiting = new Set([...this.#leases.values()].flatMap(({ inFlight, queued }) => [...inFlight, ...queued]));
     this.#leases.clear();
     this.#brokenSinceMs = undefined;
     this.#stream.stop();
@@ -107,6 +108,6 @@ export class SharedRenewals {
   }
 }
 
-function silence(): ClientError {
+function responseTimeoutError(): ClientError {
   return new ClientError({ code: "etcd/unavailable", status: Code.Unavailable, message: "a renewal was not answered" });
 }

@@ -50,19 +50,22 @@ export class MemberTransport implements Transport {
   readonly #streams: Transport;
 
   constructor(endpoint: Endpoint, options: MemberTransportOptions, ports: { clock: Clock }) {
-    const { pings, connectTimeoutMs, receiveBytesMax: answerBytesMax } = options;
+    const { pings, connectTimeoutMs, receiveBytesMax: responseBytesMax } = options;
     this.#streams = createGrpcTransport(endpoint, { ...options, currentTls: () => currentTls(options.tls) });
     const { isTls } = endpoint;
-    const place = socketAddressOf(endpoint);
-    const authority = authorityOf(place);
+    const socketAddress = socketAddressOf(endpoint);
+    const authority = authorityOf(socketAddress);
     const tls = reloading(
-      () => (isTls ? secure(serverNameOf(place), currentTls(options.tls)) : undefined),
+      () => (isTls ? createClientTls(serverNameOf(socketAddress), currentTls(options.tls)) : undefined),
       () => ports.clock.monotonicMs(),
     );
-    const route = { proxy: proxyFor(place, "https", process.env) };
-    const connect: CallChannelOptions["connect"] = (signal) => openSocket(place, tls(), signal, route);
+    const route = { proxy: proxyFor(socketAddress, "https", process.env) };
+    const connect: CallChannelOptions["connect"] = (signal) => openSocket(socketAddress, tls(), signal, route);
     const scheme = isTls ? "https" : "http";
-    this.#channel = createCallChannel({ scheme, authority, connect, connectTimeoutMs, answerBytesMax, pings }, ports);
+    this.#channel = createCallChannel(
+      { scheme, authority, connect, connectTimeoutMs, answerBytesMax: responseBytesMax, pings },
+      ports,
+    );
   }
 
   unary(path: string, message: Uint8Array, settings: CallSettings): Promise<UnaryOutcome> {
@@ -83,8 +86,15 @@ export class MemberTransport implements Transport {
   }
 }
 
-function secure(host: string, { ca, cert, key, serverName = host, insecureSkipVerify }: MemberTls = {}): ClientTls {
-  const own = cert === undefined || key === undefined ? {} : { cert, key };
-  const trust = clientContext({ ca: ca ?? systemCaCertificates().join("\n"), ...own, allowPartialTrustChain: true });
+function createClientTls(
+  host: string,
+  { ca, cert, key, serverName = host, insecureSkipVerify }: MemberTls = {},
+): ClientTls {
+  const clientCertificate = cert === undefined || key === undefined ? {} : { cert, key };
+  const trust = clientContext({
+    ca: ca ?? systemCaCertificates().join("\n"),
+    ...clientCertificate,
+    allowPartialTrustChain: true,
+  });
   return { ...trust, verifiesServer: insecureSkipVerify !== true, serverName };
 }

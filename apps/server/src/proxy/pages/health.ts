@@ -1,49 +1,49 @@
 import { ClientError, rpcs } from "@quorate/client";
-import { errorText, text } from "../../api/http/answers.js";
-import type { Members } from "../members/members.js";
+import { plainTextResponse, textResponse } from "../../api/http/responses.js";
+import type { MemberPool } from "../members/member-pool.js";
 
 /** The key that health checks read and watch. It need not exist. */
-const someKey = "a";
-const readMs = 1_000;
-const watchMs = 3_000;
+const probeKey = "a";
+const readTimeoutMs = 1_000;
+const watchTimeoutMs = 3_000;
 
 /** Errors that only a serving member returns, and that therefore count as healthy. */
-const answered: ReadonlySet<string> = new Set(["etcd/permission-denied", "etcd/user-empty"]);
+const healthyErrorCodes: ReadonlySet<string> = new Set(["etcd/permission-denied", "etcd/user-empty"]);
 
 /** `/health`: whether the members answer a read. */
-export async function membersHealth(members: Members): Promise<Response> {
-  return healthPage(await whyUnread(members));
+export async function membersHealth(members: MemberPool): Promise<Response> {
+  return healthPage(await checkRead(members));
 }
 
 /** `/proxy/health`: whether clients of this proxy can read and watch. */
-export async function proxyHealth(members: Members): Promise<Response> {
-  return healthPage((await whyUnread(members)) ?? (await whyUnwatched(members)));
+export async function proxyHealth(members: MemberPool): Promise<Response> {
+  return healthPage((await checkRead(members)) ?? (await checkWatch(members)));
 }
 
 function healthPage(reason: string | undefined): Response {
-  if (reason === undefined) return text('{"health":"true","reason":""}');
-  return errorText(503, `${JSON.stringify({ health: "false", reason })}\n`);
+  if (reason === undefined) return textResponse('{"health":"true","reason":""}');
+  return plainTextResponse(503, `${JSON.stringify({ health: "false", reason })}\n`);
 }
 
-async function whyUnread({ client }: Members): Promise<string | undefined> {
+async function checkRead({ client }: MemberPool): Promise<string | undefined> {
   try {
-    await client.call(rpcs.range, { key: Buffer.from(someKey) }, { timeoutMs: readMs });
+    await client.call(rpcs.range, { key: Buffer.from(probeKey) }, { timeoutMs: readTimeoutMs });
     return undefined;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    return answered.has(error.code) ? undefined : `GET ERROR:${error.message}`;
+    return healthyErrorCodes.has(error.code) ? undefined : `GET ERROR:${error.message}`;
   }
 }
 
-async function whyUnwatched({ client }: Members): Promise<string | undefined> {
-  const over = AbortSignal.timeout(watchMs);
-  const watch = client.text.watch(someKey, { signal: over });
+async function checkWatch({ client }: MemberPool): Promise<string | undefined> {
+  const timeout = AbortSignal.timeout(watchTimeoutMs);
+  const watch = client.text.watch(probeKey, { signal: timeout });
   try {
     await watch.ready;
     return undefined;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    return answered.has(error.code) ? undefined : "WATCH TIMEOUT";
+    return healthyErrorCodes.has(error.code) ? undefined : "WATCH TIMEOUT";
   } finally {
     watch.cancel();
   }

@@ -3,31 +3,31 @@ import type { Logger } from "@quorate/common";
 import { joinHostPort } from "@quorate/common/internal";
 import type { Metrics } from "@quorate/telemetry";
 import type { HttpHandler, PeerTls } from "@quorate/transport";
-import { errorText, methodNotAllowed, notFound, withoutBody, responseOf } from "../../api/http/answers.js";
-import { type ProcessView, profilePage } from "../../api/http/debug-pages.js";
+import { plainTextResponse, methodNotAllowed, notFound, withoutBody, responseOf } from "../../api/http/responses.js";
+import { type ProcessInfo, profilePage } from "../../api/http/debug-pages.js";
 import { metricsPage } from "../../api/http/metrics-page.js";
 import { Profiler, type Wait } from "../../api/http/profiles.js";
 import type { AskPeer } from "../../lifecycle/start/cluster/ask-peer.js";
-import type { Members } from "../members/members.js";
+import type { MemberPool } from "../members/member-pool.js";
 import { membersHealth, proxyHealth } from "./health.js";
 
 /** The dependencies of a proxy's HTTP endpoints. */
 export type PagesPorts = Readonly<{
-  members: Members;
+  members: MemberPool;
   metrics: Metrics;
   logger: Logger;
-  askMember: AskPeer;
+  fetchFromMember: AskPeer;
   tls: PeerTls;
   /** The scheme for members whose addresses have none. */
-  usualScheme: "http" | "https";
-  process: ProcessView;
+  defaultScheme: "http" | "https";
+  process: ProcessInfo;
   wait: Wait;
 }>;
 
 type Page = (request: Request, query: URLSearchParams) => Promise<Response> | Response;
 
-const memberMs = 5_000;
-const profiles = "/debug/pprof/";
+const memberTimeoutMs = 5_000;
+const profilesPath = "/debug/pprof/";
 
 /** The HTTP endpoints of a proxy: its own health and metrics, and those of the members behind it. */
 export function proxyPages(options: { hasProfiles: boolean }, ports: PagesPorts): HttpHandler {
@@ -41,36 +41,39 @@ export function proxyPages(options: { hasProfiles: boolean }, ports: PagesPorts)
   return async (request, { target, method }) => {
     const [path = "", ...rest] = target.split("?");
     const query = new URLSearchParams(rest.join("?"));
-    if (options.hasProfiles && path.startsWith(profiles)) {
-      return profilePage(path.slice(profiles.length), query, request.signal, { process: ports.process, profiler });
+    if (options.hasProfiles && path.startsWith(profilesPath)) {
+      return profilePage(path.slice(profilesPath.length), query, request.signal, { process: ports.process, profiler });
     }
     const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
     if (page === undefined) return notFound();
     if (method !== "GET" && method !== "HEAD") return methodNotAllowed();
-    const answer = await page(request, query);
-    return method === "HEAD" ? withoutBody(answer) : answer;
+    const response = await page(request, query);
+    return method === "HEAD" ? withoutBody(response) : response;
   };
 }
 
 /** An endpoint of any form as a URL that a path can follow. */
-function baseUrl(endpoint: string, usualScheme: "http" | "https"): string {
-  const { host, port, isTls } = parseEndpoint(endpoint, usualScheme === "https");
+function baseUrl(endpoint: string, defaultScheme: "http" | "https"): string {
+  const { host, port, isTls } = parseEndpoint(endpoint, defaultScheme === "https");
   if (port === undefined) return `${isTls ? "unixs" : "unix"}:${host}`;
   return `${isTls ? "https" : "http"}://${joinHostPort(host, port)}`;
 }
 
 /** The metrics of the first member that responds, starting with those that have failed least. */
 async function memberMetrics(ports: PagesPorts): Promise<Response> {
-  const { members, askMember, tls, usualScheme, metrics, logger } = ports;
+  const { members, fetchFromMember, tls, defaultScheme, metrics, logger } = ports;
   const states = members.client.endpoints();
   const urls = [...states].sort((a, b) => a.failures - b.failures).map(({ url }) => url);
   for (const url of urls) {
     try {
-      const { body } = await askMember(`${baseUrl(url, usualScheme)}/metrics`, { timeoutMs: memberMs, tls });
+      const { body } = await fetchFromMember(`${baseUrl(url, defaultScheme)}/metrics`, {
+        timeoutMs: memberTimeoutMs,
+        tls,
+      });
       return new Response(body, { headers: { "content-type": metrics.contentType } });
     } catch (error) {
       logger.warn("a member does not show its metrics", { endpoint: url, error: String(error) });
     }
   }
-  return errorText(500, "Internal server error\n");
+  return plainTextResponse(500, "Internal server error\n");
 }

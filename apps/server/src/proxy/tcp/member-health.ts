@@ -25,7 +25,7 @@ export class MemberHealth {
       clock: ports.clock,
       probe: async (route, kind, signal) => {
         const fault = await this.#probes.get(route)?.run(kind, signal);
-        if (this.#monitors.length > 0) this.#note(route, fault === rejectsProbes ? undefined : fault);
+        if (this.#monitors.length > 0) this.#logHealthChange(route, fault === rejectsProbes ? undefined : fault);
         return fault;
       },
     });
@@ -49,17 +49,17 @@ export class MemberHealth {
 
   connected(route: Route): void {
     // A sole member is not probed.
-    if (this.#probes.size === 1) this.#note(route, undefined);
+    if (this.#probes.size === 1) this.#logHealthChange(route, undefined);
   }
 
   connectionFailed(route: Route, reason: string): void {
     const fault = { reason, responds: false };
     this.#probes.get(route)?.connectionFailed(fault);
     this.#policy.failed(route, fault);
-    this.#note(route, fault);
+    this.#logHealthChange(route, fault);
   }
 
-  #note(route: Route, fault: EndpointFailure | undefined): void {
+  #logHealthChange(route: Route, fault: EndpointFailure | undefined): void {
     const { logger } = this.#ports;
     const address = joinHostPort(route.host, route.port);
     if (fault === undefined) {

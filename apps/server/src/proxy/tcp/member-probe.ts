@@ -19,7 +19,7 @@ export type ProbeOptions = Readonly<{
 }>;
 
 /** The timeout is long, since `EndpointPolicy` aborts a probe sooner. */
-const limits = { connectTimeoutMs: 20_000, answerBytesMax: 1 << 20, pings: undefined };
+const channelLimits = { connectTimeoutMs: 20_000, answerBytesMax: 1 << 20, pings: undefined };
 
 /**
  * The result for a member that accepts connections but rejects probes. It may only require a client certificate. But it
@@ -57,7 +57,7 @@ export class MemberProbe {
     const last = this.#lastCheck;
     if (last !== undefined && this.#clock.monotonicMs() - last.atMs < this.#options.retryMs) return last.fault;
     try {
-      return await this.#ask(kind, signal);
+      return await this.#probe(kind, signal);
     } catch (error) {
       const fault = { reason: signal.aborted ? "no response in time" : reasonOf(error), responds: false };
       this.connectionFailed(fault);
@@ -74,10 +74,10 @@ export class MemberProbe {
     this.#connection = undefined;
   }
 
-  async #ask(kind: ProbeKind, signal: AbortSignal): Promise<EndpointFailure | undefined> {
+  async #probe(kind: ProbeKind, signal: AbortSignal): Promise<EndpointFailure | undefined> {
     // A connection that has just broken says nothing about TLS.
-    const ways = [...(this.#connection === undefined ? [] : [this.#isTls]), this.#isTls, !this.#isTls];
-    for (const isTls of ways) {
+    const tlsModes = [...(this.#connection === undefined ? [] : [this.#isTls]), this.#isTls, !this.#isTls];
+    for (const isTls of tlsModes) {
       this.#connection ??= this.#open(isTls);
       const channel = this.#connection;
       const fault = await probeEndpoint(
@@ -102,16 +102,19 @@ export class MemberProbe {
   }
 
   #open(isTls: boolean): CallChannel {
-    const place = this.#address;
+    const socketAddress = this.#address;
     const tls = isTls
       ? {
           ...clientContext({ ...this.#options.certificate?.() }),
           verifiesServer: false,
-          serverName: serverNameOf(place),
+          serverName: serverNameOf(socketAddress),
         }
       : undefined;
-    const connect = (signal: AbortSignal) => openSocket(place, tls, signal);
+    const connect = (signal: AbortSignal) => openSocket(socketAddress, tls, signal);
     const scheme = isTls ? "https" : "http";
-    return createCallChannel({ scheme, authority: authorityOf(place), connect, ...limits }, { clock: this.#clock });
+    return createCallChannel(
+      { scheme, authority: authorityOf(socketAddress), connect, ...channelLimits },
+      { clock: this.#clock },
+    );
   }
 }

@@ -11,9 +11,9 @@ export type Route = Readonly<{
 }>;
 
 /** Chooses between members by the rules of SRV records (RFC 2782). */
-export class Routes {
+export class RouteSelector {
   readonly #random: Random;
-  #turn = 0;
+  #roundRobinIndex = 0;
 
   constructor({ random }: { random: Random }) {
     this.#random = random;
@@ -21,14 +21,14 @@ export class Routes {
 
   /** @returns undefined if there is no candidate. */
   choose(candidates: readonly Route[]): Route | undefined {
-    const first = Math.min(...candidates.map(({ priority }) => priority));
-    const routes = candidates.filter(({ priority }) => priority === first);
+    const bestPriority = Math.min(...candidates.map(({ priority }) => priority));
+    const routes = candidates.filter(({ priority }) => priority === bestPriority);
     const total = routes.reduce((sum, { weight }) => sum + weight, 0);
-    if (total === 0) return routes[this.#turn++ % routes.length];
-    let left = this.#random.integer(1, total);
+    if (total === 0) return routes[this.#roundRobinIndex++ % routes.length];
+    let remainingWeight = this.#random.integer(1, total);
     return routes.find(({ weight }) => {
-      left -= weight;
-      return left <= 0;
+      remainingWeight -= weight;
+      return remainingWeight <= 0;
     });
   }
 }

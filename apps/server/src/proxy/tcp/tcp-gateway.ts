@@ -5,7 +5,7 @@ import { listenOn } from "@quorate/transport/internal";
 import { reasonOf } from "../../failure/system-error.js";
 import { MemberHealth } from "./member-health.js";
 import type { ProbeOptions } from "./member-probe.js";
-import { type Route, Routes } from "./routes.js";
+import { type Route, RouteSelector } from "./routes.js";
 
 /** The address on which a gateway listens, and the members to which it forwards. */
 export type GatewayOptions = ProbeOptions &
@@ -15,7 +15,7 @@ export type GatewayOptions = ProbeOptions &
   }>;
 
 /** A member that does not accept a connection in this time counts as failed. */
-const connectMs = 5_000;
+const connectTimeoutMs = 5_000;
 /** The next member is tried in parallel after this time. */
 const headStartMs = 300;
 /** Beyond this limit, new connections are closed at once. */
@@ -29,7 +29,7 @@ export class TcpGateway {
   readonly #options: GatewayOptions;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #routes: Routes;
+  readonly #routes: RouteSelector;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   /** Connections to members that are being opened. */
@@ -40,10 +40,10 @@ export class TcpGateway {
     this.#options = options;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
-    this.#routes = new Routes(ports);
+    this.#routes = new RouteSelector(ports);
     this.#health = new MemberHealth(options, ports);
     const settings = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs };
-    this.#server = createServer(settings, (socket) => void this.#carry(socket));
+    this.#server = createServer(settings, (socket) => void this.#forward(socket));
     this.#server.maxConnections = connectionsMax;
   }
 
@@ -63,8 +63,8 @@ export class TcpGateway {
     await closed;
   }
 
-  async #carry(client: Socket): Promise<void> {
-    this.#keep(client);
+  async #forward(client: Socket): Promise<void> {
+    this.#track(client);
     const tried: Route[] = [];
     const attempt = async (): Promise<Socket> => {
       const route = this.#routes.choose(this.#health.preferred(tried)) as Route;
@@ -74,30 +74,30 @@ export class TcpGateway {
       if (member === undefined) throw new Error(`no connection to ${addressOf(route)}`);
       return member;
     };
-    const gone = new AbortController();
-    client.once("close", () => gone.abort());
+    const clientClosed = new AbortController();
+    client.once("close", () => clientClosed.abort());
     const attempts = this.#options.routes.map(() => attempt);
-    const member = await firstConnected(attempts, headStartMs, gone.signal).catch(() => undefined);
+    const member = await firstConnected(attempts, headStartMs, clientClosed.signal).catch(() => undefined);
     if (member === undefined || client.destroyed) {
       member?.destroy();
       client.destroy();
       return;
     }
-    join(client, member);
+    pipeBothWays(client, member);
   }
 
   async #connect(route: Route): Promise<Socket | undefined> {
     if (!this.#server.listening) return undefined;
     const attempt = new AbortController();
-    const timer = this.#clock.after(connectMs, () => attempt.abort());
+    const timer = this.#clock.after(connectTimeoutMs, () => attempt.abort());
     this.#dials.add(attempt);
     try {
       const socket = await dial(route, { signal: attempt.signal, allowHalfOpen: true });
-      this.#keep(socket);
+      this.#track(socket);
       this.#health.connected(route);
       return socket;
     } catch (error) {
-      const reason = attempt.signal.aborted ? `no connection within ${connectMs} ms` : reasonOf(error);
+      const reason = attempt.signal.aborted ? `no connection within ${connectTimeoutMs} ms` : reasonOf(error);
       if (this.#server.listening) this.#health.connectionFailed(route, reason);
       return undefined;
     } finally {
@@ -106,7 +106,7 @@ export class TcpGateway {
     }
   }
 
-  #keep(socket: Socket): void {
+  #track(socket: Socket): void {
     this.#sockets.add(socket);
     socket.on("error", () => {}); // "close" follows
     socket.on("close", () => this.#sockets.delete(socket));
@@ -114,7 +114,7 @@ export class TcpGateway {
 }
 
 /** Pipes data and half-closes in both directions. When either socket closes, the other is closed too. */
-function join(one: Socket, other: Socket): void {
+function pipeBothWays(one: Socket, other: Socket): void {
   one.pipe(other);
   other.pipe(one);
   one.on("close", () => other.destroySoon());

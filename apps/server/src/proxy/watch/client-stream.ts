@@ -1,11 +1,11 @@
 import { ResponseHeader, type WatchCreateRequest, type WatchRequest, WatchResponse } from "@quorate/proto";
 import type { StreamCall } from "@quorate/transport";
 import { expectsProgress } from "../../core/contract/expects-progress.js";
-import type { SeenHeader } from "../members/seen-header.js";
-import type { Reader, WatchClient } from "./reader.js";
-import type { ClientHabits } from "./client-habits.js";
-import { lostMember } from "./refusal.js";
-import { hasHeard, isLive } from "./source.js";
+import type { LatestHeader } from "../members/latest-header.js";
+import type { ClientWatcher, WatchClient } from "./client-watcher.js";
+import type { ClientBehavior } from "./client-behavior.js";
+import { memberLostStatus } from "./rejection.js";
+import { isSyncedTo, isLive } from "./upstream-watcher.js";
 import { filterOf, specOf } from "./watch-spec.js";
 
 /** The most requests of one client that wait for a member. At this limit, reading from the client pauses. */
@@ -13,52 +13,52 @@ const waitingMax = 1_000;
 const noEvents = new Uint8Array(0);
 const noWatcher = -1n;
 /** The message is etcd's. */
-const duplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
+const duplicateIdMessage = "mvcc: duplicate watch ID provided on the WatchStream";
 
 /** Serves the watchers of all clients that share one stream to a member. */
-export interface WatchHome {
+export interface WatchGroup {
   join(client: WatchClient): void;
-  create(reader: Reader): void;
-  leave(reader: Reader): void;
+  create(watcher: ClientWatcher): void;
+  leave(watcher: ClientWatcher): void;
   /** Called when the client can accept responses again. */
-  resume(reader: Reader): void;
-  askProgress(client: WatchClient): void;
-  forget(client: WatchClient): void;
+  resume(watcher: ClientWatcher): void;
+  requestProgress(client: WatchClient): void;
+  removeClient(client: WatchClient): void;
 }
 
-type Waiting =
-  | { readonly kind: "create"; readonly wantedId: bigint; readonly reader: Reader }
+type PendingRequest =
+  | { readonly kind: "create"; readonly wantedId: bigint; readonly watcher: ClientWatcher }
   | { readonly kind: "other"; run(): void };
 
 /** One client's watch stream. It assigns the watch IDs, and responds to requests in the order in which they arrived. */
 export class ClientStream implements WatchClient {
   readonly #call: StreamCall;
-  readonly #habits: ClientHabits;
-  readonly #home: WatchHome;
-  readonly #seen: SeenHeader;
-  readonly #readers = new Map<bigint, Reader>();
+  readonly #behavior: ClientBehavior;
+  readonly #group: WatchGroup;
+  readonly #latestHeader: LatestHeader;
+  readonly #watchers = new Map<bigint, ClientWatcher>();
   /**
    * Watchers that a compaction has ended. Until the client cancels them, their IDs stay taken and no progress is
    * reported.
    */
   readonly #compacted = new Set<bigint>();
-  #waiting: Waiting[] = [];
+  #pending: PendingRequest[] = [];
   #nextId = 0n;
   #isFull = false;
-  #isHeldUp = false;
-  #isGone = false;
+  #isPaused = false;
+  #isClosed = false;
   /** The client has asked for progress while one of its watchers was behind. */
   #wantsProgress = false;
   #hasRequestedProgress = false;
 
-  constructor(call: StreamCall, habits: ClientHabits, home: WatchHome, seen: SeenHeader) {
-    this.#habits = habits;
+  constructor(call: StreamCall, behavior: ClientBehavior, group: WatchGroup, latestHeader: LatestHeader) {
+    this.#behavior = behavior;
     this.#call = call;
-    this.#home = home;
-    this.#seen = seen;
-    call.onCancel(() => this.#leave());
-    call.onDrain(() => this.#drained());
-    home.join(this);
+    this.#group = group;
+    this.#latestHeader = latestHeader;
+    call.onCancel(() => this.#close());
+    call.onDrain(() => this.#onDrain());
+    group.join(this);
   }
 
   get isFull(): boolean {
@@ -66,175 +66,175 @@ export class ClientStream implements WatchClient {
   }
 
   get isOver(): boolean {
-    return this.#isGone;
+    return this.#isClosed;
   }
 
   get mayMove(): boolean {
-    const { moves } = this.#habits;
-    const creating = this.#waiting.flatMap((one) => (one.kind === "create" ? [one.reader] : []));
-    const readers = [...this.#readers.values(), ...creating];
+    const { failover } = this.#behavior;
+    const creating = this.#pending.flatMap((one) => (one.kind === "create" ? [one.watcher] : []));
+    const watchers = [...this.#watchers.values(), ...creating];
     // A stream without watchers must not prevent the failover of the others that share its stream to the member.
-    if (moves === "always" || readers.length === 0) return true;
-    return moves === "if-expecting-progress" && expectsProgress(readers, this.#hasRequestedProgress);
+    if (failover === "always" || watchers.length === 0) return true;
+    return failover === "if-expecting-progress" && expectsProgress(watchers, this.#hasRequestedProgress);
   }
 
-  take({ requestUnion }: WatchRequest): void {
+  handleRequest({ requestUnion }: WatchRequest): void {
     switch (requestUnion?.kind) {
       case "createRequest":
         return this.#create(requestUnion.value);
       case "cancelRequest":
-        return this.#inTurn(() => this.#cancel(requestUnion.value.watchId));
+        return this.#runInOrder(() => this.#cancel(requestUnion.value.watchId));
       case "progressRequest":
         this.#hasRequestedProgress = true;
-        return this.#inTurn(() => this.#askProgress());
+        return this.#runInOrder(() => this.#requestProgress());
     }
   }
 
-  created(reader: Reader, answer: WatchResponse): boolean {
-    this.#goOn(); // First run the requests that precede this creation.
-    const [first] = this.#waiting;
-    if (this.#isGone || first?.kind !== "create" || first.reader !== reader) return false;
-    this.#waiting.shift();
-    const isCreated = !answer.canceled && this.#admit(reader, first.wantedId, answer);
-    if (answer.canceled) this.#send({ ...answer, watchId: noWatcher });
+  onCreated(watcher: ClientWatcher, response: WatchResponse): boolean {
+    this.#runPending(); // First run the requests that precede this creation.
+    const [first] = this.#pending;
+    if (this.#isClosed || first?.kind !== "create" || first.watcher !== watcher) return false;
+    this.#pending.shift();
+    const isCreated = !response.canceled && this.#register(watcher, first.wantedId, response);
+    if (response.canceled) this.#send({ ...response, watchId: noWatcher });
     // Later requests need the watcher to be attached, which the caller does after this returns.
-    queueMicrotask(() => this.#goOn());
+    queueMicrotask(() => this.#runPending());
     return isCreated;
   }
 
-  send(head: Partial<WatchResponse>, events: Uint8Array): void {
-    if (this.#isGone) return;
-    const hasRoom = this.#call.sendParts([WatchResponse.encode(head), events]);
-    if (!hasRoom) this.#isFull = true;
-    this.#holdUp();
+  send(responseFields: Partial<WatchResponse>, events: Uint8Array): void {
+    if (this.#isClosed) return;
+    const hasCapacity = this.#call.sendParts([WatchResponse.encode(responseFields), events]);
+    if (!hasCapacity) this.#isFull = true;
+    this.#updateBackpressure();
   }
 
-  ended(reader: Reader, { header, compactRevision, cancelReason }: WatchResponse): void {
-    if (!this.#readers.delete(reader.id)) return;
-    if (compactRevision > 0n) this.#compacted.add(reader.id);
-    this.#home.leave(reader);
-    this.#send({ header, watchId: reader.id, canceled: true, compactRevision, cancelReason });
+  onCanceled(watcher: ClientWatcher, { header, compactRevision, cancelReason }: WatchResponse): void {
+    if (!this.#watchers.delete(watcher.id)) return;
+    if (compactRevision > 0n) this.#compacted.add(watcher.id);
+    this.#group.leave(watcher);
+    this.#send({ header, watchId: watcher.id, canceled: true, compactRevision, cancelReason });
   }
 
-  progressed({ header }: WatchResponse): void {
-    const readers = [...this.#readers.values()];
-    this.#wantsProgress = !readers.every(isLive);
-    const isTold = readers.every((reader) => hasHeard(reader, header?.revision ?? 0n));
-    if (isTold && this.#compacted.size === 0) this.#send({ header, watchId: noWatcher });
+  onProgress({ header }: WatchResponse): void {
+    const watchers = [...this.#watchers.values()];
+    this.#wantsProgress = !watchers.every(isLive);
+    const areAllSynced = watchers.every((watcher) => isSyncedTo(watcher, header?.revision ?? 0n));
+    if (areAllSynced && this.#compacted.size === 0) this.#send({ header, watchId: noWatcher });
   }
 
-  settled(): void {
-    if (this.#wantsProgress) this.#askProgress();
+  onWatcherSynced(): void {
+    if (this.#wantsProgress) this.#requestProgress();
   }
 
-  refused(): void {
+  onCredentialsRejected(): void {
     // Report each watcher's position first, as a member does. Otherwise the client would resume from a revision that
     // may be compacted, or from before its start.
-    for (const { id, next, resumesAt } of this.#habits.logsInLater ? this.#readers.values() : []) {
-      const header = ResponseHeader.create({ ...this.#seen.current, revision: next - 1n });
-      if (resumesAt < next) this.#send({ header, watchId: id });
+    for (const { id, nextRevision, resumesAt } of this.#behavior.logsInLater ? this.#watchers.values() : []) {
+      const header = ResponseHeader.create({ ...this.#latestHeader.current, revision: nextRevision - 1n });
+      if (resumesAt < nextRevision) this.#send({ header, watchId: id });
     }
-    this.fail(lostMember);
+    this.fail(memberLostStatus);
   }
 
   fail(status: { code: number; message: string }): void {
-    if (this.#isGone) return;
+    if (this.#isClosed) return;
     this.#call.fail(status);
-    this.#leave();
+    this.#close();
   }
 
   #create(request: WatchCreateRequest): void {
-    const reader: Reader = {
+    const watcher: ClientWatcher = {
       client: this,
       spec: specOf(request),
       filter: filterOf(request),
       progressNotify: request.progressNotify,
-      start: request.startRevision,
+      startRevision: request.startRevision,
       id: noWatcher,
-      next: request.startRevision,
+      nextRevision: request.startRevision,
       resumesAt: request.startRevision,
-      home: undefined,
+      sharedWatcher: undefined,
       state: "late",
     };
-    this.#wait({ kind: "create", wantedId: request.watchId, reader });
-    this.#home.create(reader);
+    this.#enqueue({ kind: "create", wantedId: request.watchId, watcher });
+    this.#group.create(watcher);
   }
 
   /** Assigns a watcher its ID and sends the response. @returns false if the requested ID is taken. */
-  #admit(reader: Reader, wantedId: bigint, { header }: WatchResponse): boolean {
-    const isTaken = (id: bigint): boolean => this.#readers.has(id) || this.#compacted.has(id);
+  #register(watcher: ClientWatcher, wantedId: bigint, { header }: WatchResponse): boolean {
+    const isTaken = (id: bigint): boolean => this.#watchers.has(id) || this.#compacted.has(id);
     if (wantedId !== 0n && isTaken(wantedId)) {
-      this.#send({ header, watchId: noWatcher, created: true, canceled: true, cancelReason: duplicateId });
+      this.#send({ header, watchId: noWatcher, created: true, canceled: true, cancelReason: duplicateIdMessage });
       return false;
     }
-    reader.id = wantedId;
+    watcher.id = wantedId;
     if (wantedId === 0n) {
       while (isTaken(this.#nextId)) this.#nextId += 1n;
-      reader.id = this.#nextId;
+      watcher.id = this.#nextId;
       this.#nextId += 1n;
     }
-    this.#readers.set(reader.id, reader);
-    this.#send({ header, watchId: reader.id, created: true });
+    this.#watchers.set(watcher.id, watcher);
+    this.#send({ header, watchId: watcher.id, created: true });
     return true;
   }
 
   #cancel(id: bigint): void {
-    const reader = this.#readers.get(id);
-    if (reader !== undefined) this.#home.leave(reader);
-    const isKnown = this.#readers.delete(id) || this.#compacted.delete(id);
-    if (isKnown) this.#send({ header: this.#seen.current, watchId: id, canceled: true });
+    const watcher = this.#watchers.get(id);
+    if (watcher !== undefined) this.#group.leave(watcher);
+    const isKnown = this.#watchers.delete(id) || this.#compacted.delete(id);
+    if (isKnown) this.#send({ header: this.#latestHeader.current, watchId: id, canceled: true });
   }
 
-  #askProgress(): void {
-    if (this.#readers.size === 0 || this.#compacted.size > 0) return;
-    this.#wantsProgress = ![...this.#readers.values()].every(isLive);
-    if (!this.#wantsProgress) this.#home.askProgress(this);
+  #requestProgress(): void {
+    if (this.#watchers.size === 0 || this.#compacted.size > 0) return;
+    this.#wantsProgress = ![...this.#watchers.values()].every(isLive);
+    if (!this.#wantsProgress) this.#group.requestProgress(this);
   }
 
   /** Runs `run` once all earlier requests have been answered. */
-  #inTurn(run: () => void): void {
-    if (this.#waiting.length === 0) run();
-    else this.#wait({ kind: "other", run });
+  #runInOrder(run: () => void): void {
+    if (this.#pending.length === 0) run();
+    else this.#enqueue({ kind: "other", run });
   }
 
-  #wait(one: Waiting): void {
-    this.#waiting.push(one);
-    this.#holdUp();
+  #enqueue(one: PendingRequest): void {
+    this.#pending.push(one);
+    this.#updateBackpressure();
   }
 
-  #goOn(): void {
-    for (let [first] = this.#waiting; first?.kind === "other"; [first] = this.#waiting) {
-      this.#waiting.shift();
+  #runPending(): void {
+    for (let [first] = this.#pending; first?.kind === "other"; [first] = this.#pending) {
+      this.#pending.shift();
       first.run();
     }
-    this.#holdUp();
+    this.#updateBackpressure();
   }
 
   /** Pauses reading from a client that does not read its responses, or sends requests faster than members respond. */
-  #holdUp(): void {
-    const isHeldUp = this.#isFull || this.#waiting.length >= waitingMax;
-    if (isHeldUp === this.#isHeldUp) return;
-    this.#isHeldUp = isHeldUp;
-    if (isHeldUp) this.#call.pauseReading();
+  #updateBackpressure(): void {
+    const isPaused = this.#isFull || this.#pending.length >= waitingMax;
+    if (isPaused === this.#isPaused) return;
+    this.#isPaused = isPaused;
+    if (isPaused) this.#call.pauseReading();
     else this.#call.resumeReading();
   }
 
-  #send(answer: Partial<WatchResponse>): void {
-    this.send(answer, noEvents);
+  #send(response: Partial<WatchResponse>): void {
+    this.send(response, noEvents);
   }
 
-  #drained(): void {
+  #onDrain(): void {
     this.#isFull = false;
-    this.#holdUp();
-    for (const reader of this.#readers.values()) if (!isLive(reader)) this.#home.resume(reader);
+    this.#updateBackpressure();
+    for (const watcher of this.#watchers.values()) if (!isLive(watcher)) this.#group.resume(watcher);
   }
 
-  #leave(): void {
-    if (this.#isGone) return;
-    this.#isGone = true;
-    this.#waiting = [];
-    for (const reader of this.#readers.values()) this.#home.leave(reader);
-    this.#readers.clear();
-    this.#home.forget(this);
+  #close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#pending = [];
+    for (const watcher of this.#watchers.values()) this.#group.leave(watcher);
+    this.#watchers.clear();
+    this.#group.removeClient(this);
   }
 }

@@ -1,43 +1,47 @@
 import type { ClientError } from "@quorate/client";
 import { WatchCreateRequest, WatchProgressRequest, type WatchResponse } from "@quorate/proto";
 import type { Clock, Timer } from "@quorate/common";
-import type { Histories } from "./histories.js";
+import type { CatchUpPool } from "./catch-up-pool.js";
 import {
-  type DecodeAnswer,
-  type KeptStream,
+  type DecodeResponse,
+  type WatchStream,
   type OpenWatchStream,
-  readAnswer,
-  say,
+  tryDecodeResponse,
+  sendRequest,
   type TrustsProgress,
-} from "./kept-stream.js";
-import type { Reader, SharedWatcher, WatchClient } from "./reader.js";
-import { isCallerRefused, lostMember } from "./refusal.js";
-import { isLive, type SharingCount, Source } from "./source.js";
+} from "./watch-stream.js";
+import type { ClientWatcher, SharedWatcher, WatchClient } from "./client-watcher.js";
+import { isAuthRejection, memberLostStatus } from "./rejection.js";
+import { isLive, type CoalescingStats, UpstreamWatcher } from "./upstream-watcher.js";
 
 /** How long clients that allow failover wait for a working member. The others wait without a limit, as on etcd. */
-const patienceMs = 10_000;
+const reconnectTimeoutMs = 10_000;
 /** The timeout of a progress request. */
-const progressMs = 1_000;
+const progressTimeoutMs = 1_000;
 /**
  * How often a progress request advances the watchers' resume revisions. A stale one may be compacted before a
  * reconnect.
  */
-const positionMs = { moving: 2_000, staying: 30_000 };
+const positionRefreshMs = { moving: 2_000, staying: 30_000 };
 
 /** The watch id of answers that belong to no watcher. */
 const noWatcher = -1n;
 
 /** A watcher that waits for the member's `created` response. Members respond in the order of the requests. */
-type Creation = { readonly source: Source; readonly id: bigint; readonly reader: Reader | undefined };
+type Creation = {
+  readonly upstream: UpstreamWatcher;
+  readonly id: bigint;
+  readonly watcher: ClientWatcher | undefined;
+};
 
 /** The dependencies of a `SharedWatches`. */
 export type SharedWatchesPorts = Readonly<{
   clock: Clock;
   open: OpenWatchStream;
-  decode: DecodeAnswer;
-  trusts: TrustsProgress;
-  histories: Histories;
-  shared: SharingCount;
+  decode: DecodeResponse;
+  trustsProgress: TrustsProgress;
+  catchUpPool: CatchUpPool;
+  coalescingStats: CoalescingStats;
   /** The clients have set `hasleader`: their streams must fail while the member has no leader. */
   needsLeader: boolean;
 }>;
@@ -52,32 +56,32 @@ export type SharedWatchesPorts = Readonly<{
  */
 export class SharedWatches {
   readonly #ports: SharedWatchesPorts;
-  readonly #stream: KeptStream;
+  readonly #stream: WatchStream;
   readonly #clients = new Set<WatchClient>();
-  readonly #sources = new Map<bigint, Source>();
-  readonly #byName = new Map<string, bigint>();
+  readonly #upstreams = new Map<bigint, UpstreamWatcher>();
+  readonly #idsBySpec = new Map<string, bigint>();
   #creations: Creation[] = [];
   #lastId = 0n;
   #brokenSinceMs: number | undefined;
   /** The clients that wait for the progress request in flight, and those that asked after it was sent. */
-  #asking = new Set<WatchClient>();
-  #askingNext = new Set<WatchClient>();
-  #isAsked = false;
+  #awaitingProgress = new Set<WatchClient>();
+  #awaitingNextProgress = new Set<WatchClient>();
+  #isProgressInFlight = false;
   #progressTimer: Timer | undefined;
   #positionTimer: Timer | undefined;
 
   constructor(ports: SharedWatchesPorts) {
     this.#ports = ports;
     this.#stream = ports.open({
-      onOpen: () => this.#begin(),
+      onOpen: () => this.#onOpen(),
       onMessage: (message) => this.#receive(message),
-      onBroken: (error, isFinal) => this.#broken(error, isFinal),
+      onBroken: (error, isFinal) => this.#onBroken(error, isFinal),
     });
   }
 
   /** The number of client watchers that need no watcher of their own at the member. */
-  get spared(): number {
-    return [...this.#sources.values()].reduce((sum, { readers }) => sum + readers.size - 1, 0);
+  get coalescedWatchers(): number {
+    return [...this.#upstreams.values()].reduce((sum, { watchers }) => sum + watchers.size - 1, 0);
   }
 
   /** Whether no client is left. */
@@ -97,35 +101,39 @@ export class SharedWatches {
   }
 
   /** Creates a watcher at the member. The outcome is reported to its client. */
-  create(reader: Reader): void {
+  create(watcher: ClientWatcher): void {
     // A past start revision is served by a catch-up stream later. A negative one is passed on for the member to reject.
-    const source = new Source(reader.spec, reader.next < 0n ? reader.next : 0n, this.#ports.shared);
-    const creation = { source, id: this.#newId(), reader };
+    const upstream = new UpstreamWatcher(
+      watcher.spec,
+      watcher.nextRevision < 0n ? watcher.nextRevision : 0n,
+      this.#ports.coalescingStats,
+    );
+    const creation = { upstream, id: this.#newId(), watcher };
     this.#creations.push(creation);
     if (this.#stream.isOpen) this.#request(creation);
     else this.#stream.start();
   }
 
   /** A client has ended a watcher, or is gone. */
-  leave(reader: Reader): void {
-    this.#ports.histories.leave(reader);
-    const { home } = reader;
-    reader.home = undefined;
-    home?.readers.delete(reader);
-    if (home?.readers.size === 0) this.#end(home);
+  leave(watcher: ClientWatcher): void {
+    this.#ports.catchUpPool.leave(watcher);
+    const { sharedWatcher } = watcher;
+    watcher.sharedWatcher = undefined;
+    sharedWatcher?.watchers.delete(watcher);
+    if (sharedWatcher?.watchers.size === 0) this.#end(sharedWatcher);
   }
 
   /** Requests a progress notification for a client. It gets none if one of its watchers is behind. */
-  askProgress(client: WatchClient): void {
-    this.#askingNext.add(client);
-    if (!this.#isAsked) this.#askNext();
+  requestProgress(client: WatchClient): void {
+    this.#awaitingNextProgress.add(client);
+    if (!this.#isProgressInFlight) this.#startProgressRound();
   }
 
   /** The client is gone. */
-  forget(client: WatchClient): void {
+  removeClient(client: WatchClient): void {
     this.#clients.delete(client);
-    this.#asking.delete(client);
-    this.#askingNext.delete(client);
+    this.#awaitingProgress.delete(client);
+    this.#awaitingNextProgress.delete(client);
     // On an open stream the creations in flight must stay, since responses are matched to them by order.
     if (!this.#stream.isOpen) this.#creations = this.#creations.filter(isWanted);
     if (this.isEmpty) this.#close();
@@ -134,11 +142,11 @@ export class SharedWatches {
 
   /** Whether the stream has no watchers and no pending creations. */
   get #isIdle(): boolean {
-    return this.#sources.size === 0 && this.#creations.length === 0;
+    return this.#upstreams.size === 0 && this.#creations.length === 0;
   }
 
-  get #positionMs(): number {
-    return this.mayMove ? positionMs.moving : positionMs.staying;
+  get #positionRefreshMs(): number {
+    return this.mayMove ? positionRefreshMs.moving : positionRefreshMs.staying;
   }
 
   #closeIfIdle(): void {
@@ -150,7 +158,7 @@ export class SharedWatches {
     this.#progressTimer?.cancel();
     this.#positionTimer?.cancel();
     this.#positionTimer = undefined;
-    this.#isAsked = false;
+    this.#isProgressInFlight = false;
   }
 
   #newId(): bigint {
@@ -158,161 +166,161 @@ export class SharedWatches {
     return this.#lastId;
   }
 
-  #request({ source, id }: Creation): void {
-    say(this.#stream, { kind: "createRequest", value: WatchCreateRequest.create(source.request(id)) });
+  #request({ upstream, id }: Creation): void {
+    sendRequest(this.#stream, { kind: "createRequest", value: WatchCreateRequest.create(upstream.request(id)) });
   }
 
   /** Creates all watchers again on a new stream, and records the order in which the responses are expected. */
-  #begin(): void {
-    const waiting = this.#creations.filter((creation) => creation.reader !== undefined && isWanted(creation));
-    const known = [...this.#sources].map(([id, source]) => ({ source, id, reader: undefined }));
+  #onOpen(): void {
+    const waiting = this.#creations.filter((creation) => creation.watcher !== undefined && isWanted(creation));
+    const known = [...this.#upstreams].map(([id, upstream]) => ({ upstream, id, watcher: undefined }));
     this.#creations = [...known, ...waiting];
     for (const creation of this.#creations) this.#request(creation);
     if (this.#isIdle) this.#stream.markHealthy(); // No response will come to show that the stream works.
-    if (this.#isAsked) this.#sendProgress();
-    this.#positionTimer ??= this.#ports.clock.after(this.#positionMs, () => this.#updatePositions());
+    if (this.#isProgressInFlight) this.#sendProgress();
+    this.#positionTimer ??= this.#ports.clock.after(this.#positionRefreshMs, () => this.#updatePositions());
   }
 
   #receive(message: Uint8Array): void {
     this.#stream.markHealthy();
     this.#brokenSinceMs = undefined;
-    const answer = readAnswer(this.#ports.decode, message);
-    if (answer === undefined) return;
-    if (answer.created) return this.#created(answer);
-    const source = this.#sources.get(answer.watchId);
-    if (answer.canceled) return source === undefined ? undefined : this.#lost(source, answer);
-    if (answer.events.length > 0) return source === undefined ? undefined : this.#deliver(source, answer);
-    if (answer.watchId === noWatcher) this.#progressed(answer);
-    else source?.notify(answer);
+    const response = tryDecodeResponse(this.#ports.decode, message);
+    if (response === undefined) return;
+    if (response.created) return this.#onCreated(response);
+    const upstream = this.#upstreams.get(response.watchId);
+    if (response.canceled) return upstream === undefined ? undefined : this.#onCanceled(upstream, response);
+    if (response.events.length > 0) return upstream === undefined ? undefined : this.#deliver(upstream, response);
+    if (response.watchId === noWatcher) this.#onProgress(response);
+    else upstream?.notify(response);
   }
 
-  #created(answer: WatchResponse): void {
+  #onCreated(response: WatchResponse): void {
     const creation = this.#creations.shift();
     if (creation === undefined) return;
-    const { source, id, reader } = creation;
-    if (answer.canceled) {
-      if (reader === undefined) this.#lost(source, answer);
-      else reader.client.created(reader, answer);
-    } else if (reader !== undefined) {
-      const revision = answer.header?.revision ?? 0n;
-      source.next = revision + 1n;
-      source.coversFrom = source.next;
-      if (reader.next === 0n) reader.next = source.next;
-      if (reader.client.created(reader, answer)) this.#settle(reader, this.#adopt(source, id));
+    const { upstream, id, watcher } = creation;
+    if (response.canceled) {
+      if (watcher === undefined) this.#onCanceled(upstream, response);
+      else watcher.client.onCreated(watcher, response);
+    } else if (watcher !== undefined) {
+      const revision = response.header?.revision ?? 0n;
+      upstream.nextRevision = revision + 1n;
+      upstream.coversFrom = upstream.nextRevision;
+      if (watcher.nextRevision === 0n) watcher.nextRevision = upstream.nextRevision;
+      if (watcher.client.onCreated(watcher, response)) this.#attach(watcher, this.#coalesce(upstream, id));
       else this.#cancel(id);
     }
     this.#closeIfIdle();
   }
 
   /** Keeps only one member watcher for the same keys. @returns the one that is kept. */
-  #adopt(fresh: Source, id: bigint): Source {
-    const { name } = fresh.spec;
-    const knownId = this.#byName.get(name);
-    const known = knownId === undefined ? undefined : this.#sources.get(knownId);
+  #coalesce(fresh: UpstreamWatcher, id: bigint): UpstreamWatcher {
+    const { coalescingKey } = fresh.spec;
+    const knownId = this.#idsBySpec.get(coalescingKey);
+    const known = knownId === undefined ? undefined : this.#upstreams.get(knownId);
     if (known !== undefined && known.coversFrom <= fresh.coversFrom) {
       this.#cancel(id);
       return known;
     }
-    this.#sources.set(id, fresh);
-    this.#byName.set(name, id);
+    this.#upstreams.set(id, fresh);
+    this.#idsBySpec.set(coalescingKey, id);
     if (known === undefined || knownId === undefined) return fresh;
     // The old watcher has delivered an event that the new one has yet to deliver, so keep the new one. Client watchers
     // that already have the event skip it.
-    for (const reader of known.readers) {
-      reader.home = fresh;
-      fresh.readers.add(reader);
+    for (const watcher of known.watchers) {
+      watcher.sharedWatcher = fresh;
+      fresh.watchers.add(watcher);
     }
-    known.readers.clear();
-    this.#sources.delete(knownId);
+    known.watchers.clear();
+    this.#upstreams.delete(knownId);
     this.#cancel(knownId);
     return fresh;
   }
 
-  #settle(reader: Reader, home: Source): void {
-    reader.home = home;
-    home.readers.add(reader);
-    if (reader.next >= home.coversFrom) reader.state = "live";
-    else this.#ports.histories.read(reader);
+  #attach(watcher: ClientWatcher, sharedWatcher: UpstreamWatcher): void {
+    watcher.sharedWatcher = sharedWatcher;
+    sharedWatcher.watchers.add(watcher);
+    if (watcher.nextRevision >= sharedWatcher.coversFrom) watcher.state = "live";
+    else this.#ports.catchUpPool.catchUp(watcher);
   }
 
-  #deliver(source: Source, answer: WatchResponse): void {
+  #deliver(upstream: UpstreamWatcher, response: WatchResponse): void {
     // Nothing is buffered for a client that cannot accept events now. It catches up from history later.
-    if (!source.isInPieces) {
-      for (const reader of source.readers) if (isLive(reader) && reader.client.isFull) reader.state = "late";
+    if (!upstream.isMidFragment) {
+      for (const watcher of upstream.watchers) if (isLive(watcher) && watcher.client.isFull) watcher.state = "late";
     }
-    source.deliver(answer, isLive);
+    upstream.deliver(response, isLive);
   }
 
   /** The member has canceled a watcher, or has rejected its creation after a reconnect. */
-  #lost(source: Source, answer: WatchResponse): void {
-    const readers = [...source.readers];
-    this.#end(source);
-    for (const reader of readers) {
-      reader.home = undefined;
-      this.#ports.histories.leave(reader);
-      if (isCallerRefused(answer)) reader.client.refused();
-      else reader.client.ended(reader, answer);
+  #onCanceled(upstream: UpstreamWatcher, response: WatchResponse): void {
+    const watchers = [...upstream.watchers];
+    this.#end(upstream);
+    for (const watcher of watchers) {
+      watcher.sharedWatcher = undefined;
+      this.#ports.catchUpPool.leave(watcher);
+      if (isAuthRejection(response)) watcher.client.onCredentialsRejected();
+      else watcher.client.onCanceled(watcher, response);
     }
   }
 
-  #end(source: SharedWatcher): void {
-    source.readers.clear();
-    const id = this.#byName.get(source.spec.name);
-    if (id === undefined || this.#sources.get(id) !== source) return;
-    this.#sources.delete(id);
-    this.#byName.delete(source.spec.name);
+  #end(upstream: SharedWatcher): void {
+    upstream.watchers.clear();
+    const id = this.#idsBySpec.get(upstream.spec.coalescingKey);
+    if (id === undefined || this.#upstreams.get(id) !== upstream) return;
+    this.#upstreams.delete(id);
+    this.#idsBySpec.delete(upstream.spec.coalescingKey);
     this.#cancel(id);
     this.#closeIfIdle();
   }
 
   #cancel(watchId: bigint): void {
-    if (this.#stream.isOpen) say(this.#stream, { kind: "cancelRequest", value: { watchId } });
+    if (this.#stream.isOpen) sendRequest(this.#stream, { kind: "cancelRequest", value: { watchId } });
   }
 
-  #askNext(): void {
-    this.#asking = new Set([...this.#asking, ...this.#askingNext]);
-    this.#askingNext = new Set();
-    this.#isAsked = true;
+  #startProgressRound(): void {
+    this.#awaitingProgress = new Set([...this.#awaitingProgress, ...this.#awaitingNextProgress]);
+    this.#awaitingNextProgress = new Set();
+    this.#isProgressInFlight = true;
     if (this.#stream.isOpen) this.#sendProgress();
   }
 
   #sendProgress(): void {
     this.#progressTimer?.cancel();
-    say(this.#stream, { kind: "progressRequest", value: WatchProgressRequest.create() });
+    sendRequest(this.#stream, { kind: "progressRequest", value: WatchProgressRequest.create() });
     // Members do not respond while a watcher is behind. Clients then repeat the request, as they would at a member.
-    this.#progressTimer = this.#ports.clock.after(progressMs, () => this.#progressOver());
+    this.#progressTimer = this.#ports.clock.after(progressTimeoutMs, () => this.#endProgressRound());
   }
 
-  #progressOver(): void {
+  #endProgressRound(): void {
     this.#progressTimer?.cancel();
-    this.#isAsked = false;
-    this.#asking = new Set();
-    if (this.#askingNext.size > 0) this.#askNext();
+    this.#isProgressInFlight = false;
+    this.#awaitingProgress = new Set();
+    if (this.#awaitingNextProgress.size > 0) this.#startProgressRound();
   }
 
-  #progressed(answer: WatchResponse): void {
-    if (this.#ports.trusts(answer)) {
-      for (const source of this.#sources.values()) source.passed(answer.header?.revision ?? 0n, isLive);
+  #onProgress(response: WatchResponse): void {
+    if (this.#ports.trustsProgress(response)) {
+      for (const upstream of this.#upstreams.values()) upstream.advanceTo(response.header?.revision ?? 0n, isLive);
     }
-    for (const client of this.#asking) client.progressed(answer);
-    this.#progressOver();
+    for (const client of this.#awaitingProgress) client.onProgress(response);
+    this.#endProgressRound();
   }
 
   #updatePositions(): void {
-    this.#positionTimer = this.#ports.clock.after(this.#positionMs, () => this.#updatePositions());
-    if (!this.#isAsked) this.#askNext();
+    this.#positionTimer = this.#ports.clock.after(this.#positionRefreshMs, () => this.#updatePositions());
+    if (!this.#isProgressInFlight) this.#startProgressRound();
   }
 
-  #broken(error: ClientError, isFinal: boolean): void {
+  #onBroken(error: ClientError, isFinal: boolean): void {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#brokenSinceMs ??= nowMs;
     // Clients that require a leader must be told at once that there is none.
     const isOver = isFinal || error.code === "etcd/no-leader";
-    const isOverdue = nowMs - this.#brokenSinceMs > patienceMs;
-    const status = { code: error.status ?? lostMember.code, message: error.message };
-    const cut = [...this.#sources.values()].filter((source) => source.isInPieces);
+    const isOverdue = nowMs - this.#brokenSinceMs > reconnectTimeoutMs;
+    const status = { code: error.status ?? memberLostStatus.code, message: error.message };
+    const interrupted = [...this.#upstreams.values()].filter((upstream) => upstream.isMidFragment);
     const lost = [
-      ...cut.flatMap(({ readers }) => Array.from(readers, ({ client }) => client)),
+      ...interrupted.flatMap(({ watchers }) => Array.from(watchers, ({ client }) => client)),
       ...[...this.#clients].filter((client) => isOver || (isOverdue && client.mayMove)),
     ];
     for (const client of lost) client.fail(status);
@@ -321,6 +329,6 @@ export class SharedWatches {
 }
 
 /** Whether the client that requested the watcher is still connected. */
-function isWanted({ reader }: Creation): boolean {
-  return reader?.client.isOver !== true;
+function isWanted({ watcher }: Creation): boolean {
+  return watcher?.client.isOver !== true;
 }

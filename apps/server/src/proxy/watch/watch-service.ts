@@ -2,39 +2,39 @@ import type { PersistentStreamHooks } from "@quorate/client";
 import type { Clock } from "@quorate/common";
 import { WatchRequest, WatchResponse } from "@quorate/proto";
 import type { GrpcServices, StreamCall } from "@quorate/transport";
-import { failoverHeader } from "../../api/grpc/failover/retry-habit.js";
+import { failoverHeader } from "../../api/grpc/failover/retry-behavior.js";
 import type { Namespace } from "../keys/namespace.js";
 import { identityOf } from "../members/caller-identity.js";
-import type { Members } from "../members/members.js";
-import { decodeOr } from "../members/malformed.js";
+import type { MemberPool } from "../members/member-pool.js";
+import { decodeOrReject } from "../members/decode.js";
 import { ProgressTrust } from "../members/progress-trust.js";
-import { habitsOf } from "./client-habits.js";
-import { ClientStream, type WatchHome } from "./client-stream.js";
-import { Histories } from "./histories.js";
-import type { DecodeAnswer } from "./kept-stream.js";
+import { behaviorOf } from "./client-behavior.js";
+import { ClientStream, type WatchGroup } from "./client-stream.js";
+import { CatchUpPool } from "./catch-up-pool.js";
+import type { DecodeResponse } from "./watch-stream.js";
 import { SharedWatches } from "./shared-watches.js";
-import type { SharingCount } from "./source.js";
+import type { CoalescingStats } from "./upstream-watcher.js";
 
 const path = "/etcdserverpb.Watch/Watch";
 
 /** The dependencies of the watch service. */
-export type WatchPorts = Readonly<{ members: Members; clock: Clock; namespace: Namespace | undefined }>;
+export type WatchPorts = Readonly<{ members: MemberPool; clock: Clock; namespace: Namespace | undefined }>;
 
 /** The work that coalescing has saved the members. */
 export type WatchStats = Readonly<{
   /** Client watchers beyond the first of each shared watcher. */
-  spared: number;
+  coalescedWatchers: number;
   /** Events that members did not have to send again. */
   events: number;
 }>;
 
-type Home = { readonly watches: SharedWatches; readonly histories: Histories };
+type CallerGroup = { readonly watches: SharedWatches; readonly catchUpPool: CatchUpPool };
 
 /** Serves clients' watch streams. Clients with the same credentials share one stream to a member. */
 export class WatchService {
   readonly #ports: WatchPorts;
-  readonly #homes = new Map<string, Home>();
-  readonly #shared: SharingCount = { events: 0 };
+  readonly #groups = new Map<string, CallerGroup>();
+  readonly #coalescingStats: CoalescingStats = { events: 0 };
   readonly #trust: ProgressTrust;
 
   constructor(ports: WatchPorts) {
@@ -47,84 +47,87 @@ export class WatchService {
   }
 
   stats(): WatchStats {
-    const spared = [...this.#homes.values()].reduce((sum, { watches }) => sum + watches.spared, 0);
-    return { spared, events: this.#shared.events };
+    const coalescedWatchers = [...this.#groups.values()].reduce(
+      (sum, { watches }) => sum + watches.coalescedWatchers,
+      0,
+    );
+    return { coalescedWatchers, events: this.#coalescingStats.events };
   }
 
   #open(call: StreamCall): void {
     let stream: ClientStream | undefined;
     call.onMessage((message) => {
-      const request = decodeOr(WatchRequest, message, (status) => (stream ?? call).fail(status));
+      const request = decodeOrReject(WatchRequest, message, (status) => (stream ?? call).fail(status));
       if (request === undefined) return;
-      stream ??= this.#place(call, request);
-      stream.take(this.#inside(request));
+      stream ??= this.#assignGroup(call, request);
+      stream.handleRequest(this.#addNamespace(request));
     });
   }
 
   /** Clients that probably allow no failover are grouped separately, so that they do not prevent that of the others. */
-  #place(call: StreamCall, { requestUnion: first }: WatchRequest): ClientStream {
-    const habits = habitsOf(call);
+  #assignGroup(call: StreamCall, { requestUnion: first }: WatchRequest): ClientStream {
+    const behavior = behaviorOf(call);
     const isPlain = first?.kind === "createRequest" && !first.value.progressNotify;
-    const stays = habits.moves === "never" || (habits.moves === "if-expecting-progress" && isPlain);
+    const stays = behavior.failover === "never" || (behavior.failover === "if-expecting-progress" && isPlain);
     // The header also passes this preference on, in case the endpoint is another proxy.
     const identity = { ...identityOf(call.metadata), ...(stays && { [failoverHeader]: "false" }) };
-    const name = JSON.stringify(identity);
-    const home = this.#homes.get(name) ?? this.#makeHome(identity);
-    this.#homes.set(name, home);
-    return new ClientStream(call, habits, this.#viewOf(name, home), this.#ports.members.seen);
+    const groupKey = JSON.stringify(identity);
+    const group = this.#groups.get(groupKey) ?? this.#createGroup(identity);
+    this.#groups.set(groupKey, group);
+    return new ClientStream(call, behavior, this.#asWatchGroup(groupKey, group), this.#ports.members.latestHeader);
   }
 
-  #makeHome(metadata: Readonly<Record<string, string>>): Home {
+  #createGroup(metadata: Readonly<Record<string, string>>): CallerGroup {
     const { members, clock } = this.#ports;
     const ports = {
       clock,
       open: (hooks: PersistentStreamHooks) =>
         members.keepStream(path, metadata, { ...hooks, mayMove: () => watches.mayMove }),
       decode: this.#decode,
-      trusts: ({ header }: WatchResponse) => this.#trust.trusts(header, metadata),
-      shared: this.#shared,
+      trustsProgress: ({ header }: WatchResponse) => this.#trust.trusts(header, metadata),
+      coalescingStats: this.#coalescingStats,
     };
-    const histories = new Histories(ports);
+    const catchUpPool = new CatchUpPool(ports);
     const needsLeader = metadata.hasleader === "true";
-    const watches: SharedWatches = new SharedWatches({ ...ports, histories, needsLeader });
-    return { watches, histories };
+    const watches: SharedWatches = new SharedWatches({ ...ports, catchUpPool, needsLeader });
+    return { watches, catchUpPool };
   }
 
   /** Adapts a group to the interface that a client stream uses. The group is deleted with its last client. */
-  #viewOf(name: string, home: Home): WatchHome {
-    const { watches, histories } = home;
+  #asWatchGroup(groupKey: string, group: CallerGroup): WatchGroup {
+    const { watches, catchUpPool } = group;
     return {
       join: (client) => watches.join(client),
-      create: (reader) => watches.create(reader),
-      leave: (reader) => watches.leave(reader),
-      resume: (reader) => histories.resume(reader),
-      askProgress: (client) => watches.askProgress(client),
-      forget: (client) => {
-        watches.forget(client);
-        if (watches.isEmpty) this.#homes.delete(name);
+      create: (watcher) => watches.create(watcher),
+      leave: (watcher) => watches.leave(watcher),
+      resume: (watcher) => catchUpPool.resume(watcher),
+      requestProgress: (client) => watches.requestProgress(client),
+      removeClient: (client) => {
+        watches.removeClient(client);
+        if (watches.isEmpty) this.#groups.delete(groupKey);
       },
     };
   }
 
-  readonly #decode: DecodeAnswer = (message) => {
-    const answer = WatchResponse.decode(message);
+  readonly #decode: DecodeResponse = (message) => {
+    const response = WatchResponse.decode(message);
     const { members, namespace } = this.#ports;
-    members.seen.note(answer.header);
-    if (namespace === undefined) return answer;
-    for (const { kv, prevKv } of answer.events) {
-      if (kv !== undefined) kv.key = namespace.outside(kv.key);
-      if (prevKv !== undefined) prevKv.key = namespace.outside(prevKv.key);
+    members.latestHeader.record(response.header);
+    if (namespace === undefined) return response;
+    for (const { kv, prevKv } of response.events) {
+      if (kv !== undefined) kv.key = namespace.toClientKey(kv.key);
+      if (prevKv !== undefined) prevKv.key = namespace.toClientKey(prevKv.key);
     }
-    return answer;
+    return response;
   };
 
   /** Adds the namespace prefix to a creation request. An empty key means the smallest key, "\0". */
-  #inside(request: WatchRequest): WatchRequest {
+  #addNamespace(request: WatchRequest): WatchRequest {
     const { namespace } = this.#ports;
     if (namespace === undefined || request.requestUnion?.kind !== "createRequest") return request;
     const { value } = request.requestUnion;
     value.key = namespace.prefixed(value.key.length === 0 ? Uint8Array.of(0) : value.key);
-    value.rangeEnd = namespace.endInside(value.rangeEnd);
+    value.rangeEnd = namespace.toStoreRangeEnd(value.rangeEnd);
     return request;
   }
 }

@@ -1,10 +1,10 @@
 import { type Event, Event_EventType, type WatchCreateRequest, WatchCreateRequest_FilterType } from "@quorate/proto";
-import { textOf } from "../keys/key-span.js";
+import { toLatin1 } from "../keys/key-span.js";
 
 /** The parameters of a watcher at a member. Client watchers with equal specs can share one. */
 export type WatchSpec = Readonly<{
   /** A string that is equal for equal specs. */
-  name: string;
+  coalescingKey: string;
   key: Uint8Array;
   rangeEnd: Uint8Array;
   prevKv: boolean;
@@ -14,8 +14,8 @@ export type WatchSpec = Readonly<{
 
 /** The part of a request that watchers can have in common. */
 export function specOf({ key, rangeEnd, prevKv, fragment }: WatchCreateRequest): WatchSpec {
-  const name = JSON.stringify([textOf(key), textOf(rangeEnd), prevKv, fragment]);
-  return { name, key: new Uint8Array(key), rangeEnd: new Uint8Array(rangeEnd), prevKv, fragment };
+  const coalescingKey = JSON.stringify([toLatin1(key), toLatin1(rangeEnd), prevKv, fragment]);
+  return { coalescingKey, key: new Uint8Array(key), rangeEnd: new Uint8Array(rangeEnd), prevKv, fragment };
 }
 
 /** The predicate for a request's event filters; undefined if it accepts all events. */

@@ -84,7 +84,7 @@ export class FakeHttpCall implements HttpCall {
     this.isEnded = true;
   }
 
-  onGone(run: () => void): void {
-    this.#onGone = run;
+  onGone(callback: () => void): void {
+    this.#onGone = callback;
   }
 }

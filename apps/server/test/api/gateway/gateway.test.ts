@@ -12,7 +12,7 @@ const open: GatewayOptions = {
   corsOrigins: ["*"],
   hostWhitelist: ["*"],
   isGatewayOn: true,
-  takesCertificateNames: true,
+  authenticatesByCertificate: true,
   messageBytesMax: 100,
   assembledBytesMax: 100,
 };
@@ -43,7 +43,7 @@ function build(options: Partial<GatewayOptions> = {}, unsentBytes = () => 0) {
   const caller = new LocalCaller({ services, maxReceiveBytes: 100 }, { clock, logger: silentLogger });
   const gateway = new Gateway(
     { ...open, ...options },
-    { caller, needsCallers: () => true, turn: (run) => void setImmediate(run), unsentBytes },
+    { caller, isAuthEnabled: () => true, defer: (run) => void setImmediate(run), unsentBytes },
   );
   const ask = (call: FakeHttpCall, body = ""): FakeHttpCall => {
     expect(gateway.handle(call)).toBe(true);
@@ -82,8 +82,8 @@ describe("a unary method", () => {
 
   it("says in HTTP's terms why it failed", () => {
     const { ask } = build();
-    const refused = ask(new FakeHttpCall("/v3/kv/put"), '{"key":"YQ=="}');
-    expect([refused.status, refused.header("www-authenticate"), refused.body]).toEqual([
+    const rejected = ask(new FakeHttpCall("/v3/kv/put"), '{"key":"YQ=="}');
+    expect([rejected.status, rejected.header("www-authenticate"), rejected.body]).toEqual([
       401,
       "who?",
       '{"code":16,"message":"who?"}',
@@ -234,7 +234,7 @@ describe("what is no call of a method", () => {
   });
 
   it("does not include a certificate whose name stands for no user", () => {
-    const { gateway, calls } = build({ takesCertificateNames: false });
+    const { gateway, calls } = build({ authenticatesByCertificate: false });
     const call = new FakeHttpCall("/v3/lease/keepalive", {}, { isTls: true, commonName: "alice" });
     expect([gateway.upgrades(call.info), gateway.handle(call)]).toEqual([true, true]);
     expect(calls.map(({ peer }) => peer.commonName)).toEqual([undefined]);
@@ -278,13 +278,13 @@ describe("the chunks of a unary response", () => {
     return write.mock.calls.map(([text]: string[]) => text?.length).filter((length) => length !== 0);
   }
 
-  function serving(response: Uint8Array, isInPieces: boolean, ...options: Parameters<typeof build>) {
+  function serving(response: Uint8Array, isInChunks: boolean, ...options: Parameters<typeof build>) {
     const built = build(...options);
     built.services.unary("/etcdserverpb.KV/Range", (call) => {
-      if (!isInPieces) return call.reply(response);
+      if (!isInChunks) return call.reply(response);
       for (let at = 0; at < response.length; at += 100_000) {
-        const piece = response.subarray(at, at + 100_000);
-        (call as unknown as StreamCall).sendPiece([piece], response.length - at - piece.length);
+        const chunk = response.subarray(at, at + 100_000);
+        (call as unknown as StreamCall).sendPiece([chunk], response.length - at - chunk.length);
       }
       (call as unknown as StreamCall).end();
     });
@@ -297,9 +297,9 @@ describe("the chunks of a unary response", () => {
     expect(await chunksOf(serving(medium, false), { protocol: "HTTP/2" })).toEqual([]);
   });
 
-  describe.each([false, true])("if it is large (in pieces: %s)", (isInPieces) => {
+  describe.each([false, true])("if it is large (in pieces: %s)", (isInChunks) => {
     it("are a single one, and return their memory", async () => {
-      const built = serving(large, isInPieces, roomy);
+      const built = serving(large, isInChunks, roomy);
       for (let round = 0; round < 3; round++) expect(await chunksOf(built)).toHaveLength(1);
     });
 
@@ -307,13 +307,13 @@ describe("the chunks of a unary response", () => {
       for (const options of [[{ assembledBytesMax: 1_000_000 }], [roomy, () => 4_000_001]] as Parameters<
         typeof build
       >[]) {
-        const lengths = await chunksOf(serving(large, isInPieces, ...options));
+        const lengths = await chunksOf(serving(large, isInChunks, ...options));
         expect(Math.max(...(lengths as number[]))).toBeLessThan(400_000);
       }
     });
 
     it("are several if only the JSON exceeds the budget", async () => {
-      expect((await chunksOf(serving(large, isInPieces, { assembledBytesMax: 1_500_000 }))).length).toBeGreaterThan(1);
+      expect((await chunksOf(serving(large, isInChunks, { assembledBytesMax: 1_500_000 }))).length).toBeGreaterThan(1);
     });
   });
 

@@ -1,6 +1,6 @@
 import type { HttpCall } from "@quorate/transport/internal";
 import { describe, expect, it } from "vitest";
-import { BodyBudget, WholeBody } from "../../../src/api/gateway/request-body.js";
+import { BodyBudget, UnaryBodyReader } from "../../../src/api/gateway/request-body.js";
 
 describe("WholeBody", () => {
   it("pauses interleaved HTTP/1.1 bodies instead of refusing them when they exceed the budget together", () => {
@@ -13,7 +13,7 @@ describe("WholeBody", () => {
         info: { protocol: "HTTP/1.1" },
         resumeBody: () => (upload.isPaused = false),
       } as unknown as HttpCall;
-      const body = new WholeBody(
+      const body = new UnaryBodyReader(
         http,
         budget,
         ({ length }) => outcomes.push(length),

@@ -12,7 +12,7 @@ import {
 import { encodeEntry, EntryField, rangeQueryFromWire } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
 import type { ToCore } from "../../../src/core/contract/core-link.js";
-import { logRequestStats, notePiece } from "../../../src/api/grpc/request-stats.js";
+import { logRequestStats, recordResponseChunk } from "../../../src/api/grpc/request-stats.js";
 import { FakeUnary } from "../../support/fake-call.js";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -25,12 +25,12 @@ function propose<Message>(field: number, codec: MessageCodec<Message>, message: 
   return { kind: "propose", serial: 2, caller, entry, trace: undefined };
 }
 
-function statsOf(method: string, context: ToCore | undefined, answer?: readonly Uint8Array[]): LogFields {
+function statsOf(method: string, context: ToCore | undefined, response?: readonly Uint8Array[]): LogFields {
   const lines: LogFields[] = [];
   const call = new FakeUnary(`/etcdserverpb.${method}`);
   call.context = context;
   const logger = { write: (_level: string, _message: string, fields: () => LogFields) => lines.push(fields()) };
-  logRequestStats({ call, answer, tookMs: 1500, endedWallMs: 1500 }, { logger, level: "warn" });
+  logRequestStats({ call, response, tookMs: 1500, endedWallMs: 1500 }, { logger, level: "warn" });
   const [fields = {}] = lines;
   expect(fields).toMatchObject({
     "time spent": "1.5s",
@@ -57,12 +57,12 @@ describe("logRequestStats", () => {
     const call = new FakeUnary("/etcdserverpb.KV/Range");
     const query = rangeQueryFromWire(range);
     call.context = { kind: "range", serial: 1, caller, query, serializable: true, trace: undefined };
-    const piece = Uint8Array.from([...new Uint8Array(1000), ...RangeResponse.encode({ count: 3000n })]);
-    notePiece(call, [piece], 0);
-    piece.buffer.transfer(0);
+    const chunk = Uint8Array.from([...new Uint8Array(1000), ...RangeResponse.encode({ count: 3000n })]);
+    recordResponseChunk(call, [chunk], 0);
+    chunk.buffer.transfer(0);
     const lines: LogFields[] = [];
     const logger = { write: (_level: string, _message: string, fields: () => LogFields) => lines.push(fields()) };
-    logRequestStats({ call, answer: undefined, tookMs: 1500, endedWallMs: 1500 }, { logger, level: "warn" });
+    logRequestStats({ call, response: undefined, tookMs: 1500, endedWallMs: 1500 }, { logger, level: "warn" });
     expect(lines).toMatchObject([{ "response count": 3000, "response size": 1003 }]);
   });
 
@@ -85,13 +85,9 @@ describe("logRequestStats", () => {
   });
 
   it("tells of a deletion how many keys it took", () => {
-    const question = propose(
-      EntryField.deleteRange,
-      DeleteRangeRequest,
-      DeleteRangeRequest.create({ key: bytes("a") }),
-    );
-    const answer = DeleteRangeResponse.encode(DeleteRangeResponse.create({ deleted: 3n }));
-    expect(statsOf("KV/DeleteRange", question, [answer])).toMatchObject({ request: [0, 3], response: [3, 2] });
+    const request = propose(EntryField.deleteRange, DeleteRangeRequest, DeleteRangeRequest.create({ key: bytes("a") }));
+    const response = DeleteRangeResponse.encode(DeleteRangeResponse.create({ deleted: 3n }));
+    expect(statsOf("KV/DeleteRange", request, [response])).toMatchObject({ request: [0, 3], response: [3, 2] });
   });
 
   it("tells of a transaction the side that was carried out, nested ones included", () => {
@@ -109,11 +105,11 @@ describe("logRequestStats", () => {
       success: [{ request: { kind: "requestRange", value: range } }],
       failure: [{ request: { kind: "requestTxn", value: inner } }, { request: { kind: "requestRange", value: range } }],
     });
-    const answer = TxnResponse.encode(TxnResponse.create({}));
+    const response = TxnResponse.encode(TxnResponse.create({}));
     const content =
       'compare:<result:GREATER target:VALUE key:"c" value_size:1> success:<request_range:{key:"a"}>' +
       ' failure:<request_txn:<compare:<> success:<request_put:<key:"k" value_size:6>> failure:<>> request_range:{key:"a"}>';
-    expect(statsOf("KV/Txn", propose(EntryField.txn, TxnRequest, request), [answer])).toMatchObject({
+    expect(statsOf("KV/Txn", propose(EntryField.txn, TxnRequest, request), [response])).toMatchObject({
       request: [2, 22],
       content,
     });
@@ -126,7 +122,7 @@ describe("logRequestStats", () => {
       newestRevision: undefined,
       trace: undefined,
     };
-    expect(statsOf("KV/Txn", read, [answer])).toMatchObject({ content });
+    expect(statsOf("KV/Txn", read, [response])).toMatchObject({ content });
   });
 
   it("describes only the beginning of long keys and long transactions", () => {

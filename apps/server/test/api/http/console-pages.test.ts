@@ -9,7 +9,7 @@ const open: HttpOptions = {
   console: "on",
   corsOrigins: ["*"],
   hostWhitelist: ["*"],
-  takesCertificateNames: true,
+  authenticatesByCertificate: true,
 };
 
 function build(options: Partial<HttpOptions> = {}) {
@@ -19,11 +19,11 @@ function build(options: Partial<HttpOptions> = {}) {
 
 describe("the web console", () => {
   it("is a page that may talk to the members alone", async () => {
-    const answer = await ask(build().handler, { target: "/console/" });
-    expect([answer.status, await answer.text()]).toEqual([200, "content of index.html"]);
-    expect(answer.headers.get("content-type")).toBe("text/html; charset=utf-8");
-    expect(answer.headers.get("cache-control")).toBe("no-cache");
-    const policy = answer.headers.get("content-security-policy") ?? "";
+    const response = await ask(build().handler, { target: "/console/" });
+    expect([response.status, await response.text()]).toEqual([200, "content of index.html"]);
+    expect(response.headers.get("content-type")).toBe("text/html; charset=utf-8");
+    expect(response.headers.get("cache-control")).toBe("no-cache");
+    const policy = response.headers.get("content-security-policy") ?? "";
     // What a policy cannot say, or what would end the directive, is left out.
     expect(policy.split("; ")).toContain("connect-src 'self' http://10.0.0.1:2379");
     expect(policy).toMatch(/^default-src 'none'; script-src 'self'; /);
@@ -31,10 +31,10 @@ describe("the web console", () => {
 
   it("sends files compressed, and lets browsers keep those that have a hash in their names", async () => {
     const headers = { "accept-encoding": "gzip, br" };
-    const answer = await ask(build().handler, { target: "/console/assets/main-1a2b.js", headers });
-    expect(answer.headers.get("content-encoding")).toBe("gzip");
-    expect(gunzipSync(await answer.arrayBuffer()).toString()).toBe("content of assets/main-1a2b.js");
-    expect(answer.headers.get("cache-control")).toContain("immutable");
+    const response = await ask(build().handler, { target: "/console/assets/main-1a2b.js", headers });
+    expect(response.headers.get("content-encoding")).toBe("gzip");
+    expect(gunzipSync(await response.arrayBuffer()).toString()).toBe("content of assets/main-1a2b.js");
+    expect(response.headers.get("cache-control")).toContain("immutable");
   });
 
   it("reads a file once, and none before somebody asks", async () => {
@@ -78,8 +78,8 @@ describe("the web console", () => {
   for (const options of [{ console: "off" }, { isGatewayOn: false }] as const) {
     it(`is not there with ${JSON.stringify(options)}`, async () => {
       for (const target of ["/console/", "/console", "/console/settings.json"]) {
-        const answer = await ask(build(options).handler, { target });
-        expect([answer.status, await answer.text()]).toEqual([404, "404 page not found\n"]);
+        const response = await ask(build(options).handler, { target });
+        expect([response.status, await response.text()]).toEqual([404, "404 page not found\n"]);
       }
     });
   }

@@ -25,7 +25,7 @@ export class FakeMember implements MemberView {
   hasLeader = () => this.leads;
   isLearner = () => this.learns;
   isDiskFull = () => this.hasFullDisk;
-  needsCallers = () => this.knowsUsers;
+  isAuthEnabled = () => this.knowsUsers;
   raftStatus = () => ({ id: 255n, term: 2 });
 }
 
@@ -49,7 +49,7 @@ export function buildPorts(member: MemberView): HttpPorts {
       },
       clientUrls: () => member.clientUrls(),
     },
-    strayCalls: (path) => new Response(`no call: ${path}`, { status: 404 }),
+    unroutedResponse: (path) => new Response(`no call: ${path}`, { status: 404 }),
   };
 }
 

@@ -9,7 +9,7 @@ const open: HttpOptions = {
   console: "on",
   corsOrigins: ["*"],
   hostWhitelist: ["*"],
-  takesCertificateNames: true,
+  authenticatesByCertificate: true,
 };
 
 function build(options: Partial<HttpOptions> = {}) {
@@ -22,14 +22,14 @@ describe("createClientHandler", () => {
   it("says which versions are not decided yet", async () => {
     const { member, handler } = build();
     member.clusterVersion = undefined;
-    const answer = await ask(handler, { target: "/version" });
-    expect(await answer.text()).toBe('{"etcdserver":"3.7.1","etcdcluster":"not_decided","storage":"unknown"}');
+    const response = await ask(handler, { target: "/version" });
+    expect(await response.text()).toBe('{"etcdserver":"3.7.1","etcdcluster":"not_decided","storage":"unknown"}');
   });
 
   it("hands what is under /v3/ to the gateway, by its present name and without escapes", async () => {
     for (const target of ["/v3beta/kv/range", "/v3/kv/r%61nge"]) {
-      const answer = await ask(build().handler, { method: "GET", target });
-      expect(await answer.text()).toBe("no call: /v3/kv/range");
+      const response = await ask(build().handler, { method: "GET", target });
+      expect(await response.text()).toBe("no call: /v3/kv/range");
     }
   });
 
@@ -53,15 +53,15 @@ describe("createClientHandler", () => {
   ];
   for (const [target, location] of redirects) {
     it(`sends ${target} to ${location}`, async () => {
-      const answer = await ask(build().handler, { target });
-      expect([answer.status, answer.headers.get("location")]).toEqual([307, location]);
-      expect(await answer.text()).not.toContain("<b>");
+      const response = await ask(build().handler, { target });
+      expect([response.status, response.headers.get("location")]).toEqual([307, location]);
+      expect(await response.text()).not.toContain("<b>");
     });
   }
 
   it("sends no page along when it redirects a POST", async () => {
-    const answer = await ask(build().handler, { method: "POST", target: "//version" });
-    expect([answer.status, answer.headers.get("content-type"), await answer.text()]).toEqual([307, null, ""]);
+    const response = await ask(build().handler, { method: "POST", target: "//version" });
+    expect([response.status, response.headers.get("content-type"), await response.text()]).toEqual([307, null, ""]);
   });
 
   it("does not take an escaped slash for one", async () => {
@@ -71,8 +71,8 @@ describe("createClientHandler", () => {
 
   it("refuses escapes that are none, and hosts that are none", async () => {
     expect((await ask(build().handler, { target: "/%zz" })).status).toBe(400);
-    const answer = await ask(build().handler, { target: "/version", host: "x@localhost" });
-    expect([answer.status, await answer.text()]).toEqual([400, "400 Bad Request: malformed Host header"]);
+    const response = await ask(build().handler, { target: "/version", host: "x@localhost" });
+    expect([response.status, await response.text()]).toEqual([400, "400 Bad Request: malformed Host header"]);
   });
 
   it("looks at the host of an absolute target in place of the header", async () => {
@@ -140,9 +140,9 @@ describe("health", () => {
   it("is alive but not ready with a full disk, unless that check is excluded", async () => {
     const { member, handler } = build();
     member.hasFullDisk = true;
-    const answer = await ask(handler, { target: "/readyz" });
-    expect(answer.status).toBe(503);
-    expect(await answer.text()).toContain("[-]disk_space failed: the disk is full\n");
+    const response = await ask(handler, { target: "/readyz" });
+    expect(response.status).toBe(503);
+    expect(await response.text()).toContain("[-]disk_space failed: the disk is full\n");
     for (const target of ["/livez", "/readyz?exclude=disk_space", "/readyz/serializable_read"]) {
       expect((await ask(handler, { target })).status).toBe(200);
     }
@@ -151,9 +151,9 @@ describe("health", () => {
   it("is not ready while the client ports are closed, which is not reported as corruption", async () => {
     const { member, handler } = build();
     Object.assign(member, { closedPorts: async () => "the member is stopping" });
-    const answer = await ask(handler, { target: "/readyz" });
-    expect(answer.status).toBe(503);
-    expect(await answer.text()).toContain("[-]client_ports failed: the member is stopping\n");
+    const response = await ask(handler, { target: "/readyz" });
+    expect(response.status).toBe(503);
+    expect(await response.text()).toContain("[-]client_ports failed: the member is stopping\n");
     for (const target of ["/livez", "/readyz?exclude=client_ports", "/readyz/data_corruption"]) {
       expect((await ask(handler, { target })).status).toBe(200);
     }
@@ -163,8 +163,8 @@ describe("health", () => {
     const { member, handler, ports } = build();
     await ask(handler, { target: "/readyz" });
     member.learns = true;
-    const answer = await ask(handler, { target: "/readyz?exclude=linearizable_read" });
-    expect([answer.status, await answer.text()]).toEqual([
+    const response = await ask(handler, { target: "/readyz?exclude=linearizable_read" });
+    expect([response.status, await response.text()]).toEqual([
       503,
       "[+]data_corruption ok\n[+]serializable_read ok\n[-]non_learner failed: not supported for learner\n\n",
     ]);
@@ -180,9 +180,9 @@ describe("health", () => {
 describe("metrics", () => {
   it("are compressed for clients that take that", async () => {
     const handler = createMetricsHandler(buildPorts(new FakeMember()));
-    const answer = await ask(handler, { target: "/metrics", headers: { "accept-encoding": "br, gzip;q=0.5" } });
-    expect(answer.headers.get("content-encoding")).toBe("gzip");
-    expect(gunzipSync(await answer.arrayBuffer()).toString()).toContain("# TYPE etcd_server_has_leader gauge\n");
+    const response = await ask(handler, { target: "/metrics", headers: { "accept-encoding": "br, gzip;q=0.5" } });
+    expect(response.headers.get("content-encoding")).toBe("gzip");
+    expect(gunzipSync(await response.arrayBuffer()).toString()).toContain("# TYPE etcd_server_has_leader gauge\n");
     const plain = await ask(handler, { target: "/metrics", headers: { "accept-encoding": "gzip;q=0" } });
     expect(plain.headers.get("content-encoding")).toBeNull();
   });

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { createPeerHandler, type EtcdSide } from "../../../src/api/http/peer-pages.js";
+import { createPeerHandler, type EtcdPeerHandling } from "../../../src/api/http/peer-pages.js";
 
-async function statusOf(path: string, pages: ReturnType<EtcdSide["pages"]>): Promise<number> {
-  const handler = createPeerHandler({} as never, () => undefined, { pages: () => pages, refused: () => {} });
+async function statusOf(path: string, pages: ReturnType<EtcdPeerHandling["pages"]>): Promise<number> {
+  const handler = createPeerHandler({} as never, () => undefined, { pages: () => pages, onRejected: () => {} });
   const request = new Request(`http://peer${path}`, { method: "POST" });
   return (await handler(request, { method: "POST" } as never, undefined)).status;
 }
 
-const stopped = { isOpen: false, claimedVersion: () => "3.5.0", serve: () => undefined };
+const stopped = { isOpen: false, advertisedEtcdVersion: () => "3.5.0", serve: () => undefined };
 
 // An etcd follower keeps forwarding renewals to its last leader while that one restarts as Quorate.
 test.each([

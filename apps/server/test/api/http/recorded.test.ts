@@ -108,11 +108,11 @@ describe("recorded answers of etcd", () => {
       if (isOfGateway(step)) continue;
       const asked = requestOf(step);
       it(`${title}: ${index} ${asked.method} ${asked.target} ${JSON.stringify(step.headers ?? {})}`, async () => {
-        const answer = await ask(handlers.get(step.port ?? "") ?? clients, asked);
-        expect(answer.status).toBe(step.status);
+        const response = await ask(handlers.get(step.port ?? "") ?? clients, asked);
+        expect(response.status).toBe(step.status);
         for (const [name, value] of Object.entries(step.response_headers ?? {}))
-          expect(answer.headers.get(name), name).toBe(value);
-        expectBody(await answer.text(), step.response);
+          expect(response.headers.get(name), name).toBe(value);
+        expectBody(await response.text(), step.response);
       });
     }
   }

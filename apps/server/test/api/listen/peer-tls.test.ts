@@ -18,7 +18,7 @@ import { type CertificateWish, makeCertificate } from "../../../src/certificates
 import { ensureOwnCertificate, ownCertificateFiles } from "../../../src/certificates/self-signed.js";
 import type { ListenerPlan, PeerTlsSettings } from "../../../src/config/config.js";
 import { usualSuites } from "../../../src/config/tls-settings.js";
-import { type NameService, whyElsewhere } from "../../../src/api/listen/client-certificate.js";
+import { type NameService, checkClientAddress } from "../../../src/api/listen/client-certificate.js";
 import { tlsOptionsOf } from "../../../src/api/listen/open-listeners.js";
 import { peerTlsOf } from "../../../src/api/listen/peer-tls.js";
 
@@ -142,8 +142,10 @@ describe("TLS between members", () => {
 
   it("names the flag that refuses a peer's common name", async () => {
     const peerTls = await settingsFor("member", here, { allowedCommonNames: ["member"] });
-    const refusal = peerTlsOf({ peerTls }, { logger: silentLogger }).checkServer?.({ subject: { CN: "m2" } } as never);
-    expect(refusal?.message).toMatch(/--peer-cert-allowed-cn does not allow .*"m2"/);
+    const rejection = peerTlsOf({ peerTls }, { logger: silentLogger }).checkServer?.({
+      subject: { CN: "m2" },
+    } as never);
+    expect(rejection?.message).toMatch(/--peer-cert-allowed-cn does not allow .*"m2"/);
   });
 
   it("lets in who has an allowed host name", async () => {
@@ -223,7 +225,7 @@ describe("whyElsewhere", () => {
       addressesOf: async (name) => (name === "m.test" ? ["10.0.0.1"] : never()),
     };
     const { cert } = await issue("m", ["a.test", "b.test", "m.test"]);
-    expect(await whyElsewhere(new X509Certificate(cert), "10.0.0.1", slow)).toBeUndefined();
+    expect(await checkClientAddress(new X509Certificate(cert), "10.0.0.1", slow)).toBeUndefined();
   });
 
   const names: NameService = {
@@ -258,14 +260,14 @@ describe("whyElsewhere", () => {
   ];
   for (const [title, hosts, address, why] of cases) {
     it(`looks at a certificate that has ${title}`, async () => {
-      expect(await whyElsewhere(new X509Certificate((await issue("m", hosts)).cert), address, names)).toBe(why);
+      expect(await checkClientAddress(new X509Certificate((await issue("m", hosts)).cert), address, names)).toBe(why);
     });
   }
 
   it("does not wait for a lookup in one direction when the other has found the address", async () => {
     const certificate = new X509Certificate((await issue("m", ["*.example.com", "two.example.org"])).cert);
     const never = () => new Promise<string[]>(() => {});
-    expect(await whyElsewhere(certificate, "10.0.0.2", { ...names, namesOf: never })).toBeUndefined();
-    expect(await whyElsewhere(certificate, "10.0.0.1", { ...names, addressesOf: never })).toBeUndefined();
+    expect(await checkClientAddress(certificate, "10.0.0.2", { ...names, namesOf: never })).toBeUndefined();
+    expect(await checkClientAddress(certificate, "10.0.0.1", { ...names, addressesOf: never })).toBeUndefined();
   });
 });

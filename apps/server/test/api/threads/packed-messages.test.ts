@@ -3,8 +3,8 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { FromCore, ToCore } from "../../../src/core/contract/core-link.js";
 import { serviceCauses, ServiceLevel } from "../../../src/core/contract/service-level.js";
-import { AnswerPacker, readAnswers } from "../../../src/api/threads/packed-answers.js";
-import { QuestionPacker, QuestionUnpacker } from "../../../src/api/threads/packed-questions.js";
+import { ResponsePacker, readResponses } from "../../../src/api/threads/packed-responses.js";
+import { RequestPacker, RequestUnpacker } from "../../../src/api/threads/packed-requests.js";
 
 const serial = fc.integer({ min: 0, max: 2 ** 48 - 1 });
 const bytes = fc.uint8Array({ maxLength: 300 });
@@ -38,7 +38,7 @@ const kind = <Kind extends string>(name: Kind) => fc.constant(name);
 
 const lease = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }).map((id) => id as LeaseId);
 
-const question: fc.Arbitrary<ToCore> = fc.oneof(
+const request: fc.Arbitrary<ToCore> = fc.oneof(
   fc.record({
     kind: kind("propose"),
     serial,
@@ -70,7 +70,7 @@ const question: fc.Arbitrary<ToCore> = fc.oneof(
   fc.record({ kind: kind("login"), serial, user: text, password: text }),
 );
 
-const answer: fc.Arbitrary<FromCore> = fc.oneof(
+const response: fc.Arbitrary<FromCore> = fc.oneof(
   fc.record({ kind: kind("reply"), serial, parts: fc.tuple(bytes) }),
   fc.record({ kind: kind("chunk"), serial, parts: fc.tuple(bytes), last: fc.boolean() }),
   fc.record({ kind: kind("watch"), stream: serial, parts: fc.tuple(bytes) }),
@@ -111,22 +111,22 @@ describe("messages between threads", () => {
       sort: { order: "none", target: "key" },
       minVersion: 2,
     };
-    const packer = new QuestionPacker();
+    const packer = new RequestPacker();
     packer.add({ kind: "range", serial: 1, caller: {}, query, serializable: false } as unknown as ToCore);
     const read: ToCore[] = [];
-    new QuestionUnpacker().read(packer.take(), (message) => read.push(message));
+    new RequestUnpacker().read(packer.take(), (request) => read.push(request));
     expect(read).toMatchObject([{ query: { minVersion: 2 } }]);
   });
 
   it("say to the core what the front has said", () => {
     fc.assert(
-      fc.property(packs(question), (all) => {
-        const packer = new QuestionPacker();
-        const unpacker = new QuestionUnpacker();
+      fc.property(packs(request), (all) => {
+        const packer = new RequestPacker();
+        const unpacker = new RequestUnpacker();
         for (const messages of all) {
           for (const message of messages) packer.add(message);
           const read: ToCore[] = [];
-          unpacker.read(packer.take(), (message) => read.push(message));
+          unpacker.read(packer.take(), (request) => read.push(request));
           expect(read).toEqual(messages);
           expect(packer.isEmpty).toBe(true);
         }
@@ -136,12 +136,12 @@ describe("messages between threads", () => {
 
   it("say to the front what the core has said", () => {
     fc.assert(
-      fc.property(packs(answer), (all) => {
-        const packer = new AnswerPacker();
+      fc.property(packs(response), (all) => {
+        const packer = new ResponsePacker();
         for (const messages of all) {
           for (const message of messages) packer.add(message);
           const read: FromCore[] = [];
-          readAnswers(packer.take(), (message) => read.push(message));
+          readResponses(packer.onMessage(), (message) => read.push(message));
           expect(read).toEqual(messages);
         }
       }),
@@ -149,12 +149,12 @@ describe("messages between threads", () => {
   });
 
   it("join the parts of an answer, and carry what is larger than their usual room", () => {
-    const packer = new AnswerPacker();
+    const packer = new ResponsePacker();
     const large = new Uint8Array(3_000_000).fill(7);
     packer.add({ kind: "reply", serial: 1, parts: [Uint8Array.of(1), large, Uint8Array.of(2)] });
     packer.add({ kind: "reply", serial: 2, parts: [] });
     const read: FromCore[] = [];
-    readAnswers(packer.take(), (message) => read.push(message));
+    readResponses(packer.onMessage(), (message) => read.push(message));
     const whole = Buffer.concat([Uint8Array.of(1), large, Uint8Array.of(2)]);
     const [first, second] = read as Extract<FromCore, { kind: "reply" }>[];
     expect([first?.parts.length, Buffer.compare(first?.parts[0] as Uint8Array, whole)]).toEqual([1, 0]);
@@ -162,14 +162,14 @@ describe("messages between threads", () => {
   });
 
   it("keep the names of many clients apart", () => {
-    const packer = new QuestionPacker();
-    const unpacker = new QuestionUnpacker();
+    const packer = new RequestPacker();
+    const unpacker = new RequestUnpacker();
     const caller = { token: undefined, certificateName: undefined };
     const send = (client: string): string | undefined => {
       packer.add({ kind: "propose", serial: 1, caller, entry: Uint8Array.of(1), trace: undefined, client });
       let heard: ToCore | undefined;
-      unpacker.read(packer.take(), (message) => {
-        heard = message;
+      unpacker.read(packer.take(), (request) => {
+        heard = request;
       });
       return heard?.kind === "propose" ? heard.client : undefined;
     };

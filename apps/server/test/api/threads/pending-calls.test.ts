@@ -1,6 +1,6 @@
 import { SimulatedClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
-import { ConnectionWork } from "../../../src/api/connections/connection-work.js";
+import { ConnectionScheduler } from "../../../src/api/connections/connection-scheduler.js";
 import { schedulingOf } from "../../../src/core/contract/core-options.js";
 import { Flows } from "../../../src/core/schedule/flows.js";
 import { Scheduler } from "../../../src/core/schedule/scheduler.js";
@@ -20,12 +20,12 @@ it.each([
   const pending = new PendingCalls(flows);
   const scheduler = new Scheduler({ ...schedulingOf({}), queuedMax: 5000 }, ports);
   scheduler.writes = pending;
-  const work = new ConnectionWork(ports);
+  const work = new ConnectionScheduler(ports);
   work.scheduling = { scheduler, flows };
   const [flooding, other] = [peerAt(1), peerAt(2)];
   const caller = { connection: connectionOf(flooding) };
   for (let serial = 1; serial <= 5000; serial++)
-    pending.asked({ kind: serial % 2 === 0 ? "propose" : "range", serial, caller } as never);
+    pending.onRequest({ kind: serial % 2 === 0 ? "propose" : "range", serial, caller } as never);
   expect([work.mayRead(flooding, 100), work.mayRead(other, 100)]).toEqual([false, true]);
 
   const read: string[] = [];
@@ -38,8 +38,8 @@ it.each([
   endTurn();
   expect(read).toEqual(["other"]);
   const message = ending(1);
-  if (message.kind === "cancel") pending.asked(message as never);
-  else pending.answered(message as never);
+  if (message.kind === "cancel") pending.onRequest(message as never);
+  else pending.onResponse(message as never);
   endTurn();
   expect([read, pending.size]).toEqual([["other", "flooding"], 4999]);
 });

@@ -6,7 +6,7 @@ import { findFreePort } from "@quorate/tests-harness";
 import { ConnectionRoom } from "@quorate/transport";
 import { expect, it, onTestFinished } from "vitest";
 import { readConfig } from "../../../src/config/read-config.js";
-import { FrontThreads } from "../../../src/api/threads/front-threads.js";
+import { ApiThreads } from "../../../src/api/threads/api-threads.js";
 
 it("a front thread follows a changed share of connections", async () => {
   const port = await findFreePort();
@@ -19,18 +19,18 @@ it("a front thread follows a changed share of connections", async () => {
   });
   if (read.kind === "exit") throw new Error(read.stderr);
   const config = { ...read.config, memory: { ...read.config.memory } };
-  const threads = new FrontThreads(config, {
+  const threads = new ApiThreads(config, {
     clock: new RealClock(),
     logger: createLogger({ level: "info", format: "json", outputs: ["/dev/null"] }),
     metrics: createMetrics({ grpcMethods: [] }),
     pages: () => new Response(),
-    room: new ConnectionRoom({ max: 10_000 }),
+    connectionLimit: new ConnectionRoom({ max: 10_000 }),
     fatal: (error) => expect.unreachable(error.message),
   });
   onTestFinished(() => threads.stop({ graceMs: 0 }));
   await threads.listen(config.clientListeners);
   config.memory.connectionBytes = 0;
-  threads.resized();
+  threads.onMemoryBudgetChanged();
   // The reserve alone holds 341 sockets. The port is paused, so no timeout closes one.
   const sockets = Array.from({ length: 400 }, () => connect(port, "127.0.0.1").resume());
   onTestFinished(() => {

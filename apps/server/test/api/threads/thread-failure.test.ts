@@ -4,7 +4,7 @@ import { ConnectionRoom } from "@quorate/transport";
 import { expect, it, onTestFinished } from "vitest";
 import { readConfig } from "../../../src/config/read-config.js";
 import type { Member } from "../../../src/lifecycle/member/member.js";
-import { FrontThreads } from "../../../src/api/threads/front-threads.js";
+import { ApiThreads } from "../../../src/api/threads/api-threads.js";
 
 it("a front thread that fails ends the process: the member would be deaf on its connections", async () => {
   const read = readConfig({
@@ -19,12 +19,12 @@ it("a front thread that fails ends the process: the member would be deaf on its 
   });
   if (read.kind === "exit") throw new Error(read.stderr);
   const failure = Promise.withResolvers<Error>();
-  const threads = new FrontThreads(read.config, {
+  const threads = new ApiThreads(read.config, {
     clock: new RealClock(),
     logger: createLogger({ level: "info", format: "json", outputs: ["/dev/null"] }),
     metrics: createMetrics({ grpcMethods: [] }),
     pages: () => new Response(),
-    room: new ConnectionRoom({ max: 10 }),
+    connectionLimit: new ConnectionRoom({ max: 10 }),
     fatal: failure.resolve,
   });
   onTestFinished(() => threads.stop({ graceMs: 0 }));
@@ -33,6 +33,6 @@ it("a front thread that fails ends the process: the member would be deaf on its 
   // An id that is no number breaks what the thread relies on.
   const state = { mvcc: { replicaLocation: { path: "", guard: new SharedArrayBuffer(4) } } };
   const broken = { id: "none" as unknown as MemberId, startMs: 0, joinFront: () => {}, state };
-  threads.join(broken as unknown as Member);
+  threads.attach(broken as unknown as Member);
   expect((await failure.promise).message).toContain("BigInt");
 });

@@ -8,7 +8,7 @@ import {
   encodeBypassReport,
   encodeReport,
 } from "../../../src/core/availability/link-report.js";
-import { RefusedRequests } from "../../../src/api/grpc/failover/refused-requests.js";
+import { RejectedRequests } from "../../../src/api/grpc/failover/rejected-requests.js";
 
 const timing = { heartbeatMs: 100, electionTicks: 10, electionMs: 1000, periodMs: 1000, requestTimeoutMs: 7000 };
 
@@ -49,9 +49,8 @@ it("reports a lag of any length until the last entry is applied", () => {
 });
 
 it("accepts the requests that it could not recognize when they return", () => {
-  const requests = new RefusedRequests();
-  const judge = (checksum: number, nowMs: number) =>
-    requests.judge({ content: checksum, deadlineMs: 7000, nowMs }, "none");
+  const requests = new RejectedRequests();
+  const judge = (checksum: number, nowMs: number) => requests.decide({ checksum, deadlineMs: 7000, nowMs }, "none");
   expect(Array.from({ length: 20_000 }, (_, content) => judge(content, 0)).indexOf("accepted")).toBe(16_384);
   expect(judge(-1, 2000)).toBe("refused");
 });

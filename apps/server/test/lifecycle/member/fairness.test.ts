@@ -1,7 +1,7 @@
 import { DiskUsageRequest } from "@quorate/proto";
 import { Metadata, type PeerInfo } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
-import { ConnectionWork } from "../../../src/api/connections/connection-work.js";
+import { ConnectionScheduler } from "../../../src/api/connections/connection-scheduler.js";
 import { memoryWith } from "../../support/drawn-limits.js";
 import type { FakeUnary } from "../../support/fake-call.js";
 import type { Harness, HarnessOptions } from "../../support/harness.js";
@@ -177,7 +177,7 @@ describe("a busy member", () => {
 
   it("reads no more from a connection whose writes fill the queue, until they have left it", async () => {
     const harness = await start({ options: { scheduling: { queuedMax: 100, writeWindowMs: 0.05 } } });
-    const work = new ConnectionWork({ turn: (run) => run() });
+    const work = new ConnectionScheduler({ turn: (run) => run() });
     work.scheduling = harness.member.core.scheduling;
     for (let i = 0; i < 300; i++) harness.begin("KV/Put", { key: "p" }, noisy);
     const queuedAtInput: number[] = [];

@@ -10,8 +10,8 @@ import {
 } from "@quorate/proto";
 import { Code } from "@quorate/transport";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { OwnClient } from "../../../src/api/grpc/concurrency/own-client.js";
-import { WaitingCalls } from "../../../src/api/grpc/concurrency/waiting-calls.js";
+import { LocalClient } from "../../../src/api/grpc/concurrency/local-client.js";
+import { ConcurrencyCalls } from "../../../src/api/grpc/concurrency/concurrency-calls.js";
 import { FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
@@ -141,10 +141,10 @@ describe("an election", () => {
 it("refuses more calls than may wait, and forgets those that have ended", async () => {
   const harness = await mustStart();
   const ports = { clock: harness.clock, logger: silentLogger };
-  const calls = new WaitingCalls(harness.member.front, ports, { waitingMax: 2 });
+  const calls = new ConcurrencyCalls(harness.member.front, ports, { waitingMax: 2 });
   const begin = (): FakeUnary => {
     const call = new FakeUnary("/v3lockpb.Lock/Lock");
-    calls.answer(call, async (_, signal) => {
+    calls.respond(call, async (_, signal) => {
       if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve));
       return new Uint8Array(0);
     });
@@ -177,7 +177,7 @@ it.each(["unlock", "resign"])("lets the owner %s while waiting calls fill their 
 
 it("polls once a second while the watchers of waiting calls are refused", async () => {
   const harness = await startWithLeases({ options: { watchersMax: 0 } });
-  const watch = vi.spyOn(OwnClient.prototype, "watch");
+  const watch = vi.spyOn(LocalClient.prototype, "watch");
   onTestFinished(() => watch.mockRestore());
   lock(harness, 1n);
   await harness.advance(50);

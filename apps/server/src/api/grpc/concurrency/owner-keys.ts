@@ -11,7 +11,7 @@ import {
   type RequestOp,
   type ResponseHeader,
 } from "@quorate/proto";
-import type { OwnClient, OwnWatch } from "./own-client.js";
+import type { LocalClient, LocalWatch } from "./local-client.js";
 
 /**
  * Locks and elections are queues of keys. Each contender for a name creates a key under it that is attached to the
@@ -20,7 +20,7 @@ import type { OwnClient, OwnWatch } from "./own-client.js";
  */
 
 /** The TTL of the lease that is granted for a caller without one. It is never renewed. */
-const ownLeaseSeconds = 60n;
+const defaultLeaseTtlSeconds = 60n;
 
 /** A key in the queue of a name. */
 export type OwnerKey = Readonly<{
@@ -42,24 +42,24 @@ export function prefixOf(name: Uint8Array): Uint8Array {
 
 /** Creates a key in the queue of a name, or finds the key that the lease already has there. */
 export async function joinQueue(
-  client: OwnClient,
+  client: LocalClient,
   owner: { name: Uint8Array; lease: bigint; value: Uint8Array },
 ): Promise<OwnerKey> {
-  const lease = owner.lease === 0n ? await client.grantLease(ownLeaseSeconds) : owner.lease;
+  const lease = owner.lease === 0n ? await client.grantLease(defaultLeaseTtlSeconds) : owner.lease;
   const key = Buffer.concat([prefixOf(owner.name), Buffer.from(lease.toString(16))]);
   const put = { kind: "requestPut", value: PutRequest.create({ key, value: owner.value, lease }) } as const;
   const get = { kind: "requestRange", value: RangeRequest.create({ key }) } as const;
   const { header, succeeded, responses } = await client.txn({
-    compare: [madeAt(key, 0n)],
+    compare: [createRevisionIs(key, 0n)],
     success: [{ request: put }],
     failure: [{ request: get }],
   });
   const revision = header?.revision ?? 0n;
   if (succeeded) return { key, lease, revision, isNew: true, value: owner.value, header };
   const found = responses[0]?.response;
-  const known = found?.kind === "responseRange" ? found.value.kvs[0] : undefined;
-  if (known === undefined) throw new Error("a key that exists was not found in the same transaction");
-  return { key, lease, revision: known.createRevision, isNew: false, value: known.value, header };
+  const existing = found?.kind === "responseRange" ? found.value.kvs[0] : undefined;
+  if (existing === undefined) throw new Error("a key that exists was not found in the same transaction");
+  return { key, lease, revision: existing.createRevision, isNew: false, value: existing.value, header };
 }
 
 /**
@@ -68,21 +68,21 @@ export async function joinQueue(
  * wait at another member.
  * @returns the header of the last read, or undefined if the key's lease ended or the wait was aborted.
  */
-export async function waitForTurn(
-  client: OwnClient,
-  own: OwnerKey,
+export async function waitForOwnership(
+  client: LocalClient,
+  ownKey: OwnerKey,
   options: { name: Uint8Array; signal: AbortSignal },
 ): Promise<{ header: ResponseHeader | undefined } | undefined> {
   const { name, signal } = options;
   let isOwner = false;
   try {
-    await waitForOlder(client, { name, revision: own.revision }, signal);
-    const { header, kvs } = await client.range({ key: own.key });
-    isOwner = kvs[0]?.createRevision === own.revision && !signal.aborted;
+    await waitForOlder(client, { name, revision: ownKey.revision }, signal);
+    const { header, kvs } = await client.range({ key: ownKey.key });
+    isOwner = kvs[0]?.createRevision === ownKey.revision && !signal.aborted;
     return isOwner ? { header } : undefined;
   } finally {
-    const isWanted = isOwner || signal.reason === "stopped";
-    if (!isWanted && own.isNew) await ifStill(client, own, deletion(own.key));
+    const keepsKey = isOwner || signal.reason === "stopped";
+    if (!keepsKey && ownKey.isNew) await txnIfKeyExists(client, ownKey, deletion(ownKey.key));
   }
 }
 
@@ -92,7 +92,7 @@ export function deletion(key: Uint8Array): RequestOp["request"] {
 }
 
 /** The condition that a key has this create revision. With 0, it requires that the key does not exist. */
-export function madeAt(key: Uint8Array, revision: bigint): Compare {
+export function createRevisionIs(key: Uint8Array, revision: bigint): Compare {
   return Compare.create({
     result: CompareResult.EQUAL,
     target: CompareTarget.CREATE,
@@ -102,13 +102,16 @@ export function madeAt(key: Uint8Array, revision: bigint): Compare {
 }
 
 /** Runs an operation only if the key still has the create revision `revision`. */
-export async function ifStill(
-  client: OwnClient,
+export async function txnIfKeyExists(
+  client: LocalClient,
   { key, revision }: Pick<OwnerKey, "key" | "revision">,
   request: RequestOp["request"],
-): Promise<{ isDone: boolean; header: ResponseHeader | undefined }> {
-  const { succeeded, header } = await client.txn({ compare: [madeAt(key, revision)], success: [{ request }] });
-  return { isDone: succeeded, header };
+): Promise<{ succeeded: boolean; header: ResponseHeader | undefined }> {
+  const { succeeded, header } = await client.txn({
+    compare: [createRevisionIs(key, revision)],
+    success: [{ request }],
+  });
+  return { succeeded, header };
 }
 
 /**
@@ -116,30 +119,30 @@ export async function ifStill(
  * wakes one.
  */
 async function waitForOlder(
-  client: OwnClient,
+  client: LocalClient,
   queue: { name: Uint8Array; revision: bigint },
   signal: AbortSignal,
 ): Promise<void> {
-  const range = { ...everyKey(queue.name), maxCreateRevision: queue.revision - 1n, limit: 1n };
+  const range = { ...prefixRange(queue.name), maxCreateRevision: queue.revision - 1n, limit: 1n };
   while (!signal.aborted) {
     const { kvs, header } = await client.range({
       ...range,
       sortOrder: SortOrder.DESCEND,
       sortTarget: SortTarget.CREATE,
     });
-    const before = kvs[0];
-    if (before === undefined) return;
-    await untilDeleted(client, { key: before.key, after: header?.revision ?? 0n }, signal);
+    const predecessor = kvs[0];
+    if (predecessor === undefined) return;
+    await untilDeleted(client, { key: predecessor.key, after: header?.revision ?? 0n }, signal);
   }
 }
 
 /** The oldest key of a name: its owner. */
 export async function findOwner(
-  client: OwnClient,
+  client: LocalClient,
   name: Uint8Array,
 ): Promise<{ header: ResponseHeader | undefined; kv: KeyValue | undefined }> {
   const { header, kvs } = await client.range({
-    ...everyKey(name),
+    ...prefixRange(name),
     limit: 1n,
     sortOrder: SortOrder.ASCEND,
     sortTarget: SortTarget.CREATE,
@@ -148,13 +151,13 @@ export async function findOwner(
 }
 
 /** All keys that begin with the name and a slash. */
-export function everyKey(name: Uint8Array): { key: Uint8Array; rangeEnd: Uint8Array } {
+export function prefixRange(name: Uint8Array): { key: Uint8Array; rangeEnd: Uint8Array } {
   return { key: prefixOf(name), rangeEnd: Buffer.concat([name, Buffer.from("0")]) }; // "0" follows "/"
 }
 
 /** Also returns when the watch ends for any other reason, so the caller has to read again. */
 async function untilDeleted(
-  client: OwnClient,
+  client: LocalClient,
   { key, after }: { key: Uint8Array; after: bigint },
   signal: AbortSignal,
 ): Promise<void> {
@@ -162,11 +165,11 @@ async function untilDeleted(
     if (events.some(({ type }) => type === EventType.DELETE)) watch.close();
     return true;
   });
-  await endOf(watch, signal);
+  await waitForWatchEnd(watch, signal);
 }
 
 /** Waits until a watch has ended, and closes it when the signal aborts. */
-export async function endOf(watch: OwnWatch, signal: AbortSignal): Promise<void> {
+export async function waitForWatchEnd(watch: LocalWatch, signal: AbortSignal): Promise<void> {
   if (signal.aborted) watch.close();
   signal.addEventListener("abort", watch.close, { once: true });
   await watch.ended;

@@ -1,9 +1,9 @@
 import { crc32 } from "node:zlib";
 import type { ApiState, ToCore } from "../../../core/contract/core-link.js";
 import { ServiceLevel } from "../../../core/contract/service-level.js";
-import { type FailoverPorts, type RefusableCall, Refusals } from "./refusals.js";
-import { RefusedRequests } from "./refused-requests.js";
-import { requiresLeader, retryHabitOf } from "./retry-habit.js";
+import { type FailoverPorts, type RejectableCall, FailoverRejections } from "./rejections.js";
+import { RejectedRequests } from "./rejected-requests.js";
+import { requiresLeader, retryBehaviorOf } from "./retry-behavior.js";
 import { StreamFailover } from "./stream-failover.js";
 
 /**
@@ -14,71 +14,76 @@ import { StreamFailover } from "./stream-failover.js";
  */
 export class ClientFailover {
   readonly streams: StreamFailover;
-  readonly #refusals: Refusals;
-  #requests = new RefusedRequests();
+  readonly #rejections: FailoverRejections;
+  #requests = new RejectedRequests();
 
-  constructor(front: Readonly<{ state: ApiState }>, ports: FailoverPorts) {
-    this.#refusals = new Refusals(front, ports);
-    this.streams = new StreamFailover(this.#refusals, ports.clock);
+  constructor(api: Readonly<{ state: ApiState }>, ports: FailoverPorts) {
+    this.#rejections = new FailoverRejections(api, ports);
+    this.streams = new StreamFailover(this.#rejections, ports.clock);
   }
 
   get isServing(): boolean {
-    return this.#refusals.service.level === ServiceLevel.serving;
+    return this.#rejections.service.level === ServiceLevel.serving;
   }
 
   /**
    * A degraded member still reports ready, because a failed health check would hide it from clients that have no other.
    */
   get canServe(): boolean {
-    return this.#refusals.service.level < ServiceLevel.unavailable;
+    return this.#rejections.service.level < ServiceLevel.unavailable;
   }
 
   /** Rejects a request that has had no effect, unless its client is better off waiting. @returns true if rejected. */
-  refuse(call: RefusableCall, message: Uint8Array, { addsData }: Readonly<{ addsData: boolean }>): boolean {
-    return this.#shouldRefuse(call, message, addsData) && this.#refusals.fail(call);
+  reject(call: RejectableCall, encodedRequest: Uint8Array, { addsData }: Readonly<{ addsData: boolean }>): boolean {
+    return this.#shouldReject(call, encodedRequest, addsData) && this.#rejections.fail(call);
   }
 
   /** Refuses a call that is waiting for the core, if it is a client's linearizable read. */
-  refuseWaiting(waiting: Readonly<{ context?: unknown }>): void {
-    const asked = waiting.context as ToCore | undefined;
-    if ((asked?.kind !== "range" && asked?.kind !== "read-txn") || asked.serializable) return;
-    const call = waiting as RefusableCall;
-    if (this.#refusals.mayMove(call)) this.#refusals.fail(call);
+  rejectWaiting(waiting: Readonly<{ context?: unknown }>): void {
+    const request = waiting.context as ToCore | undefined;
+    if ((request?.kind !== "range" && request?.kind !== "read-txn") || request.serializable) return;
+    const call = waiting as RejectableCall;
+    if (this.#rejections.mayFailOver(call)) this.#rejections.fail(call);
   }
 
   /**
    * Rejects the `MemberList` call by which Quorate's client and proxies check whether their watches should stay here.
    */
-  refuseCheck(call: RefusableCall): boolean {
-    const isCheck = requiresLeader(call) && retryHabitOf(call) === "moves";
-    return isCheck && this.#refusals.service.level >= ServiceLevel.movingWatches && this.#refusals.fail(call);
+  rejectLeaderCheck(call: RejectableCall): boolean {
+    const isCheck = requiresLeader(call) && retryBehaviorOf(call) === "moves";
+    return isCheck && this.#rejections.service.level >= ServiceLevel.movingWatches && this.#rejections.fail(call);
   }
 
   serviceChanged(): void {
     if (this.isServing) {
-      this.#requests = new RefusedRequests();
-      this.#refusals.forget();
+      this.#requests = new RejectedRequests();
+      this.#rejections.reset();
     }
     this.streams.serviceChanged();
   }
 
-  #shouldRefuse(call: RefusableCall, message: Uint8Array, addsData: boolean): boolean {
-    const habit = retryHabitOf(call);
-    if (habit !== "retries") return habit === "moves";
-    const nowMs = this.#refusals.nowMs;
-    const isNewConnection = this.#refusals.isNewConnection(call);
-    const connection = this.#refusals.connectionOf(call);
+  #shouldReject(call: RejectableCall, encodedRequest: Uint8Array, addsData: boolean): boolean {
+    const retryBehavior = retryBehaviorOf(call);
+    if (retryBehavior !== "retries") return retryBehavior === "moves";
+    const nowMs = this.#rejections.nowMs;
+    const isNewConnection = this.#rejections.isNewConnection(call);
+    const connection = this.#rejections.connectionOf(call);
     if (connection.isPinned(nowMs)) return false;
     // A degraded member may respond faster than a rejected client can retry. On a slow link, a rejection pays off only
     // for
     // a long-lived connection that was never pinned. On a full disk, it pays off only for a request that would fail
     // here.
-    const { prospect, service, hasDiskSpace } = this.#refusals;
-    const isSpared = service.cause === "disk-full" || isNewConnection || connection.wasPinned;
-    if (prospect === "degraded" && isSpared && (hasDiskSpace || !addsData)) return false;
-    const attempt = { content: crc32(message, crc32(call.path)), deadlineMs: call.deadlineMs, nowMs, isNewConnection };
-    const verdict = this.#requests.judge(attempt, prospect);
-    connection.count(verdict, nowMs);
+    const { outlook, service, hasFreeSpace } = this.#rejections;
+    const isExempt = service.cause === "disk-full" || isNewConnection || connection.wasPinned;
+    if (outlook === "degraded" && isExempt && (hasFreeSpace || !addsData)) return false;
+    const attempt = {
+      checksum: crc32(encodedRequest, crc32(call.path)),
+      deadlineMs: call.deadlineMs,
+      nowMs,
+      isNewConnection,
+    };
+    const verdict = this.#requests.decide(attempt, outlook);
+    connection.record(verdict, nowMs);
     return verdict === "refused" || verdict === "refused-again";
   }
 }

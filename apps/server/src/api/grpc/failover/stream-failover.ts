@@ -4,9 +4,9 @@ import type { PeerInfo } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
 import { type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";
 import { thresholds } from "../../../core/contract/thresholds.js";
-import { type RefusableCall, type Refusals, tryAnother } from "./refusals.js";
-import { RefusedConnection } from "./refused-connection.js";
-import { hasToken, mayBeRefused, requiresLeader, retryHabitOf } from "./retry-habit.js";
+import { type RejectableCall, type FailoverRejections, tryAnotherMember } from "./rejections.js";
+import { RejectionHistory } from "./rejection-history.js";
+import { hasToken, mayBeRejected, requiresLeader, retryBehaviorOf } from "./retry-behavior.js";
 
 const watchPath = "/etcdserverpb.Watch/Watch";
 /**
@@ -23,19 +23,19 @@ const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
 const renewalCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "slow-link"]);
 const sweepMs = 1000;
 /** Keep-alive streams are sent away for `lastsMs`, which is two retries of the Go client, and at most once in `restMs`. */
-const keepAliveMove = { lastsMs: 1200, restMs: 30_000 };
-const noMove = { outage: -1, atMs: Number.NEGATIVE_INFINITY };
+const keepAliveMove = { durationMs: 1200, cooldownMs: 30_000 };
+const noMove = { outageNumber: -1, atMs: Number.NEGATIVE_INFINITY };
 /** With more addresses to remember, the streams of further ones are accepted. */
 const addressesMax = 4096;
 
 type Stream = {
-  readonly call: RefusableCall;
+  readonly call: RejectableCall;
   /**
    * The outage during which the stream was opened and accepted. Its client has no better member until that one ends.
    */
-  staysIn: number | undefined;
-  end(fault: ErrorDetail): void;
-  readonly askToMove: (() => void) | undefined;
+  acceptedInOutage: number | undefined;
+  end(errorDetail: ErrorDetail): void;
+  readonly requestMove: (() => void) | undefined;
 };
 
 /**
@@ -43,32 +43,32 @@ type Stream = {
  * ends the streams that require a leader when there is none.
  */
 export class StreamFailover {
-  readonly #refusals: Refusals;
+  readonly #rejections: FailoverRejections;
   readonly #clock: Clock;
   readonly #streams = new Set<Stream>();
-  readonly #addresses = new Map<string, RefusedConnection>();
+  readonly #addresses = new Map<string, RejectionHistory>();
   #hasMovedLeaderStream = false;
   #leaderLostAtMs = Number.NEGATIVE_INFINITY;
   /** When keep-alive streams were last moved: for each connection, and for the member as a whole. */
   readonly #keepAliveMoves = new WeakMap<PeerInfo, typeof noMove>();
   #keepAliveMove = noMove;
-  #outage = 0;
+  #outageNumber = 0;
   #timer: Timer | undefined;
 
-  constructor(refusals: Refusals, clock: Clock) {
-    this.#refusals = refusals;
+  constructor(rejections: FailoverRejections, clock: Clock) {
+    this.#rejections = rejections;
     this.#clock = clock;
   }
 
   /** Refuses a new stream, unless its client is better off here. @returns true if refused. */
-  refuse(call: RefusableCall): boolean {
+  reject(call: RejectableCall): boolean {
     // Only its first request shows whether a watch stream expects progress notifications.
-    return (call.path !== watchPath || retryHabitOf(call) === "moves") && this.#refuse(call);
+    return (call.path !== watchPath || retryBehaviorOf(call) === "moves") && this.#reject(call);
   }
 
   /** Like `refuse`, for a watch stream whose first watch asks for progress notifications. */
-  refuseWatch(call: RefusableCall): boolean {
-    return this.#refuse(call);
+  rejectWatch(call: RejectableCall): boolean {
+    return this.#reject(call);
   }
 
   /**
@@ -77,11 +77,11 @@ export class StreamFailover {
    * - The leader has only just gone, which etcd would not have noticed yet.
    * - The member has a leader, but reports none because its disk is stalled.
    */
-  readmits(call: CallInfo): boolean {
-    const { nowMs, service, isImpaired } = this.#refusals;
+  admitsWithoutLeader(call: CallInfo): boolean {
+    const { nowMs, service, isImpaired } = this.#rejections;
     if (!streamLevels.has(call.path) || service.endsLeaderStreams) return false;
     const isElecting = nowMs - this.#leaderLostAtMs < thresholds.periodMsMin;
-    return isImpaired || ((isElecting || this.#hasMovedLeaderStream) && mayBeRefused(call));
+    return isImpaired || ((isElecting || this.#hasMovedLeaderStream) && mayBeRejected(call));
   }
 
   /**
@@ -89,28 +89,28 @@ export class StreamFailover {
    * @param end ends the stream and releases its resources.
    * @param askToMove for a watch stream, asks the core whether it can move. If so, the stream's owner calls `moved`.
    */
-  join(call: RefusableCall, end: (fault: ErrorDetail) => void, askToMove?: () => void): void {
-    if (!requiresLeader(call) && retryHabitOf(call) === "unknown") return;
-    const staysIn = this.#movesStream(call) ? this.#outage : undefined;
-    this.#streams.add({ call, end, askToMove, staysIn });
+  track(call: RejectableCall, end: (errorDetail: ErrorDetail) => void, requestMove?: () => void): void {
+    if (!requiresLeader(call) && retryBehaviorOf(call) === "unknown") return;
+    const acceptedInOutage = this.#movesStream(call) ? this.#outageNumber : undefined;
+    this.#streams.add({ call, end, requestMove, acceptedInOutage });
     this.#sweepLater();
   }
 
   /** An open stream is being ended, so that its client opens it at another member. */
-  moved(call: RefusableCall): void {
+  moved(call: RejectableCall): void {
     this.#hasMovedLeaderStream ||= requiresLeader(call);
-    this.#noteMove(call);
-    this.#refusals.connectionOf(call).streamEnded(this.#refusals.nowMs);
-    this.#refusals.trace(call);
+    this.#recordMove(call);
+    this.#rejections.connectionOf(call).streamEnded(this.#rejections.nowMs);
+    this.#rejections.recordRejection(call);
   }
 
   leaderLost(): void {
-    this.#leaderLostAtMs = this.#refusals.nowMs;
+    this.#leaderLostAtMs = this.#rejections.nowMs;
   }
 
   serviceChanged(): void {
     if (this.#isServing) {
-      this.#outage++;
+      this.#outageNumber++;
       this.#addresses.clear();
       this.#hasMovedLeaderStream = false;
     }
@@ -123,36 +123,39 @@ export class StreamFailover {
   }
 
   get #isServing(): boolean {
-    return this.#refusals.service.level === ServiceLevel.serving;
+    return this.#rejections.service.level === ServiceLevel.serving;
   }
 
-  #refuse(call: RefusableCall): boolean {
-    if (!this.#movesStream(call) || !mayBeRefused(call)) return false;
-    const isRefused = retryHabitOf(call) === "moves" || this.#refusesNewStream(call);
-    if (isRefused) this.#noteMove(call);
-    return isRefused && this.#refusals.fail(call);
+  #reject(call: RejectableCall): boolean {
+    if (!this.#movesStream(call) || !mayBeRejected(call)) return false;
+    const isRejected = retryBehaviorOf(call) === "moves" || this.#rejectsNewStream(call);
+    if (isRejected) this.#recordMove(call);
+    return isRejected && this.#rejections.fail(call);
   }
 
   /** Behind a proxy each stream may have a new connection, so the first one of a connection counts for its address. */
-  #refusesNewStream(call: RefusableCall): boolean {
+  #rejectsNewStream(call: RejectableCall): boolean {
     const { peer } = call;
-    const nowMs = this.#refusals.nowMs;
-    if (!this.#refusals.isNewConnection(call)) return this.#refusals.connectionOf(call).refusesStream(nowMs);
-    const address = this.#addresses.get(peer.remoteAddress) ?? new RefusedConnection();
+    const nowMs = this.#rejections.nowMs;
+    if (!this.#rejections.isNewConnection(call)) return this.#rejections.connectionOf(call).rejectsStream(nowMs);
+    const address = this.#addresses.get(peer.remoteAddress) ?? new RejectionHistory();
     if (this.#addresses.size >= addressesMax && !this.#addresses.has(peer.remoteAddress)) return false;
     this.#addresses.set(peer.remoteAddress, address);
-    return address.refusesStream(nowMs) && this.#refusals.connectionOf(call).refusesStream(nowMs);
+    return address.rejectsStream(nowMs) && this.#rejections.connectionOf(call).rejectsStream(nowMs);
   }
 
-  #movesStream(call: RefusableCall): boolean {
-    const { cause } = this.#refusals.service;
+  #movesStream(call: RejectableCall): boolean {
+    const { cause } = this.#rejections.service;
     const isKeepAlive = call.path !== watchPath;
     if (isKeepAlive && !renewalCauses.has(cause)) return false;
     // With a token, the Go client has to log in before it opens a stream again, which can fail or outlast a lease.
-    if (retryHabitOf(call) === "retries" && (hasToken(call) || (isKeepAlive && this.#keepsKeepAlive(call))))
+    if (
+      retryBehaviorOf(call) === "retries" &&
+      (hasToken(call) || (isKeepAlive && this.#isKeepAliveMoveThrottled(call)))
+    )
       return false;
     const level = streamLevels.get(call.path);
-    return level !== undefined && this.#refusals.service.level >= level;
+    return level !== undefined && this.#rejections.service.level >= level;
   }
 
   /**
@@ -161,18 +164,19 @@ export class StreamFailover {
    * Each client has its own limit, because it may arrive after the others have left. A new connection may be a proxy's
    * next attempt, so it shares the member's.
    */
-  #keepsKeepAlive(call: RefusableCall): boolean {
-    const shared = this.#refusals.isNewConnection(call) ? this.#keepAliveMove : noMove;
-    const { outage, atMs } = this.#keepAliveMoves.get(call.peer) ?? shared;
-    const agoMs = this.#refusals.nowMs - atMs;
-    return outage === this.#outage ? agoMs > keepAliveMove.lastsMs : agoMs < keepAliveMove.restMs;
+  #isKeepAliveMoveThrottled(call: RejectableCall): boolean {
+    const shared = this.#rejections.isNewConnection(call) ? this.#keepAliveMove : noMove;
+    const { outageNumber, atMs } = this.#keepAliveMoves.get(call.peer) ?? shared;
+    const agoMs = this.#rejections.nowMs - atMs;
+    return outageNumber === this.#outageNumber ? agoMs > keepAliveMove.durationMs : agoMs < keepAliveMove.cooldownMs;
   }
 
-  #noteMove(call: RefusableCall): void {
-    if (call.path === watchPath || retryHabitOf(call) !== "retries") return;
-    const move = { outage: this.#outage, atMs: this.#refusals.nowMs };
-    if (this.#keepAliveMove.outage !== move.outage) this.#keepAliveMove = move;
-    if (this.#keepAliveMoves.get(call.peer)?.outage !== move.outage) this.#keepAliveMoves.set(call.peer, move);
+  #recordMove(call: RejectableCall): void {
+    if (call.path === watchPath || retryBehaviorOf(call) !== "retries") return;
+    const move = { outageNumber: this.#outageNumber, atMs: this.#rejections.nowMs };
+    if (this.#keepAliveMove.outageNumber !== move.outageNumber) this.#keepAliveMove = move;
+    if (this.#keepAliveMoves.get(call.peer)?.outageNumber !== move.outageNumber)
+      this.#keepAliveMoves.set(call.peer, move);
   }
 
   #sweepLater(): void {
@@ -186,7 +190,7 @@ export class StreamFailover {
   }
 
   #sweep(): void {
-    const { service } = this.#refusals;
+    const { service } = this.#rejections;
     for (const stream of this.#streams) {
       const { call } = stream;
       if (!call.isOver && service.endsLeaderStreams && requiresLeader(call)) stream.end({ code: "server/no-leader" });
@@ -195,13 +199,18 @@ export class StreamFailover {
     }
   }
 
-  #shouldMove({ call, staysIn }: Stream): boolean {
-    return !this.#isServing && staysIn !== this.#outage && this.#movesStream(call) && this.#refusals.mayMove(call);
+  #shouldMove({ call, acceptedInOutage }: Stream): boolean {
+    return (
+      !this.#isServing &&
+      acceptedInOutage !== this.#outageNumber &&
+      this.#movesStream(call) &&
+      this.#rejections.mayFailOver(call)
+    );
   }
 
-  #move({ call, end, askToMove }: Stream): void {
-    if (askToMove !== undefined) return askToMove();
+  #move({ call, end, requestMove }: Stream): void {
+    if (requestMove !== undefined) return requestMove();
     this.moved(call);
-    end(tryAnother);
+    end(tryAnotherMember);
   }
 }

@@ -1,0 +1,121 @@
+import type { Clock, Logger } from "@quorate/common";
+import type { ErrorDetail } from "@quorate/state-machine";
+import { Code, GrpcServices, LocalCaller, type StreamCall, type UnaryCall } from "@quorate/transport";
+import { FairShare } from "../../../core/contract/fair-share.js";
+import type { ApiLayer } from "../api-layer.js";
+import { registerKv } from "../kv-service.js";
+import { registerLease } from "../lease-service.js";
+import { registerWatch } from "../watch-service.js";
+import { LocalClient, RejectedError } from "./local-client.js";
+
+/** The default limit on waiting calls, not counting the reserve of `FairShare`. Each costs a watcher. */
+const waitingMaxDefault = 10_000;
+/** The memory of one waiting call, including its watcher and its key. */
+const waitingBytes = 16_000;
+
+/** Why a wait is aborted: the client has cancelled, or the member is stopping. */
+export type AbortReason = "gone" | "stopped";
+
+/** Handles one call, and returns the encoded response or an error. `signal` aborts with a `WaitEnd` as its reason. */
+export type ConcurrencyHandler = (client: LocalClient, signal: AbortSignal) => Promise<Uint8Array | ErrorDetail>;
+
+/**
+ * Runs lock and election calls, which take several steps and may block for as long as their clients wait. The steps are
+ * in-process calls of the KV, Lease and Watch services. Those are registered here a second time, so that the steps do
+ * not count as client calls in the metrics.
+ */
+export class ConcurrencyCalls {
+  readonly #api: ApiLayer;
+  readonly #caller: LocalCaller;
+  readonly #clock: Clock;
+  readonly #share: FairShare;
+  readonly #nonBlockingShare: FairShare;
+  #waiting = 0;
+
+  constructor(api: ApiLayer, ports: { clock: Clock; logger: Logger }, options: { waitingMax?: number } = {}) {
+    this.#api = api;
+    this.#clock = ports.clock;
+    const bounds = {
+      shareBytes: () => api.limits.heapShareBytes,
+      hasPressure: () => api.state.hasMemoryPressure,
+      countMax: options.waitingMax ?? waitingMaxDefault,
+      itemBytes: waitingBytes,
+    };
+    this.#share = new FairShare(bounds);
+    this.#nonBlockingShare = new FairShare(bounds);
+    const services = new GrpcServices({ borrowsMessages: true });
+    registerKv(services, api);
+    registerLease(services, api);
+    registerWatch(services, api);
+    // Without a tracer, the steps belong to the span of the client's call.
+    const { clock, logger } = ports;
+    this.#caller = new LocalCaller({ services, maxReceiveBytes: Number.POSITIVE_INFINITY }, { clock, logger });
+  }
+
+  /** The number of calls in progress. */
+  get waiting(): number {
+    return this.#waiting;
+  }
+
+  /** Serves a unary call that may block. */
+  respond(call: UnaryCall, handler: ConcurrencyHandler): void {
+    this.#serveUnary(call, this.#share, handler);
+  }
+
+  /**
+   * Serves a unary call that never waits for another. It has a separate limit, or waiters could keep an owner from
+   * unlocking.
+   */
+  serveNonBlocking(call: UnaryCall, handler: ConcurrencyHandler): void {
+    this.#serveUnary(call, this.#nonBlockingShare, handler);
+  }
+
+  #serveUnary(call: UnaryCall, share: FairShare, handler: ConcurrencyHandler): void {
+    this.#serve(call, share, async (client, signal) => {
+      const respond = await handler(client, signal);
+      if (call.isOver) return;
+      if (respond instanceof Uint8Array) call.reply(respond);
+      else this.#api.fail(call, respond);
+    });
+  }
+
+  /** Serves a server-streaming call, which ends when `run` does. */
+  stream(call: StreamCall, handler: (client: LocalClient, signal: AbortSignal) => Promise<void>): void {
+    this.#serve(call, this.#share, async (client, signal) => {
+      await handler(client, signal);
+      if (!call.isOver) call.end();
+    });
+  }
+
+  #serve(
+    call: UnaryCall | StreamCall,
+    share: FairShare,
+    handler: (client: LocalClient, signal: AbortSignal) => Promise<void>,
+  ): void {
+    const { remoteAddress, remotePort, commonName = "" } = call.peer;
+    const holder = { client: `${remoteAddress} ${commonName}`, connection: { id: remotePort } };
+    const allotment = share.acquire(holder, waitingBytes);
+    if (allotment === undefined) return this.#api.fail(call as UnaryCall, { code: "server/too-many-requests" });
+    this.#waiting++;
+    const controller = new AbortController();
+    const stream = {
+      end: (errorDetail: ErrorDetail) => {
+        controller.abort("stopped" satisfies AbortReason);
+        if (!call.isOver) this.#api.fail(call as UnaryCall, errorDetail);
+      },
+    };
+    this.#api.addStream(stream);
+    call.onCancel(() => controller.abort("gone" satisfies AbortReason));
+    handler(new LocalClient(this.#caller, call, this.#api.recorder.recordSteps(call), this.#clock), controller.signal)
+      .catch((error: unknown) => {
+        if (!(error instanceof RejectedError)) throw error;
+        // In etcd these services are clients of their own server, and forward its error messages without their codes.
+        if (!call.isOver) call.fail({ code: Code.Unknown, message: error.status.message });
+      })
+      .finally(() => {
+        this.#waiting--;
+        share.release(holder, allotment);
+        this.#api.removeStream(stream);
+      });
+  }
+}

@@ -1,0 +1,84 @@
+import type { Clock } from "@quorate/common";
+import { type ErrorDetail, publicError } from "@quorate/state-machine";
+import type { PeerInfo, StreamCall } from "@quorate/transport";
+import type { CallInfo } from "@quorate/transport/internal";
+import type { ApiState } from "../../../core/contract/core-link.js";
+import type { CoreObserver } from "../../../core/contract/core-options.js";
+import { type ServiceStatus, type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";
+import { RejectionHistory } from "./rejection-history.js";
+import type { Outlook } from "./rejected-requests.js";
+import { retryBehaviorOf } from "./retry-behavior.js";
+
+export const tryAnotherMember: ErrorDetail = { code: "server/try-another-member" };
+/** A member with one of these causes completes no request before its outage ends. */
+const blockingCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "disk-stalled"]);
+
+export type RejectableCall = CallInfo & Pick<StreamCall, "isOver" | "fail">;
+export type FailoverPorts = Readonly<{ clock: Clock; observe?: Pick<CoreObserver, "rejected"> }>;
+
+/**
+ * Rejects calls so that their clients fail over, and keeps each connection's rejection history for unary calls and
+ * streams.
+ */
+export class FailoverRejections {
+  readonly #api: Readonly<{ state: ApiState }>;
+  readonly #ports: FailoverPorts;
+  #connections = new WeakMap<PeerInfo, RejectionHistory>();
+
+  constructor(api: Readonly<{ state: ApiState }>, ports: FailoverPorts) {
+    this.#api = api;
+    this.#ports = ports;
+  }
+
+  get service(): ServiceStatus {
+    return this.#api.state.service;
+  }
+
+  get hasFreeSpace(): boolean {
+    return this.#api.state.hasFreeSpace;
+  }
+
+  get isImpaired(): boolean {
+    return this.#api.state.isImpaired;
+  }
+
+  get nowMs(): number {
+    return this.#ports.clock.monotonicMs();
+  }
+
+  get outlook(): Outlook {
+    if (this.service.level < ServiceLevel.unavailable) return "degraded";
+    return blockingCauses.has(this.service.cause) ? "none" : "late";
+  }
+
+  isNewConnection({ peer }: RejectableCall): boolean {
+    return !this.#connections.has(peer);
+  }
+
+  reset(): void {
+    this.#connections = new WeakMap();
+  }
+
+  mayFailOver(call: RejectableCall): boolean {
+    const habit = retryBehaviorOf(call);
+    return habit === "moves" || (habit === "retries" && !this.connectionOf(call).isPinned(this.nowMs));
+  }
+
+  fail(call: RejectableCall): true {
+    const { status, message } = publicError(tryAnotherMember);
+    this.recordRejection(call);
+    call.fail({ code: status, message });
+    return true;
+  }
+
+  recordRejection(call: RejectableCall): void {
+    this.#ports.observe?.rejected?.(this.service.cause);
+    call.span?.setAttribute("quorate.refusal.cause", this.service.cause);
+  }
+
+  connectionOf({ peer }: RejectableCall): RejectionHistory {
+    const connection = this.#connections.get(peer) ?? new RejectionHistory();
+    this.#connections.set(peer, connection);
+    return connection;
+  }
+}

@@ -1,0 +1,31 @@
+/** Sends a member a read without credentials. @returns the store's revision, or undefined if the read fails. */
+export type AnonymousRead = () => Promise<bigint | undefined>;
+
+/**
+ * Checks that authentication is still disabled, which only a member can confirm, since it can be enabled through any of
+ * them. Checks are batched: one request serves all callers that arrived before it was sent, and at most one is in
+ * flight.
+ */
+export class AnonymousAccessCheck {
+  readonly #read: AnonymousRead;
+  #running: Promise<unknown> = Promise.resolve();
+  #next: Promise<bigint | undefined> | undefined;
+
+  constructor(read: AnonymousRead) {
+    this.#read = read;
+  }
+
+  /**
+   * @returns the store's revision at some time after this call; undefined if authentication is on, or no member
+   * responds.
+   */
+  check(): Promise<bigint | undefined> {
+    this.#next ??= this.#running.then(() => {
+      this.#next = undefined;
+      const response = this.#read();
+      this.#running = response;
+      return response;
+    });
+    return this.#next;
+  }
+}

@@ -1,0 +1,30 @@
+import type { CallInfo } from "@quorate/transport/internal";
+import { reauthenticatesPerStream } from "../../api/grpc/caller.js";
+import { hasToken, retryBehaviorOf } from "../../api/grpc/failover/retry-behavior.js";
+
+/** How a client behaves when its watch stream fails, as inferred from the stream's metadata. */
+export type ClientBehavior = Readonly<{
+  /** When its watches may be moved from a faulty member to another one. */
+  failover: "always" | "if-expecting-progress" | "never";
+  /**
+   * The client is etcd's Go client without a token, which logs in and resumes its watches when authentication is
+   * enabled.
+   */
+  logsInLater: boolean;
+}>;
+
+export function behaviorOf(call: CallInfo): ClientBehavior {
+  return { failover: failoverModeOf(call), logsInLater: reauthenticatesPerStream(call) && !hasToken(call) };
+}
+
+function failoverModeOf(call: CallInfo): ClientBehavior["failover"] {
+  const { metadata } = call;
+  const habit = retryBehaviorOf(call);
+  if (habit === "stays") return "never";
+  // Quorate's client fails over by itself. It does not send the failover metadata, because a member would then reject
+  // it without a bound, so it is recognized by its other headers.
+  const isQuorateClient =
+    metadata.get("client-api-version") !== undefined && metadata.get("user-agent")?.includes("grpc-node-js/");
+  if (habit === "moves" || isQuorateClient === true) return "always";
+  return hasToken(call) ? "never" : "if-expecting-progress";
+}

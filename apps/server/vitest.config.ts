@@ -21,7 +21,7 @@ export default sharedConfig({
   ...(process.env.QUORATE_TESTS === "quick" && { maxWorkers: 2 }),
   long: [
     // Real processes and threads.
-    "test/api/threads/front-threads.test.ts",
+    "test/api/threads/api-threads.test.ts",
     "test/lifecycle/join/processes.test.ts",
     "test/lifecycle/start/advice/{refusals,remedies}.test.ts",
     "test/lifecycle/start/{beginnings,foreign-files,identity,leftovers,outcomes,ownership,peer-paths,processes,s3-endpoint,signals,start-errors}.test.ts",

@@ -104,7 +104,7 @@ export const floors = {
     "proxy/members",
     "proxy/keys",
     "proxy/tcp",
-    "proxy/words",
+    "proxy/flags",
     "lifecycle/process",
     "lifecycle/start",
     "lifecycle/start/cluster",

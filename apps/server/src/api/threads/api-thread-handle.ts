@@ -11,7 +11,7 @@ import type { FromApiThread, ApiThreadData, ToApiThread } from "./thread-message
  * `.ts`.
  */
 const threadFile = new URL(
-  import.meta.url.endsWith(".ts") ? "../../../dist/api/threads/front-thread.js" : "./front-thread.js",
+  import.meta.url.endsWith(".ts") ? "../../../dist/api/threads/api-thread.js" : "./api-thread.js",
   import.meta.url,
 );
 

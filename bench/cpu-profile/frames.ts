@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { Profiler, Runtime } from "node:inspector";
 import { pathToFileURL } from "node:url";
-import { placeBefore, readPlaces } from "../../apps/server/dist/lifecycle/process/bundle-places.js";
+import { originalPosition, parseLineMap } from "../../apps/server/dist/lifecycle/process/bundle-line-map.js";
 
 export type Place = Readonly<{ url: string; line: number }>;
 
@@ -10,7 +10,7 @@ export type Place = Readonly<{ url: string; line: number }>;
 export type SelfTime = Readonly<{ callFrame: Runtime.CallFrame; caller: Runtime.CallFrame; us: number }>;
 
 const bundle = new URL("../../apps/server/dist/bundle/", import.meta.url).href;
-const tables = new Map<string, ReturnType<typeof readPlaces>>();
+const tables = new Map<string, ReturnType<typeof parseLineMap>>();
 
 /** The file and line that a frame had before it was bundled. */
 export function placeOf({ url: name, lineNumber }: Runtime.CallFrame): Place {
@@ -18,9 +18,9 @@ export function placeOf({ url: name, lineNumber }: Runtime.CallFrame): Place {
   const line = lineNumber + 1;
   if (!url.startsWith(bundle)) return { url, line };
   const table = new URL(`${url}.places.json`);
-  if (!tables.has(url)) tables.set(url, existsSync(table) ? readPlaces(readFileSync(table)) : undefined);
+  if (!tables.has(url)) tables.set(url, existsSync(table) ? parseLineMap(readFileSync(table)) : undefined);
   const places = tables.get(url);
-  const found = places === undefined ? undefined : placeBefore(places, line);
+  const found = places === undefined ? undefined : originalPosition(places, line);
   return found === undefined ? { url, line } : { url: new URL(found.source, bundle).href, line: found.line };
 }
 

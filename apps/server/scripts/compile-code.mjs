@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
 import { crc32c } from "@node-rs/crc32";
-import { codeFolder, packCode, scriptText } from "../dist/lifecycle/process/code-file.js";
+import { codeFolder, packCode, scriptText } from "../dist/lifecycle/process/code-cache-file.js";
 
 // The heap has its size by now, and the code is labelled with the flags.
 setFlagsFromString("--min-semi-space-size=0");

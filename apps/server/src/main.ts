@@ -1,59 +1,59 @@
 // The server's entry point. It runs either a member or one of the other programs, such as a proxy. Both are imported
 // lazily, so that printing the version or rejecting a setting does not load them.
-import "./lifecycle/process/idle-signals.js";
+import "./lifecycle/process/ignored-signals.js";
 import { hostname } from "node:os";
 import { RealClock, RealRandom } from "@quorate/common";
 import { otherPrograms } from "./config/usage.js";
 import { realTurn } from "./ports/turn.js";
 import { runDaemon } from "./lifecycle/process/daemon.js";
-import { endAtOnce } from "./lifecycle/process/end-at-once.js";
+import { exitImmediately } from "./lifecycle/process/exit-immediately.js";
 import { endWithParent } from "./lifecycle/process/end-with-parent.js";
-import { keepSignalsAsFirstProcess } from "./lifecycle/process/first-process.js";
-import { declineHugePages } from "./lifecycle/process/huge-pages.js";
+import { preventLostSignalsAsPid1 } from "./lifecycle/process/pid1-signals.js";
+import { disableTransparentHugePages } from "./lifecycle/process/huge-pages.js";
 import { startMemberThreads } from "./lifecycle/process/member-threads.js";
-import { nameProcess } from "./lifecycle/process/process-name.js";
-import { realProcess, realProcessView, realWait } from "./lifecycle/process/real-process.js";
+import { setProcessTitle } from "./lifecycle/process/process-name.js";
+import { realProcessContext, realProcessInfo, realWait } from "./lifecycle/process/real-process.js";
 import type { Loader } from "./lifecycle/process/run-bundled.js";
-import { endOnSignalsAsFirstProcess } from "./lifecycle/process/signals.js";
+import { exitOnSignalsAsPid1 } from "./lifecycle/process/signals.js";
 
 const ports = {
   clock: new RealClock(),
   random: new RealRandom(),
   turn: realTurn,
   wait: realWait,
-  process: realProcessView,
+  process: realProcessInfo,
 };
 
-keepSignalsAsFirstProcess();
-nameProcess();
+preventLostSignalsAsPid1();
+setProcessTitle();
 // Exit with code 2, as etcd does. The default action would write the keys into a core dump, and does not apply to PID
 // 1.
-process.on("SIGQUIT", () => endAtOnce(2));
+process.on("SIGQUIT", () => exitImmediately(2));
 if (process.env.QUORATE_ENDS_WITH_PARENT === "true") endWithParent();
 
 /** V8's code cache is saved this long after the member is ready, when the code that serves requests is compiled too. */
-const keepCodeAfterMs = 250;
+const saveCodeCacheAfterMs = 250;
 
 export async function run(loader: Loader): Promise<void> {
-  const world = { ...realProcess(), defersLog: true };
-  const program = otherPrograms.find((name) => name === world.argv[0]);
+  const processContext = { ...realProcessContext(), writesLogAsync: true };
+  const program = otherPrograms.find((name) => name === processContext.argv[0]);
   if (program !== undefined) {
-    const restoreSignals = endOnSignalsAsFirstProcess(world.signals);
+    const restoreSignals = exitOnSignalsAsPid1(processContext.signals);
     const { runProgram } = await import("./proxy/run-program.js");
-    await runProgram(program, { ...ports, world, hostname: hostname() });
+    await runProgram(program, { ...ports, world: processContext, hostname: hostname() });
     restoreSignals();
     return;
   }
-  await runDaemon(world, async (context) => {
-    declineHugePages();
-    const threads = startMemberThreads(context.config, loader.early);
+  await runDaemon(processContext, async (context) => {
+    disableTransparentHugePages();
+    const threads = startMemberThreads(context.config, loader.prestarted);
     // Imported late: a run that only prints the version or rejects its settings need not load the database code.
     const { memberStarter } = await import("./lifecycle/compose.js");
     // Starting the member sets V8's flags, which is safe only once the worker threads have finished starting.
     await threads;
     const member = await memberStarter(ports)(context);
     if (!("kind" in member))
-      void member.ready.then(() => ports.clock.after(keepCodeAfterMs, () => void loader.keepCode()));
+      void member.ready.then(() => ports.clock.after(saveCodeCacheAfterMs, () => void loader.saveCodeCache()));
     return member;
   });
 }

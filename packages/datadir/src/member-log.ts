@@ -43,7 +43,7 @@ export function readMemberLog(directory: string, logger: Logger = silentLogger):
     const snapshot = log.snapshots.findLast(({ index }) => index > 0);
     return { ...log, kind: "etcd", snapshot, tornBytes: 0 };
   }
-  const reading = readLog({ directory, wantsCovered: true }, { disk: new RealDisk(), logger }) as LogReadResult;
+  const reading = readLog({ directory, includesCovered: true }, { disk: new RealDisk(), logger }) as LogReadResult;
   const { tail, entries, torn } = reading;
   const { NodeID, ClusterID } = Metadata.decode(tail.metadata);
   return {

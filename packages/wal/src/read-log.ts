@@ -26,7 +26,11 @@ export type SegmentPosition = Readonly<{ offset: number; checksum: number }>;
  * `isWhole` requests the complete log, including entries that a snapshot covers. If the first entries have been
  * deleted, it returns only those after the snapshot, whereas `wantsCovered` returns all that remain.
  */
-type ReadOptions = Readonly<{ directory: string; isWhole?: boolean | undefined; wantsCovered?: boolean | undefined }>;
+type ReadOptions = Readonly<{
+  directory: string;
+  isWhole?: boolean | undefined;
+  includesCovered?: boolean | undefined;
+}>;
 
 /**
  * Reads a log without changing it.
@@ -69,7 +73,7 @@ function readSegments(options: ReadOptions, ports: { disk: Disk; logger: Logger 
   const pathOf = (segment: Segment): string =>
     `${options.directory}/${segmentName(segment.sequence, segment.firstIndex)}`;
   const last = readSegment(disk, pathOf(newest), newest, { isLast: true });
-  const isWhole = options.isWhole === true || options.wantsCovered === true;
+  const isWhole = options.isWhole === true || options.includesCovered === true;
   const covered = last.records.lastSnapshotIndex();
   const needed = isWhole ? 0 : firstNeeded(segments, covered);
   const log = new LogContents(isWhole ? undefined : covered);
@@ -89,7 +93,7 @@ function readSegments(options: ReadOptions, ports: { disk: Disk; logger: Logger 
   if (isWhole && log.hasAllEntries) {
     return { tail: { segments, ...last.tail, ...log.carriedState() }, entries: log.entries, isWhole, synced, torn };
   }
-  const entries = options.wantsCovered === true ? log.entries : log.entriesAfterSnapshot();
+  const entries = options.includesCovered === true ? log.entries : log.entriesAfterSnapshot();
   const oldest = segments[0] as Segment;
   if (entries === undefined) throw missingSegment(options.directory, oldest, oldest.sequence - 1);
   return { tail: { segments, ...last.tail, ...log.carriedState() }, entries, isWhole: false, synced, torn };

@@ -12,7 +12,7 @@ import { directory, entry, type HandRecord, metadata, reset, snapshot, WatchedDi
 /** The batch with the metadata ends here, and a batch with one short entry takes 72 bytes. */
 const second = 144;
 
-function read(disk: WatchedDisk, options: { isWhole?: boolean; wantsCovered?: boolean } = {}) {
+function read(disk: WatchedDisk, options: { isWhole?: boolean; includesCovered?: boolean } = {}) {
   try {
     return readLog({ directory, ...options }, { disk, logger: silentLogger });
   } finally {
@@ -117,7 +117,7 @@ describe("readLog", () => {
     const first = disk.addSegment(0, [metadata()], [entry(1)]);
     disk.addSegment(2, [metadata()], [entry(2), entry(3), entry(4), snapshot(3)]);
     const all = () =>
-      [{}, { isWhole: true }, { wantsCovered: true }].map((options) => {
+      [{}, { isWhole: true }, { includesCovered: true }].map((options) => {
         const reading = read(disk, options);
         return `${indexes(reading)} ${reading?.isWhole}`;
       });
@@ -135,7 +135,7 @@ describe("readLog", () => {
   ])("keeps the entries that no later record has replaced (%#)", (records, kept, lastIndex) => {
     const disk = new WatchedDisk();
     disk.addSegment(0, [metadata()], records);
-    const reading = read(disk, { wantsCovered: true });
+    const reading = read(disk, { includesCovered: true });
     expect([indexes(reading), reading?.tail.lastIndex]).toEqual([kept, lastIndex]);
   });
 

@@ -95,8 +95,10 @@ function outcomeOf(former: FormerSetting): string {
       return `Ignored: ${plain(former.reason)}.`;
     case "unsupported": {
       const cases = [
-        ...(former.refusal.asFlag ? ["as a flag"] : []),
-        ...(former.refusal.asOnlyBootstrap ? ["for a member that has neither data nor another bootstrap setting"] : []),
+        ...(former.fatalWhen.asFlag ? ["as a flag"] : []),
+        ...(former.fatalWhen.asOnlyBootstrap
+          ? ["for a member that has neither data nor another bootstrap setting"]
+          : []),
       ];
       const unless = code(String(former.setting.default)) || "empty";
       return `Ignored: ${plain(former.reason)}. Unless ${unless}, it is refused ${cases.join(", and ")}. ${plain(former.advice)}.`;

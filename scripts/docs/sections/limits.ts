@@ -49,7 +49,7 @@ export function limitsTable(repository: Repository): string {
       ["Concurrent large sorts", count(server("core/respond/pacer", "costlyMax")), "Further ones wait"],
       [
         "Result that one sort holds under a limit of 256 MiB (less beside other sorts)",
-        `${Math.floor(divideMemory(2 ** 28, { frontThreads: 0 }).sortBytes / 2 / 2 ** 20)} MiB`,
+        `${Math.floor(divideMemory(2 ** 28, { apiThreads: 0 }).sortBytes / 2 / 2 ** 20)} MiB`,
         "Up to two scans for each such part",
       ],
       [

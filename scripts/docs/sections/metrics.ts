@@ -7,7 +7,7 @@ import { collectMemory } from "../../../apps/server/dist/metrics/collect-memory.
 import { collectClientLoad, collectTraffic, sumOfLoads } from "../../../apps/server/dist/metrics/collect-traffic.js";
 import { collectWitness } from "../../../apps/server/dist/metrics/collect-witness.js";
 import { observeCore } from "../../../apps/server/dist/metrics/observe-core.js";
-import { WatchedPrefixes } from "../../../apps/server/dist/metrics/watched-prefixes.js";
+import { PrefixMetrics } from "../../../apps/server/dist/metrics/prefix-metrics.js";
 import { MvccTelemetry } from "../../../packages/mvcc/dist/jobs/telemetry.js";
 import { createMeter, createMetrics } from "../../../packages/telemetry/dist/index.js";
 import { GrpcServices } from "../../../packages/transport/dist/index.js";
@@ -67,7 +67,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   collectMemory(metrics, { budget: unused, member: unused, guard: undefined, transport: unused });
   collectClientLoad(metrics, () => sumOfLoads([]));
   collectTraffic(metrics, { listeners: [], services: new GrpcServices() });
-  observeCore(metrics, new WatchedPrefixes([], metrics));
+  observeCore(metrics, new PrefixMetrics([], metrics));
   new MvccTelemetry(undefined, meter);
   new LimitLog({ clock: unused, logger: unused, meter });
   new PeerMetrics(meter);

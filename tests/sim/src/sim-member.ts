@@ -148,7 +148,7 @@ export class SimMember implements SimulatedProcess {
   async stop(): Promise<void> {
     this.isStopping = true;
     this.member.endStreams();
-    await this.member.handOver();
+    await this.member.transferLeadership();
     this.#runtime?.stop();
     await this.member.stop();
     const { flushed, durable } = this.databaseMark();
@@ -167,7 +167,7 @@ export class SimMember implements SimulatedProcess {
   unary(call: SimUnary, message: Uint8Array): void {
     call.span = this.tracer?.startSpan(call.path);
     const clock = this.#recordingClock;
-    const { front } = this.member;
+    const { api: front } = this.member;
     const startMs = clock?.monotonicMs() ?? 0;
     call.onEnded = ({ code }) => {
       if (clock !== undefined) front.recorder.onCallEnded(call, code, startMs, clock.monotonicMs());
@@ -181,7 +181,7 @@ export class SimMember implements SimulatedProcess {
   cancel(call: SimUnary): void {
     const wasOver = call.isOver;
     call.cancel();
-    if (!wasOver) this.member.front.abandon(call);
+    if (!wasOver) this.member.api.abandon(call);
   }
 
   /** Opens a stream. @param request the only one of a server stream. */

@@ -38,7 +38,7 @@ export class SimRuntimes {
         limits: () => container,
         usedBytes: () => container.memoryBytes * (container.liveShare + container.garbageShare),
         bufferBytes: () => container.memoryBytes * container.garbageShare,
-        roomBytes: () => container.memoryBytes * (1 - container.otherShare),
+        availableBytes: () => container.memoryBytes * (1 - container.otherShare),
         isEstimated: false,
         cpuMs: () => 0,
         activeMs: () => 0,

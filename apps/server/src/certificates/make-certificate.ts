@@ -14,7 +14,7 @@ import {
 } from "@peculiar/x509";
 
 /** The contents of a certificate to create. */
-export type CertificateWish = Readonly<{
+export type CertificateSpec = Readonly<{
   /** Common name; left out when empty. */
   commonName: string;
   organization: string;
@@ -30,26 +30,26 @@ export type CertificateWish = Readonly<{
 }>;
 
 /** A certificate and its key, as PEM. */
-export type MadeCertificate = Readonly<{ cert: string; key: string }>;
+export type CertificateWithKey = Readonly<{ cert: string; key: string }>;
 
 /** The CA that signs: a certificate from `makeCertificate`, and its specification. */
-export type Issuer = Readonly<{ made: MadeCertificate; wish: CertificateWish }>;
+export type Issuer = Readonly<{ keyPair: CertificateWithKey; spec: CertificateSpec }>;
 
 const curve = { name: "ECDSA", namedCurve: "P-256" } as const;
 
 /** Makes a certificate with a new P-256 key, for servers and clients alike, signed by `issuer` or by itself. */
-export async function makeCertificate(wish: CertificateWish, issuer?: Issuer): Promise<MadeCertificate> {
+export async function makeCertificate(spec: CertificateSpec, issuer?: Issuer): Promise<CertificateWithKey> {
   const keys = await webcrypto.subtle.generateKey(curve, true, ["sign", "verify"]);
   const certificate = await X509CertificateGenerator.create({
-    serialNumber: Buffer.from(wish.serial).toString("hex"),
-    subject: nameOf(wish),
-    issuer: nameOf(issuer?.wish ?? wish),
-    notBefore: new Date(wish.notBeforeMs),
-    notAfter: new Date(wish.notAfterMs),
+    serialNumber: Buffer.from(spec.serial).toString("hex"),
+    subject: nameOf(spec),
+    issuer: nameOf(issuer?.spec ?? spec),
+    notBefore: new Date(spec.notBeforeMs),
+    notAfter: new Date(spec.notAfterMs),
     publicKey: keys.publicKey,
-    signingKey: issuer === undefined ? keys.privateKey : signingKeyOf(issuer.made),
+    signingKey: issuer === undefined ? keys.privateKey : signingKeyOf(issuer.keyPair),
     signingAlgorithm: { name: "ECDSA", hash: "SHA-256" },
-    extensions: extensionsOf(wish),
+    extensions: extensionsOf(spec),
   });
   return {
     cert: `${certificate.toString("pem")}\n`,
@@ -57,11 +57,11 @@ export async function makeCertificate(wish: CertificateWish, issuer?: Issuer): P
   };
 }
 
-function signingKeyOf({ key }: MadeCertificate): webcrypto.CryptoKey {
+function signingKeyOf({ key }: CertificateWithKey): webcrypto.CryptoKey {
   return createPrivateKey(key).toCryptoKey(curve, false, ["sign"]);
 }
 
-function extensionsOf({ isAuthority, hosts }: CertificateWish): Extension[] {
+function extensionsOf({ isAuthority, hosts }: CertificateSpec): Extension[] {
   const names = hosts.map((host) => ({ type: isIP(host) === 0 ? ("dns" as const) : ("ip" as const), value: host }));
   return [
     new BasicConstraintsExtension(isAuthority, undefined, true),
@@ -71,7 +71,7 @@ function extensionsOf({ isAuthority, hosts }: CertificateWish): Extension[] {
   ];
 }
 
-function nameOf({ commonName, organization }: CertificateWish): JsonName {
+function nameOf({ commonName, organization }: CertificateSpec): JsonName {
   return [
     ...(organization === "" ? [] : [{ O: [organization] }]),
     ...(commonName === "" ? [] : [{ CN: [commonName] }]),

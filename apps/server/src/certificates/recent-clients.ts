@@ -6,10 +6,10 @@ export const recentClientsMax = 128;
 /** How often a connection that stays open is reported again. */
 export const stillConnectedEveryMs = 60_000;
 /** A little more than a day, so that a nightly job stays listed from one run to the next. */
-const keptMs = dayMs + 3_600_000;
+const retentionMs = dayMs + 3_600_000;
 
 /** Evidence that a client uses a certificate. */
-export type ClientSighting = Readonly<{
+export type ClientObservation = Readonly<{
   kind: "handshake" | "still-connected";
   fingerprint: string;
   certificate: CertificateExpiry;
@@ -29,17 +29,17 @@ export class RecentClients {
     this.#clock = clock;
   }
 
-  record({ kind, fingerprint, certificate }: ClientSighting): void {
+  record({ kind, fingerprint, certificate }: ClientObservation): void {
     const nowMs = this.#clock.wallMs();
     const known = this.#entries.get(fingerprint);
     const warningMs = warningTimeMs(certificate);
     const forMs =
-      kind === "handshake" ? Math.min(keptMs, certificate.notAfterMs - warningMs) : 3 * stillConnectedEveryMs;
+      kind === "handshake" ? Math.min(retentionMs, certificate.notAfterMs - warningMs) : 3 * stillConnectedEveryMs;
     const untilMs = nowMs < warningMs ? Math.min(nowMs + forMs, warningMs) : nowMs + forMs;
     this.#entries.set(fingerprint, { certificate, untilMs: Math.max(untilMs, known?.untilMs ?? 0) });
     if (known !== undefined) return;
     if (kind === "handshake") this.#dropPredecessors(certificate);
-    if (this.#entries.size > recentClientsMax) this.#makeRoom();
+    if (this.#entries.size > recentClientsMax) this.#evict();
   }
 
   list(): CertificateExpiry[] {
@@ -59,7 +59,7 @@ export class RecentClients {
     for (const [fingerprint, { untilMs }] of this.#entries) if (untilMs <= nowMs) this.#entries.delete(fingerprint);
   }
 
-  #makeRoom(): void {
+  #evict(): void {
     this.#dropStale();
     if (this.#entries.size <= recentClientsMax) return;
     const [leastUrgent] = [...this.#entries].reduce((one, other) =>

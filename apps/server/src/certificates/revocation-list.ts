@@ -16,15 +16,15 @@ const Tag = { integer: 0x02, utcTime: 0x17, generalizedTime: 0x18, sequence: 0x3
 export function readRevokedSerials(bytes: Uint8Array): ReadonlySet<string> {
   const serials = new Set<string>();
   for (const list of listsIn(bytes)) {
-    const whole = elementAt(list, 0, list.length);
-    const body = elementAt(list, whole.start, whole.end);
-    if (whole.tag !== Tag.sequence || body.tag !== Tag.sequence) throw notAList();
+    const certificateList = elementAt(list, 0, list.length);
+    const tbsCertList = elementAt(list, certificateList.start, certificateList.end);
+    if (certificateList.tag !== Tag.sequence || tbsCertList.tag !== Tag.sequence) throw malformedCrl();
     let isAfterTimes = false;
-    for (const part of elementsOf(list, body)) {
+    for (const part of elementsOf(list, tbsCertList)) {
       if (part.tag === Tag.utcTime || part.tag === Tag.generalizedTime) isAfterTimes = true;
       else if (isAfterTimes && part.tag === Tag.sequence) addSerials(list, part, serials);
     }
-    if (!isAfterTimes) throw notAList();
+    if (!isAfterTimes) throw malformedCrl();
   }
   return serials;
 }
@@ -44,7 +44,7 @@ export function serialOf(hex: string): string {
 function addSerials(list: Uint8Array, revoked: Element, serials: Set<string>): void {
   for (const entry of elementsOf(list, revoked)) {
     const serial = elementAt(list, entry.start, entry.end);
-    if (entry.tag !== Tag.sequence || serial.tag !== Tag.integer) throw notAList();
+    if (entry.tag !== Tag.sequence || serial.tag !== Tag.integer) throw malformedCrl();
     serials.add(serialOf(Buffer.from(list.subarray(serial.start, serial.end)).toString("hex")));
   }
 }
@@ -53,11 +53,11 @@ function listsIn(bytes: Uint8Array): readonly Uint8Array[] {
   if (bytes[0] === Tag.sequence) return [bytes];
   const saved = readCredentialText(bytes);
   const blocks = saved.kind === "text" ? [...saved.text.matchAll(pemBlock)] : [];
-  if (blocks.length === 0) throw notAList();
-  return blocks.map(([, , body = ""]) => Buffer.from(body, "base64"));
+  if (blocks.length === 0) throw malformedCrl();
+  return blocks.map(([, , tbsCertList = ""]) => Buffer.from(tbsCertList, "base64"));
 }
 
-function notAList(): Error {
+function malformedCrl(): Error {
   return new Error("x509: malformed crl");
 }
 
@@ -78,9 +78,9 @@ function elementAt(bytes: Uint8Array, at: number, limit: number): Element {
   // Up to 127 the length itself; above, the number of bytes that hold it.
   const lengthBytes = first < 0x80 ? 0 : first - 0x80;
   const start = at + 2 + lengthBytes;
-  if (first === 0x80 || lengthBytes > 4 || start > limit) throw notAList();
+  if (first === 0x80 || lengthBytes > 4 || start > limit) throw malformedCrl();
   let length = lengthBytes === 0 ? first : 0;
   for (let index = at + 2; index < start; index++) length = length * 256 + (bytes[index] ?? 0);
-  if (start + length > limit) throw notAList();
+  if (start + length > limit) throw malformedCrl();
   return { tag, start, end: start + length };
 }

@@ -4,22 +4,22 @@ import type { Clock, Logger, Random } from "@quorate/common";
 import { inheritOwner } from "@quorate/common/internal";
 
 /** A certificate that a member generates for `--auto-tls` or `--peer-auto-tls`, and its directory. */
-export type OwnCertificate = Readonly<{ directory: string; hosts: readonly string[]; validYears: number }>;
+export type SelfSignedCertificate = Readonly<{ directory: string; hosts: readonly string[]; validYears: number }>;
 
 const yearMs = 365 * 24 * 3600 * 1000;
 const serialBytes = 16;
 
 /** The paths of a generated certificate and its key. */
-export function ownCertificateFiles(directory: string): { readonly certFile: string; readonly keyFile: string } {
+export function selfSignedFiles(directory: string): { readonly certFile: string; readonly keyFile: string } {
   return { certFile: join(directory, "cert.pem"), keyFile: join(directory, "key.pem") };
 }
 
 /** Makes the files, unless both are there. @throws the system's error when they cannot be written. */
-export async function ensureOwnCertificate(
-  { directory, hosts, validYears }: OwnCertificate,
+export async function ensureSelfSignedCertificate(
+  { directory, hosts, validYears }: SelfSignedCertificate,
   { clock, random, logger }: { clock: Clock; random: Random; logger: Logger },
 ): Promise<void> {
-  const { certFile, keyFile } = ownCertificateFiles(directory);
+  const { certFile, keyFile } = selfSignedFiles(directory);
   if (existsSync(certFile) && existsSync(keyFile)) return;
   const notBeforeMs = clock.wallMs();
   const notAfterMs = notBeforeMs + validYears * yearMs;
@@ -27,10 +27,10 @@ export async function ensureOwnCertificate(
     "certificate-validity-bound-not-after": new Date(notAfterMs).toISOString(),
   });
   const serial = Buffer.from(random.bytes(serialBytes)).fill(1, 0, 1); // positive, and never a leading zero
-  const wish = { commonName: "", organization: "etcd", hosts, notBeforeMs, notAfterMs, isAuthority: false, serial };
+  const spec = { commonName: "", organization: "etcd", hosts, notBeforeMs, notAfterMs, isAuthority: false, serial };
   // Loaded only here: most members never make one.
   const { makeCertificate } = await import("./make-certificate.js");
-  const { cert, key } = await makeCertificate(wish);
+  const { cert, key } = await makeCertificate(spec);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   inheritOwner(dirname(directory));
   writeFileSync(certFile, cert);

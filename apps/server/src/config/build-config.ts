@@ -5,12 +5,12 @@ import type { Config, RegistrySettings } from "./config.js";
 import { effectiveDefaults } from "./effective-defaults.js";
 import { type FeatureGate, gateStates } from "./feature-gates.js";
 import { joinSettings } from "./join-settings.js";
-import { listenerSettings, takesCertificateNames } from "./listener-policy.js";
+import { listenerSettings, authenticatesByCertificate } from "./listener-policy.js";
 import type { LogSettings } from "./log-settings.js";
 import type { Settings } from "./settings.js";
 import { startFields } from "./start-fields.js";
 import { bcryptCosts, parseRetention } from "./start-checks.js";
-import { planTokens, type TokenPlan } from "./token-plan.js";
+import { parseTokenConfig, type TokenConfig } from "./token-config.js";
 import { divideMemory } from "./memory-budget.js";
 
 const progressMinMs = 100;
@@ -47,10 +47,10 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     raft: { ...raftConfig(settings), masksFaults: isGateOn("FaultMasking") },
     store: storeConfig(settings),
     limits: limitsConfig(settings),
-    frontThreads: settings["front-threads"],
+    apiThreads: settings["front-threads"],
     memory: Object.seal({
       ...divideMemory(Math.min(settings["memory-limit"] || availableBytes, availableBytes), {
-        frontThreads: settings["front-threads"],
+        apiThreads: settings["front-threads"],
       }),
       availableBytes,
       configuredBytes: settings["memory-limit"] || undefined,
@@ -67,7 +67,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     auth: {
       tokens: tokenPlan(settings),
       bcryptCost: bcryptCost(settings["bcrypt-cost"]),
-      authenticatesByCertificate: takesCertificateNames(settings),
+      authenticatesByCertificate: authenticatesByCertificate(settings),
     },
     log,
     metrics: metricsConfig(settings),
@@ -84,7 +84,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     s3: s3Settings(settings),
     checksDataAtStart: isGateOn("InitialCorruptCheck"),
     gates,
-    shown: startFields(settings),
+    startLogFields: startFields(settings),
   });
 }
 
@@ -128,16 +128,16 @@ function raftConfig(settings: Settings): Config["raft"] {
 }
 
 function storeConfig(settings: Settings): Config["store"] {
-  const quotaGiven = settings["quota-backend-bytes"];
+  const configuredQuotaBytes = settings["quota-backend-bytes"];
   return {
-    quotaBytes: quotaGiven < 0 ? undefined : quotaGiven || effectiveDefaults["quota-backend-bytes"],
-    quotaGiven,
+    quotaBytes: configuredQuotaBytes < 0 ? undefined : configuredQuotaBytes || effectiveDefaults["quota-backend-bytes"],
+    configuredQuotaBytes,
     batchIntervalMs: settings["backend-batch-interval"] || effectiveDefaults["backend-batch-interval"],
     compactionBatchLimit: settings["compaction-batch-limit"] || effectiveDefaults["compaction-batch-limit"],
     compactionSleepMs: settings["compaction-sleep-interval"],
     dataFormatMax: settings["max-data-format"],
     unsafeNoSync: settings["unsafe-no-fsync"],
-    staysInMemory: settings["memory-mlock"],
+    isMemoryLocked: settings["memory-mlock"],
     defragmentMegabytes: settings["bootstrap-defrag-threshold-megabytes"],
   };
 }
@@ -202,14 +202,14 @@ function autoCompaction(settings: Settings): MaintenanceOptions["autoCompaction"
 }
 
 /** The settings have been checked by now. */
-function tokenPlan(settings: Settings): TokenPlan {
-  const plan = planTokens(settings["auth-token"], settings["auth-token-ttl"]);
+function tokenPlan(settings: Settings): TokenConfig {
+  const plan = parseTokenConfig(settings["auth-token"], settings["auth-token-ttl"]);
   assert(!("problem" in plan), "only settings that can be carried out become a configuration");
   return plan;
 }
 
 function bcryptCost(given: number): number {
-  return given < bcryptCosts.min || given > bcryptCosts.max ? bcryptCosts.usual : given;
+  return given < bcryptCosts.min || given > bcryptCosts.max ? bcryptCosts.defaultCost : given;
 }
 
 function allWhenEmpty(names: readonly string[]): readonly string[] {

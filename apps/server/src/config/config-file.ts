@@ -1,6 +1,6 @@
 import { readSavedText } from "@quorate/common";
 import { type Document, parseDocument, visit, type YAMLParseError } from "yaml";
-import type { Given } from "./parse-flags.js";
+import type { GivenSettings } from "./parse-flags.js";
 import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
 import { readPlainValue } from "./plain-value.js";
 
@@ -12,7 +12,7 @@ export type ReadFile = (path: string) => Uint8Array;
  * with 2.
  */
 export type ParsedFile =
-  | { kind: "file"; given: Given; unknownKeys: readonly string[]; isEmpty: boolean }
+  | { kind: "file"; given: GivenSettings; unknownKeys: readonly string[]; isEmpty: boolean }
   | { kind: "invalid"; error: string }
   | { kind: "plain"; text: string }
   | { kind: "panic"; text: string };
@@ -50,9 +50,9 @@ export function parseConfigFile(path: string, readFile: ReadFile): ParsedFile {
     uniqueKeys: false,
     logLevel: "silent",
   });
-  const [mistake] = document.errors;
-  if (mistake !== undefined)
-    return { kind: "invalid", error: `error converting YAML to JSON: yaml: ${yamlReason(mistake)}` };
+  const [syntaxError] = document.errors;
+  if (syntaxError !== undefined)
+    return { kind: "invalid", error: `error converting YAML to JSON: yaml: ${yamlReason(syntaxError)}` };
   let root: unknown;
   try {
     root = document.toJS() ?? {};
@@ -61,15 +61,15 @@ export function parseConfigFile(path: string, readFile: ReadFile): ParsedFile {
     return { kind: "invalid", error: `error converting YAML to JSON: yaml: ${(error as Error).message}` };
   }
   if (typeOf(root) !== "object") return wrongType(typeOf(root), "Go value of type embed.configYAML");
-  return readSettings(root as Readonly<Record<string, unknown>>, asWritten(document));
+  return readSettings(root as Readonly<Record<string, unknown>>, withSourceText(document));
 }
 
 /** The document with each number, date and boolean as its original text. */
-function asWritten(document: Document): unknown {
+function withSourceText(document: Document): unknown {
   const copy = document.clone();
   visit(copy, {
-    Scalar: (place, scalar) => {
-      if (place !== "key" && scalar.value !== null && typeof scalar.value !== "string") scalar.value = scalar.source;
+    Scalar: (location, scalar) => {
+      if (location !== "key" && scalar.value !== null && typeof scalar.value !== "string") scalar.value = scalar.source;
     },
   });
   return copy.toJS();
@@ -77,7 +77,7 @@ function asWritten(document: Document): unknown {
 
 function readSettings(root: Readonly<Record<string, unknown>>, writtenRoot: unknown): ParsedFile {
   const given = new Map<AcceptedName, unknown>();
-  const urlMistakes: string[] = [];
+  const urlErrors: string[] = [];
   for (const name of acceptedNames) {
     const setting = syntaxOf(name);
     const { file, fileKey } = setting;
@@ -98,13 +98,12 @@ function readSettings(root: Readonly<Record<string, unknown>>, writtenRoot: unkn
     }
     if (parsed === undefined) return wrongValue(found.json, fieldOf(name, key), file.type);
     if (parsed.kind === "value") given.set(name, parsed.value);
-    else if (file.isUrls === true)
-      urlMistakes.push(`unexpected error setting up ${urlsTitle(name)}: ${parsed.reason}\n`);
+    else if (file.isUrls === true) urlErrors.push(`unexpected error setting up ${urlsTitle(name)}: ${parsed.reason}\n`);
     else if (name === "cors") return { kind: "panic", text: `new UniqueURLs should never fail: ${parsed.reason}` };
     else return { kind: "invalid", error: parsed.reason };
   }
-  const [mistake] = urlMistakes;
-  if (mistake !== undefined) return { kind: "plain", text: mistake };
+  const [syntaxError] = urlErrors;
+  if (syntaxError !== undefined) return { kind: "plain", text: syntaxError };
   return { kind: "file", given, unknownKeys: unknownKeys(root, ""), isEmpty: Object.keys(root).length === 0 };
 }
 
@@ -146,8 +145,8 @@ function memberOf(object: Readonly<Record<string, unknown>>, key: string): unkno
   return spelling === undefined ? undefined : object[spelling];
 }
 
-function wrongType(found: string, place: string): ParsedFile {
-  const reason = `json: cannot unmarshal ${found} into ${place}`;
+function wrongType(found: string, location: string): ParsedFile {
+  const reason = `json: cannot unmarshal ${found} into ${location}`;
   return { kind: "invalid", error: `error unmarshaling JSON: while decoding JSON: ${reason}` };
 }
 
@@ -201,14 +200,14 @@ function typeOf(json: unknown): string {
  * Translates the most common YAML errors to the messages of etcd's parser. Its scanner counts lines from one and its
  * parser from zero, and neither names the first line. Other errors keep our parser's message.
  */
-function yamlReason(mistake: YAMLParseError): string {
-  const line = mistake.linePos?.[0].line ?? 1;
+function yamlReason(syntaxError: YAMLParseError): string {
+  const line = syntaxError.linePos?.[0].line ?? 1;
   const at = (number: number): string => (line === 1 ? "" : `line ${number}: `);
-  if (mistake.code === "TAB_AS_INDENT") return `${at(line)}found character that cannot start any token`;
-  if (mistake.code === "BAD_INDENT" || mistake.code === "MISSING_CHAR") {
+  if (syntaxError.code === "TAB_AS_INDENT") return `${at(line)}found character that cannot start any token`;
+  if (syntaxError.code === "BAD_INDENT" || syntaxError.code === "MISSING_CHAR") {
     return `${at(line - 1)}did not find expected node content`;
   }
-  const [text = ""] = mistake.message.split("\n");
+  const [text = ""] = syntaxError.message.split("\n");
   return `${at(line)}${text.replace(/ at line \d+, column \d+:?$/, "").toLowerCase()}`;
 }
 

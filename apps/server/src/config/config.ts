@@ -9,14 +9,14 @@ import type {
 import type { TracingOptions } from "@quorate/telemetry";
 import type { MetricsExportOptions } from "@quorate/telemetry/internal";
 import type { MemberUrl } from "@quorate/datadir/internal";
-import type { OwnCertificate } from "../certificates/self-signed.js";
+import type { SelfSignedCertificate } from "../certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
 import type { LogSettings } from "./log-settings.js";
 import type { BackupSettings, S3Settings } from "./backup-settings.js";
 import type { JoinSettings } from "./join-settings.js";
 import type { GateState } from "./feature-gates.js";
 import type { TlsVersion } from "./tls-settings.js";
-import type { TokenPlan } from "./token-plan.js";
+import type { TokenConfig } from "./token-config.js";
 import type { MemoryBudget } from "./memory-budget.js";
 
 /** A socket on which a member listens. URLs with the same address share one. */
@@ -27,8 +27,8 @@ export type ListenerPlan = Readonly<{
   /** The protocols that it serves. gRPC and HTTP are separated only by `--listen-client-http-urls`. */
   accepts: "combined" | "grpcOnly" | "httpOnly";
   /** Whether it accepts connections without TLS, and with TLS. Both can be true. */
-  takesPlain: boolean;
-  takesTls: boolean;
+  acceptsPlain: boolean;
+  acceptsTls: boolean;
 }>;
 
 /** TLS of listeners. Files are read again for each handshake. */
@@ -49,7 +49,7 @@ export type TlsSettings = Readonly<{
   /** OpenSSL's names, separated by colons. */
   ciphers: string;
   /** Set if the member generates the files at its start, as with `--auto-tls`. */
-  ownCertificate: OwnCertificate | undefined;
+  selfSigned: SelfSignedCertificate | undefined;
 }>;
 
 /**
@@ -104,7 +104,7 @@ export type Config = Readonly<{
     advertisedPeerUrls: readonly MemberUrl[];
     forcesNewCluster: boolean;
     /** Why a member without data cannot start with these settings. */
-    refusal?: string | undefined;
+    bootstrapError?: string | undefined;
   }> &
     ReconfigOptions;
   advertisedClientUrls: readonly string[];
@@ -123,15 +123,15 @@ export type Config = Readonly<{
   store: StoreOptions &
     Readonly<{
       /** The value of the flag: 0 for the default, and negative for no quota. */
-      quotaGiven: number;
+      configuredQuotaBytes: number;
       batchIntervalMs: number;
       defragmentMegabytes: number;
       /** `--memory-mlock`: the database file is locked in RAM. */
-      staysInMemory: boolean;
+      isMemoryLocked: boolean;
     }>;
   limits: Limits & Readonly<{ concurrentStreamsMax: number; slowRequestMs: number }>;
   /** Threads that serve clients; 0: the main thread does. */
-  frontThreads: number;
+  apiThreads: number;
   /** `configuredBytes` is `--memory-limit`, if it is set. */
   memory: MemoryBudget & Readonly<{ availableBytes: number; configuredBytes?: number | undefined }>;
   /** The temporary file of the block cache. Without a directory it lies beside the database. */
@@ -152,7 +152,7 @@ export type Config = Readonly<{
     isDebug: boolean;
   }>;
   auth: Readonly<{
-    tokens: TokenPlan;
+    tokens: TokenConfig;
     bcryptCost: number;
     /** A client without a token is authenticated by the common name of its verified certificate. */
     authenticatesByCertificate: boolean;
@@ -174,5 +174,5 @@ export type Config = Readonly<{
   checksDataAtStart: boolean;
   gates: readonly GateState[];
   /** The settings as the log line about the start shows them. */
-  shown: LogFields;
+  startLogFields: LogFields;
 }>;

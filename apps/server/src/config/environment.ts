@@ -1,5 +1,5 @@
 import type { LogLine } from "./log-line.js";
-import type { Given } from "./parse-flags.js";
+import type { GivenSettings } from "./parse-flags.js";
 import { nearestName } from "./nearest-name.js";
 import { strayCharacter } from "./stray-characters.js";
 import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
@@ -13,7 +13,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
  * values.
  */
 export type ParsedEnvironment = Readonly<{
-  given: Given;
+  given: GivenSettings;
   logs: readonly LogLine[];
   /** etcd reports only the first of these. */
   errors: readonly string[];
@@ -31,7 +31,7 @@ export function variableOf(name: AcceptedName): string {
 /**
  * Reads the settings that are not given as flags from the environment. Unknown `ETCD_` variables cause only a warning.
  */
-export function parseEnvironment(environment: Environment, flags: Given): ParsedEnvironment {
+export function parseEnvironment(environment: Environment, flags: GivenSettings): ParsedEnvironment {
   const logs: LogLine[] = [];
   const given = new Map<AcceptedName, unknown>();
   const used = new Set<string>();
@@ -58,15 +58,15 @@ export function parseEnvironment(environment: Environment, flags: Given): Parsed
     const fields = { "variable-name": variable, "variable-value": withoutSecret(name, text) };
     logs.push({ level: "info", message: "recognized and used environment variable", fields });
   }
-  const { lines, conflict } = reportRest(environment, used, flags);
+  const { lines, conflict } = reportUnused(environment, used, flags);
   return { given, logs: [...logs, ...lines], errors, conflict };
 }
 
 /** Reports the unused variables. One that a flag shadows is an error, and the others are only logged. */
-function reportRest(
+function reportUnused(
   environment: Environment,
   used: ReadonlySet<string>,
-  flags: Given,
+  flags: GivenSettings,
 ): { lines: readonly LogLine[]; conflict: boolean } {
   const lines: LogLine[] = [];
   const shadowed = new Set([...flags.keys()].map(variableOf));

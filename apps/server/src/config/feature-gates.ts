@@ -51,7 +51,7 @@ export function featureGates(help: string): Setting<GateSettings> {
 
 function parseGates(text: string): Parsed<GateSettings> {
   const invalid = (reason: string): Parsed<GateSettings> => ({ kind: "invalid", reason });
-  const said = new Map<string, boolean>();
+  const configured = new Map<string, boolean>();
   for (const part of text.split(",")) {
     if (part === "") continue;
     const equals = part.indexOf("=");
@@ -60,19 +60,20 @@ function parseGates(text: string): Parsed<GateSettings> {
     const given = part.slice(equals + 1).trim();
     const isOn = parseGoBool(given);
     if (isOn.kind === "invalid") return invalid(`invalid value of ${name}=${given}, err: ${isOn.reason}`);
-    said.set(name, isOn.value);
+    configured.set(name, isOn.value);
   }
-  for (const name of said.keys())
+  for (const name of configured.keys())
     if (!names.includes(name as FeatureGate)) return invalid(`unrecognized feature gate: ${name}`);
-  return { kind: "value", value: said as Map<FeatureGate, boolean> };
+  return { kind: "value", value: configured as Map<FeatureGate, boolean> };
 }
 
 /** The state of every gate: its own setting, or else that of its stage, or else its default. */
-export function gateStates(said: GateSettings): readonly GateState[] {
+export function gateStates(configured: GateSettings): readonly GateState[] {
   return names.map((name) => {
     const { stage, isOn } = gates[name];
     const isGroup = name === "AllAlpha" || name === "AllBeta";
-    const given = said.get(name) ?? (isGroup ? undefined : said.get(stage === "ALPHA" ? "AllAlpha" : "AllBeta"));
+    const given =
+      configured.get(name) ?? (isGroup ? undefined : configured.get(stage === "ALPHA" ? "AllAlpha" : "AllBeta"));
     return { name, stage, isOn: given ?? isOn, isSet: given !== undefined };
   });
 }

@@ -11,10 +11,10 @@ export type FormerSetting =
   /** No value has an effect. */
   | Readonly<{ kind: "obsolete"; setting: Setting<unknown>; reason: string }>
   /** Every value but the default asks for a feature that is missing. */
-  | Readonly<{ kind: "unsupported"; setting: Setting<unknown>; reason: string; advice: string; refusal: Refusal }>;
+  | Readonly<{ kind: "unsupported"; setting: Setting<unknown>; reason: string; advice: string; fatalWhen: FatalWhen }>;
 
 /** When a setting that asks for a missing feature stops a start. Otherwise it is a warning. */
-export type Refusal = Readonly<{
+export type FatalWhen = Readonly<{
   /** On the command line, where etcd 3.7 refuses it too. */
   asFlag: boolean;
   /** When a member without data has no other way to find its cluster, and would bootstrap a new one by mistake. */
@@ -28,8 +28,13 @@ function obsolete<Value>(setting: Setting<Value>, reason: string): FormerSetting
   return { kind: "obsolete", setting, reason };
 }
 
-function unsupported<Value>(setting: Setting<Value>, reason: string, advice: string, refusal: Refusal): FormerSetting {
-  return { kind: "unsupported", setting, reason, advice, refusal };
+function unsupported<Value>(
+  setting: Setting<Value>,
+  reason: string,
+  advice: string,
+  fatalWhen: FatalWhen,
+): FormerSetting {
+  return { kind: "unsupported", setting, reason, advice, fatalWhen };
 }
 
 const noV2Api = "the v2 API was removed in etcd 3.6";

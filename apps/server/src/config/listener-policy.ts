@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir/internal";
 import { txnMessagesMax } from "@quorate/state-machine";
 import { type Limits, type ListenerOptions, peerLimitsFor } from "@quorate/transport";
-import { type OwnCertificate, ownCertificateFiles } from "../certificates/self-signed.js";
+import { type SelfSignedCertificate, selfSignedFiles } from "../certificates/self-signed.js";
 import { grpcOverheadBytes } from "../core/contract/core-options.js";
 import type { Config, ListenerPlan, PeerTlsSettings, TlsSettings } from "./config.js";
 import type { Settings } from "./settings.js";
-import { openSslSuite, parseTlsVersion, usualSuites } from "./tls-settings.js";
+import { openSslSuite, parseTlsVersion, defaultSuites } from "./tls-settings.js";
 
 export type ListenerKind = "peer" | "client" | "metrics";
 
@@ -24,9 +24,9 @@ const pingIntervalMinMs = 1000;
 export function listenerPolicy(
   config: Config,
   kind: ListenerKind,
-  { accepts, takesTls }: ListenerPlan,
+  { accepts, acceptsTls }: ListenerPlan,
 ): ListenerPolicy {
-  const tls = takesTls ? config[kind === "peer" ? "peerTls" : "tls"] : undefined;
+  const tls = acceptsTls ? config[kind === "peer" ? "peerTls" : "tls"] : undefined;
   const common = {
     tls,
     accepts,
@@ -59,7 +59,7 @@ export function httpPolicy(config: Config) {
 }
 
 /** Whether a client certificate names a user. With a CA file alone, it only admits the connection. */
-export function takesCertificateNames(settings: Settings): boolean {
+export function authenticatesByCertificate(settings: Settings): boolean {
   return settings["client-cert-auth"];
 }
 
@@ -119,8 +119,8 @@ export function listenerSettings(
 
 function tlsConfig(settings: Settings): TlsSettings | undefined {
   const given = { certFile: settings["cert-file"], keyFile: settings["key-file"] };
-  const own = settings["auto-tls"] && !isAnyGiven(given) ? ownCertificate(settings, "client") : undefined;
-  const files = own === undefined ? given : ownCertificateFiles(own.directory);
+  const own = settings["auto-tls"] && !isAnyGiven(given) ? selfSigned(settings, "client") : undefined;
+  const files = own === undefined ? given : selfSignedFiles(own.directory);
   if (!isAnyGiven(files)) return undefined;
   return {
     ...files,
@@ -133,15 +133,15 @@ function tlsConfig(settings: Settings): TlsSettings | undefined {
     allowedHostnames: settings["client-cert-allowed-hostname"],
     checksClientAddress: false,
     revocationFile: orUndefined(settings["client-crl-file"]),
-    ownCertificate: own,
+    selfSigned: own,
     ...tlsVersions(settings),
   };
 }
 
 function peerTlsConfig(settings: Settings): PeerTlsSettings | undefined {
   const given = { certFile: settings["peer-cert-file"], keyFile: settings["peer-key-file"] };
-  const own = settings["peer-auto-tls"] && !isAnyGiven(given) ? ownCertificate(settings, "peer") : undefined;
-  const files = own === undefined ? given : ownCertificateFiles(own.directory);
+  const own = settings["peer-auto-tls"] && !isAnyGiven(given) ? selfSigned(settings, "peer") : undefined;
+  const files = own === undefined ? given : selfSignedFiles(own.directory);
   if (!isAnyGiven(files)) return undefined;
   return {
     ...files,
@@ -153,7 +153,7 @@ function peerTlsConfig(settings: Settings): PeerTlsSettings | undefined {
     allowedHostnames: settings["peer-cert-allowed-hostname"],
     checksClientAddress: !settings["peer-skip-client-san-verification"],
     revocationFile: orUndefined(settings["peer-crl-file"]),
-    ownCertificate: own,
+    selfSigned: own,
     ...tlsVersions(settings),
   };
 }
@@ -163,7 +163,7 @@ function isAnyGiven({ certFile, keyFile }: { certFile: string; keyFile: string }
   return certFile !== "" || keyFile !== "";
 }
 
-function ownCertificate(settings: Settings, kind: "client" | "peer"): OwnCertificate {
+function selfSigned(settings: Settings, kind: "client" | "peer"): SelfSignedCertificate {
   const urls =
     kind === "peer"
       ? settings["listen-peer-urls"]
@@ -184,7 +184,7 @@ function tlsVersions(settings: Settings): Pick<TlsSettings, "minVersion" | "maxV
   return {
     minVersion: version(settings["tls-min-version"]),
     maxVersion: version(settings["tls-max-version"]),
-    ciphers: (suites.length === 0 ? usualSuites : suites).join(":"),
+    ciphers: (suites.length === 0 ? defaultSuites : suites).join(":"),
   };
 }
 
@@ -214,8 +214,8 @@ function planListeners(
       address,
       urls: [...(known?.urls ?? []), url.text],
       accepts,
-      takesPlain: known?.takesPlain === true || !isSecure(url),
-      takesTls: known?.takesTls === true || isSecure(url),
+      acceptsPlain: known?.acceptsPlain === true || !isSecure(url),
+      acceptsTls: known?.acceptsTls === true || isSecure(url),
     });
   }
   return [...plans.values()];

@@ -24,8 +24,8 @@ export function parseLogRotation(text: string): LogRotation | string {
     const key = name.toLowerCase();
     if (!Object.hasOwn(types, key) || value === null) continue;
     const type = types[key as Key];
-    const isFitting = type === "bool" ? typeof value === "boolean" : Number.isSafeInteger(value);
-    if (!isFitting) return wrongType(value, `Go struct field logRotationConfig.Logger.${key} of type ${type}`);
+    const hasRightType = type === "bool" ? typeof value === "boolean" : Number.isSafeInteger(value);
+    if (!hasRightType) return wrongType(value, `Go struct field logRotationConfig.Logger.${key} of type ${type}`);
     if (typeof value === "number" && value < 0) return `invalid log rotation config: ${key} must not be negative`;
     found.set(key, value);
   }
@@ -39,10 +39,10 @@ export function parseLogRotation(text: string): LogRotation | string {
   };
 }
 
-function wrongType(json: unknown, place: string): string {
-  const isMisfit = typeof json === "number" && place.endsWith("of type int");
+function wrongType(json: unknown, location: string): string {
+  const isNonInteger = typeof json === "number" && location.endsWith("of type int");
   const type = Array.isArray(json) ? "array" : typeof json === "boolean" ? "bool" : typeof json;
-  return `invalid log rotation config: json: cannot unmarshal ${isMisfit ? `number ${json}` : type} into ${place}`;
+  return `invalid log rotation config: json: cannot unmarshal ${isNonInteger ? `number ${json}` : type} into ${location}`;
 }
 
 function syntaxReason(error: unknown): string {

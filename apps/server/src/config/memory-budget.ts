@@ -5,11 +5,11 @@ const mebibyte = 1024 * 1024;
 /** The runtime, its threads and the smallest useful buffers need this much. */
 const limitBytesMin = 128 * mebibyte;
 /** An API thread has its own heap and buffers. */
-const frontThreadBytes = 48 * mebibyte;
+const apiThreadBytes = 48 * mebibyte;
 
 /** The smallest `--memory-limit` with which a member runs. */
-export function memoryLimitMin(frontThreads: number): number {
-  return limitBytesMin + frontThreads * frontThreadBytes;
+export function memoryLimitMin(apiThreads: number): number {
+  return limitBytesMin + apiThreads * apiThreadBytes;
 }
 
 /** The bound of each consumer of memory. */
@@ -21,8 +21,8 @@ export type MemoryBudget = ReturnType<typeof divideMemory>;
  * as well. Queues that fill only under overload have high ones. The queues are rarely full
  * together; `MemoryGuard` handles the case that they are.
  */
-export function divideMemory(limitBytes: number, { frontThreads }: { frontThreads: number }) {
-  const shared = Math.max(limitBytes - frontThreads * frontThreadBytes, limitBytesMin);
+export function divideMemory(limitBytes: number, { apiThreads }: { apiThreads: number }) {
+  const shared = Math.max(limitBytes - apiThreads * apiThreadBytes, limitBytesMin);
   const share = (divisor: number, capMebibytes: number): number =>
     Math.floor(Math.min(shared / divisor, capMebibytes * mebibyte));
   // Near the minimum, the runtime takes most of the limit. What fills in normal operation shrinks to half its share there.
@@ -48,7 +48,7 @@ export function divideMemory(limitBytes: number, { frontThreads }: { frontThread
     writerPageCacheBytes: share(128, 4),
     readerPageCacheBytes: share(128, 4),
     /** The cache of each API thread's read replica. */
-    replicaCacheBytes: Math.floor(share(16, 64 * Math.max(frontThreads, 1)) / Math.max(frontThreads, 1)),
+    replicaCacheBytes: Math.floor(share(16, 64 * Math.max(apiThreads, 1)) / Math.max(apiThreads, 1)),
     writeBufferBytes: cacheShare(32, 24),
     /** SQLite's log is checkpointed at this size, which bounds what a restart replays. */
     checkpointBytes: share(8, 96),
@@ -115,13 +115,13 @@ export const resizable = [
 export function resizeBudget(
   {
     memory,
-    frontThreads,
-  }: Readonly<{ memory: MemoryBudget & { configuredBytes?: number | undefined }; frontThreads: number }>,
+    apiThreads,
+  }: Readonly<{ memory: MemoryBudget & { configuredBytes?: number | undefined }; apiThreads: number }>,
   availableBytes: number,
 ): boolean {
   const limitBytes = Math.min(memory.configuredBytes ?? availableBytes, availableBytes);
   if (limitBytes === memory.limitBytes) return false;
-  const resized = divideMemory(limitBytes, { frontThreads });
+  const resized = divideMemory(limitBytes, { apiThreads });
   for (const name of resizable) memory[name] = resized[name];
   return true;
 }

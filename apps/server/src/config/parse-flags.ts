@@ -5,14 +5,14 @@ import { ignoredFlags, settings } from "./settings.js";
 import { withoutUserInfo } from "./secrets.js";
 
 /** Values that were given, by setting. */
-export type Given = ReadonlyMap<AcceptedName, unknown>;
+export type GivenSettings = ReadonlyMap<AcceptedName, unknown>;
 
 /**
  * A parsed command line. "usage" is an error that is printed with the usage text, and `more` has hints and further
  * errors.
  */
 export type ParsedFlags =
-  | { kind: "flags"; given: Given; positional: readonly string[] }
+  | { kind: "flags"; given: GivenSettings; positional: readonly string[] }
   | { kind: "help" }
   | { kind: "usage"; message: string; more: readonly string[] };
 
@@ -23,34 +23,34 @@ export type ParsedFlags =
 export function parseFlags(argv: readonly string[]): ParsedFlags {
   const given = new Map<AcceptedName, unknown>();
   const rest = [...argv];
-  const mistakes: string[] = [];
+  const errors: string[] = [];
   const hints: string[] = [];
-  for (let word = rest[0]; word !== undefined; word = rest[0]) {
-    if (word.length < 2 || !word.startsWith("-")) break;
+  for (let argument = rest[0]; argument !== undefined; argument = rest[0]) {
+    if (argument.length < 2 || !argument.startsWith("-")) break;
     rest.shift();
-    if (word === "--") break;
-    const body = word.slice(word.startsWith("--") ? 2 : 1);
+    if (argument === "--") break;
+    const body = argument.slice(argument.startsWith("--") ? 2 : 1);
     if (/^[-=]/.test(body)) {
-      mistakes.push(`bad flag syntax: ${word}`);
+      errors.push(`bad flag syntax: ${argument}`);
       continue;
     }
     const equals = body.indexOf("=");
     const name = equals < 0 ? body : body.slice(0, equals);
-    const attached = equals < 0 ? undefined : body.slice(equals + 1);
+    const inlineValue = equals < 0 ? undefined : body.slice(equals + 1);
     if (ignoredFlags.includes(name)) continue;
     if (!isAccepted(name)) {
       if (name === "help" || name === "h") return { kind: "help" };
-      mistakes.push(`flag provided but not defined: -${name}`);
+      errors.push(`flag provided but not defined: -${name}`);
       const nearest = nearestName(name, acceptedNames);
       if (nearest !== undefined) hints.push(`-${name}: did you mean --${nearest}?`);
       // Skip the next argument, which may be the unknown flag's value, and continue to look for errors.
-      if (attached === undefined && rest[0]?.startsWith("-") === false) rest.shift();
+      if (inlineValue === undefined && rest[0]?.startsWith("-") === false) rest.shift();
       continue;
     }
-    const message = take(given, name, attached, rest);
-    if (message !== undefined) mistakes.push(message);
+    const message = parseFlagValue(given, name, inlineValue, rest);
+    if (message !== undefined) errors.push(message);
   }
-  const [message, ...others] = mistakes;
+  const [message, ...others] = errors;
   if (message !== undefined) return { kind: "usage", message, more: [...others, ...hints] };
   return { kind: "flags", given, positional: rest };
 }
@@ -60,14 +60,14 @@ function isAccepted(name: string): name is AcceptedName {
 }
 
 /** Parses one flag's value, which is the next argument unless it follows `=`. @returns an error message, if any. */
-function take(
+function parseFlagValue(
   given: Map<AcceptedName, unknown>,
   name: AcceptedName,
-  attached: string | undefined,
+  inlineValue: string | undefined,
   rest: string[],
 ): string | undefined {
   const setting = syntaxOf(name);
-  const text = attached ?? (setting.isBoolean ? "true" : rest.shift());
+  const text = inlineValue ?? (setting.isBoolean ? "true" : rest.shift());
   if (text === undefined) return `flag needs an argument: -${name}`;
   const parsed = setting.parse(text);
   if (parsed.kind === "value") {

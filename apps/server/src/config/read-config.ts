@@ -9,14 +9,14 @@ import { parseConfigFile, type ReadFile } from "./config-file.js";
 import { type Environment, parseEnvironment } from "./environment.js";
 import type { LogLine } from "./log-line.js";
 import { defaultLogSettings, type LogSettings, parseLogSettings } from "./log-settings.js";
-import { type Given, type ParsedFlags, parseFlags } from "./parse-flags.js";
+import { type GivenSettings, type ParsedFlags, parseFlags } from "./parse-flags.js";
 import { nearestName } from "./nearest-name.js";
 import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
 import { type Source, translateFormer } from "./translate-former.js";
 import { defaultSettings, type SettingName, type Settings } from "./settings.js";
 import { checkStart } from "./start-checks.js";
 import { flagsText, type Runtime, usageText, versionText } from "./usage.js";
-import { unsetAdvertiseError, validate, warningsOf } from "./validate.js";
+import { unsetAdvertiseError, validate, settingWarnings } from "./validate.js";
 import { warnWithoutEffect } from "./without-effect.js";
 
 /** All inputs of the configuration. */
@@ -46,7 +46,7 @@ export type ConfigExit = Readonly<{
 export type ConfigRun = Readonly<{ kind: "run"; config: Config; lines: readonly LogLine[] }>;
 
 type Sources = {
-  given: Given;
+  given: GivenSettings;
   isFromFile: boolean;
   sourceOf: (name: AcceptedName) => Source;
   lines: readonly LogLine[];
@@ -58,16 +58,16 @@ type Sources = {
  */
 export function readConfig(input: ConfigInput): ConfigRun | ConfigExit {
   const flags = parseFlags(input.argv);
-  if (flags.kind === "help") return end({ exitCode: 0, stderr: `${usageText}\n`, stdout: flagsText() });
-  if (flags.kind === "usage") return end({ exitCode: 2, stderr: usageOf(flags) });
+  if (flags.kind === "help") return exitWith({ exitCode: 0, stderr: `${usageText}\n`, stdout: flagsText() });
+  if (flags.kind === "usage") return exitWith({ exitCode: 2, stderr: usageOf(flags) });
   const [word] = flags.positional;
-  if (word !== undefined) return refused(`${JSON.stringify(word)} is not a valid flag`, [], defaultLogSettings);
-  if (flags.given.get("version") === true) return end({ exitCode: 0, stdout: versionText(input.runtime) });
-  const sources = gather(input, flags.given);
+  if (word !== undefined) return invalidSettings(`${JSON.stringify(word)} is not a valid flag`, [], defaultLogSettings);
+  if (flags.given.get("version") === true) return exitWith({ exitCode: 0, stdout: versionText(input.runtime) });
+  const sources = collectSources(input, flags.given);
   return "kind" in sources ? sources : check(input, sources);
 }
 
-function end(parts: Partial<ConfigExit> & { exitCode: number }): ConfigExit {
+function exitWith(parts: Partial<ConfigExit> & { exitCode: number }): ConfigExit {
   return {
     kind: "exit",
     stdout: "",
@@ -78,11 +78,11 @@ function end(parts: Partial<ConfigExit> & { exitCode: number }): ConfigExit {
   };
 }
 
-function refused(error: string, lines: readonly LogLine[], log: LogSettings): ConfigExit {
+function invalidSettings(error: string, lines: readonly LogLine[], log: LogSettings): ConfigExit {
   const fields = { error };
   const more: readonly LogLine[] =
     error === unsetAdvertiseError ? [{ level: "warn", message: "advertise client URLs are not set", fields }] : [];
-  return end({
+  return exitWith({
     exitCode: 1,
     log,
     lines: [...lines, { level: "warn", message: "failed to verify flags", fields }, ...more],
@@ -90,23 +90,25 @@ function refused(error: string, lines: readonly LogLine[], log: LogSettings): Co
 }
 
 /** Takes the file if there is one, else flags and variables. */
-function gather(input: ConfigInput, flags: Given): Sources | ConfigExit {
+function collectSources(input: ConfigInput, flags: GivenSettings): Sources | ConfigExit {
   const path = String(flags.get("config-file") ?? "") || (input.environment.ETCD_CONFIG_FILE ?? "");
-  if (path === "") return gatherEnvironment(input.environment, flags);
+  if (path === "") return collectFromEnvironment(input.environment, flags);
   const pathProblem = findPathFlagProblem([["config-file", path]]);
-  if (pathProblem !== undefined) return refused(pathProblem, [], defaultLogSettings);
+  if (pathProblem !== undefined) return invalidSettings(pathProblem, [], defaultLogSettings);
   const file = parseConfigFile(path, input.readFile);
-  if (file.kind === "invalid") return refused(file.error, [], defaultLogSettings);
-  if (file.kind === "plain") return end({ exitCode: 1, stderr: file.text });
-  if (file.kind === "panic") return end({ exitCode: 2, stderr: `panic: ${file.text}\n` });
+  if (file.kind === "invalid") return invalidSettings(file.error, [], defaultLogSettings);
+  if (file.kind === "plain") return exitWith({ exitCode: 1, stderr: file.text });
+  if (file.kind === "panic") return exitWith({ exitCode: 2, stderr: `panic: ${file.text}\n` });
   const message =
     "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided";
   // etcd and Quorate share the file during a migration, so this setting also counts beside it.
   const { ETCD_MIGRATE_FROM_ETCD } = input.environment;
-  const beside = parseEnvironment({ ETCD_MIGRATE_FROM_ETCD }, new Map());
-  if (beside.errors[0] !== undefined) return refused(beside.errors[0], [], defaultLogSettings);
-  const migrates = flags.get("migrate-from-etcd") ?? beside.given.get("migrate-from-etcd");
-  const given: Given = migrates === undefined ? file.given : new Map([...file.given, ["migrate-from-etcd", migrates]]);
+  const fromEnvironment = parseEnvironment({ ETCD_MIGRATE_FROM_ETCD }, new Map());
+  if (fromEnvironment.errors[0] !== undefined)
+    return invalidSettings(fromEnvironment.errors[0], [], defaultLogSettings);
+  const migrates = flags.get("migrate-from-etcd") ?? fromEnvironment.given.get("migrate-from-etcd");
+  const given: GivenSettings =
+    migrates === undefined ? file.given : new Map([...file.given, ["migrate-from-etcd", migrates]]);
   const lines: readonly LogLine[] = [
     { level: "info", message, fields: { path } },
     ...(file.isEmpty ? [{ level: "warn", message: emptyFileMessage, fields: { path } } as const] : []),
@@ -115,7 +117,7 @@ function gather(input: ConfigInput, flags: Given): Sources | ConfigExit {
   ];
   // Ignoring it would let a member without data bootstrap a cluster.
   if ((flags.has("join") || input.environment.ETCD_JOIN) && !given.has("join")) {
-    return refused(
+    return invalidSettings(
       "--join has no effect beside a configuration file; move it into the file",
       lines,
       defaultLogSettings,
@@ -128,7 +130,7 @@ function gather(input: ConfigInput, flags: Given): Sources | ConfigExit {
  * Warns of backup settings that a configuration file overrides. The backup would be missing, unencrypted or kept too
  * briefly.
  */
-function ignoredBackupLines(environment: Environment, flags: Given): LogLine[] {
+function ignoredBackupLines(environment: Environment, flags: GivenSettings): LogLine[] {
   const variables = Object.keys(environment).filter((name) => name.startsWith("ETCD_BACKUP_") && environment[name]);
   const ignored = [
     ...[...flags.keys()].filter((name) => name.startsWith("backup-")).map((name) => `--${name}`),
@@ -149,11 +151,12 @@ function unknownKeyLine(key: string): LogLine {
   return { level: "warn", message: "the configuration file has a key that means nothing", fields };
 }
 
-function gatherEnvironment(environment: Environment, flags: Given): Sources | ConfigExit {
+function collectFromEnvironment(environment: Environment, flags: GivenSettings): Sources | ConfigExit {
   const variables = parseEnvironment(environment, flags);
-  if (variables.conflict) return end({ exitCode: 1, lines: variables.logs });
+  if (variables.conflict) return exitWith({ exitCode: 1, lines: variables.logs });
   const [error, ...others] = variables.errors;
-  if (error !== undefined) return refused(error, [...variables.logs, ...others.map(wrongToo)], defaultLogSettings);
+  if (error !== undefined)
+    return invalidSettings(error, [...variables.logs, ...others.map(additionalErrorLine)], defaultLogSettings);
   const sourceOf = (name: AcceptedName): Source => (variables.given.has(name) ? "variable" : "flag");
   return { given: new Map([...flags, ...variables.given]), isFromFile: false, sourceOf, lines: variables.logs };
 }
@@ -171,46 +174,47 @@ function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
   const settings = withDefaults(given, isFromFile);
   // Paths are checked first, because the log file could be one of the bad ones.
   const pathProblem = findPathFlagProblem(Object.entries(settings));
-  if (pathProblem !== undefined) return refused(pathProblem, sources.lines, defaultLogSettings);
+  if (pathProblem !== undefined) return invalidSettings(pathProblem, sources.lines, defaultLogSettings);
   const parsedLog = parseLogSettings(settings);
   if (parsedLog.kind === "panic")
-    return end({ exitCode: 2, stderr: `panic: ${parsedLog.text}\n`, lines: sources.lines });
-  const broken = [
+    return exitWith({ exitCode: 2, stderr: `panic: ${parsedLog.text}\n`, lines: sources.lines });
+  const validationErrors = [
     ...former.errors,
     ...(parsedLog.kind === "invalid" ? [parsedLog.error] : []),
     ...validate(settings, (name) => !isFromFile && isGiven(name)),
   ];
   const start = checkStart(settings, input.readFile);
-  const [error, ...others] = [...broken, ...start.errors];
+  const [error, ...others] = [...validationErrors, ...start.errors];
   const log = parsedLog.kind === "log" ? parsedLog.log : defaultLogSettings;
   const lines = [...sources.lines, ...former.lines];
-  if (parsedLog.kind === "log") lines.push(...warningsOf(settings, isGiven), ...warnWithoutEffect(settings, isGiven));
-  if (broken.length === 0) lines.push(...start.lines);
+  if (parsedLog.kind === "log")
+    lines.push(...settingWarnings(settings, isGiven), ...warnWithoutEffect(settings, isGiven));
+  if (validationErrors.length === 0) lines.push(...start.lines);
   // etcd reports only the first error. The others are logged before it, so that the last line is etcd's.
-  lines.push(...others.map((other): LogLine => wrongToo(other)));
+  lines.push(...others.map((other): LogLine => additionalErrorLine(other)));
   if (error === undefined && parsedLog.kind === "log") {
-    const completed = complete(settings, input.defaultHost);
+    const completed = withDerivedSettings(settings, input.defaultHost);
     const config = buildConfig(completed.settings, log, input.memoryBytes);
     return {
       kind: "run",
-      config: { ...config, bootstrap: { ...config.bootstrap, refusal: former.bootstrapErrors[0] } },
+      config: { ...config, bootstrap: { ...config.bootstrap, bootstrapError: former.bootstrapErrors[0] } },
       lines: [...lines, ...completed.lines],
     };
   }
-  if (broken.length > 0 || start.errors.length === 0) return refused(error ?? "", lines, log);
-  return end({
+  if (validationErrors.length > 0 || start.errors.length === 0) return invalidSettings(error ?? "", lines, log);
+  return exitWith({
     exitCode: 1,
     log,
     lines: [...lines, { level: "fatal", message: "discovery failed", fields: { error } }],
   });
 }
 
-function wrongToo(error: string): LogLine {
+function additionalErrorLine(error: string): LogLine {
   return { level: "warn", message: "another setting is wrong, too", fields: { error } };
 }
 
 /** Merges the given settings over the defaults, and adjusts the two defaults that depend on other settings. */
-function withDefaults(given: Given, isFromFile: boolean): Settings {
+function withDefaults(given: GivenSettings, isFromFile: boolean): Settings {
   const settings: Settings = { ...defaultSettings(), ...Object.fromEntries(given) };
   const hasNoAdvertised = !isFromFile && given.has("listen-client-urls") && !given.has("advertise-client-urls");
   const isDiscovered =
@@ -226,18 +230,19 @@ function withDefaults(given: Given, isFromFile: boolean): Settings {
 }
 
 /** Fills in what follows from other settings: addresses to advertise, the cluster of one, the data directory. */
-function complete(
+function withDerivedSettings(
   settings: Settings,
   defaultHost: string | undefined,
 ): { settings: Settings; lines: readonly LogLine[] } {
   const lines: LogLine[] = [];
-  const standard = defaultSettings();
-  const peers = advertised(settings, standard, "initial-advertise-peer-urls", "listen-peer-urls", defaultHost);
-  const clients = advertised(settings, standard, "advertise-client-urls", "listen-client-urls", defaultHost);
+  const defaults = defaultSettings();
+  const peers = advertised(settings, defaults, "initial-advertise-peer-urls", "listen-peer-urls", defaultHost);
+  const clients = advertised(settings, defaults, "advertise-client-urls", "listen-client-urls", defaultHost);
   if (peers !== settings["initial-advertise-peer-urls"] || clients !== settings["advertise-client-urls"]) {
     lines.push({ level: "info", message: "detected default host for advertise", fields: { host: defaultHost } });
   }
-  const isUnnamed = settings.name === "default" || settings["initial-cluster"] !== standard["initial-cluster"];
+  const keepsInitialCluster =
+    settings.name === "default" || settings["initial-cluster"] !== defaults["initial-cluster"];
   const dataDir = settings["data-dir"] === "" ? `${settings.name}.etcd` : settings["data-dir"];
   if (settings["data-dir"] === "") {
     lines.push({ level: "warn", message: "'data-dir' was empty; using default", fields: { "data-dir": dataDir } });
@@ -247,7 +252,7 @@ function complete(
       ...settings,
       "initial-advertise-peer-urls": peers,
       "advertise-client-urls": clients,
-      "initial-cluster": isUnnamed ? settings["initial-cluster"] : singleMemberCluster(settings.name, peers),
+      "initial-cluster": keepsInitialCluster ? settings["initial-cluster"] : singleMemberCluster(settings.name, peers),
       "data-dir": dataDir,
     },
     lines,
@@ -257,14 +262,14 @@ function complete(
 /** Advertises the host of the default route when the default is advertised and every address is listened on. */
 function advertised(
   settings: Settings,
-  standard: Settings,
+  defaults: Settings,
   name: "initial-advertise-peer-urls" | "advertise-client-urls",
   listen: "listen-peer-urls" | "listen-client-urls",
   defaultHost: string | undefined,
 ): readonly MemberUrl[] {
   const urls = settings[name];
   const [first] = settings[listen];
-  const isDefault = urls.length === 1 && urls[0]?.text === standard[name][0]?.text;
+  const isDefault = urls.length === 1 && urls[0]?.text === defaults[name][0]?.text;
   if (defaultHost === undefined || !isDefault || first?.host !== "0.0.0.0") return urls;
   const parsed = parseUrls([`${urls[0]?.scheme}://${defaultHost}:${first.port}`]);
   return parsed.kind === "urls" ? parsed.urls : urls;

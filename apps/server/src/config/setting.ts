@@ -47,14 +47,14 @@ type Common = Readonly<{ fileKey?: string }>;
 
 /** Any text. */
 export function text(
-  fallback: string,
+  defaultValue: string,
   help: string,
   options: Common & Pick<FileForm<string>, "parts"> = {},
 ): Setting<string> {
   const { parts, ...common } = options;
   const read = (json: unknown): Parsed<string> | undefined => (typeof json === "string" ? value(json) : undefined);
   const file = { type: "string", read, ...(parts === undefined ? {} : { parts }) };
-  return { default: fallback, help, isBoolean: false, parse: value, file, ...common };
+  return { default: defaultValue, help, isBoolean: false, parse: value, file, ...common };
 }
 
 /**
@@ -62,7 +62,7 @@ export function text(
  * and an empty one there means the default.
  */
 export function choice(
-  fallback: string,
+  defaultValue: string,
   allowed: readonly string[],
   help: string,
   options: Common & { isList?: boolean } = {},
@@ -74,19 +74,19 @@ export function choice(
   };
   const { fileKey } = options;
   const read = (json: unknown): Parsed<string> | undefined =>
-    typeof json === "string" ? value(json === "" ? fallback : json) : undefined;
-  const plain = text(fallback, help, fileKey === undefined ? {} : { fileKey });
+    typeof json === "string" ? value(json === "" ? defaultValue : json) : undefined;
+  const plain = text(defaultValue, help, fileKey === undefined ? {} : { fileKey });
   return { ...plain, parse, file: { type: "string", read } };
 }
 
 /** A boolean. */
-export function flag(fallback: boolean, help: string, common: Common = {}): Setting<boolean> {
+export function flag(defaultValue: boolean, help: string, common: Common = {}): Setting<boolean> {
   const parse = (given: string): Parsed<boolean> => {
     const parsed = parseGoBool(given);
     return parsed.kind === "invalid" ? invalid("parse error") : parsed;
   };
   const read = (json: unknown): Parsed<boolean> | undefined => (typeof json === "boolean" ? value(json) : undefined);
-  return { default: fallback, help, isBoolean: true, parse, file: { type: "bool", read }, ...common };
+  return { default: defaultValue, help, isBoolean: true, parse, file: { type: "bool", read }, ...common };
 }
 
 type IntegerType = "int" | "int64" | "uint" | "uint32" | "uint64";
@@ -102,7 +102,7 @@ const wideTypes: Readonly<Record<IntegerType, GoIntegerType>> = {
 /**
  * An integer, which loses precision beyond 2^53. As in etcd, errors for `uint32` have the messages of Go's `strconv`.
  */
-export function integer(fallback: number, type: IntegerType, help: string, common: Common = {}): Setting<number> {
+export function integer(defaultValue: number, type: IntegerType, help: string, common: Common = {}): Setting<number> {
   const parse = (given: string): Parsed<number> => {
     const parsed = parseGoInteger(given, wideTypes[type]);
     if (parsed.kind === "value") return value(Number(parsed.value));
@@ -113,26 +113,26 @@ export function integer(fallback: number, type: IntegerType, help: string, commo
     if (typeof json !== "number" || !Number.isInteger(json)) return undefined;
     return parseGoInteger(BigInt(json).toString(), wideTypes[type]).kind === "value" ? value(json) : undefined;
   };
-  return { default: fallback, help, isBoolean: false, parse, file: { type, read }, ...common };
+  return { default: defaultValue, help, isBoolean: false, parse, file: { type, read }, ...common };
 }
 
 /** A duration in milliseconds. A number in a file means nanoseconds, as in etcd. */
-export function duration(fallbackMs: number, help: string, common: Common = {}): Setting<number> {
+export function duration(defaultMs: number, help: string, common: Common = {}): Setting<number> {
   const parse = (given: string): Parsed<number> => {
     const parsed = parseGoDuration(given);
     return parsed.kind === "value" ? parsed : invalid("parse error");
   };
   const read = (json: unknown): Parsed<number> | undefined =>
     typeof json === "number" && Number.isInteger(json) && Math.abs(json) < 2 ** 63 ? value(json / 1e6) : undefined;
-  return { default: fallbackMs, help, isBoolean: false, parse, file: { type: "time.Duration", read }, ...common };
+  return { default: defaultMs, help, isBoolean: false, parse, file: { type: "time.Duration", read }, ...common };
 }
 
 /**
  * A duration that only Quorate has. A number in a file means nanoseconds here too, but one below a minute is rejected,
  * because it was surely meant in another unit.
  */
-export function durationWithUnit(name: string, fallbackMs: number, help: string): Setting<number> {
-  const plain = duration(fallbackMs, help);
+export function durationWithUnit(name: string, defaultMs: number, help: string): Setting<number> {
+  const plain = duration(defaultMs, help);
   const read = (json: unknown): Parsed<number> | undefined => {
     const number = typeof json === "string" && /^\d+$/.test(json) ? Number(json) : json;
     if (typeof number !== "number" || number <= 0 || number >= 60e9) return plain.file.read(json);
@@ -141,7 +141,7 @@ export function durationWithUnit(name: string, fallbackMs: number, help: string)
   return { ...plain, file: { ...plain.file, read } };
 }
 
-type WordsOptions = Common &
+type StringListOptions = Common &
   Readonly<{
     /** A file has a comma-separated string too, instead of a list. */
     isTextInFile?: boolean;
@@ -152,45 +152,45 @@ type WordsOptions = Common &
   }>;
 
 /** A comma-separated list of strings, or a list in a file. Items are trimmed, and empty ones are dropped. */
-export function words(
-  fallback: readonly string[],
+export function stringList(
+  defaultValue: readonly string[],
   help: string,
-  { fileKey, isTextInFile, isRestriction, keepsEmpty }: WordsOptions = {},
+  { fileKey, isTextInFile, isRestriction, keepsEmpty }: StringListOptions = {},
 ): Setting<readonly string[]> {
-  const take = (given: readonly string[]): Parsed<readonly string[]> => {
+  const normalize = (given: readonly string[]): Parsed<readonly string[]> => {
     const found = given.map((word) => word.trim()).filter((word) => word !== "" || keepsEmpty === true);
     if (found.length > 0 || given.length === 0) return value(found);
     return isRestriction === true
       ? invalid("the list has no names and would reject every connection")
-      : value(fallback);
+      : value(defaultValue);
   };
-  const parse = (given: string): Parsed<readonly string[]> => take(given.split(","));
+  const parse = (given: string): Parsed<readonly string[]> => normalize(given.split(","));
   const readList = (json: unknown): Parsed<readonly string[]> | undefined =>
-    Array.isArray(json) && json.every((one) => typeof one === "string") ? take(json) : undefined;
+    Array.isArray(json) && json.every((one) => typeof one === "string") ? normalize(json) : undefined;
   const readText = (json: unknown): Parsed<readonly string[]> | undefined => {
     const given = readString(json);
     return given === undefined ? undefined : parse(given);
   };
   const form = isTextInFile === true ? { type: "string", read: readText } : { type: "[]string", read: readList };
   const file = { ...form, parts: "words" } as const;
-  return { default: fallback, help, isBoolean: false, parse, file, ...(fileKey === undefined ? {} : { fileKey }) };
+  return { default: defaultValue, help, isBoolean: false, parse, file, ...(fileKey === undefined ? {} : { fileKey }) };
 }
 
 /** URLs between commas; one string in a file. An empty text stands for the default. */
-export function urls(fallback: readonly string[], help: string): Setting<readonly MemberUrl[]> {
+export function urls(defaultValue: readonly string[], help: string): Setting<readonly MemberUrl[]> {
   const parse = (given: string): Parsed<readonly MemberUrl[]> => {
-    if (given === "") return standard;
+    if (given === "") return defaultUrls;
     const parsed = parseUrls(given.split(","));
-    return parsed.kind === "urls" ? value(withoutRepeats(parsed.urls)) : invalid(urlProblem(given, parsed.reason));
+    return parsed.kind === "urls" ? value(withoutDuplicates(parsed.urls)) : invalid(urlProblem(given, parsed.reason));
   };
-  const standard = fallback.length === 0 ? value([]) : parse(fallback.join(","));
+  const defaultUrls = defaultValue.length === 0 ? value([]) : parse(defaultValue.join(","));
   const read = (json: unknown): Parsed<readonly MemberUrl[]> | undefined => {
     const given = readString(json);
     if (given === undefined) return undefined;
-    return given === "" ? standard : parse(given);
+    return given === "" ? defaultUrls : parse(given);
   };
   return {
-    default: standard.kind === "value" ? standard.value : [],
+    default: defaultUrls.kind === "value" ? defaultUrls.value : [],
     help,
     isBoolean: false,
     parse,
@@ -215,7 +215,7 @@ export function origins(help: string): Setting<readonly string[]> {
   return { default: all, help, isBoolean: false, parse, file: { type: "string", read, parts: "words" } };
 }
 
-function withoutRepeats(list: readonly MemberUrl[]): readonly MemberUrl[] {
+function withoutDuplicates(list: readonly MemberUrl[]): readonly MemberUrl[] {
   return list.filter((url, index) => list.findIndex((other) => other.text === url.text) === index);
 }
 

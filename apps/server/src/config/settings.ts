@@ -9,7 +9,7 @@ import {
   type Setting,
   text,
   urls,
-  words,
+  stringList,
 } from "./setting.js";
 import { byteSize } from "./byte-size.js";
 
@@ -119,7 +119,7 @@ const clustering = {
   "discovery-token": text("", "V3 discovery: token of the cluster to be bootstrapped.", {
     fileKey: `${discovery}.token`,
   }),
-  "discovery-endpoints": words([], "V3 discovery: endpoints of the discovery service.", {
+  "discovery-endpoints": stringList([], "V3 discovery: endpoints of the discovery service.", {
     fileKey: `${discoveryClient}.endpoints`,
     keepsEmpty: true,
   }),
@@ -184,10 +184,14 @@ const security = {
   ),
   "client-cert-auth": flag(false, "Enable client cert authentication.", { fileKey: `${clientTls}.client-cert-auth` }),
   "client-crl-file": text("", "Path to the client certificate revocation list file.", { fileKey: "" }),
-  "client-cert-allowed-hostname": words([], "Comma-separated list of SAN hostnames for client cert authentication.", {
-    fileKey: `${clientTls}.allowed-hostname`,
-    isRestriction: true,
-  }),
+  "client-cert-allowed-hostname": stringList(
+    [],
+    "Comma-separated list of SAN hostnames for client cert authentication.",
+    {
+      fileKey: `${clientTls}.allowed-hostname`,
+      isRestriction: true,
+    },
+  ),
   "trusted-ca-file": text("", "Path to the client server TLS trusted CA cert file.", {
     fileKey: `${clientTls}.trusted-ca-file`,
   }),
@@ -208,11 +212,11 @@ const security = {
   }),
   "peer-auto-tls": flag(false, "Peer TLS using self-generated certificates.", { fileKey: `${peerTls}.auto-tls` }),
   "peer-crl-file": text("", "Path to the peer certificate revocation list file.", { fileKey: "" }),
-  "peer-cert-allowed-cn": words([], "Comma-separated list of allowed CNs for inter-peer TLS authentication.", {
+  "peer-cert-allowed-cn": stringList([], "Comma-separated list of allowed CNs for inter-peer TLS authentication.", {
     fileKey: `${peerTls}.allowed-cn`,
     isRestriction: true,
   }),
-  "peer-cert-allowed-hostname": words(
+  "peer-cert-allowed-hostname": stringList(
     [],
     "Comma-separated list of allowed SAN hostnames for inter-peer TLS authentication.",
     { fileKey: `${peerTls}.allowed-hostname`, isRestriction: true },
@@ -227,7 +231,7 @@ const security = {
     "uint",
     "The validity period of the client and peer certificates that are generated, in years.",
   ),
-  "cipher-suites": words(
+  "cipher-suites": stringList(
     [],
     "Comma-separated list of supported TLS cipher suites (empty: those with forward secrecy).",
   ),
@@ -236,7 +240,7 @@ const security = {
   cors: origins(
     "Comma-separated whitelist of origins for CORS, or cross-origin resource sharing (empty or * means allow all).",
   ),
-  "host-whitelist": words(
+  "host-whitelist": stringList(
     ["*"],
     "Acceptable hostnames from HTTP client requests, if server is not secure (empty or * means allow all).",
     { isTextInFile: true },
@@ -259,14 +263,17 @@ const monitoring = {
     "basic",
     "Set level of detail for exported metrics, specify 'extensive' to include server side grpc histogram metrics.",
   ),
-  "metrics-prefixes": words([], "Key prefixes for which key and write counts are exported as metrics (at most 32)."),
+  "metrics-prefixes": stringList(
+    [],
+    "Key prefixes for which key and write counts are exported as metrics (at most 32).",
+  ),
   "metrics-export-address": text(
     "",
     "Address of an OTLP/gRPC collector to export metrics to (empty disables the export).",
   ),
   "metrics-export-interval": duration(15 * second, "Interval between metric exports."),
   logger: text("zap", "Logger to use. Only 'zap', etcd's log format, is supported."),
-  "log-outputs": words(["default"], "Specify 'stdout' or 'stderr', or list of comma separated output targets."),
+  "log-outputs": stringList(["default"], "Specify 'stdout' or 'stderr', or list of comma separated output targets."),
   "log-level": text("info", "Configures log level. Only supports debug, info, warn, error, panic, or fatal."),
   "log-format": text("json", "Configures log format. Only supports json, console."),
   "enable-log-rotation": flag(false, "Enable log rotation of a single log-outputs file target."),

@@ -7,12 +7,12 @@ import type { LogLine } from "./log-line.js";
 import type { Settings } from "./settings.js";
 import { loadRevocations, loadTlsFiles, type TlsPaths } from "./tls-paths.js";
 import { openSslSuite } from "./tls-settings.js";
-import { findKeyProblem, planTokens, type TokenProblem, unknownJwtOptions } from "./token-plan.js";
+import { findKeyProblem, parseTokenConfig, type TokenProblem, unknownJwtOptions } from "./token-config.js";
 
 /** The lines that a check logs, and the error with which it stops the start, if any. */
 type StartCheck = Readonly<{ lines: readonly LogLine[]; error: string | undefined }>;
 
-const fine: StartCheck = { lines: [], error: undefined };
+const passed: StartCheck = { lines: [], error: undefined };
 const samplesMax = 1_000_000;
 const authOptionsError = "auth: invalid auth options";
 
@@ -42,11 +42,11 @@ const checks: readonly Check[] = [
   checkClientListeners,
   (settings) => {
     const parsed = parseRetention(settings["auto-compaction-mode"], settings["auto-compaction-retention"]);
-    return typeof parsed === "number" ? fine : failed(parsed.reason);
+    return typeof parsed === "number" ? passed : failed(parsed.reason);
   },
   (settings) => {
     const rate = settings["distributed-tracing-sampling-rate"];
-    if (!settings["enable-distributed-tracing"] || (rate >= 0 && rate <= samplesMax)) return fine;
+    if (!settings["enable-distributed-tracing"] || (rate >= 0 && rate <= samplesMax)) return passed;
     return failed(
       rate < 0 ? "tracing sampling rate must be positive" : `tracing sampling rate must be less than ${samplesMax}`,
     );
@@ -61,7 +61,7 @@ const checks: readonly Check[] = [
       settings["listen-metrics-urls"].some((url) => url.scheme === "https") && !hasClientFiles(settings);
     return isRefused
       ? failed("client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url")
-      : fine;
+      : passed;
   },
 ];
 
@@ -79,12 +79,12 @@ function withWarning(check: StartCheck, applies: boolean, message: string): Star
 
 function checkSuites(settings: Settings): StartCheck {
   const unknown = settings["cipher-suites"].find((suite) => suite !== "" && openSslSuite(suite) === undefined);
-  return unknown === undefined ? fine : failed(`unexpected TLS cipher suite ${JSON.stringify(unknown)}`);
+  return unknown === undefined ? passed : failed(`unexpected TLS cipher suite ${JSON.stringify(unknown)}`);
 }
 
 function warnOfPeerFiles(settings: Settings): StartCheck {
   const areGiven = isGiven(settings["peer-cert-file"], settings["peer-key-file"]);
-  if (!areGiven && !settings["peer-auto-tls"]) return fine;
+  if (!areGiven && !settings["peer-auto-tls"]) return passed;
   const ignored = areGiven && settings["peer-auto-tls"] ? [warn("ignoring peer auto TLS since certs given")] : [];
   const plain = settings["listen-peer-urls"].filter((url) => url.scheme === "http");
   const message = "scheme is HTTP while key and cert files are present; ignoring key and cert files";
@@ -150,7 +150,7 @@ export function parseRetention(mode: string, text: string): number | { reason: s
 function warnOfLargeRequests(settings: Settings): StartCheck {
   const recommended = 10 * 1024 * 1024;
   const bytes = settings["max-request-bytes"];
-  if (bytes <= recommended) return fine;
+  if (bytes <= recommended) return passed;
   const fields = { "max-request-bytes": bytes, "recommended-request-bytes": recommended };
   return { lines: [warn("exceeded recommended request limit", fields)], error: undefined };
 }
@@ -176,7 +176,7 @@ function checkPeerFiles(settings: Settings, readFile: ReadFile): StartCheck {
       ? `AllowedCNs and AllowedHostnames are mutually exclusive (cns=${names[0]}, hostnames=${names[1]})`
       : undefined);
   if (error !== undefined) return failed(error, [{ level: "error", message: "bootstrap failed", fields: { error } }]);
-  if (keyFile !== "") return fine;
+  if (keyFile !== "") return passed;
   if (settings["peer-auto-tls"]) {
     const verifiesPeers = settings["peer-client-cert-auth"] || settings["peer-trusted-ca-file"] !== "";
     return withWarning(
@@ -186,13 +186,13 @@ function checkPeerFiles(settings: Settings, readFile: ReadFile): StartCheck {
     );
   }
   const secure = settings["listen-peer-urls"].find(isSecure);
-  if (secure === undefined) return fine;
+  if (secure === undefined) return passed;
   const address = `${secure.scheme}://${secure.host}:${secure.port}`;
   return failed(`cannot listen on TLS for ${address}: KeyFile and CertFile are not presented`);
 }
 
 function checkValidity(settings: Settings): StartCheck {
-  if (settings["self-signed-cert-validity"] > 0) return fine;
+  if (settings["self-signed-cert-validity"] > 0) return passed;
   return failed("selfSignedCertValidity is invalid,it should be greater than 0");
 }
 
@@ -260,7 +260,7 @@ function quoteAll(texts: readonly string[]): string {
 
 function checkAuthToken(settings: Settings, readFile: ReadFile): StartCheck {
   const text = settings["auth-token"];
-  const plan = planTokens(text, settings["auth-token-ttl"]);
+  const plan = parseTokenConfig(text, settings["auth-token-ttl"]);
   const provider = warn("failed to create token provider", { error: authOptionsError });
   if ("problem" in plan) return failed(authOptionsError, [lineOf(plan.problem), provider]);
   const unknown = unknownJwtOptions(text);
@@ -283,15 +283,15 @@ function lineOf(problem: TokenProblem): LogLine {
 
 function checkBcryptCost(settings: Settings): StartCheck {
   const cost = settings["bcrypt-cost"];
-  if (cost >= bcryptCosts.min && cost <= bcryptCosts.max) return fine;
+  if (cost >= bcryptCosts.min && cost <= bcryptCosts.max) return passed;
   const fields = {
     "min-cost": bcryptCosts.min,
     "max-cost": bcryptCosts.max,
-    "default-cost": bcryptCosts.usual,
+    "default-cost": bcryptCosts.defaultCost,
     "given-cost": cost,
   };
   return { lines: [warn("use default bcrypt cost instead of the invalid given cost", fields)], error: undefined };
 }
 
 /** Allowed range of `--bcrypt-cost`, and the default used outside it. */
-export const bcryptCosts = { min: 4, max: 31, usual: 10 };
+export const bcryptCosts = { min: 4, max: 31, defaultCost: 10 };

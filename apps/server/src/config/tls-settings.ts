@@ -38,7 +38,7 @@ export function openSslSuite(name: string): string | undefined {
  * The default cipher suites, which are Go's and therefore etcd's. Node's defaults include suites without forward
  * secrecy, with which a stolen key decrypts recorded connections.
  */
-export const usualSuites: readonly string[] = [
+export const defaultSuites: readonly string[] = [
   "ECDHE-ECDSA-AES128-GCM-SHA256",
   "ECDHE-RSA-AES128-GCM-SHA256",
   "ECDHE-ECDSA-AES256-GCM-SHA384",

@@ -11,7 +11,7 @@ import {
   syntaxOf,
 } from "./former-settings.js";
 import type { LogLine } from "./log-line.js";
-import type { Given } from "./parse-flags.js";
+import type { GivenSettings } from "./parse-flags.js";
 import type { SettingName } from "./settings.js";
 import { withoutEffectLine } from "./without-effect.js";
 
@@ -31,14 +31,14 @@ export type Translated = {
 const bootstrapSettings: readonly SettingName[] = ["initial-cluster", "discovery-srv", "discovery-endpoints"];
 
 /** Turns the names and values of etcd 3.4 to 3.6 into those of 3.7. */
-export function translateFormer(given: Given, sourceOf: (name: AcceptedName) => Source): Translated {
+export function translateFormer(given: GivenSettings, sourceOf: (name: AcceptedName) => Source): Translated {
   const result: Translated = { given: new Map(), lines: [], errors: [], bootstrapErrors: [] };
   for (const [name, value] of given) if (!isFormerName(name)) result.given.set(name, value);
   for (const [name, value] of given) if (isFormerName(name)) translate(result, { name, value }, sourceOf);
   if (result.given.get("logger") === "capnslog") {
     result.given.delete("logger");
     const reason = "capnslog was removed in etcd 3.5; log lines have zap's format";
-    result.lines.push(withoutEffectLine(spelled("logger", sourceOf("logger"), "capnslog"), reason));
+    result.lines.push(withoutEffectLine(displayName("logger", sourceOf("logger"), "capnslog"), reason));
   }
   // The default of etcd 3.4 and 3.5, which templates write out.
   if (result.given.get("auto-compaction-mode") === "") result.given.delete("auto-compaction-mode");
@@ -52,7 +52,7 @@ function translate(
 ): void {
   const former: FormerSetting = formerSettings[name];
   const source = sourceOf(name);
-  const flag = spelled(name, source);
+  const flag = displayName(name, source);
   const warnOfRename = (successor: string): void => {
     lines.push({ level: "warn", message: "setting was renamed", fields: { flag, "new-name": successor } });
   };
@@ -64,31 +64,31 @@ function translate(
   switch (former.kind) {
     case "renamed":
       if (given.has(former.to) && !isDeepStrictEqual(given.get(former.to), value)) {
-        return reportConflict(spelled(former.to, sourceOf(former.to)));
+        return reportConflict(displayName(former.to, sourceOf(former.to)));
       }
       given.set(former.to, value);
-      return warnOfRename(spelled(former.to, source));
+      return warnOfRename(displayName(former.to, source));
     case "gate": {
       const gates = new Map(given.get("feature-gates") as GateSettings | undefined);
       const other = gates.get(former.to);
       if (other !== undefined && other !== value) {
-        return reportConflict(spelled("feature-gates", sourceOf("feature-gates"), `${former.to}=${other}`));
+        return reportConflict(displayName("feature-gates", sourceOf("feature-gates"), `${former.to}=${other}`));
       }
       given.set("feature-gates", gates.set(former.to, value === true));
-      return warnOfRename(spelled("feature-gates", source, `${former.to}=${value}`));
+      return warnOfRename(displayName("feature-gates", source, `${former.to}=${value}`));
     }
     case "debug":
       // As in etcd 3.4, it overrides the log level when it is true and leaves it alone otherwise.
       if (value === true) given.set("log-level", "debug");
-      return warnOfRename(spelled("log-level", source, value === true ? "debug" : undefined));
+      return warnOfRename(displayName("log-level", source, value === true ? "debug" : undefined));
     case "obsolete":
       return void lines.push(withoutEffectLine(flag, former.reason));
     case "unsupported": {
       if (value !== former.setting.default) {
-        const error = `${spelled(name, source, String(value))} is not supported: ${former.reason}. ${former.advice}`;
-        if (former.refusal.asFlag && source === "flag") return void errors.push(error);
+        const error = `${displayName(name, source, String(value))} is not supported: ${former.reason}. ${former.advice}`;
+        if (former.fatalWhen.asFlag && source === "flag") return void errors.push(error);
         const hasBootstrap = bootstrapSettings.some((other) => String(given.get(other) ?? "") !== "");
-        if (former.refusal.asOnlyBootstrap && !hasBootstrap) bootstrapErrors.push(error);
+        if (former.fatalWhen.asOnlyBootstrap && !hasBootstrap) bootstrapErrors.push(error);
       }
       return void lines.push(withoutEffectLine(flag, former.reason));
     }
@@ -97,7 +97,7 @@ function translate(
   }
 }
 
-function spelled(name: AcceptedName, source: Source, value?: string): string {
+function displayName(name: AcceptedName, source: Source, value?: string): string {
   const names = { flag: `--${name}`, variable: variableOf(name), file: syntaxOf(name).fileKey ?? name };
   return value === undefined ? names[source] : `${names[source]}${source === "file" ? ": " : "="}${value}`;
 }

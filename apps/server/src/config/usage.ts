@@ -51,10 +51,10 @@ export function flagsText(): string {
 
 function flagText(name: SettingName): string {
   const setting = settingOf(name);
-  const inForce = Object.hasOwn(effectiveDefaults, name)
+  const effectiveDefault = Object.hasOwn(effectiveDefaults, name)
     ? effectiveDefaults[name as keyof typeof effectiveDefaults]
     : setting.default;
-  return `  --${name} ${defaultText(name, inForce, setting.file.type)}\n    ${setting.help}`;
+  return `  --${name} ${defaultText(name, effectiveDefault, setting.file.type)}\n    ${setting.help}`;
 }
 
 /** Defaults that follow from other settings. */

@@ -14,7 +14,7 @@ const exportMinMs = 1000;
 /** Limited, because the key of every change is compared with each prefix. */
 const prefixesMax = 32;
 /** The main thread could not keep up with more API threads. */
-const frontThreadsMax = 64;
+const apiThreadsMax = 64;
 /** Exported because, as in etcd, this error also causes a second log line. */
 export const unsetAdvertiseError = "--advertise-client-urls is required when --listen-client-urls is set explicitly";
 
@@ -26,11 +26,11 @@ type Rule = (settings: Settings, isGiven: (name: SettingName) => boolean) => str
  * @see etcd 3.7.1, embed.Config.Validate, which stops at the first one.
  */
 export function validate(settings: Settings, isGiven: (name: SettingName) => boolean): readonly string[] {
-  return rules.map((rule) => rule(settings, isGiven)).filter((broken) => broken !== undefined);
+  return rules.map((rule) => rule(settings, isGiven)).filter((error) => error !== undefined);
 }
 
 /** Warnings about settings that are legal. */
-export function warningsOf(settings: Settings, isGiven: (name: SettingName) => boolean): readonly LogLine[] {
+export function settingWarnings(settings: Settings, isGiven: (name: SettingName) => boolean): readonly LogLine[] {
   const lines: LogLine[] = [];
   const warn = (message: string, fields?: LogLine["fields"]): void => {
     lines.push(fields === undefined ? { level: "warn", message } : { level: "warn", message, fields });
@@ -161,7 +161,7 @@ const rules: readonly Rule[] = [
   },
   (settings) => {
     const count = settings["front-threads"];
-    return count > frontThreadsMax ? `--front-threads is ${count}, and at most ${frontThreadsMax}` : undefined;
+    return count > apiThreadsMax ? `--front-threads is ${count}, and at most ${apiThreadsMax}` : undefined;
   },
   findBackupProblem,
   findJoinProblem,

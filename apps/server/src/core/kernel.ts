@@ -64,7 +64,7 @@ export type CoreParts = Readonly<{
   watchHub: WatchHub<Watch>;
   requestIds: RequestIds;
   /** The index of the last snapshot record in the WAL, or 0 if there is none. */
-  markedIndex: LogIndex;
+  snapshotRecordIndex: LogIndex;
 }>;
 
 /** The parts of a core that exist before its features, and that features may use. */

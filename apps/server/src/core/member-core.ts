@@ -51,7 +51,7 @@ export class MemberCore implements CoreLink {
       propose: (request) => this.#admitWrite(request),
     });
     this.#replicationParts = openReplicationParts(kernel, this.#requestParts, features, this.#features);
-    this.#ready = features.origins.passedAfter(kernel.publishMember.published).then(() => this.#catchUp());
+    this.#ready = features.origins.whenVerified(kernel.publishMember.published).then(() => this.#catchUp());
     // A rejection is reported through `ready`.
     this.#caughtUp = this.#ready.then(
       () => this.#keepCatchingUp(),

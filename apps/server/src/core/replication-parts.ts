@@ -41,7 +41,7 @@ export function openReplicationParts(
     wal,
     watchHub,
     requestIds,
-    markedIndex: snapshotRecordIndex,
+    snapshotRecordIndex,
     options,
     ports,
     inputQueue,

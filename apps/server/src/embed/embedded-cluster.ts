@@ -84,7 +84,7 @@ export class EmbeddedCluster implements Cluster {
 
   async #agreedLeader(): Promise<EmbeddedMember | undefined> {
     const connected = this.#connected();
-    const views = await Promise.all(connected.map((member) => member.view()));
+    const views = await Promise.all(connected.map((member) => member.raftView()));
     return connected.find(({ id }) =>
       views.every((view) => view?.leader === id && views.length >= quorumSize(view.voters)),
     );

@@ -1,13 +1,13 @@
 import { withCode } from "@quorate/common/internal";
 import type { ClusterMember, MemberFailure, MemberOptions } from "./api.js";
 import { MemberError } from "./member-error.js";
-import { type MemberPlace, placeMember } from "./member-place.js";
-import { MemberRun } from "./member-run.js";
+import { type MemberResources, allocateResources } from "./member-resources.js";
+import { MemberIncarnation } from "./member-incarnation.js";
 import type { RaftView } from "./messages.js";
 
 const defaultStartTimeoutMs = 60_000;
 
-type OwnOptions = Pick<MemberOptions, "rootPassword" | "startTimeoutMs" | "onError">;
+type EmbeddingOptions = Pick<MemberOptions, "rootPassword" | "startTimeoutMs" | "onError">;
 
 /** A member as the application sees it. It keeps its ports and directory across restarts, each a new worker thread. */
 export class EmbeddedMember implements ClusterMember {
@@ -17,50 +17,50 @@ export class EmbeddedMember implements ClusterMember {
   readonly endpoints: string[];
   readonly peerUrls: string[];
   id = 0n;
-  readonly #place: MemberPlace;
-  readonly #options: OwnOptions;
+  readonly #resources: MemberResources;
+  readonly #options: EmbeddingOptions;
   #initialCluster: string | undefined;
   #unreachable: readonly string[] = [];
-  #run: MemberRun | undefined;
+  #incarnation: MemberIncarnation | undefined;
   #restarted: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
   /** Counts calls of `kill` and `stop`, which cancel a restart that is under way. */
   #interruptions = 0;
 
   /** Reserves ports and a directory, and starts nothing yet. */
-  static async place(options: MemberOptions, index = 0): Promise<EmbeddedMember> {
+  static async resources(options: MemberOptions, index = 0): Promise<EmbeddedMember> {
     const { rootPassword, startTimeoutMs, onError, ...settings } = options;
     checkOptions(options);
-    return new EmbeddedMember(await placeMember(settings), { rootPassword, startTimeoutMs, onError }, index);
+    return new EmbeddedMember(await allocateResources(settings), { rootPassword, startTimeoutMs, onError }, index);
   }
 
-  private constructor(place: MemberPlace, options: OwnOptions, index: number) {
-    this.#place = place;
+  private constructor(resources: MemberResources, options: EmbeddingOptions, index: number) {
+    this.#resources = resources;
     this.#options = options;
     this.index = index;
-    this.name = place.name;
-    this.dataDir = place.dataDir;
-    this.endpoints = [...place.endpoints];
-    this.peerUrls = [...place.peerUrls];
+    this.name = resources.name;
+    this.dataDir = resources.dataDir;
+    this.endpoints = [...resources.endpoints];
+    this.peerUrls = [...resources.peerUrls];
   }
 
   get isRunning(): boolean {
-    return this.#run?.isRunning === true;
+    return this.#incarnation?.isRunning === true;
   }
 
   get ended(): Promise<MemberFailure | undefined> {
-    return this.#run?.ended ?? Promise.resolve(undefined);
+    return this.#incarnation?.ended ?? Promise.resolve(undefined);
   }
 
   /** The first start. @param initialCluster replaces that of the settings. */
   start(initialCluster?: string): Promise<void> {
     this.#initialCluster = initialCluster;
-    return this.#begin({ isFirst: true });
+    return this.#startIncarnation({ isFirst: true });
   }
 
   async kill(): Promise<void> {
     this.#interruptions++;
-    await this.#run?.kill();
+    await this.#incarnation?.kill();
     await this.#restarted?.catch(() => {});
   }
 
@@ -74,8 +74,8 @@ export class EmbeddedMember implements ClusterMember {
   stop(): Promise<void> {
     this.#interruptions++;
     this.#stopped ??= (async () => {
-      await this.#run?.stop();
-      await this.#place.release();
+      await this.#incarnation?.stop();
+      await this.#resources.release();
     })();
     return this.#stopped;
   }
@@ -84,41 +84,41 @@ export class EmbeddedMember implements ClusterMember {
     return this.stop();
   }
 
-  async view(): Promise<RaftView | undefined> {
-    return this.#run?.ask({ kind: "view" });
+  async raftView(): Promise<RaftView | undefined> {
+    return this.#incarnation?.request({ kind: "view" });
   }
 
   /** @param unreachable peer URLs that this member cannot connect to, in this run and later ones. */
   async partition(unreachable: readonly string[]): Promise<void> {
     this.#unreachable = unreachable;
-    await this.#run?.ask({ kind: "partition", unreachable });
+    await this.#incarnation?.request({ kind: "partition", unreachable });
   }
 
   async #restart(): Promise<void> {
     const interruptions = this.#interruptions;
-    await this.#run?.stop();
+    await this.#incarnation?.stop();
     if (this.#stopped !== undefined || this.#interruptions !== interruptions) {
       const reason =
         this.#stopped === undefined ? "it was killed first" : "stop() is final; use kill() before restart()";
       throw new MemberError("member/start-failed", `member "${this.name}" cannot start: ${reason}`);
     }
-    await this.#begin({ isFirst: false });
+    await this.#startIncarnation({ isFirst: false });
   }
 
-  async #begin({ isFirst }: { isFirst: boolean }): Promise<void> {
+  async #startIncarnation({ isFirst }: { isFirst: boolean }): Promise<void> {
     const { rootPassword, startTimeoutMs = defaultStartTimeoutMs, onError } = this.#options;
-    const placed = this.#place.settings;
+    const baseSettings = this.#resources.settings;
     const settings = {
-      ...placed,
-      initialCluster: this.#initialCluster ?? placed.initialCluster,
+      ...baseSettings,
+      initialCluster: this.#initialCluster ?? baseSettings.initialCluster,
       // A restart must not undo what clients have changed since: the members, or authentication.
-      forceNewCluster: isFirst ? placed.forceNewCluster : undefined,
+      forceNewCluster: isFirst ? baseSettings.forceNewCluster : undefined,
     };
     const data = { settings, rootPassword: isFirst ? rootPassword : undefined, unreachable: this.#unreachable };
-    const run = new MemberRun(this.name, data, startTimeoutMs);
-    this.#run = run;
-    this.id = await run.serving;
-    void run.ended.then((error) => {
+    const incarnation = new MemberIncarnation(this.name, data, startTimeoutMs);
+    this.#incarnation = incarnation;
+    this.id = await incarnation.serving;
+    void incarnation.ended.then((error) => {
       if (error === undefined) return;
       if (onError === undefined) process.emitWarning(error);
       else onError(error, this);
@@ -126,7 +126,7 @@ export class EmbeddedMember implements ClusterMember {
   }
 }
 
-function checkOptions({ rootPassword, startTimeoutMs }: OwnOptions): void {
+function checkOptions({ rootPassword, startTimeoutMs }: EmbeddingOptions): void {
   if (
     rootPassword !== undefined &&
     (typeof rootPassword !== "string" || rootPassword === "" || !rootPassword.isWellFormed())

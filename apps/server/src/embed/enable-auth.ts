@@ -11,7 +11,7 @@ import type { Member } from "../lifecycle/member/member.js";
 /** An election during the start can lose a request. */
 const attemptsMax = 3;
 
-const peer = { remoteAddress: "", remotePort: 0, isTls: false, commonName: undefined };
+const localPeer = { remoteAddress: "", remotePort: 0, isTls: false, commonName: undefined };
 
 /**
  * Creates the user `root` and enables authentication, unless it is enabled. All members of a new
@@ -21,20 +21,21 @@ export async function enableAuth(member: Member, password: string, ports: LocalC
   const services = new GrpcServices();
   member.register(services);
   const caller = new LocalCaller({ services, maxReceiveBytes: Number.POSITIVE_INFINITY }, ports);
-  const ask = (method: string, request: Uint8Array): Promise<Status> =>
+  const callAuth = (method: string, request: Uint8Array): Promise<Status> =>
     new Promise((end) => {
-      const call = { metadata: new Metadata(), peer, timeoutMs: undefined };
+      const call = { metadata: new Metadata(), peer: localPeer, timeoutMs: undefined };
       caller.call(`/etcdserverpb.Auth/${method}`, call, { message: () => true, end }).request(request);
     });
   const attempt = async (): Promise<Status> => {
     const root = { name: "root", password };
-    let status = await ask("UserAdd", AuthUserAddRequest.encode(root));
-    if (status.code !== Code.OK) status = await ask("UserChangePassword", AuthUserChangePasswordRequest.encode(root));
+    let status = await callAuth("UserAdd", AuthUserAddRequest.encode(root));
+    if (status.code !== Code.OK)
+      status = await callAuth("UserChangePassword", AuthUserChangePasswordRequest.encode(root));
     if (status.code !== Code.OK) return status;
     // The next two calls fail harmlessly if already done. After any other failure, AuthEnable fails and reports it.
-    await ask("RoleAdd", AuthRoleAddRequest.encode({ name: "root" }));
-    await ask("UserGrantRole", AuthUserGrantRoleRequest.encode({ user: "root", role: "root" }));
-    return ask("AuthEnable", new Uint8Array());
+    await callAuth("RoleAdd", AuthRoleAddRequest.encode({ name: "root" }));
+    await callAuth("UserGrantRole", AuthUserGrantRoleRequest.encode({ user: "root", role: "root" }));
+    return callAuth("AuthEnable", new Uint8Array());
   };
   let last: Status | undefined;
   for (let count = 0; !member.state.auth.isEnabled; count++) {

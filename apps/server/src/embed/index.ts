@@ -6,7 +6,7 @@ import type { Cluster, ClusterOptions, Member, MemberOptions } from "./api.js";
 import { readPeerUrls, writePeerUrls } from "./cluster-directory.js";
 import { EmbeddedCluster } from "./embedded-cluster.js";
 import { EmbeddedMember } from "./embedded-member.js";
-import { initialClusterOf } from "./member-place.js";
+import { initialClusterOf } from "./member-resources.js";
 
 /**
  * Starts a member and resolves when it serves clients. By default it has free ports on 127.0.0.1
@@ -14,7 +14,7 @@ import { initialClusterOf } from "./member-place.js";
  */
 export async function startMember(options: MemberOptions = {}): Promise<Member> {
   checkNodeVersion("quorate");
-  const member = await EmbeddedMember.place(options);
+  const member = await EmbeddedMember.resources(options);
   try {
     await member.start();
     return member;
@@ -45,7 +45,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
       const below = (directory: unknown): string | undefined => (directory ? join(String(directory), name) : undefined);
       const own = { name, dataDir: below(root), walDir: below(common.walDir) };
       const listenPeerUrls = known?.[index] ?? common.listenPeerUrls;
-      members.push(await EmbeddedMember.place({ ...common, ...own, listenPeerUrls, ...optionsOf?.(index) }, index));
+      members.push(await EmbeddedMember.resources({ ...common, ...own, listenPeerUrls, ...optionsOf?.(index) }, index));
     }
     const peerUrls = members.map((member) => member.peerUrls);
     if (root !== undefined && known === undefined) await writePeerUrls(root, peerUrls);

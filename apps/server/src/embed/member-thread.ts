@@ -8,8 +8,8 @@ import type { LogLine } from "../config/log-line.js";
 import { readConfig } from "../config/read-config.js";
 import type { Member } from "../lifecycle/member/member.js";
 import { realTurn } from "../ports/turn.js";
-import { type ProcessWorld, runConfigured, type StartMember } from "../lifecycle/process/daemon.js";
-import { realMachine, realProcessView, realWait } from "../lifecycle/process/real-process.js";
+import { type ProcessContext, runConfigured, type StartMember } from "../lifecycle/process/daemon.js";
+import { realHostServices, realProcessInfo, realWait } from "../lifecycle/process/real-process.js";
 import { enableAuth } from "./enable-auth.js";
 import type { FromThread, RaftView, ThreadData, ThreadFailure, ToThread } from "./messages.js";
 import { Partition } from "./partition.js";
@@ -23,7 +23,7 @@ let member: Member | undefined;
 let failure: ThreadFailure | undefined;
 let stop = (): void => end(undefined);
 
-function tell(message: FromThread): void {
+function sendToHost(message: FromThread): void {
   host.postMessage(message);
 }
 
@@ -33,7 +33,7 @@ function end(cause: ThreadFailure | undefined): never {
 
 /** Blocks until the application's thread terminates this one: after a failed sync nothing may be acknowledged. */
 function halt(last: FromThread): never {
-  tell(last);
+  sendToHost(last);
   for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 }
 
@@ -52,17 +52,17 @@ function viewOf({ core, state }: Member): RaftView {
   };
 }
 
-function threadWorld(argv: readonly string[]): ProcessWorld {
+function createThreadEnvironment(argv: readonly string[]): ProcessContext {
   const removed = { reason: "the member has been permanently removed from the cluster", isRemoved: true };
   return {
-    ...realMachine(),
+    ...realHostServices(),
     argv,
     environment: {},
-    defersLog: true,
+    writesLogAsync: true,
     // A request to stop takes the path of SIGTERM, with its deadline.
     signals: {
       pid: 0,
-      outlivesTerminal: false,
+      ignoresHangup: false,
       on: (signal, run) => {
         if (signal === "SIGTERM") stop = run;
       },
@@ -92,34 +92,34 @@ function threadWorld(argv: readonly string[]): ProcessWorld {
   };
 }
 
-function starter(keepCode: () => Promise<void>): StartMember {
+function createStarter(writeCodeCache: () => Promise<void>): StartMember {
   return (context) =>
     memberStarter({
       ...ports,
-      process: { ...realProcessView, argv: [] },
+      process: { ...realProcessInfo, argv: [] },
       sharesProcess: true,
       createNetwork: partition.createNetwork,
       beforeServing: async (serving) => {
         if (member !== undefined) return;
         if (rootPassword !== undefined) await enableAuth(serving, rootPassword, { ...ports, logger: context.logger });
         // The daemon writes the code cache later, but many members in tests live only for milliseconds.
-        await keepCode();
+        await writeCodeCache();
         member = serving;
-        tell({ kind: "serving", id: serving.id });
+        sendToHost({ kind: "serving", id: serving.id });
       },
     })(context);
 }
 
 /** @param keepCode writes the code cache, unless it is there. */
-export function runMember(keepCode: () => Promise<void>): void {
+export function runMember(writeCodeCache: () => Promise<void>): void {
   host.on("message", (message: ToThread) => {
     if (message.kind === "stop") return stop();
     if (message.kind === "partition") partition.set(message.unreachable);
-    tell({ kind: "view", view: member && viewOf(member) });
+    sendToHost({ kind: "view", view: member && viewOf(member) });
   });
   const flags = flagsOf(settings);
-  const world = threadWorld(typeof flags === "string" ? end({ reason: flags }) : flags);
+  const world = createThreadEnvironment(typeof flags === "string" ? end({ reason: flags }) : flags);
   const result = readConfig(world);
   if (result.kind === "exit") end(failureOf(result.lines, result.stderr));
-  void runConfigured(world, result, starter(keepCode));
+  void runConfigured(world, result, createStarter(writeCodeCache));
 }

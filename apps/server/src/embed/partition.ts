@@ -32,7 +32,7 @@ export class Partition {
       suspect: (member) => network.suspect(member),
       passesSmallPackets: (member, timeoutMs) => network.passesSmallPackets(member, timeoutMs),
       sendSnapshot: (to, snapshot, done) => network.sendSnapshot(to, snapshot, done),
-      ask: (to, question, limits) => network.ask(to, question, limits),
+      ask: (to, request, limits) => network.ask(to, request, limits),
       status: (member) => network.status(member),
       register: (services) => network.register(services),
       flush: () => network.flush(),

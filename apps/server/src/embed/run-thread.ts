@@ -15,14 +15,14 @@ export function runMemberThread(file: string): void {
   // Separate from the daemon's code cache, which depends on the daemon's V8 flags. `process.env` is this thread's copy.
   const caches = process.env.NODE_COMPILE_CACHE || join(directory, "../../../../node_modules/.cache");
   process.env.NODE_COMPILE_CACHE = join(caches, "quorate-embedded");
-  const { code, outside } = openBundle(directory, holdInstalledFiles([directory, consoleDirectory]));
+  const { codeCache, requireExternal } = openBundle(directory, holdInstalledFiles([directory, consoleDirectory]));
   try {
-    outside(sqliteAddon);
+    requireExternal(sqliteAddon);
   } catch (error) {
     throw withCode(
       "member/start-failed",
       new Error(explainAddonFailure(error) ?? `cannot load the SQLite library: ${(error as Error).message}`),
     );
   }
-  (code.run(file) as typeof MemberThread).runMember(() => code.keep());
+  (codeCache.run(file) as typeof MemberThread).runMember(() => codeCache.save());
 }

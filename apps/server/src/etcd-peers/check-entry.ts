@@ -17,7 +17,7 @@ import { readConfChange } from "../core/wire/conf-change-id.js";
  * The cluster's state, against which a proposal is checked. An entry that is already in a leader's log is not checked
  * against it, since it may be older.
  */
-export type ClusterFacts = Readonly<{
+export type ClusterConstraints = Readonly<{
   /** The minor version of the oldest etcd that must understand the log: 4 for 3.4. */
   etcdMinor: number | undefined;
   isMember(member: MemberId): boolean;
@@ -31,8 +31,8 @@ const etcdFields: ReadonlySet<number> = new Set(
  * Returns the reason why an entry from a peer must not enter the log, if any. Apply, here and in etcd, relies on the
  * checks that a member makes before it proposes, so they are repeated.
  */
-export function whyRefused({ kind, data }: ProposedEntry, cluster?: ClusterFacts): string | undefined {
-  if (kind !== "normal") return whyChangeRefused({ kind, data });
+export function findRejectionReason({ kind, data }: ProposedEntry, cluster?: ClusterConstraints): string | undefined {
+  if (kind !== "normal") return findConfChangeRejection({ kind, data });
   if (data.length === 0) return undefined;
   const reason = whyUnsafeProposal(data, cluster?.etcdMinor);
   if (reason !== undefined) return reason;
@@ -41,11 +41,11 @@ export function whyRefused({ kind, data }: ProposedEntry, cluster?: ClusterFacts
   if (view.field === EntryField.v2) {
     const request = translateV2Request(data);
     if (request === undefined) return "its v2 request is malformed";
-    return request === "nothing" ? undefined : whyClusterRequestRefused(request, cluster);
+    return request === "nothing" ? undefined : findClusterRequestRejection(request, cluster);
   }
   const request = InternalRaftRequest.decode(data);
   if (request.leaseCheckpoint?.checkpoints.some(({ remainingTTL }) => remainingTTL < 0n)) return "a TTL is negative";
-  return keyFault(data, view) ?? whyClusterRequestRefused(request, cluster);
+  return findKvRequestError(data, view) ?? findClusterRequestRejection(request, cluster);
 }
 
 function viewOf(data: Uint8Array): EntryView | undefined {
@@ -58,7 +58,7 @@ function viewOf(data: Uint8Array): EntryView | undefined {
   }
 }
 
-function keyFault(data: Uint8Array, { field, start, end }: EntryView): string | undefined {
+function findKvRequestError(data: Uint8Array, { field, start, end }: EntryView): string | undefined {
   switch (field) {
     case EntryField.put:
       return checkPut(PutRequest.decode(data, start, end))?.code;
@@ -71,7 +71,10 @@ function keyFault(data: Uint8Array, { field, start, end }: EntryView): string | 
   }
 }
 
-function whyClusterRequestRefused(request: Partial<InternalRaftRequest>, cluster?: ClusterFacts): string | undefined {
+function findClusterRequestRejection(
+  request: Partial<InternalRaftRequest>,
+  cluster?: ClusterConstraints,
+): string | undefined {
   const { clusterVersionSet, clusterMemberAttrSet, downgradeInfoSet } = request;
   const version = clusterVersionSet?.ver ?? (downgradeInfoSet?.enabled === true ? downgradeInfoSet.ver : undefined);
   if (version !== undefined) {
@@ -89,7 +92,7 @@ function whyClusterRequestRefused(request: Partial<InternalRaftRequest>, cluster
 }
 
 /** etcd exits on a peer URL that it cannot parse. */
-function whyChangeRefused({ kind, data }: ProposedEntry): string | undefined {
+function findConfChangeRejection({ kind, data }: ProposedEntry): string | undefined {
   const isUrl = (url: string): boolean => /^(https?|unixs?):\/\/[^\s/]+:\d+$|^unixs?:\S+$/.test(url);
   for (const change of decodeMemberChanges(readConfChange(decodeConfChange(kind as "conf-change", data)).change)) {
     if (!("record" in change)) continue;

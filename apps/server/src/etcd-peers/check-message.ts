@@ -1,10 +1,10 @@
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { ProposedEntry, RaftMessage, RaftStatus } from "@quorate/raft";
 import type { MessageSource } from "@quorate/transport/internal";
-import { type ClusterFacts, whyRefused } from "./check-entry.js";
+import { type ClusterConstraints, findRejectionReason } from "./check-entry.js";
 
 /** What a message is checked against. */
-export type Standing = ClusterFacts & Readonly<{ raft: Pick<RaftStatus, "term" | "leader" | "lastIndex"> }>;
+export type MessageContext = ClusterConstraints & Readonly<{ raft: Pick<RaftStatus, "term" | "leader" | "lastIndex"> }>;
 
 /**
  * Rejects a well-formed message that would break an invariant of Raft or apply.
@@ -13,12 +13,17 @@ export type Standing = ClusterFacts & Readonly<{ raft: Pick<RaftStatus, "term" |
  * entries, or cannot apply one, the member has to stop. A POST can come from anybody, so it is checked further.
  * @throws an Error that says what is wrong with it.
  */
-export function checkMessage(sender: MemberId, message: RaftMessage, way: MessageSource, standing: Standing): void {
-  const { raft } = standing;
+export function checkMessage(
+  sender: MemberId,
+  message: RaftMessage,
+  source: MessageSource,
+  context: MessageContext,
+): void {
+  const { raft } = context;
   switch (message.kind) {
     case "propose":
-      if (!standing.isMember(sender)) throw new Error("a proposal comes from an unknown member");
-      for (const entry of message.entries) checkEntry(entry, standing);
+      if (!context.isMember(sender)) throw new Error("a proposal comes from an unknown member");
+      for (const entry of message.entries) checkEntry(entry, context);
       return;
     case "append-response":
       if (message.term >= raft.term && message.index > raft.lastIndex) throw beyondLog(message.index, raft.lastIndex);
@@ -28,7 +33,7 @@ export function checkMessage(sender: MemberId, message: RaftMessage, way: Messag
       if (message.term === raft.term && (raft.leader ?? sender) !== sender) {
         throw new Error(`term ${raft.term} has another leader`);
       }
-      if (way === "stream") return;
+      if (source === "stream") return;
       if (message.kind === "append") for (const entry of message.entries) checkEntry(entry);
       else if (message.commit > raft.lastIndex) throw beyondLog(message.commit, raft.lastIndex);
       return;
@@ -37,8 +42,8 @@ export function checkMessage(sender: MemberId, message: RaftMessage, way: Messag
   }
 }
 
-function checkEntry(entry: ProposedEntry, cluster?: ClusterFacts): void {
-  const reason = whyRefused(entry, cluster);
+function checkEntry(entry: ProposedEntry, cluster?: ClusterConstraints): void {
+  const reason = findRejectionReason(entry, cluster);
   if (reason !== undefined) throw new Error(`an entry cannot be applied: ${reason}`);
 }
 

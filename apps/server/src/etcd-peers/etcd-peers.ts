@@ -34,11 +34,7 @@ export type PeerResponse = Readonly<{ status: number; header(name: string): stri
  * @param body the request without its first byte, which is its kind.
  * @returns the response that a Quorate member would send. A rejection reaches the core as a PeerError.
  */
-export type QuestionTranslator = (
-  to: MemberId,
-  body: Uint8Array,
-  options: { timeoutMs: number },
-) => Promise<Uint8Array>;
+export type RequestTranslator = (to: MemberId, body: Uint8Array, options: { timeoutMs: number }) => Promise<Uint8Array>;
 
 /** Converts snapshots between the two formats. */
 export type SnapshotTranslator = Readonly<{
@@ -68,7 +64,7 @@ export interface EtcdPeers {
   /** Resolves with any status. @throws PeerError when there is no response. */
   call(to: MemberId, request: PeerRequest): Promise<PeerResponse>;
   /** @param kind a value of `PeerQuestion`. Without a translator, a request of that kind to etcd fails at once. */
-  translateQuestion(kind: number, translator: QuestionTranslator): void;
+  translateRequest(kind: number, translator: RequestTranslator): void;
   translateSnapshots(translator: SnapshotTranslator): void;
   /** Posts a MsgSnap and a finished bbolt file. @throws unless etcd answers 204. */
   uploadSnapshot(to: MemberId, message: Partial<RaftpbMessage>, file: AsyncIterable<Uint8Array>): Promise<void>;

@@ -24,16 +24,16 @@ import type { Config } from "../config/config.js";
 import type { EtcdPages } from "../api/http/peer-pages.js";
 import type { Member } from "../lifecycle/member/member.js";
 import { appendExpander } from "./append-stream.js";
-import type { QuestionTranslator, Route, SnapshotTranslator } from "./etcd-peers.js";
-import { installParts } from "./install-parts.js";
+import type { RequestTranslator, Route, SnapshotTranslator } from "./etcd-peers.js";
+import { installHandlers } from "./install-handlers.js";
 import { RaftExchange } from "./raft-exchange.js";
 
 /** Requests about leases, promotions and hashes have a few bytes. */
 const routeBodyBytesMax = 65_536;
 
 /** A migrating member's state and settings, with its native (Quorate) peer network and that network's options. */
-export type MixedParts = Readonly<{
-  own: GrpcPeerNetwork;
+export type MixedNetworkDependencies = Readonly<{
+  nativeNetwork: GrpcPeerNetwork;
   options: PeerNetworkOptions;
   state: MemberState;
   config: Config;
@@ -42,9 +42,11 @@ export type MixedParts = Readonly<{
 /**
  * Loads the transport for etcd's peer protocol (rafthttp). @returns a factory for the network of a migrating member.
  */
-export async function loadMixedNetwork(): Promise<(parts: MixedParts, ports: PeerNetworkPorts) => MixedNetwork> {
-  const Wire = await loadRafthttp();
-  return (parts, ports) => new MixedNetwork(parts, Wire, ports);
+export async function loadMixedNetwork(): Promise<
+  (parts: MixedNetworkDependencies, ports: PeerNetworkPorts) => MixedNetwork
+> {
+  const RafthttpClass = await loadRafthttp();
+  return (parts, ports) => new MixedNetwork(parts, RafthttpClass, ports);
 }
 
 /**
@@ -53,59 +55,59 @@ export async function loadMixedNetwork(): Promise<(parts: MixedParts, ports: Pee
  */
 export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   readonly direct: RaftExchange;
-  readonly #parts: MixedParts;
+  readonly #dependencies: MixedNetworkDependencies;
   readonly #ports: PeerNetworkPorts;
-  readonly #own: GrpcPeerNetwork;
-  readonly #wire: Rafthttp;
-  readonly #ending = new AbortController();
+  readonly #nativeNetwork: GrpcPeerNetwork;
+  readonly #rafthttp: Rafthttp;
+  readonly #closing = new AbortController();
   readonly #routes = new Map<string, Route>();
-  readonly #questions = new Map<number, QuestionTranslator>();
+  readonly #requestTranslators = new Map<number, RequestTranslator>();
   #snapshots: SnapshotTranslator | undefined;
   #receiver: PeerReceiver | undefined;
   #peers: readonly PeerAddress[] = [];
   #isReady = false;
 
-  constructor(parts: MixedParts, Wire: typeof Rafthttp, ports: PeerNetworkPorts) {
-    const { own, options, state, config } = parts;
-    this.#parts = parts;
+  constructor(dependencies: MixedNetworkDependencies, RafthttpClass: typeof Rafthttp, ports: PeerNetworkPorts) {
+    const { nativeNetwork, options, state, config } = dependencies;
+    this.#dependencies = dependencies;
     this.#ports = ports;
-    this.#own = own;
+    this.#nativeNetwork = nativeNetwork;
     const peerUrls = config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
-    this.#wire = new Wire({ ...options, peerUrls }, this.#owner(), ports);
-    this.direct = new RaftExchange({ state, wire: this.#wire }, ports);
+    this.#rafthttp = new RafthttpClass({ ...options, peerUrls }, this.#owner(), ports);
+    this.direct = new RaftExchange({ state, rafthttp: this.#rafthttp }, ports);
     // Later, because the entry that finishes the migration is still being applied.
     state.compatibility.onFinish(() => ports.clock.after(0, () => this.#finish()));
   }
 
   /** The member has started: adds the routes and translators that need it. */
   open(member: Member): void {
-    const wire = this.#wire;
+    const rafthttp = this.#rafthttp;
     member.ready.then(
       () => {
         this.#isReady = true;
       },
       () => {}, // A failed start is reported elsewhere.
     );
-    installParts({
+    installHandlers({
       member,
-      config: this.#parts.config,
+      config: this.#dependencies.config,
       ports: this.#ports,
       receiver: this.#receiver as PeerReceiver,
-      signal: this.#ending.signal,
-      kindOf: (id) => wire.programOf(id)?.kind,
-      versionOf: (id) => wire.status(id)?.etcdVersion,
+      signal: this.#closing.signal,
+      kindOf: (id) => rafthttp.programOf(id)?.kind,
+      versionOf: (id) => rafthttp.status(id)?.etcdVersion,
       route: (path, route) => void this.#routes.set(path, route),
-      call: (to, request) => wire.request(to, request),
-      translateQuestion: (kind, translator) => void this.#questions.set(kind, translator),
+      call: (to, request) => rafthttp.request(to, request),
+      translateRequest: (kind, translator) => void this.#requestTranslators.set(kind, translator),
       translateSnapshots: (translator) => {
         this.#snapshots = translator;
       },
-      uploadSnapshot: (to, message, file) => wire.upload(to, RaftpbMessage.encode(message), file),
+      uploadSnapshot: (to, message, file) => rafthttp.upload(to, RaftpbMessage.encode(message), file),
     });
   }
 
   get isOpen(): boolean {
-    return !this.#ending.signal.aborted;
+    return !this.#closing.signal.aborted;
   }
 
   /**
@@ -113,11 +115,11 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
    * one makes etcd 3.5 lower it. A member that replays its log passes through former versions, so it follows its peers.
    */
   advertisedEtcdVersion(): string {
-    const { state, options } = this.#parts;
-    const own = state.compatibility.advertisedVersion;
-    const told = this.#peers.map(({ member }) => this.#wire.programOf(member)?.clusterVersion ?? "");
-    const minors = told.map(minorOf).filter((minor) => minor >= 4);
-    if (own !== undefined && (this.#isReady || minors.length > 0)) minors.push(minorOf(own));
+    const { state, options } = this.#dependencies;
+    const nativeNetwork = state.compatibility.advertisedVersion;
+    const peerVersions = this.#peers.map(({ member }) => this.#rafthttp.programOf(member)?.clusterVersion ?? "");
+    const minors = peerVersions.map(minorOf).filter((minor) => minor >= 4);
+    if (nativeNetwork !== undefined && (this.#isReady || minors.length > 0)) minors.push(minorOf(nativeNetwork));
     return minors.length === 0 ? options.version.server : `3.${Math.max(...minors)}.0`;
   }
 
@@ -125,28 +127,30 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
     const { method, headers, signal } = request;
     const path = new URL(request.url).pathname;
     const call = { method, path, headers, body };
-    if (path === "/raft" || path.startsWith("/raft/")) return this.#wire.routes.serve(call);
+    if (path === "/raft" || path.startsWith("/raft/")) return this.#rafthttp.routes.serve(call);
     const route = this.#routes.get(path) ?? this.#routes.get(path.slice(0, path.lastIndexOf("/") + 1));
     if (route === undefined) return undefined;
-    return this.#wire.routes.withBody(call, routeBodyBytesMax, (whole) => route({ ...call, body: whole, signal }));
+    return this.#rafthttp.routes.withBody(call, routeBodyBytesMax, (completeBody) =>
+      route({ ...call, body: completeBody, signal }),
+    );
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
     this.#peers = peers;
-    this.#wire.setPeers(peers);
-    this.#connectOwn();
+    this.#rafthttp.setPeers(peers);
+    this.#connectNativePeers();
   }
 
   send(to: MemberId, parts: readonly Uint8Array[], urgency?: MessageUrgency): boolean {
-    return this.#own.send(to, parts, urgency);
+    return this.#nativeNetwork.send(to, parts, urgency);
   }
 
   sendSeparately(to: MemberId, parts: readonly Uint8Array[]): boolean {
-    return this.#own.sendSeparately(to, parts);
+    return this.#nativeNetwork.sendSeparately(to, parts);
   }
 
   sendSnapshot(to: MemberId, snapshot: SnapshotSource, done: (isDelivered: boolean) => void): void {
-    if (!this.direct.carries(to)) return this.#own.sendSnapshot(to, snapshot, done);
+    if (!this.direct.carries(to)) return this.#nativeNetwork.sendSnapshot(to, snapshot, done);
     const send = async (): Promise<boolean> => {
       try {
         await this.#snapshotTranslator().send(to, snapshot);
@@ -163,12 +167,13 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
     void send().then(done);
   }
 
-  async ask(to: MemberId, question: Uint8Array, options: { timeoutMs: number }): Promise<Uint8Array> {
-    if (this.#own.status(to) !== undefined || !this.direct.carries(to)) return this.#own.ask(to, question, options);
+  async ask(to: MemberId, request: Uint8Array, options: { timeoutMs: number }): Promise<Uint8Array> {
+    if (this.#nativeNetwork.status(to) !== undefined || !this.direct.carries(to))
+      return this.#nativeNetwork.ask(to, request, options);
     try {
-      const translate = this.#questions.get(question[0] ?? 0);
+      const translate = this.#requestTranslators.get(request[0] ?? 0);
       if (translate === undefined) throw new Error("etcd has no such request");
-      return await translate(to, question.subarray(1), options);
+      return await translate(to, request.subarray(1), options);
     } catch (error) {
       if (error instanceof PeerError || error instanceof AssertionError) throw error;
       throw new PeerError({ code: "peer/refused", member: to, reason: (error as Error).message });
@@ -177,50 +182,50 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
 
   receive(receiver: PeerReceiver): void {
     this.#receiver = receiver;
-    this.#own.receive(receiver);
+    this.#nativeNetwork.receive(receiver);
   }
 
   status(member: MemberId): PeerStatus | undefined {
-    return this.#own.status(member) ?? this.#wire.status(member);
+    return this.#nativeNetwork.status(member) ?? this.#rafthttp.status(member);
   }
 
   suspect(member: MemberId): void {
-    this.#own.suspect(member);
+    this.#nativeNetwork.suspect(member);
   }
 
   async passesSmallPackets(member: MemberId, timeoutMs: number): Promise<boolean> {
-    return this.#own.passesSmallPackets(member, timeoutMs);
+    return this.#nativeNetwork.passesSmallPackets(member, timeoutMs);
   }
 
   register(services: GrpcServices): void {
-    this.#own.register(services);
+    this.#nativeNetwork.register(services);
   }
 
   flush(): void {
-    this.#own.flush();
+    this.#nativeNetwork.flush();
   }
 
   stats(): PeerNetworkStats {
     const up = this.#peers.filter(({ member }) => this.status(member)?.isConnected === true);
-    return { ...this.#own.stats(), links: this.#peers.length, linksUp: up.length };
+    return { ...this.#nativeNetwork.stats(), links: this.#peers.length, linksUp: up.length };
   }
 
   stop(): Promise<void> {
-    this.#ending.abort();
-    this.#wire.stop();
-    return this.#own.stop();
+    this.#closing.abort();
+    this.#rafthttp.stop();
+    return this.#nativeNetwork.stop();
   }
 
   #finish(): void {
     if (!this.isOpen) return;
-    this.#ending.abort();
-    this.#wire.stop();
-    this.#connectOwn();
+    this.#closing.abort();
+    this.#rafthttp.stop();
+    this.#connectNativePeers();
   }
 
-  #connectOwn(): void {
-    const isOwn = ({ member }: PeerAddress): boolean => this.#wire.programOf(member)?.kind === "quorate";
-    this.#own.setPeers(this.isOpen ? this.#peers.filter(isOwn) : this.#peers);
+  #connectNativePeers(): void {
+    const isQuoratePeer = ({ member }: PeerAddress): boolean => this.#rafthttp.programOf(member)?.kind === "quorate";
+    this.#nativeNetwork.setPeers(this.isOpen ? this.#peers.filter(isQuoratePeer) : this.#peers);
   }
 
   #snapshotTranslator(): SnapshotTranslator {
@@ -229,20 +234,20 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   }
 
   #owner(): RafthttpOwner {
-    const { options, state } = this.#parts;
+    const { options, state } = this.#dependencies;
     return {
       version: () => this.advertisedEtcdVersion(),
       isRemoved: (member) => options.isRemoved?.(member) === true,
       wasRemoved: (by) => options.onRemoved?.(by),
-      hasNativeLink: (member) => this.#own.status(member)?.isConnected === true,
+      hasNativeLink: (member) => this.#nativeNetwork.status(member)?.isConnected === true,
       programFound: (member, program) => {
-        this.#connectOwn();
+        this.#connectNativePeers();
         state.compatibility.recordPeer(
           member,
           program.kind === "etcd" ? { ...program, kind: "etcd" } : { kind: "quorate" },
         );
       },
-      message: (from, message, way) => this.direct.receive(from, message, way),
+      message: (from, message, source) => this.direct.receive(from, message, source),
       appendExpander: (from) => appendExpander({ from, to: state.member }),
       snapshot: (from, bytes) => {
         const message = RaftpbMessage.decode(bytes);

@@ -10,23 +10,23 @@ import { checkMessage } from "./check-message.js";
 import { ReadContexts } from "./read-contexts.js";
 import { messageFromEtcd, messageToEtcd } from "./translate-message.js";
 
-const complainEveryMs = 5000;
+const errorLogIntervalMs = 5000;
 
-type Parts = Readonly<{
+type Dependencies = Readonly<{
   state: Pick<MemberState, "member" | "membership" | "compatibility">;
-  wire: Pick<Rafthttp, "send" | "programOf">;
+  rafthttp: Pick<Rafthttp, "send" | "programOf">;
 }>;
 
 /** Exchanges Raft messages with the etcd members. */
 export class RaftExchange implements DirectRoute {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
   readonly #contexts: ReadContexts;
   #core: DirectReceiver | undefined;
-  #complainedAtMs = Number.NEGATIVE_INFINITY;
+  #lastErrorLogMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: Parts, ports: Readonly<{ clock: Clock; logger: Logger; random: Random }>) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies, ports: Readonly<{ clock: Clock; logger: Logger; random: Random }>) {
+    this.#dependencies = dependencies;
     this.#ports = ports;
     this.#contexts = new ReadContexts(ports.random);
   }
@@ -36,7 +36,7 @@ export class RaftExchange implements DirectRoute {
   }
 
   carries(to: MemberId): boolean {
-    return this.#parts.wire.programOf(to)?.kind === "etcd";
+    return this.#dependencies.rafthttp.programOf(to)?.kind === "etcd";
   }
 
   send(envelope: Envelope): boolean {
@@ -45,52 +45,53 @@ export class RaftExchange implements DirectRoute {
       bytes = RaftpbMessage.encode(messageToEtcd(envelope, this.#contexts));
     } catch (error) {
       if (!(error instanceof DatadirError)) throw error;
-      this.#complain(envelope.to, error);
+      this.#logWithheldMessage(envelope.to, error);
       return true; // Report it as sent, since another attempt would fail in the same way.
     }
-    return this.#parts.wire.send(envelope.to, bytes, { needsLink: envelope.message.kind === "propose" });
+    return this.#dependencies.rafthttp.send(envelope.to, bytes, { needsLink: envelope.message.kind === "propose" });
   }
 
   /** @returns the reason if the message is rejected. */
-  receive(sender: MemberId, bytes: Uint8Array, way: MessageSource): string | undefined {
+  receive(sender: MemberId, bytes: Uint8Array, source: MessageSource): string | undefined {
     const core = this.#core;
     if (core === undefined) return "the member is starting";
-    let opened: { from: MemberId; message: RaftMessage } | undefined;
+    let decoded: { from: MemberId; message: RaftMessage } | undefined;
     try {
-      opened = this.#open(core, sender, bytes, way);
+      decoded = this.#decodeAndCheck(core, sender, bytes, source);
     } catch (error) {
       if (error instanceof AssertionError) throw error;
       return `invalid raft message (${(error as Error).message})`;
     }
-    if (opened !== undefined) core.deliver(opened.from, opened.message);
+    if (decoded !== undefined) core.deliver(decoded.from, decoded.message);
     return undefined;
   }
 
   /** @returns undefined for rafthttp's link heartbeat, which is not a Raft message. */
-  #open(
+  #decodeAndCheck(
     { raft }: DirectReceiver,
     sender: MemberId,
     bytes: Uint8Array,
-    way: MessageSource,
+    source: MessageSource,
   ): { from: MemberId; message: RaftMessage } | undefined {
-    const { member, membership, compatibility } = this.#parts.state;
-    const given = RaftpbMessage.decode(bytes);
-    const { from = 0n, to = 0n } = given;
-    if (way === "stream" && given.type === RaftpbMessageType.MsgHeartbeat && from === 0n && to === 0n) return undefined;
+    const { member, membership, compatibility } = this.#dependencies.state;
+    const etcdMessage = RaftpbMessage.decode(bytes);
+    const { from = 0n, to = 0n } = etcdMessage;
+    if (source === "stream" && etcdMessage.type === RaftpbMessageType.MsgHeartbeat && from === 0n && to === 0n)
+      return undefined;
     if (to !== member) throw new Error("it is addressed to another member");
-    const message = messageFromEtcd(given, this.#contexts, raft.term);
+    const message = messageFromEtcd(etcdMessage, this.#contexts, raft.term);
     const isForwardable = message.kind === "propose" || message.kind === "read-index";
     const mayNameOther = isForwardable || message.kind === "transfer";
     if (from === 0n || (from !== sender && !mayNameOther)) throw new Error("it names another sender");
     const isMember = (id: MemberId): boolean => membership.known().some((known) => known.id === id);
-    checkMessage(sender, message, way, { raft: raft.status(), isMember, etcdMinor: compatibility.etcdMinor });
+    checkMessage(sender, message, source, { raft: raft.status(), isMember, etcdMinor: compatibility.etcdMinor });
     return { from: isForwardable ? (from as MemberId) : sender, message };
   }
 
-  #complain(to: MemberId, { message }: Error): void {
+  #logWithheldMessage(to: MemberId, { message }: Error): void {
     const nowMs = this.#ports.clock.monotonicMs();
-    if (nowMs - this.#complainedAtMs < complainEveryMs) return;
-    this.#complainedAtMs = nowMs;
+    if (nowMs - this.#lastErrorLogMs < errorLogIntervalMs) return;
+    this.#lastErrorLogMs = nowMs;
     const fields = { "remote-peer-id": to.toString(16), error: message };
     this.#ports.logger.error("withheld a Raft message that etcd could not apply", fields);
   }

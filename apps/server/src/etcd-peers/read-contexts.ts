@@ -1,5 +1,5 @@
 import type { Random } from "@quorate/common";
-import type { Contexts } from "./translate-message.js";
+import type { ReadContextMapper } from "./translate-message.js";
 
 /**
  * Raft answers a heartbeat in the event loop iteration in which it arrives. If a context is evicted nevertheless, the
@@ -9,29 +9,29 @@ const rememberedMax = 4096;
 const heartbeatContextBytesMax = 256;
 /** etcd's own read contexts are request IDs. Quorate's never have this length. */
 const etcdContextBytes = 8;
-const lifeBytes = 8;
-const suffixBytes = lifeBytes + 8;
+const incarnationBytes = 8;
+const suffixBytes = incarnationBytes + 8;
 
 /**
  * Bridges two differences in ReadIndex. etcd's heartbeats carry an opaque context where Quorate's carry a number. And
  * etcd up to 3.6 needs each ReadIndex request to have a new context, even on a retry: a late acknowledgement of a
  * reused one confirms later reads, which may then be stale.
  */
-export class ReadContexts implements Contexts {
-  readonly #life: Uint8Array;
+export class ReadContexts implements ReadContextMapper {
+  readonly #incarnation: Uint8Array;
   readonly #remembered = new Map<number, Uint8Array>();
-  #heartbeats = 0;
-  #questions = 0n;
+  #heartbeatCount = 0;
+  #readRequestCount = 0n;
 
   constructor(random: Pick<Random, "bytes">) {
-    this.#life = random.bytes(lifeBytes);
+    this.#incarnation = random.bytes(incarnationBytes);
   }
 
   remember(context: Uint8Array): number {
     if (context.length > heartbeatContextBytesMax) throw new Error("the context of a heartbeat is too long");
-    this.#remembered.set(++this.#heartbeats, context.slice());
-    this.#remembered.delete(this.#heartbeats - rememberedMax);
-    return this.#heartbeats;
+    this.#remembered.set(++this.#heartbeatCount, context.slice());
+    this.#remembered.delete(this.#heartbeatCount - rememberedMax);
+    return this.#heartbeatCount;
   }
 
   echo(read: number): Uint8Array | undefined {
@@ -44,8 +44,8 @@ export class ReadContexts implements Contexts {
    */
   unique(context: Uint8Array): Uint8Array {
     if (context.length === etcdContextBytes) return context;
-    const unique = Buffer.concat([context, this.#life], context.length + suffixBytes);
-    unique.writeBigUInt64BE(++this.#questions, context.length + lifeBytes);
+    const unique = Buffer.concat([context, this.#incarnation], context.length + suffixBytes);
+    unique.writeBigUInt64BE(++this.#readRequestCount, context.length + incarnationBytes);
     return unique;
   }
 

@@ -8,7 +8,7 @@ import type { RaftpbMessage } from "@quorate/proto";
 import { ascending } from "@quorate/raft/internal";
 import { encodeSnapshotHeader, type SnapshotMessage } from "../core/snapshot/snapshot-header.js";
 import type { EtcdPeers } from "./etcd-peers.js";
-import { pieceBytes, removeTemporary, temporaryPath } from "./snapshot-files.js";
+import { chunkBytes, removeTemporary, temporaryPath } from "./snapshot-files.js";
 
 /** An upload does not announce its size, so free space is checked again after this many bytes. */
 const checkEveryBytes = 8_388_608;
@@ -23,9 +23,9 @@ export async function receiveSnapshot(
   { from, message, file }: Readonly<{ from: MemberId; message: RaftpbMessage; file: AsyncIterable<Uint8Array> }>,
 ): Promise<void> {
   const { config, member, ports, signal } = peers;
-  const own = readMessage(message, member.id);
-  const { index, term, confState } = own.snapshot;
-  const header = encodeSnapshotHeader({ copyId: ports.random.integer(0, 2 ** 47), message: own });
+  const snapshotMessage = readMessage(message, member.id);
+  const { index, term, confState } = snapshotMessage.snapshot;
+  const header = encodeSnapshotHeader({ copyId: ports.random.integer(0, 2 ** 47), message: snapshotMessage });
   if (index <= member.state.mvcc.applied.index) {
     for await (const _ of file);
     // The core declines the outdated snapshot, and reports this member's progress to the leader.
@@ -35,7 +35,7 @@ export async function receiveSnapshot(
   const fields = { "remote-snapshot-sender-id": from.toString(16), "incoming-snapshot-index": index };
   try {
     await removeTemporary(upload, converted);
-    const bytes = await store(file, upload);
+    const bytes = await saveUpload(file, upload);
     ports.logger.info("converting a snapshot from etcd", { ...fields, size: formatGoBytes(bytes) });
     const startMs = ports.clock.monotonicMs();
     const v2Store = new Uint8Array(message.snapshot?.data ?? []);
@@ -47,7 +47,7 @@ export async function receiveSnapshot(
     );
     for (const id of mislistedLearners) member.state.compatibility.recordMislistedLearner(id, index);
     await Promise.all([member.files.settled(), removeTemporary(upload)]);
-    await handOver(peers, { from, header, path: converted });
+    await deliverToCore(peers, { from, header, path: converted });
     const took = formatGoDuration(ports.clock.monotonicMs() - startMs);
     ports.logger.info("converted a snapshot from etcd", { ...fields, took });
   } catch (error) {
@@ -86,18 +86,18 @@ function readMessage({ term = 0n, snapshot }: RaftpbMessage, self: MemberId): Sn
 }
 
 /** The upload is not synced: only the converted file has to survive a crash. @returns its size. */
-async function store(file: AsyncIterable<Uint8Array>, path: string): Promise<number> {
+async function saveUpload(file: AsyncIterable<Uint8Array>, path: string): Promise<number> {
   const handle = await open(path, "wx", 0o600);
   await inheritOwnerInBackground(path);
   try {
     let [bytes, checkedBytes] = [0, 0];
-    for await (const piece of file) {
+    for await (const chunk of file) {
       if (bytes >= checkedBytes) {
         await checkFreeSpaceAsync(dirname(path), checkEveryBytes);
         checkedBytes = bytes + checkEveryBytes;
       }
-      await handle.appendFile(piece);
-      bytes += piece.length;
+      await handle.appendFile(chunk);
+      bytes += chunk.length;
     }
     return bytes;
   } finally {
@@ -105,7 +105,7 @@ async function store(file: AsyncIterable<Uint8Array>, path: string): Promise<num
   }
 }
 
-async function handOver(
+async function deliverToCore(
   { receiver }: EtcdPeers,
   { from, header, path }: Readonly<{ from: MemberId; header: Uint8Array; path: string }>,
 ): Promise<void> {
@@ -116,8 +116,8 @@ async function handOver(
     await checkFreeSpaceAsync(dirname(path), size);
     const sink = receiver.snapshot(from, header, size);
     if (sink === undefined) return;
-    for await (const piece of handle.createReadStream({ highWaterMark: pieceBytes, autoClose: false })) {
-      await sink.write(piece);
+    for await (const chunk of handle.createReadStream({ highWaterMark: chunkBytes, autoClose: false })) {
+      await sink.write(chunk);
     }
     await sink.finish();
   } finally {

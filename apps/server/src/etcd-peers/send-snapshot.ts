@@ -3,7 +3,7 @@ import { convertInThread } from "@quorate/datadir";
 import { RaftpbMessageType } from "@quorate/proto";
 import { decodeSnapshotHeader } from "../core/snapshot/snapshot-header.js";
 import type { EtcdPeers } from "./etcd-peers.js";
-import { piecesOf, removeTemporary, temporaryPath } from "./snapshot-files.js";
+import { chunksOf, removeTemporary, temporaryPath } from "./snapshot-files.js";
 
 /** Raft asks for a failed snapshot again with the next heartbeat, and each attempt converts the whole database. */
 const failedDelayMs = 1000;
@@ -33,8 +33,8 @@ export async function sendSnapshot(peers: EtcdPeers, to: MemberId, source: Snaps
       },
     };
     const snapshot = { data: v2Store, metadata };
-    const head = { type: RaftpbMessageType.MsgSnap, from: member.id, to, term: BigInt(message.term) };
-    await peers.uploadSnapshot(to, { ...head, snapshot }, piecesOf(path));
+    const messageHeader = { type: RaftpbMessageType.MsgSnap, from: member.id, to, term: BigInt(message.term) };
+    await peers.uploadSnapshot(to, { ...messageHeader, snapshot }, chunksOf(path));
   } catch (error) {
     await removeTemporary(path);
     if (!signal.aborted) await new Promise<void>((resolve) => ports.clock.after(failedDelayMs, resolve));

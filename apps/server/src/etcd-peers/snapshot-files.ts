@@ -5,7 +5,7 @@ import { databaseFilesOf, memberPaths } from "@quorate/datadir/internal";
 import type { Config } from "../config/config.js";
 
 /** Large enough to keep system calls few, and small enough not to hold up the main thread. */
-export const pieceBytes = 262_144;
+export const chunkBytes = 262_144;
 
 /** A temporary file beside the database. It is named as a partly received snapshot, which each start removes. */
 export function temporaryPath({ dataDir, walDir }: Config, name: string): string {
@@ -20,6 +20,6 @@ export async function removeTemporary(...paths: readonly string[]): Promise<void
 }
 
 /** The file is opened when the first piece is asked for, and closed when the loop ends. */
-export async function* piecesOf(path: string): AsyncGenerator<Uint8Array> {
-  yield* createReadStream(path, { highWaterMark: pieceBytes });
+export async function* chunksOf(path: string): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(path, { highWaterMark: chunkBytes });
 }

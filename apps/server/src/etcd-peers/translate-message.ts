@@ -7,10 +7,10 @@ import type { Entry, EntryId, Envelope, ProposedEntry, RaftMessage } from "@quor
 /** The largest accepted term or index. The gap to 2^53 keeps the arithmetic on them exact. */
 const counterMax = 2n ** 52n;
 const transferContext = "CampaignTransfer";
-const unplaced = { index: 0 as LogIndex, term: 0 as Term };
+const unassignedEntryId = { index: 0 as LogIndex, term: 0 as Term };
 
 /** Translates ReadIndex contexts between Quorate's Raft and etcd's. */
-export interface Contexts {
+export interface ReadContextMapper {
   /** Returns a number for the context of a leader's heartbeat. `echo` returns the context for that number. */
   remember(context: Uint8Array): number;
   echo(read: number): Uint8Array | undefined;
@@ -24,52 +24,58 @@ export interface Contexts {
  * panics when it has to forward one that does.
  * @throws DatadirError for an entry that would be fatal to etcd.
  */
-export function messageToEtcd({ from, to, message }: Envelope, contexts: Contexts): Partial<RaftpbMessage> {
+export function messageToEtcd({ from, to, message }: Envelope, contexts: ReadContextMapper): Partial<RaftpbMessage> {
   if (message.kind === "propose") {
     return { from, to, type: Type.MsgProp, entries: message.entries.map(proposedToEtcd) };
   }
   if (message.kind === "read-index") {
-    return { from, to, type: Type.MsgReadIndex, entries: [carrying(contexts.unique(message.context))] };
+    return { from, to, type: Type.MsgReadIndex, entries: [contextToEntry(contexts.unique(message.context))] };
   }
   if (message.kind === "transfer") return { from: message.transferee, to, type: Type.MsgTransferLeader };
-  const head = { from, to, term: BigInt(message.term) };
+  const common = { from, to, term: BigInt(message.term) };
   switch (message.kind) {
     case "append": {
       const entries = message.entries.map(entryToEtcd);
-      return { ...head, type: Type.MsgApp, ...placeToEtcd(message.previous), entries, commit: BigInt(message.commit) };
+      return {
+        ...common,
+        type: Type.MsgApp,
+        ...entryIdToEtcd(message.previous),
+        entries,
+        commit: BigInt(message.commit),
+      };
     }
     case "append-response": {
-      const response = { ...head, type: Type.MsgAppResp, index: BigInt(message.index) };
+      const response = { ...common, type: Type.MsgAppResp, index: BigInt(message.index) };
       if (message.rejection === undefined) return response;
       const { hint, hintTerm = 0 } = message.rejection;
       return { ...response, reject: true, rejectHint: BigInt(hint), logTerm: BigInt(hintTerm) };
     }
     case "vote": {
       const context = message.isTransfer ? Buffer.from(transferContext) : undefined;
-      return { ...head, type: Type.MsgVote, ...placeToEtcd(message.last), context };
+      return { ...common, type: Type.MsgVote, ...entryIdToEtcd(message.last), context };
     }
     case "pre-vote":
-      return { ...head, type: Type.MsgPreVote, ...placeToEtcd(message.last) };
+      return { ...common, type: Type.MsgPreVote, ...entryIdToEtcd(message.last) };
     case "vote-response":
-      return { ...head, type: Type.MsgVoteResp, reject: !message.isGranted };
+      return { ...common, type: Type.MsgVoteResp, reject: !message.isGranted };
     case "pre-vote-response":
-      return { ...head, type: Type.MsgPreVoteResp, reject: !message.isGranted };
+      return { ...common, type: Type.MsgPreVoteResp, reject: !message.isGranted };
     case "heartbeat": {
       const context = message.read === undefined ? undefined : readToEtcd(message.read);
-      return { ...head, type: Type.MsgHeartbeat, commit: BigInt(message.commit), context };
+      return { ...common, type: Type.MsgHeartbeat, commit: BigInt(message.commit), context };
     }
     case "heartbeat-response": {
       const context = message.read === undefined ? undefined : contexts.echo(message.read);
-      return { ...head, type: Type.MsgHeartbeatResp, context };
+      return { ...common, type: Type.MsgHeartbeatResp, context };
     }
     case "timeout-now":
-      return { ...head, type: Type.MsgTimeoutNow };
+      return { ...common, type: Type.MsgTimeoutNow };
     case "read-index-response":
       return {
-        ...head,
+        ...common,
         type: Type.MsgReadIndexResp,
         index: BigInt(message.index),
-        entries: [carrying(message.context)],
+        entries: [contextToEntry(message.context)],
       };
     case "snapshot":
       throw new Error("a snapshot travels with its file");
@@ -83,33 +89,42 @@ export function messageToEtcd({ from, to, message }: Envelope, contexts: Context
  * @param currentTerm stands in for the term of a transfer request that has none.
  * @throws an Error that says what is wrong with it.
  */
-export function messageFromEtcd(given: RaftpbMessage, contexts: Contexts, currentTerm: Term): RaftMessage {
-  const { type, entries, context, reject = false } = given;
-  const term = counter<Term>(given.term);
-  const index = counter<LogIndex>(given.index);
-  const commit = counter<LogIndex>(given.commit);
-  const place = { index, term: counter<Term>(given.logTerm) };
+export function messageFromEtcd(etcdValue: RaftpbMessage, contexts: ReadContextMapper, currentTerm: Term): RaftMessage {
+  const { type, entries, context, reject = false } = etcdValue;
+  const term = toSafeNumber<Term>(etcdValue.term);
+  const index = toSafeNumber<LogIndex>(etcdValue.index);
+  const commit = toSafeNumber<LogIndex>(etcdValue.commit);
+  const entryId = { index, term: toSafeNumber<Term>(etcdValue.logTerm) };
   switch (type) {
     case Type.MsgProp:
       if (entries.length === 0) throw new Error("a proposal has no entries");
       return { kind: "propose", entries: entries.map(proposedFromEtcd) };
     case Type.MsgReadIndex:
-      return { kind: "read-index", context: carried(entries) };
+      return { kind: "read-index", context: contextFromEntries(entries) };
     case Type.MsgTransferLeader:
-      return { kind: "transfer", term: term === 0 ? currentTerm : term, transferee: (given.from ?? 0n) as MemberId };
+      return {
+        kind: "transfer",
+        term: term === 0 ? currentTerm : term,
+        transferee: (etcdValue.from ?? 0n) as MemberId,
+      };
   }
   if (term === 0) throw new Error(`a message of type ${type ?? 0} has no term`);
   switch (type) {
     case Type.MsgApp:
-      return { kind: "append", term, previous: place, entries: appended(entries, place, term), commit };
+      return { kind: "append", term, previous: entryId, entries: entriesFromEtcd(entries, entryId, term), commit };
     case Type.MsgAppResp: {
-      const rejection = { hint: counter<LogIndex>(given.rejectHint), hintTerm: place.term || undefined };
+      const rejection = { hint: toSafeNumber<LogIndex>(etcdValue.rejectHint), hintTerm: entryId.term || undefined };
       return { kind: "append-response", term, index, rejection: reject ? rejection : undefined };
     }
     case Type.MsgVote:
-      return { kind: "vote", term, last: place, isTransfer: Buffer.from(context ?? []).toString() === transferContext };
+      return {
+        kind: "vote",
+        term,
+        last: entryId,
+        isTransfer: Buffer.from(context ?? []).toString() === transferContext,
+      };
     case Type.MsgPreVote:
-      return { kind: "pre-vote", term, last: place };
+      return { kind: "pre-vote", term, last: entryId };
     case Type.MsgVoteResp:
       return { kind: "vote-response", term, isGranted: !reject };
     case Type.MsgPreVoteResp:
@@ -121,26 +136,26 @@ export function messageFromEtcd(given: RaftpbMessage, contexts: Contexts, curren
     case Type.MsgTimeoutNow:
       return { kind: "timeout-now", term };
     case Type.MsgReadIndexResp:
-      return { kind: "read-index-response", term, index, context: contexts.original(carried(entries)) };
+      return { kind: "read-index-response", term, index, context: contexts.original(contextFromEntries(entries)) };
     default:
       throw new Error(`a message of type ${type ?? 0} is not expected here`);
   }
 }
 
-function counter<T extends number>(value: bigint = 0n): T {
+function toSafeNumber<T extends number>(value: bigint = 0n): T {
   if (value < 0n || value > counterMax) throw new Error(`the term or index ${value} is out of range`);
   return Number(value) as T;
 }
 
-function placeToEtcd({ index, term }: EntryId): Partial<RaftpbMessage> {
+function entryIdToEtcd({ index, term }: EntryId): Partial<RaftpbMessage> {
   return { index: BigInt(index), logTerm: BigInt(term) };
 }
 
 /** Raft relies on indexes without gaps, and on terms that never fall and never pass the leader's. */
-function appended(entries: readonly RaftpbEntry[], previous: EntryId, leaderTerm: Term): Entry[] {
+function entriesFromEtcd(entries: readonly RaftpbEntry[], previous: EntryId, leaderTerm: Term): Entry[] {
   let before = previous;
-  return entries.map((given) => {
-    const entry = entryFromEtcd(given);
+  return entries.map((etcdValue) => {
+    const entry = entryFromEtcd(etcdValue);
     const isInOrder = entry.index === before.index + 1 && entry.term >= Math.max(before.term, 1);
     if (!isInOrder || entry.term > leaderTerm) throw new Error(`entry ${entry.index} is out of order`);
     before = entry;
@@ -149,7 +164,7 @@ function appended(entries: readonly RaftpbEntry[], previous: EntryId, leaderTerm
 }
 
 function proposedToEtcd({ kind, data }: ProposedEntry): RaftpbEntry {
-  return entryToEtcd({ ...unplaced, kind, data });
+  return entryToEtcd({ ...unassignedEntryId, kind, data });
 }
 
 function proposedFromEtcd(entry: RaftpbEntry): ProposedEntry {
@@ -157,14 +172,14 @@ function proposedFromEtcd(entry: RaftpbEntry): ProposedEntry {
   return { kind, data };
 }
 
-function carrying(context: Uint8Array): RaftpbEntry {
+function contextToEntry(context: Uint8Array): RaftpbEntry {
   return RaftpbEntry.create({ Data: context });
 }
 
 /** Read contexts wait in queues that are bounded by count, so each one's size needs a bound too. */
 const contextBytesMax = 256;
 
-function carried(entries: readonly RaftpbEntry[]): Uint8Array {
+function contextFromEntries(entries: readonly RaftpbEntry[]): Uint8Array {
   const context = entries.length === 1 ? entries[0]?.Data : undefined;
   if (!context?.length || context.length > contextBytesMax) throw new Error("a read has no valid context");
   return context.slice();
@@ -177,5 +192,5 @@ function readToEtcd(read: number): Uint8Array {
 }
 
 function readFromEtcd(context: Uint8Array | undefined): number | undefined {
-  return context?.length === 8 ? counter(Buffer.from(context).readBigUInt64BE()) || undefined : undefined;
+  return context?.length === 8 ? toSafeNumber(Buffer.from(context).readBigUInt64BE()) || undefined : undefined;
 }

@@ -10,16 +10,16 @@ export function listenFailed(
   address: ListenerPlan["address"],
   cause: unknown,
 ): StartFailure {
-  const place =
+  const endpoint =
     "path" in address ? `unix ${address.path}` : `tcp ${joinHostPort(triedHost(address.host, cause), address.port)}`;
-  const step = codeOf(cause) === "ENOTFOUND" ? "lookup" : "bind";
-  const error = `listen ${place}: ${step}: ${reasonOf(cause)}`;
+  const operation = codeOf(cause) === "ENOTFOUND" ? "lookup" : "bind";
+  const error = `listen ${endpoint}: ${operation}: ${reasonOf(cause)}`;
   const lines: readonly LogLine[] = [{ level: "error", message: "creating peer listener failed", fields: { error } }];
-  const advice = `${repairs[codeOf(cause) ?? ""] ?? "Check that this machine can listen there"}, or choose another address in --listen-${kind}-urls.`;
+  const advice = `${adviceByCode[codeOf(cause) ?? ""] ?? "Check that this machine can listen there"}, or choose another address in --listen-${kind}-urls.`;
   return withAdvice(discoveryFailed(error, kind === "peer" ? lines : []), advice);
 }
 
-const repairs: Readonly<Record<string, string>> = {
+const adviceByCode: Readonly<Record<string, string>> = {
   EADDRINUSE: 'Stop the program that listens there ("ss -lxtp" shows it)',
   EADDRNOTAVAIL: "Give this machine that address",
   EACCES: "Permit the member's user to listen there (a port below 1024 needs CAP_NET_BIND_SERVICE)",

@@ -4,7 +4,7 @@ import type { LogLine } from "../config/log-line.js";
 export type StartFailure = Readonly<{ kind: "failure"; exitCode: number; stderr: string; lines: readonly LogLine[] }>;
 
 /** Carries a failure out of a step that can only throw. */
-export class FailedStart extends Error {
+export class StartFailureError extends Error {
   readonly failure: StartFailure;
 
   constructor(failure: StartFailure) {
@@ -34,21 +34,25 @@ export function withAdvice(failure: StartFailure, advice: string): StartFailure 
  * A failure that ends with etcd's fatal line "discovery failed". etcd logs that for any cause, and programs look for
  * it.
  */
-export function discoveryFailed(error: string, before: readonly LogLine[] = []): StartFailure {
+export function discoveryFailed(error: string, earlierLines: readonly LogLine[] = []): StartFailure {
   const last: LogLine = { level: "fatal", message: "discovery failed", fields: { error } };
-  return { kind: "failure", exitCode: exitCodes.start, stderr: "", lines: [...before, last] };
+  return { kind: "failure", exitCode: exitCodes.start, stderr: "", lines: [...earlierLines, last] };
 }
 
 /** A failure of the member's own state: its directories, its log, its database, its cluster. */
-export function bootstrapFailed(error: string, before: readonly LogLine[] = []): StartFailure {
-  return discoveryFailed(error, [...before, { level: "error", message: "bootstrap failed", fields: { error } }]);
+export function bootstrapFailed(error: string, earlierLines: readonly LogLine[] = []): StartFailure {
+  return discoveryFailed(error, [...earlierLines, { level: "error", message: "bootstrap failed", fields: { error } }]);
 }
 
 /** A failure of v3 discovery. etcd logs these messages for any cause, and the real one is in `error`. */
-export function registryFailed(error: string, where: LogLine["fields"]): StartFailure {
+export function registryFailed(error: string, logFields: LogLine["fields"]): StartFailure {
   const lines: readonly LogLine[] = [
-    { level: "error", message: "discovery failed to join cluster", fields: { ...where, error } },
-    { level: "warn", message: "failed to bootstrap; discovery token was already used", fields: { ...where, error } },
+    { level: "error", message: "discovery failed to join cluster", fields: { ...logFields, error } },
+    {
+      level: "warn",
+      message: "failed to bootstrap; discovery token was already used",
+      fields: { ...logFields, error },
+    },
     { level: "warn", message: "do not reuse discovery token; generate a new one to bootstrap a cluster" },
   ];
   const advice =
@@ -57,19 +61,27 @@ export function registryFailed(error: string, where: LogLine["fields"]): StartFa
 }
 
 /** A failure that is fatal under a message of its own. */
-export function fatal(message: string, fields?: LogLine["fields"], before: readonly LogLine[] = []): StartFailure {
+export function fatal(
+  message: string,
+  fields?: LogLine["fields"],
+  earlierLines: readonly LogLine[] = [],
+): StartFailure {
   const line: LogLine = fields === undefined ? { level: "fatal", message } : { level: "fatal", message, fields };
-  return { kind: "failure", exitCode: exitCodes.start, stderr: "", lines: [...before, line] };
+  return { kind: "failure", exitCode: exitCodes.start, stderr: "", lines: [...earlierLines, line] };
 }
 
 /** A failure for which etcd panics. */
-export function panic(message: string, fields?: LogLine["fields"], before: readonly LogLine[] = []): StartFailure {
+export function panic(
+  message: string,
+  fields?: LogLine["fields"],
+  earlierLines: readonly LogLine[] = [],
+): StartFailure {
   const line: LogLine = fields === undefined ? { level: "panic", message } : { level: "panic", message, fields };
-  return { kind: "failure", exitCode: exitCodes.panic, stderr: `panic: ${message}\n`, lines: [...before, line] };
+  return { kind: "failure", exitCode: exitCodes.panic, stderr: `panic: ${message}\n`, lines: [...earlierLines, line] };
 }
 
 /** Why a member can never be part of a quorum with its data. */
-export class DifferentData extends Error {
+export class DivergedDataError extends Error {
   readonly advice: string;
 
   constructor(message: string, advice: string) {

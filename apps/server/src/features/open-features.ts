@@ -11,7 +11,7 @@ import { type Integrity, type IntegrityDependencies, openIntegrity } from "./int
 import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "../origin/driver/origin-check.js";
-import type { PeerHistory } from "../origin/claim.js";
+import type { PeerHistory } from "../origin/statement.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";
 import type { LoadPeriod } from "./usage/load-period.js";

@@ -13,8 +13,8 @@ import { createPeerNetwork, type GrpcPeerNetwork, peerLimitsFor } from "@quorate
 import { RealDisk } from "@quorate/wal/internal";
 import { serverVersion } from "../config/usage.js";
 import type { loadMixedNetwork, MixedNetwork } from "../etcd-peers/mixed-network.js";
-import { addMember, emptyDirectories, replaceOrRestore } from "../failure/advice.js";
-import { FailedStart, fatal, panic, type StartFailure, withAdvice } from "../failure/start-failure.js";
+import { addMemberAdvice, emptyDirectoriesAdvice, replaceOrRestoreAdvice } from "../failure/advice.js";
+import { StartFailureError, fatal, panic, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
 import type { Readiness } from "../api/grpc/health-service.js";
 import { etcdPeerRejectionLogger } from "../api/http/etcd-rejection.js";
@@ -34,33 +34,33 @@ import { collectMemory } from "../metrics/collect-memory.js";
 import { collectClientLoad, sumOfLoads } from "../metrics/collect-traffic.js";
 import { collectWitness } from "../metrics/collect-witness.js";
 import { observeCore } from "../metrics/observe-core.js";
-import { WatchedPrefixes } from "../metrics/watched-prefixes.js";
+import { PrefixMetrics } from "../metrics/prefix-metrics.js";
 import { watchCpuLimit } from "../ports/cpu-limit.js";
 import { readThreadUsage } from "../ports/thread-usage.js";
 import { measureWorkTime } from "../ports/work-time.js";
-import { openNoteFile } from "../ports/note-file.js";
-import { ResidentFile } from "../ports/resident-file.js";
-import { batchBackgroundThreads } from "./process/batch-threads.js";
+import { openRotatingFile } from "../ports/rotating-file.js";
+import { MemoryLockedFile } from "../ports/memory-locked-file.js";
+import { useBatchSchedulingForBackgroundThreads } from "./process/background-thread-policy.js";
 import type { RunningMember, StartContext, StartMember } from "./process/daemon.js";
-import { DiskRoom } from "./process/disk-room.js";
+import { DiskSpaceMonitor } from "./process/disk-space-monitor.js";
 import { lazyWitnessStores } from "./process/lazy-witness-store.js";
-import { type ListenerWorld, MemberListeners } from "./process/member-listeners.js";
+import { type ListenerDependencies, MemberListeners } from "./process/member-listeners.js";
 import { checkBlockFile } from "./process/member-memory.js";
-import { memberSettings, shownQuota, storageVersion } from "./process/member-settings.js";
+import { memberSettings, reportedQuota, storageVersion } from "./process/member-settings.js";
 import { realRuntime } from "./process/real-runtime.js";
 import { Runtime } from "./process/runtime.js";
-import { createLogDirectory, hasLog, postponeLogDirectory, type Prepared } from "./start/prepare-start.js";
+import { createLogDirectory, hasLog, postponeLogDirectory, type LockedDirectories } from "./start/prepare-start.js";
 import { DaemonHost } from "./process/start-host.js";
-import { askPeer } from "./start/cluster/ask-peer.js";
+import { askPeer } from "./start/cluster/peer-get.js";
 import { watchUnreachablePeers } from "./start/cluster/watch-unreachable-peers.js";
 import type { PeerRepair } from "./start/peer-repair.js";
-import { failureOfStart } from "./start/explain-refusal.js";
-import { firstContactMs } from "./start/first-contact.js";
+import { failureOfStart } from "./start/explain-rejection.js";
+import { peerContactWaitMs } from "./start/first-contact.js";
 import { runStart } from "./start/run.js";
-import type { RepairEnd } from "./start/host.js";
+import type { RepairResult } from "./start/host.js";
 
 /** The injected dependencies of a member, in addition to its `StartContext`. */
-export type ComposePorts = ListenerWorld &
+export type ComposePorts = ListenerDependencies &
   Readonly<{
     /** The member is embedded in an application's process, so it does not manage that process's memory. */
     sharesProcess?: boolean;
@@ -103,24 +103,24 @@ class ServingMember implements RunningMember {
   readonly #listeners: MemberListeners;
   readonly #directories: Directories;
   readonly #files: MemberFiles;
-  readonly #room: DiskRoom;
+  readonly #diskSpace: DiskSpaceMonitor;
   readonly #host: DaemonHost;
-  #prepared: Prepared | undefined;
+  #preparedDirectory: LockedDirectories | undefined;
   #member: Member | undefined;
   #repair: PeerRepair | undefined;
-  #resident: ResidentFile | undefined;
+  #residentFile: MemoryLockedFile | undefined;
   readonly #cpuLimit: ReturnType<typeof watchCpuLimit>;
   readonly #runtime: Runtime | undefined;
-  #batching: Timer | undefined;
+  #threadPriorityTimer: Timer | undefined;
   #network: GrpcPeerNetwork | undefined;
-  #mix: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
-  #mixed: MixedNetwork | undefined;
-  #etcdWatch: Timer | undefined;
+  #createMixedNetwork: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
+  #mixedNetwork: MixedNetwork | undefined;
+  #etcdProbeTimer: Timer | undefined;
   #quorumTimer: Timer | undefined;
   #isReady = false;
   #isEnding = false;
-  #tellReady: () => void = () => {};
-  #tellEnded: (failure: StartFailure | undefined) => void = () => {};
+  #resolveReady: () => void = () => {};
+  #resolveEnded: (failure: StartFailure | undefined) => void = () => {};
 
   constructor(context: StartContext, ports: ComposePorts) {
     this.#context = context;
@@ -128,41 +128,44 @@ class ServingMember implements RunningMember {
     const { config, logger } = context;
     this.#listeners = new MemberListeners(context, ports, {
       member: () => this.#member,
-      etcdPages: () => this.#mixed,
+      etcdPages: () => this.#mixedNetwork,
       history: () => this.#host.history?.(),
     });
     this.#cpuLimit = watchCpuLimit(ports.clock);
     if (ports.sharesProcess !== true) {
       const { threads, clients } = this.#listeners;
-      const resized = (): void => {
+      const onMemoryBudgetChanged = (): void => {
         clients.onMemoryBudgetChanged();
         threads.onMemoryBudgetChanged();
       };
-      const host = realRuntime(config, { logger, cpuLimit: this.#cpuLimit, threads, resized });
+      const host = realRuntime(config, { logger, cpuLimit: this.#cpuLimit, threads, onMemoryBudgetChanged });
       this.#runtime = new Runtime(host, { clock: ports.clock, logger });
     }
     this.#directories = directoriesOf(config.dataDir, config.walDir);
     this.#files = new MemberFiles(this.#directories);
-    this.#room = new DiskRoom([this.#directories.member, this.#directories.log], { clock: ports.clock, logger });
+    this.#diskSpace = new DiskSpaceMonitor([this.#directories.member, this.#directories.log], {
+      clock: ports.clock,
+      logger,
+    });
     this.#host = new DaemonHost(context, {
       files: this.#files,
-      instance: this.#listeners.instance,
+      instanceId: this.#listeners.instanceId,
       lock: () => this.#lock(),
       createLogDirectory: () => createLogDirectory(this.#directories),
       checkBeforeJoiningEtcd: () => this.#listeners.checkBeforeJoiningEtcd(),
       repair: (repair) => this.#serveRepair(repair),
     });
     this.ready = new Promise((resolve) => {
-      this.#tellReady = resolve;
+      this.#resolveReady = resolve;
     });
     this.ended = new Promise((resolve) => {
-      this.#tellEnded = resolve;
+      this.#resolveEnded = resolve;
     });
   }
 
   /** @returns why it cannot start, or undefined when it runs. */
   async start(): Promise<StartFailure | undefined> {
-    const { config, metrics, life } = this.#context;
+    const { config, metrics, lifecycleLog } = this.#context;
     const peerUrls = config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
     const createBackup =
       config.backup &&
@@ -170,7 +173,7 @@ class ServingMember implements RunningMember {
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = checkBlockFile(config) ?? (await this.#checkNewPeer());
     if (failure !== undefined) return failure;
-    const prefixes = new WatchedPrefixes(config.metrics.prefixes, metrics);
+    const prefixes = new PrefixMetrics(config.metrics.prefixes, metrics);
     collectIntegrity(metrics, () => (this.#member?.core.integrity ?? this.#repair)?.condition());
     const member = await runStart(
       memberSettings(config, this.#directories, this.#ports.process.heapBytesMax?.()),
@@ -178,32 +181,33 @@ class ServingMember implements RunningMember {
       this.#host,
     );
     this.#member = member;
-    const unreachable = this.#checkGeneratedCertificate(member);
-    if (unreachable !== undefined) return unreachable;
-    this.#mixed?.open(member);
-    this.#watchMemory(member);
-    if (config.store.staysInMemory) {
+    const peerNameFailure = this.#checkGeneratedCertificate(member);
+    if (peerNameFailure !== undefined) return peerNameFailure;
+    this.#mixedNetwork?.open(member);
+    this.#monitorMemory(member);
+    if (config.store.isMemoryLocked) {
       const failure = await this.#keepInMemory(this.#directories.database);
       if (failure !== undefined) return failure;
     }
     const versions = { server: serverVersion, storage: storageVersion };
-    const probed = (isDone: boolean, seconds: number): void => this.#listeners.clients.calls.probed(isDone, seconds);
-    this.#listeners.view.attach(createMemberView(member, versions, { clock: this.#ports.clock, onProbed: probed }));
+    const onProbed = (succeeded: boolean, seconds: number): void =>
+      this.#listeners.clients.calls.onHealthProbe(succeeded, seconds);
+    this.#listeners.view.attach(createMemberView(member, versions, { clock: this.#ports.clock, onProbed }));
     this.#listeners.clients.cpuLimit = this.#cpuLimit;
-    this.#listeners.clients.attach(member.front, member.register, member.core.scheduling);
+    this.#listeners.clients.attach(member.api, member.register, member.core.scheduling);
     this.#listeners.threads.attach(member);
     collectClientLoad(metrics, () => sumOfLoads([this.#listeners.clients.load(), this.#listeners.threads.load()]));
-    collectMember(metrics, { member, quotaBytes: shownQuota(config) });
+    collectMember(metrics, { member, quotaBytes: reportedQuota(config) });
     collectLoad(metrics, member);
     collectWitness(metrics, member.core);
     if (member.core.backup !== undefined) collectBackup(metrics, member.core.backup);
     metrics.exemplarsFrom(() => exemplarsOf(member.core.traces.list(), { isExporting: config.tracing !== undefined }));
     metrics.onCollect(() => prefixes.collect(member.state.mvcc));
-    life.identified(member, this.#prepared?.isInitialised === true);
-    life.listening(member.id);
+    lifecycleLog.identified(member, this.#preparedDirectory?.isInitialised === true);
+    lifecycleLog.listening(member.id);
     member.removed
       .then(
-        () => this.#removed(),
+        () => this.#onRemoved(),
         (error: Error) => this.#refuseToServe(error),
       )
       .catch(this.#context.crash);
@@ -231,18 +235,19 @@ class ServingMember implements RunningMember {
 
   /** A port in use is reported at once, whereas a directory in use is waited for. */
   async #lock(): Promise<void> {
-    const { config, life } = this.#context;
+    const { config, lifecycleLog } = this.#context;
     await this.#listeners.open();
-    const prepared = await this.#context.prepare();
-    if (prepared.kind === "failure") throw new FailedStart(prepared);
-    this.#prepared = prepared;
-    await this.#room.start();
-    postponeLogDirectory(prepared);
-    life.starting(prepared.directories, prepared.isInitialised);
-    if (config.migrateFromEtcd) this.#mix = await (await import("../etcd-peers/mixed-network.js")).loadMixedNetwork();
+    const preparedDirectory = await this.#context.prepare();
+    if (preparedDirectory.kind === "failure") throw new StartFailureError(preparedDirectory);
+    this.#preparedDirectory = preparedDirectory;
+    await this.#diskSpace.start();
+    postponeLogDirectory(preparedDirectory);
+    lifecycleLog.starting(preparedDirectory.directories, preparedDirectory.isInitialised);
+    if (config.migrateFromEtcd)
+      this.#createMixedNetwork = await (await import("../etcd-peers/mixed-network.js")).loadMixedNetwork();
   }
 
-  #serveRepair(repair: PeerRepair): Promise<RepairEnd> {
+  #serveRepair(repair: PeerRepair): Promise<RepairResult> {
     this.#repair = repair;
     const ports = { ...this.#ports, logger: this.#context.logger, meter: silentMeter };
     return this.#listeners.serveRepair(repair, (onRemoved) =>
@@ -250,7 +255,7 @@ class ServingMember implements RunningMember {
     );
   }
 
-  #memberPorts(prefixes: WatchedPrefixes): MemberPorts {
+  #memberPorts(prefixes: PrefixMetrics): MemberPorts {
     const { config, metrics } = this.#context;
     const flush = (): void => {
       this.#network?.flush();
@@ -282,9 +287,9 @@ class ServingMember implements RunningMember {
       confirmForce: this.#host.confirmForce,
       connect: (self, state) => this.#connect(self, state),
       openWitness: lazyWitnessStores(config.s3),
-      hasFreeSpace: () => this.#room.hasRoom(),
-      freeDiskBytes: () => this.#room.freeBytes(),
-      measureFreeBytes: () => this.#room.look().then(() => this.#room.freeBytes()),
+      hasFreeSpace: () => this.#diskSpace.hasFreeSpace(),
+      freeDiskBytes: () => this.#diskSpace.freeBytes(),
+      measureFreeBytes: () => this.#diskSpace.check().then(() => this.#diskSpace.freeBytes()),
       cpuLimit: this.#cpuLimit,
       workTime: measureWorkTime(),
       threadUsage: readThreadUsage,
@@ -295,14 +300,14 @@ class ServingMember implements RunningMember {
         allocated: (bytes) => this.#runtime?.guard.allocated(bytes),
         receivingSnapshot: () => this.#runtime?.receivingSnapshot(),
       },
-      noteFile: openNoteFile(join(this.#directories.member, "changes")),
+      revisionMetadataFile: openRotatingFile(join(this.#directories.member, "changes")),
       // Flush the output of an iteration at its end. Otherwise it would wait until the event loop has polled all
       // sockets again.
       turn: (run, after) =>
         this.#ports.turn(() => {
           run();
           flush();
-          this.#runtime?.guard.worked();
+          this.#runtime?.guard.afterWork();
         }, after),
     };
   }
@@ -311,12 +316,12 @@ class ServingMember implements RunningMember {
     (this.#member?.fail ?? this.#context.crash)(error);
   }
 
-  #watchMemory(member: Member): void {
+  #monitorMemory(member: Member): void {
     const { config, metrics } = this.#context;
     if (this.#runtime !== undefined) {
       this.#runtime.opened(member.state.mvcc, member.core.availability);
-      process.on("worker", this.#runtime.guard.threadStarts);
-      this.#batching = batchBackgroundThreads(this.#ports.clock);
+      process.on("worker", this.#runtime.guard.onThreadStart);
+      this.#threadPriorityTimer = useBatchSchedulingForBackgroundThreads(this.#ports.clock);
     }
     const transport = () => ({
       requestBytes: this.#listeners.clients.requestBytes(),
@@ -328,13 +333,13 @@ class ServingMember implements RunningMember {
   async #refuseToServe(error: Error): Promise<void> {
     if (this.#isEnding) return;
     await this.close();
-    this.#tellEnded(failureOfStart(error, this.#context.config));
+    this.#resolveEnded(failureOfStart(error, this.#context.config));
   }
 
   async #awaitFirstContact({ state }: Member): Promise<void> {
     const { config, logger } = this.#context;
-    const isNewAndAlone = this.#prepared?.isInitialised === false && state.membership.known().length === 1;
-    const waitMs = isNewAndAlone && !this.#isEnding ? firstContactMs(config.bootstrap) : 0;
+    const isNewAndAlone = this.#preparedDirectory?.isInitialised === false && state.membership.known().length === 1;
+    const waitMs = isNewAndAlone && !this.#isEnding ? peerContactWaitMs(config.bootstrap) : 0;
     if (waitMs === 0) return;
     logger.info("waiting for calls from an existing cluster before serving a new one", { wait: `${waitMs / 1000}s` });
     this.#quorumTimer?.cancel();
@@ -354,14 +359,14 @@ class ServingMember implements RunningMember {
 
   /** Opens the client ports. A member that opened them without a quorum comes here again when it is ready. */
   async #serve(member: Member, readiness: Readiness): Promise<void> {
-    const { config, life } = this.#context;
+    const { config, lifecycleLog } = this.#context;
     const isChecked = config.checksDataAtStart && !this.#isEnding;
     const differing = isChecked ? await member.core.corruptionCheck.findDifferences() : [];
     if (differing.length === 0 && !this.#isEnding) await this.#ports.beforeServing?.(member);
     if (this.#isEnding || this.#isReady) return;
     if (differing.length > 0) {
       await this.close();
-      return this.#tellEnded(this.#dataDiffers(member, differing));
+      return this.#resolveEnded(this.#inconsistencyFailure(member, differing));
     }
     member.reportReadiness("no-quorum");
     this.#listeners.clients.open();
@@ -369,7 +374,7 @@ class ServingMember implements RunningMember {
     this.#listeners.view.clientPortsOpened();
     // Checked even without a leader, since changed peer URLs on all members may be the reason that there is none.
     this.#checkPeerUrls(member);
-    if (readiness === "no-quorum") return life.servingWithoutQuorum(member.id);
+    if (readiness === "no-quorum") return lifecycleLog.servingWithoutQuorum(member.id);
     this.#isReady = true;
     // A rolling restart goes on when this member says that it is ready, so it must first have caught up.
     await member.core.caughtUp();
@@ -377,8 +382,8 @@ class ServingMember implements RunningMember {
     this.#checkS3Endpoint(member);
     member.reportReadiness("ready");
     this.#listeners.threads.open("ready");
-    for (const plan of config.clientListeners) life.servingClients(plan);
-    this.#tellReady();
+    for (const plan of config.clientListeners) lifecycleLog.servingClients(plan);
+    this.#resolveReady();
   }
 
   #checkGeneratedCertificate({ id, state: { membership } }: Member): StartFailure | undefined {
@@ -401,14 +406,14 @@ class ServingMember implements RunningMember {
     const listed = state.membership.get(id);
     const advertised = this.#context.config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
     if (listed === undefined || hasPeerUrls(listed, advertised)) return;
-    this.#context.life.listedElsewhere(listed);
+    this.#context.lifecycleLog.peerUrlMismatch(listed);
   }
 
   /** @see etcd 3.7.1, where the database cannot be opened when it cannot be locked. */
   async #keepInMemory(path: string): Promise<StartFailure | undefined> {
     const { logger } = this.#context;
     try {
-      this.#resident = await ResidentFile.hold(path, { clock: this.#ports.clock, logger });
+      this.#residentFile = await MemoryLockedFile.lock(path, { clock: this.#ports.clock, logger });
       return undefined;
     } catch (error) {
       const reason = codeOf(error) === undefined && error instanceof Error ? error.message : reasonOf(error);
@@ -417,13 +422,13 @@ class ServingMember implements RunningMember {
     }
   }
 
-  #dataDiffers(member: Member, from: readonly MemberId[]): StartFailure {
+  #inconsistencyFailure(member: Member, from: readonly MemberId[]): StartFailure {
     const failure = fatal("checkInitialHashKV failed", {
       error: `${member.id.toString(16)} found data inconsistency with peers`,
       "different-member-ids": from.map((id) => id.toString(16)),
     });
     const compare = 'Compare the running members with "quoratectl endpoint hashkv"';
-    return withAdvice(failure, `${compare}. ${replaceOrRestore(this.#context.config, "they agree")}`);
+    return withAdvice(failure, `${compare}. ${replaceOrRestoreAdvice(this.#context.config, "they agree")}`);
   }
 
   #networkOptions(self: Readonly<{ member: MemberId; cluster: ClusterId }>) {
@@ -449,37 +454,38 @@ class ServingMember implements RunningMember {
     const { config, logger, metrics } = this.#context;
     const options = this.#networkOptions(self);
     const ports = { ...this.#ports, logger, meter: createMeter(metrics) };
-    const own = (this.#ports.createNetwork ?? createPeerNetwork)(options, ports);
-    if (state.compatibility.isMigrating) this.#mixed = this.#mix?.({ own, options, state, config }, ports);
+    const nativeNetwork = (this.#ports.createNetwork ?? createPeerNetwork)(options, ports);
+    if (state.compatibility.isMigrating)
+      this.#mixedNetwork = this.#createMixedNetwork?.({ nativeNetwork, options, state, config }, ports);
     else {
-      const ask = (url: string) => askPeer(url, { timeoutMs: 2000, tls: options.tls });
-      this.#etcdWatch = watchUnreachablePeers(
-        { state, network: own, ask, foundEtcd: etcdPeerRejectionLogger(ports) },
+      const httpGet = (url: string) => askPeer(url, { timeoutMs: 2000, tls: options.tls });
+      this.#etcdProbeTimer = watchUnreachablePeers(
+        { state, network: nativeNetwork, httpGet, foundEtcd: etcdPeerRejectionLogger(ports) },
         ports,
       );
     }
-    const network = this.#mixed ?? own;
+    const network = this.#mixedNetwork ?? nativeNetwork;
     network.register(this.#listeners.peerServices);
     this.#network = network;
     return network;
   }
 
   /** Ends a member that was removed from its cluster. It cannot start again with this data. */
-  #removed(): void {
+  #onRemoved(): void {
     const { config, logger } = this.#context;
     logger.warn("server error", { error: "the member has been permanently removed from the cluster" });
     logger.warn("data-dir used by this member must be removed", {
-      advice: `To join the cluster again, ${emptyDirectories(config)}, ${addMember(config)} (if the member has been added again already, only start it).`,
+      advice: `To join the cluster again, ${emptyDirectoriesAdvice(config)}, ${addMemberAdvice(config)} (if the member has been added again already, only start it).`,
     });
     this.#isEnding = true;
-    this.#tellEnded(undefined);
+    this.#resolveEnded(undefined);
   }
 
   /** Ends streams at once, gives unary calls the request timeout, and closes all files. */
   async stop(): Promise<void> {
     this.#isEnding = true;
     this.#listeners.view.stopping();
-    await this.#member?.handOver();
+    await this.#member?.transferLeadership();
     this.#member?.endStreams();
     this.#listeners.threads.endStreams();
     await this.#listeners.stopClients({ graceMs: this.#context.config.limits.requestTimeoutMs });
@@ -490,17 +496,17 @@ class ServingMember implements RunningMember {
   async close(): Promise<void> {
     this.#isEnding = true;
     this.#quorumTimer?.cancel();
-    this.#etcdWatch?.cancel();
+    this.#etcdProbeTimer?.cancel();
     this.#listeners.view.stopping();
-    this.#batching?.cancel();
+    this.#threadPriorityTimer?.cancel();
     this.#runtime?.stop();
-    if (this.#runtime !== undefined) process.off("worker", this.#runtime.guard.threadStarts);
+    if (this.#runtime !== undefined) process.off("worker", this.#runtime.guard.onThreadStart);
     this.#cpuLimit.cancel();
     await this.#listeners.stopClients({ graceMs: 0 });
     await this.#member?.stop();
-    this.#resident?.stop();
+    this.#residentFile?.stop();
     await this.#network?.stop();
-    this.#prepared?.lock.release();
-    await this.#listeners.stopOthers();
+    this.#preparedDirectory?.lock.release();
+    await this.#listeners.stopPeerAndMetrics();
   }
 }

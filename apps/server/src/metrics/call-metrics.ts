@@ -32,7 +32,7 @@ const streamApis: Readonly<Record<string, string>> = {
 
 type Duration = { observe(seconds: number): void };
 
-type RememberedRequest = Readonly<{
+type RetainedRequest = Readonly<{
   path: string;
   code: number;
   id: string;
@@ -55,20 +55,20 @@ export class CallMetrics {
   }
 
   /** Clients choose the version string, so only the first `versionsMax` distinct ones get their own label. */
-  begun(call: CallInfo): void {
+  onCallStart(call: CallInfo): void {
     const type = call.kind === "unary" ? "unary" : "stream";
-    const said = call.metadata.get("client-api-version") ?? "unknown";
-    let cell = this.#calls[type].get(said);
+    const clientVersion = call.metadata.get("client-api-version") ?? "unknown";
+    let cell = this.#calls[type].get(clientVersion);
     if (cell === undefined) {
-      const isShown = this.#calls.unary.size + this.#calls.stream.size < versionsMax;
-      cell = this.#metrics.etcd.etcd_server_client_requests_total.with(type, isShown ? said : "unknown");
-      if (isShown) this.#calls[type].set(said, cell);
+      const hasOwnLabel = this.#calls.unary.size + this.#calls.stream.size < versionsMax;
+      cell = this.#metrics.etcd.etcd_server_client_requests_total.with(type, hasOwnLabel ? clientVersion : "unknown");
+      if (hasOwnLabel) this.#calls[type].set(clientVersion, cell);
     }
     cell.add();
   }
 
   /** A call has ended. */
-  ended(call: CallInfo, code: number, seconds: number): void {
+  onCallEnd(call: CallInfo, code: number, seconds: number): void {
     this.#metrics.grpc.of(call.path)?.handling?.observe(seconds);
     const isReadOnlyTxn = (call.context as ToCore | undefined)?.kind === "read-txn";
     const type = isReadOnlyTxn ? "ReadonlyTxn" : (requestTypes[call.path] ?? authTypes.get(call.path));
@@ -86,15 +86,15 @@ export class CallMetrics {
   }
 
   /** Records the read that an HTTP health check makes, as if it were a client's. */
-  probed(isDone: boolean, seconds: number): void {
-    this.#duration("Range", isDone).observe(seconds);
+  onHealthProbe(isSuccess: boolean, seconds: number): void {
+    this.#duration("Range", isSuccess).observe(seconds);
   }
 
-  #duration(type: string, isDone: boolean): Duration {
-    const durations = isDone ? this.#durations.done : this.#durations.failed;
+  #duration(type: string, isSuccess: boolean): Duration {
+    const durations = isSuccess ? this.#durations.done : this.#durations.failed;
     let cell = durations.get(type);
     if (cell === undefined) {
-      cell = this.#metrics.etcd.etcd_server_request_duration_seconds.with(type, String(isDone));
+      cell = this.#metrics.etcd.etcd_server_request_duration_seconds.with(type, String(isSuccess));
       durations.set(type, cell);
     }
     return cell;
@@ -108,7 +108,7 @@ const versionsMax = 100;
  * member exports traces, only IDs that the collector has received are labelled `trace_id`.
  */
 export function exemplarsOf(
-  requests: readonly RememberedRequest[],
+  requests: readonly RetainedRequest[],
   { isExporting }: { isExporting: boolean },
 ): readonly Exemplar[] {
   return requests.flatMap(({ path, code, id, clientTrace, traceId: exported, startWallMs, tookMs }) => {

@@ -6,31 +6,31 @@ import type { MemberBackup } from "../features/backup/backup-port.js";
 type Read = (condition: BackupCondition, totals: MemberBackup["totals"]) => number | bigint | boolean;
 
 const families: Readonly<Record<string, readonly [help: string, read: Read]>> = {
-  quorate_backup_uploader: ["Whether this member uploads the backup (1) or not (0).", (now) => now.uploader],
+  quorate_backup_uploader: ["Whether this member uploads the backup (1) or not (0).", (current) => current.uploader],
   quorate_backup_failing: [
     "Whether this member's last attempt to use the backup target failed (1) or not (0).",
-    (now) => now.error !== "",
+    (current) => current.error !== "",
   ],
   quorate_backup_lag_seconds: [
     "Age of the oldest applied change that cannot be restored from the archive yet. 0 except on the uploader.",
-    (now) => Number(now.lagUs) / 1e6,
+    (current) => Number(current.lagUs) / 1e6,
   ],
-  quorate_backup_max_lag_seconds: ["The value of --backup-max-lag.", (now) => Number(now.maxLagUs) / 1e6],
+  quorate_backup_max_lag_seconds: ["The value of --backup-max-lag.", (current) => Number(current.maxLagUs) / 1e6],
   quorate_backup_archived_revision: [
     "Last revision in the archive. 0 except on the uploader.",
-    (now) => now.archivedRevision,
+    (current) => current.archivedRevision,
   ],
   quorate_backup_base_timestamp_seconds: [
     "Time of the newest base snapshot. 0 except on the uploader.",
-    (now) => Number(now.baseTimeUs) / 1e6,
+    (current) => Number(current.baseTimeUs) / 1e6,
   ],
   quorate_backup_verified_timestamp_seconds: [
     "Time of the last verification of the archive, whatever its result. 0 if there has been none, and except on the uploader.",
-    (now) => Number(now.verifiedTimeUs) / 1e6,
+    (current) => Number(current.verifiedTimeUs) / 1e6,
   ],
   quorate_backup_verification_failed: [
     "Whether the last verification of the archive failed (1) or not (0). 0 except on the uploader.",
-    (now) => now.verificationFailure !== "",
+    (current) => current.verificationFailure !== "",
   ],
   quorate_backup_uploaded_bytes_total: ["Bytes uploaded to the backup target.", (_, totals) => totals.bytes],
   quorate_backup_segments_total: ["Log segments uploaded.", (_, totals) => totals.segments],

@@ -5,32 +5,35 @@ import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal
 type Read = (condition: IntegrityCondition) => number | bigint | boolean;
 
 const families: Readonly<Record<string, readonly [help: string, read: Read]>> = {
-  quorate_scrub_in_progress: ["Whether a scrub is running (1) or not (0).", (now) => now.scrubbing],
+  quorate_scrub_in_progress: ["Whether a scrub is running (1) or not (0).", (current) => current.scrubbing],
   quorate_scrub_progress_ratio: [
     "Progress of the running scrub, from 0 to 1.",
-    (now) => Number(now.scrubPercent) / 100,
+    (current) => Number(current.scrubPercent) / 100,
   ],
   quorate_scrub_success_timestamp_seconds: [
     "End of the last successful scrub. 0 before the first one.",
-    (now) => Number(now.scrubTimeUs) / 1e6,
+    (current) => Number(current.scrubTimeUs) / 1e6,
   ],
   quorate_corruption_detected: [
     "Whether the database or the WAL has corruption that is not repaired yet (1) or not (0).",
-    (now) => now.corruption !== "" || now.walCorruption !== "",
+    (current) => current.corruption !== "" || current.walCorruption !== "",
   ],
   quorate_probable_bug_detected: [
     "Whether a record cannot be read although the disk is not the likely cause (1) or not (0).",
-    (now) => now.probableBug !== "",
+    (current) => current.probableBug !== "",
   ],
   quorate_repair_in_progress: [
     "Whether the member is repairing its database (1) or not (0).",
-    (now) => now.repairState !== "",
+    (current) => current.repairState !== "",
   ],
   quorate_repair_timestamp_seconds: [
     "End of the last repair, if that was automatic. Otherwise 0.",
-    (now) => (now.repairRequested ? 0 : Number(now.repairTimeUs) / 1e6),
+    (current) => (current.repairRequested ? 0 : Number(current.repairTimeUs) / 1e6),
   ],
-  quorate_repairs_total: ["Repairs of the database or the WAL. The count survives restarts.", (now) => now.repairs],
+  quorate_repairs_total: [
+    "Repairs of the database or the WAL. The count survives restarts.",
+    (current) => current.repairs,
+  ],
 };
 
 /** The metrics of scrubs and repairs. @param condition undefined while the member is starting. */
@@ -40,9 +43,9 @@ export function collectIntegrity(metrics: Metrics, condition: () => IntegrityCon
     return { cell: (metrics.own(name, { type, help, labels: [] }) as Family<GaugeCell | CounterCell>).with(), read };
   });
   metrics.onCollect(() => {
-    const now = condition();
-    for (const { cell, read } of now === undefined ? [] : cells) {
-      const value = Number(read(now as IntegrityCondition));
+    const current = condition();
+    for (const { cell, read } of current === undefined ? [] : cells) {
+      const value = Number(read(current as IntegrityCondition));
       if ("set" in cell) cell.set(value);
       else cell.add(Math.max(0, value - cell.value));
     }

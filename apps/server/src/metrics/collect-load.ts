@@ -24,11 +24,11 @@ const peerGauges: Readonly<Record<string, readonly [help: string, read: (peer: P
   ],
   quorate_peer_lag_entries: [
     "Replication lag: log entries that the peer has not acknowledged. Reported by the leader only.",
-    ({ replication: following }) => following?.lagEntries,
+    ({ replication }) => replication?.lagEntries,
   ],
   quorate_peer_inflight_messages: [
     "Append messages in flight to the peer. Reported by the leader only.",
-    ({ replication: following }) => following?.inflight,
+    ({ replication }) => replication?.inflight,
   ],
 };
 
@@ -47,7 +47,7 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     "Reads and other client work waiting for a share of the main thread.",
   );
   const queuedWrites = gauge("quorate_queued_writes", "Client writes waiting to be proposed.");
-  const headBytes = gauge(
+  const writeBufferBytes = gauge(
     "quorate_mvcc_head_bytes",
     "Size of the write buffer: bytes of changes not yet flushed to the database.",
   );
@@ -57,7 +57,7 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     "quorate_mvcc_uncompressed_bytes",
     "Bytes of the database that would be in use without compression: about the size of a snapshot for etcd.",
   );
-  const charged = gauge("quorate_mvcc_quota_used_bytes", "Bytes that count against the quota.");
+  const quotaUsed = gauge("quorate_mvcc_quota_used_bytes", "Bytes that count against the quota.");
   const watchLag = gauge("quorate_watch_lag_revisions", "Lag of the slowest watcher, in revisions.");
   const level = gauge(
     "quorate_service_level",
@@ -79,12 +79,12 @@ export function collectLoad(metrics: Metrics, member: Member): void {
     unapplied.with().set(load.unapplied);
     queuedTasks.with().set(load.queuedTasks);
     queuedWrites.with().set(load.queuedWrites);
-    headBytes.with().set(member.state.mvcc.writeBufferBytes());
+    writeBufferBytes.with().set(member.state.mvcc.writeBufferBytes());
     format.with().set(member.state.mvcc.format);
     converted.with().set(Number(member.state.mvcc.isConverted));
     uncompressed.with().set(member.state.mvcc.uncompressedBytes());
-    charged.with().set(databaseBytesOf(member.state.mvcc));
-    watchLag.with().set(member.hub.lag());
+    quotaUsed.with().set(databaseBytesOf(member.state.mvcc));
+    watchLag.with().set(member.watchHub.lag());
     const { service } = member.core.availability;
     for (const cause of serviceCauses)
       if (cause !== "none") level.with(cause).set(cause === service.cause ? service.level : 0);

@@ -4,18 +4,18 @@ import type { MemberState } from "@quorate/state-machine";
 import type { Metrics } from "@quorate/telemetry";
 import type { EtcdMetrics } from "@quorate/telemetry/internal";
 import type { Member } from "../lifecycle/member/member.js";
-import { growing } from "./count-calls.js";
+import { createDeltaTracker } from "./count-calls.js";
 
 /**
  * etcd's metrics of the store, the cluster and watches. They are read at each scrape, which is cheaper than tracking
  * them.
  */
-export function collectMember(metrics: Metrics, parts: { member: Member; quotaBytes: number }): void {
+export function collectMember(metrics: Metrics, dependencies: { member: Member; quotaBytes: number }): void {
   const { etcd } = metrics;
-  const { member } = parts;
+  const { member } = dependencies;
   etcd.etcd_server_id.with(member.id.toString(16)).set(1);
-  etcd.etcd_server_quota_backend_bytes.set(parts.quotaBytes);
-  const grow = growing();
+  etcd.etcd_server_quota_backend_bytes.set(dependencies.quotaBytes);
+  const addDelta = createDeltaTracker();
   const collectCluster = clusterCollector(etcd, member);
   metrics.onCollect(() => {
     collectStore(etcd, member.state.mvcc);
@@ -23,16 +23,16 @@ export function collectMember(metrics: Metrics, parts: { member: Member; quotaBy
     etcd.etcd_server_proposals_committed_total.set(commit);
     etcd.etcd_server_proposals_applied_total.set(applied);
     collectCluster();
-    const watches = member.hub.stats();
+    const watches = member.watchHub.stats();
     etcd.etcd_debugging_mvcc_watcher_total.set(watches.watchers);
     etcd.etcd_debugging_mvcc_slow_watcher_total.set(watches.slowWatchers);
     etcd.etcd_debugging_mvcc_pending_events_total.set(watches.pendingEvents);
     etcd.etcd_debugging_mvcc_watch_stream_total.set(member.core.watchStreams);
-    grow("events", etcd.etcd_debugging_mvcc_events_total, watches.eventsTotal);
+    addDelta("events", etcd.etcd_debugging_mvcc_events_total, watches.eventsTotal);
     const { ranges, deletes, txns } = member.state.operations;
-    grow("ranges", etcd.etcd_mvcc_range_total, ranges + member.hub.previousValuesTotal);
-    grow("deletes", etcd.etcd_mvcc_delete_total, deletes);
-    grow("txns", etcd.etcd_mvcc_txn_total, txns);
+    addDelta("ranges", etcd.etcd_mvcc_range_total, ranges + member.watchHub.previousValuesTotal);
+    addDelta("deletes", etcd.etcd_mvcc_delete_total, deletes);
+    addDelta("txns", etcd.etcd_mvcc_txn_total, txns);
   });
 }
 
@@ -50,16 +50,17 @@ function collectStore(etcd: EtcdMetrics, mvcc: Mvcc): void {
  */
 function clusterCollector(etcd: EtcdMetrics, { state }: Member): () => void {
   const self = state.member.toString(16);
-  const shown = { version: "", peers: new Set<string>() };
+  const exported = { version: "", peers: new Set<string>() };
   return () => {
     const version = state.membership.clusterVersion?.split(".").slice(0, 2).join(".") ?? "";
-    if (shown.version !== version && shown.version !== "") etcd.etcd_cluster_version.with(shown.version).set(0);
+    if (exported.version !== version && exported.version !== "")
+      etcd.etcd_cluster_version.with(exported.version).set(0);
     if (version !== "") etcd.etcd_cluster_version.with(version).set(1);
-    shown.version = version;
+    exported.version = version;
     const peers = new Set(state.membership.list().map(({ id }) => id.toString(16)));
-    for (const gone of shown.peers) if (!peers.has(gone)) etcd.etcd_network_known_peers.with(self, gone).set(0);
+    for (const gone of exported.peers) if (!peers.has(gone)) etcd.etcd_network_known_peers.with(self, gone).set(0);
     for (const peer of peers) etcd.etcd_network_known_peers.with(self, peer).set(1);
-    shown.peers = peers;
+    exported.peers = peers;
     collectState(etcd, state);
   };
 }

@@ -4,7 +4,7 @@ import type { MemoryBudget } from "../config/memory-budget.js";
 import type { Member } from "../lifecycle/member/member.js";
 import type { MemoryGuard } from "../ports/memory-guard.js";
 import { anonymousBytes } from "../ports/process-memory.js";
-import { growing } from "./count-calls.js";
+import { createDeltaTracker } from "./count-calls.js";
 
 type MemorySources = Readonly<{
   budget: MemoryBudget;
@@ -30,7 +30,7 @@ export function collectMemory(metrics: Metrics, { budget, member, guard, transpo
     help: "Garbage collections forced because memory use neared the budget.",
     labels: [],
   }) as Family<CounterCell>;
-  const grow = growing();
+  const addDelta = createDeltaTracker();
   metrics.onCollect(() => {
     const { mvcc } = member.state;
     const [caches, core, queues, runtime] = [mvcc.cacheUse(), member.core.memoryUse(), transport(), readMemoryUsage()];
@@ -55,6 +55,6 @@ export function collectMemory(metrics: Metrics, { budget, member, guard, transpo
     limit.with().set(budget.limitBytes);
     used.with().set(anonymousBytes());
     pressure.with().set({ none: 0, high: 1, critical: 2 }[guard?.pressure ?? "none"]);
-    grow("reclaims", reclaims.with(), guard?.reclaims ?? 0);
+    addDelta("reclaims", reclaims.with(), guard?.reclaims ?? 0);
   });
 }

@@ -1,7 +1,7 @@
 import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, GaugeCell } from "@quorate/telemetry/internal";
 import type { GrpcServices, Listener } from "@quorate/transport";
-import { countCalls, growing } from "./count-calls.js";
+import { countCalls, createDeltaTracker } from "./count-calls.js";
 
 /** The open client connections and streams, and the `proposals` that wait to be applied. */
 export type ClientLoad = Readonly<{ proposals: number; connections: number; streams: number }>;
@@ -32,8 +32,8 @@ export function collectTraffic(
   { listeners, services }: { listeners: readonly Listener[]; services: GrpcServices },
 ): void {
   const { etcd } = metrics;
-  const grow = growing();
-  const collectCalls = countCalls(metrics, services, grow);
+  const addDelta = createDeltaTracker();
+  const collectCalls = countCalls(metrics, services, addDelta);
   const own = (name: string, help: string): CounterCell =>
     metrics.own(name, { type: "counter", help, labels: [] }).with() as CounterCell;
   const received = own("quorate_transport_received_bytes_total", "bytes received over HTTP/2");
@@ -43,16 +43,16 @@ export function collectTraffic(
   metrics.onCollect(() => {
     const bytesIn = listeners.reduce((sum, listener) => sum + listener.stats().bytesIn, 0);
     const bytesOut = listeners.reduce((sum, listener) => sum + listener.stats().bytesOut, 0);
-    grow("own received", received, bytesIn);
-    grow("own sent", sent, bytesOut);
+    addDelta("own received", received, bytesIn);
+    addDelta("own sent", sent, bytesOut);
     const routes = services.list();
     const messageBytesIn = routes.reduce((sum, route) => sum + route.receivedBytes, 0);
     const messageBytesOut = routes.reduce((sum, route) => sum + route.sentBytes, 0);
-    grow("messages received", messagesIn, messageBytesIn);
-    grow("messages sent", messagesOut, messageBytesOut);
+    addDelta("messages received", messagesIn, messageBytesIn);
+    addDelta("messages sent", messagesOut, messageBytesOut);
     // etcd counts messages without their framing, including those of the JSON gateway.
-    grow("received", etcd.etcd_network_client_grpc_received_bytes_total, messageBytesIn);
-    grow("sent", etcd.etcd_network_client_grpc_sent_bytes_total, messageBytesOut);
+    addDelta("received", etcd.etcd_network_client_grpc_received_bytes_total, messageBytesIn);
+    addDelta("sent", etcd.etcd_network_client_grpc_sent_bytes_total, messageBytesOut);
     collectCalls();
   });
 }

@@ -6,7 +6,7 @@ import { serverVersion } from "../config/usage.js";
 import { collectBuild } from "./collect-build.js";
 
 /** Services whose series etcd shows only after their first call. */
-const lazy: ReadonlySet<string> = new Set(["v3lockpb.Lock", "v3electionpb.Election"]);
+const lazyServices: ReadonlySet<string> = new Set(["v3lockpb.Lock", "v3electionpb.Election"]);
 
 /**
  * Creates the metrics of a process, with the values that are known before the member has started.
@@ -24,7 +24,7 @@ export function createDaemonMetrics(config: Config, runtime: string): Metrics {
   etcd.etcd_server_go_version.with(`node-${runtime}`).set(1);
   for (const { name, stage, isOn } of config.gates)
     etcd.etcd_server_feature_enabled.with(name, stage).set(isOn ? 1 : 0);
-  etcd.etcd_server_quota_backend_bytes.set(config.store.quotaBytes ?? config.store.quotaGiven);
+  etcd.etcd_server_quota_backend_bytes.set(config.store.quotaBytes ?? config.store.configuredQuotaBytes);
   etcd.etcd_debugging_mvcc_compact_revision.set(-1);
   etcd.etcd_debugging_auth_revision.set(1);
   return metrics;
@@ -32,11 +32,16 @@ export function createDaemonMetrics(config: Config, runtime: string): Metrics {
 
 /** The methods that etcd counts. */
 export function countedMethods(): readonly GrpcMethod[] {
-  const isServed = (name: string): boolean => /^(etcdserverpb|grpc\.health\.v1)\./.test(name) || lazy.has(name);
+  const isServed = (name: string): boolean => /^(etcdserverpb|grpc\.health\.v1)\./.test(name) || lazyServices.has(name);
   return [...services.values()]
     .filter(({ name }) => isServed(name))
     .flatMap(({ name, methods }) =>
-      methods.map((method) => ({ service: name, method: method.name, type: typeOf(method), isLazy: lazy.has(name) })),
+      methods.map((method) => ({
+        service: name,
+        method: method.name,
+        type: typeOf(method),
+        isLazy: lazyServices.has(name),
+      })),
     );
 }
 

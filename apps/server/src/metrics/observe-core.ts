@@ -4,7 +4,7 @@ import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, EtcdMetrics, Family } from "@quorate/telemetry/internal";
 import type { CoreObserver } from "../core/contract/core-options.js";
 import { serviceCauses } from "../core/contract/service-level.js";
-import type { WatchedPrefixes } from "./watched-prefixes.js";
+import type { PrefixMetrics } from "./prefix-metrics.js";
 
 /** Names of replicated requests as metrics show them. */
 const operationNames: Readonly<Record<number, string>> = {
@@ -41,7 +41,7 @@ const operationNames: Readonly<Record<number, string>> = {
  * Records the core's events in metrics with etcd's names. Series are looked up once, so that an event costs an
  * addition.
  */
-export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreObserver {
+export function observeCore(metrics: Metrics, prefixes?: PrefixMetrics): CoreObserver {
   const { etcd } = metrics;
   const counter = (name: string, help: string, labels: readonly string[] = []) =>
     metrics.own(name, { type: "counter", help, labels }) as Family<CounterCell>;
@@ -57,11 +57,15 @@ export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreO
   ).with();
   const doneDurations = new Map<number, { observe(seconds: number): void }>();
   const refusedDurations = new Map<number, { observe(seconds: number): void }>();
-  const applyDuration = (field: number, isDone: boolean): { observe(seconds: number): void } => {
-    const durations = isDone ? doneDurations : refusedDurations;
+  const applyDuration = (field: number, isSuccess: boolean): { observe(seconds: number): void } => {
+    const durations = isSuccess ? doneDurations : refusedDurations;
     const known = durations.get(field);
     if (known !== undefined) return known;
-    const cell = etcd.etcd_server_apply_duration_seconds.with("v3", operationNames[field] ?? "unknown", String(isDone));
+    const cell = etcd.etcd_server_apply_duration_seconds.with(
+      "v3",
+      operationNames[field] ?? "unknown",
+      String(isSuccess),
+    );
     durations.set(field, cell);
     return cell;
   };
@@ -71,18 +75,18 @@ export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreO
   };
   let defragmentations = 0;
   return {
-    applied: (field, seconds, isDone) => {
-      applyDuration(field, isDone).observe(seconds);
+    applied: (field, seconds, isSuccess) => {
+      applyDuration(field, isSuccess).observe(seconds);
       if (seconds > slowApplySeconds) etcd.etcd_server_slow_apply_total.add();
-      if (!isDone) return;
+      if (!isSuccess) return;
       if (field === EntryField.leaseGrant) etcd.etcd_debugging_lease_granted_total.add();
       if (field === EntryField.leaseRevoke) etcd.etcd_debugging_lease_revoked_total.add();
     },
     changed,
     changedPart: (changes) => changed({ changes }),
-    rangeServed: (seconds, isDone) => {
+    rangeServed: (seconds, isSuccess) => {
       etcd.etcd_mvcc_range_total.add();
-      etcd.etcd_server_range_duration_seconds.with(String(isDone)).observe(seconds);
+      etcd.etcd_server_range_duration_seconds.with(String(isSuccess)).observe(seconds);
     },
     proposalFailed: () => etcd.etcd_server_proposals_failed_total.add(),
     proposedAgain: () => proposedAgain.add(),
@@ -95,9 +99,9 @@ export function observeCore(metrics: Metrics, prefixes?: WatchedPrefixes): CoreO
     heartbeatLate: () => etcd.etcd_server_heartbeat_send_failures_total.add(),
     readIndexSlow: () => etcd.etcd_server_slow_read_indexes_total.add(),
     readIndexFailed: () => etcd.etcd_server_read_indexes_failed_total.add(),
-    learnerPromoted: (refusal) => {
-      if (refusal === undefined) etcd.etcd_server_learner_promote_successes.add();
-      else etcd.etcd_server_learner_promote_failures.with(refusal).add();
+    learnerPromoted: (rejection) => {
+      if (rejection === undefined) etcd.etcd_server_learner_promote_successes.add();
+      else etcd.etcd_server_learner_promote_failures.with(rejection).add();
     },
     leaseGranted: (ttlSeconds) => etcd.etcd_debugging_lease_ttl_total.observe(ttlSeconds),
     leasesExpired: (count) => {

@@ -10,14 +10,14 @@ import type { LogIndex, MemberId } from "@quorate/common";
 import type { DataOrigin, Fingerprint } from "@quorate/datadir";
 import { decodeOrigin, encodeOrigin } from "@quorate/datadir/internal";
 import type { MemoryLog } from "@quorate/raft";
-import type { OriginClaim } from "./claim.js";
+import type { OriginStatement } from "./statement.js";
 
 /** The marker files. `stateFiles` in the package `datadir` has their paths. */
 export type Marker = "origin" | "logOrigin" | "generation" | "recovered" | "migration";
 export type Markers = Readonly<{ has(file: Marker): boolean; read(file: Marker): string | undefined }>;
 
 /** Replaces a marker file, or removes it if `text` is undefined. Writes are carried out in order. */
-export type Write = Readonly<{
+export type MarkerWrite = Readonly<{
   file: Marker;
   text: string | undefined;
   /** The start continues if this write fails. A running member always continues. */
@@ -41,7 +41,7 @@ export type LogShape = Readonly<{
   hasEntries: boolean;
 }>;
 
-export type Directory = Readonly<{
+export type DataDirectoryView = Readonly<{
   markers: Markers;
   hasDatabase: boolean;
   /** Reads the whole database. Undefined if it is empty, or is not at the log's snapshot record. */
@@ -49,7 +49,7 @@ export type Directory = Readonly<{
 }>;
 
 /** The first step of a start: removes markers that, next to a new log, can only be left over from deleted data. */
-export function staleMarkers({ snapshot, hasEntries }: LogShape): readonly Write[] {
+export function staleMarkers({ snapshot, hasEntries }: LogShape): readonly MarkerWrite[] {
   if (hasEntries || !isBeforeElection(snapshot?.term ?? 0)) return [];
   return [
     { file: "generation", text: undefined },
@@ -64,13 +64,13 @@ export function staleMarkers({ snapshot, hasEntries }: LogShape): readonly Write
  */
 export function openDirectory(
   log: LogShape,
-  directory: Directory,
-): Readonly<{ record: DataOrigin | undefined; writes: readonly Write[] }> {
+  directory: DataDirectoryView,
+): Readonly<{ record: DataOrigin | undefined; writes: readonly MarkerWrite[] }> {
   const { markers, hasDatabase } = directory;
   // A record without a log and a database is left over from deleted data.
   const isEmpty = !log.hasHardState && log.snapshot === undefined && !hasDatabase;
   let record = isEmpty ? undefined : storedRecord(directory);
-  const writes: Write[] = [];
+  const writes: MarkerWrite[] = [];
   const looksRestored = log.snapshot?.term === 1 && !log.hasEntries && hasDatabase;
   const isMigrated = markers.has("migration");
   // Earlier releases stated no origin during a migration, so peers may have this snapshot without saying so.
@@ -90,7 +90,7 @@ export function openDirectory(
 }
 
 /** A start with --force-new-cluster writes this before it changes the log. */
-export const markRecovered: Write = { file: "recovered", text: "" };
+export const markRecovered: MarkerWrite = { file: "recovered", text: "" };
 
 /** Whether an operator has made a new cluster of this data, so that members of the old one may still call. */
 export const isRecovered = (markers: Markers): boolean => markers.has("recovered");
@@ -105,21 +105,21 @@ export function isUnusedRestore(database: Readonly<{ term: number; members: read
 }
 
 /** The statement that a starting member compares with its peers' when it asks them whether its ID has run before. */
-export function claimBeforeStart(directory: Directory, lastIndex: number): OriginClaim {
+export function statementBeforeStart(directory: DataDirectoryView, lastIndex: number): OriginStatement {
   if (lastIndex === 0) return { kind: "empty" };
   const snapshot = storedRecord(directory)?.snapshot ?? directory.fingerprint();
-  return claimOfData(snapshot && { snapshot }, undefined);
+  return statementOfData(snapshot && { snapshot }, undefined);
 }
 
 /** What a member states while it waits for a copy of the database. */
-export function claimDuringRepair(directory: Omit<Directory, "fingerprint">): OriginClaim {
-  return claimOfData(storedRecord(directory), storedGeneration(directory.markers));
+export function statementDuringRepair(directory: Omit<DataDirectoryView, "fingerprint">): OriginStatement {
+  return statementOfData(storedRecord(directory), storedGeneration(directory.markers));
 }
 
 /**
  * The writes before a copy of the database is installed. The log's copy of the record counts only without a database.
  */
-export function beforeInstall(directory: Omit<Directory, "fingerprint">): readonly Write[] {
+export function beforeInstall(directory: Omit<DataDirectoryView, "fingerprint">): readonly MarkerWrite[] {
   return [{ file: "origin", text: encodeOrigin(storedRecord(directory)) }];
 }
 
@@ -131,11 +131,11 @@ export type OriginState = Readonly<{
   /** The generation of a cluster that began empty. That of a restored cluster is in `record`. */
   generation: string | undefined;
   /** The generation that an admitted peer has stated last. */
-  heard: string | undefined;
+  peerGeneration: string | undefined;
   /** The search for the cluster's first request has found none up to this index. */
-  searched: number;
+  searchedIndex: number;
   /** The number of transitions whose writes have not completed. */
-  unsaved: number;
+  pendingSaves: number;
   /** The commit index when the log was opened. */
   openedCommit: number;
   isRecovered: boolean;
@@ -146,13 +146,13 @@ export type OriginState = Readonly<{
 }>;
 
 /** The member's log and its last applied entry. */
-export type Position = Readonly<{
+export type LogPosition = Readonly<{
   log: Pick<MemoryLog, "firstIndex" | "lastIndex" | "at" | "term">;
   applied: EntryId;
 }>;
 
 /** The members as the applied entries list them. IDs are hexadecimal. */
-export type Members = Readonly<{
+export type MemberIds = Readonly<{
   self: string;
   listed: readonly string[];
   /** Those that have published their client URLs. */
@@ -162,9 +162,9 @@ export type Members = Readonly<{
 
 export type OriginEvent =
   /** Entries were applied. This event must come before the log drops them, and before each statement. */
-  | Readonly<{ kind: "applied"; position: Position }>
+  | Readonly<{ kind: "applied"; position: LogPosition }>
   /** `judgeCall` has admitted a peer. `own` is the statement that was passed to it. */
-  | Readonly<{ kind: "admitted"; self: string; own: OriginClaim; theirs: OriginClaim | undefined }>
+  | Readonly<{ kind: "admitted"; self: string; own: OriginStatement; theirs: OriginStatement | undefined }>
   /** A member of this cluster runs etcd, or has run it. */
   | Readonly<{ kind: "met-etcd" }>
   /** A quorum has the same data. The data of these members is still to be compared. */
@@ -173,7 +173,7 @@ export type OriginEvent =
   | Readonly<{ kind: "saved" }>
   | Readonly<{ kind: "stopped" }>;
 
-export type Transition = Readonly<{ state: OriginState; writes: readonly Write[] }>;
+export type Transition = Readonly<{ state: OriginState; writes: readonly MarkerWrite[] }>;
 
 /** The state in which a member begins to run. @param record the result of `openDirectory`. */
 export function initialState(
@@ -186,9 +186,9 @@ export function initialState(
     // A migrating member compares hashes itself, without an alarm.
     record: isMigrating && record?.snapshot === undefined ? undefined : record,
     generation: storedGeneration(markers),
-    heard: undefined,
-    searched: 0,
-    unsaved: 0,
+    peerGeneration: undefined,
+    searchedIndex: 0,
+    pendingSaves: 0,
     openedCommit,
     isRecovered: isRecovered(markers),
     isMigrated,
@@ -205,11 +205,11 @@ export function step(state: OriginState, event: OriginEvent): Transition {
       return learnFromPeer(state, event);
     case "met-etcd":
       // Once Quorate replaces that etcd member, it has this snapshot without a record of it.
-      return asMixed(state);
+      return markMixed(state);
     case "verified":
       return withRecord(state, { ...state.record, unverified: event.unverified });
     case "saved":
-      return { state: { ...state, unsaved: state.unsaved - 1 }, writes: [] };
+      return { state: { ...state, pendingSaves: state.pendingSaves - 1 }, writes: [] };
     case "stopped":
       return { state: { ...state, isStopped: true }, writes: [] };
   }
@@ -219,15 +219,15 @@ export function step(state: OriginState, event: OriginEvent): Transition {
 const knownMax = 64;
 
 /** What the member states in every call to a peer. */
-export function claimOf(state: OriginState, { log, applied }: Position, members: Members): OriginClaim {
+export function statementOf(state: OriginState, { log, applied }: LogPosition, members: MemberIds): OriginStatement {
   const { self, listed, started, removed } = members;
   const isFresh = isBeforeElection(applied.term) && isBeforeElection(log.term(log.lastIndex) ?? 0);
   // The first entries of an initial member are committed before they reach its log.
   const hasEntries = state.openedCommit > 0 || applied.index > 0 || log.at(1 as LogIndex) !== undefined;
-  const data: OriginClaim =
+  const data: OriginStatement =
     state.record === undefined && !hasEntries
       ? { kind: "empty" }
-      : claimOfData(state.record, isFresh ? undefined : state.generation);
+      : statementOfData(state.record, isFresh ? undefined : state.generation);
   // A member that is still joining has yet to learn who has run.
   const waiting = listed.includes(self) ? listed.filter((id) => !started.includes(id)) : [];
   const unstarted = applied.index >= state.openedCommit ? waiting : undefined;
@@ -243,28 +243,30 @@ export function mayRecordSnapshot(state: OriginState, { index, term }: EntryId):
   // A log that holds only a record of term 1 looks restored.
   if (isBeforeElection(term)) return false;
   // The next start could not tell that the first request is still to come.
-  if (lacksGeneration(state) && index <= state.searched) return false;
+  if (lacksGeneration(state) && index <= state.searchedIndex) return false;
   // A crash would lose a generation that is not on disk yet.
-  return state.unsaved === 0;
+  return state.pendingSaves === 0;
 }
 
 /**
  * A generation distinguishes clusters that began with the same data and IDs. It is the hash of the cluster's first
  * request, whose ID contains the start time of a member. A member whose log has dropped that entry adopts a peer's.
  */
-function findGeneration(state: OriginState, position: Position): Transition {
+function findGeneration(state: OriginState, position: LogPosition): Transition {
   if (!lacksGeneration(state) || state.isStopped) return { state, writes: [] };
   const { log, applied } = position;
   const dropped = (log.firstIndex - 1) as LogIndex;
   const isInherited = state.record !== undefined && state.record.restoredIndex === undefined;
   const hasFirstRequest =
-    !isInherited && (dropped <= state.searched || isBeforeElection(log.term(dropped) ?? Infinity));
-  const generation = hasFirstRequest ? hashFirstRequest(position, Math.max(dropped, state.searched)) : state.heard;
+    !isInherited && (dropped <= state.searchedIndex || isBeforeElection(log.term(dropped) ?? Infinity));
+  const generation = hasFirstRequest
+    ? hashFirstRequest(position, Math.max(dropped, state.searchedIndex))
+    : state.peerGeneration;
   if (generation === undefined) {
-    return { state: hasFirstRequest ? { ...state, searched: applied.index } : state, writes: [] };
+    return { state: hasFirstRequest ? { ...state, searchedIndex: applied.index } : state, writes: [] };
   }
   if (state.record !== undefined) return withRecord(state, { ...state.record, generation });
-  return saving({ ...state, generation }, [{ file: "generation", text: `${generation}\n` }]);
+  return withWrites({ ...state, generation }, [{ file: "generation", text: `${generation}\n` }]);
 }
 
 /** A cluster that has begun under etcd gets no generation, because most of its members have dropped the first request. */
@@ -273,7 +275,7 @@ function lacksGeneration({ record, generation, isMigrated, isRecovered }: Origin
   return record.snapshot !== undefined && record.generation === undefined;
 }
 
-function hashFirstRequest({ log, applied }: Position, after: number): string | undefined {
+function hashFirstRequest({ log, applied }: LogPosition, after: number): string | undefined {
   for (let index = after + 1; index <= applied.index; index++) {
     const entry = log.at(index as LogIndex);
     if (entry === undefined) return undefined;
@@ -286,34 +288,34 @@ function hashFirstRequest({ log, applied }: Position, after: number): string | u
 function learnFromPeer(before: OriginState, { self, own, theirs }: OriginEvent & { kind: "admitted" }): Transition {
   // A member that has run trusts only a peer that has seen it run. Any other may belong to a second cluster.
   const isCredible = theirs?.started?.includes(self) === true || own.started?.includes(self) !== true;
-  const isAlike = theirs?.kind === (own.kind === "restored" ? "restored" : "log");
-  const heard = isCredible && isAlike ? theirs?.generation : undefined;
-  const state = { ...before, heard: heard ?? before.heard };
+  const isSameKind = theirs?.kind === (own.kind === "restored" ? "restored" : "log");
+  const peerGeneration = isCredible && isSameKind ? theirs?.generation : undefined;
+  const state = { ...before, peerGeneration: peerGeneration ?? before.peerGeneration };
   if (own.kind === "empty" && theirs?.snapshot !== undefined) {
     // A joining member gets its data from its callers, so it inherits their origin. The origin must be on disk first.
     const { snapshot, generation, isMixed } = theirs;
     return withRecord(state, { snapshot, generation, isMixed, unverified: [] }, { isBlocking: true });
   }
-  return theirs === undefined || theirs.isMixed === true ? asMixed(state) : { state, writes: [] };
+  return theirs === undefined || theirs.isMixed === true ? markMixed(state) : { state, writes: [] };
 }
 
-function asMixed(state: OriginState): Transition {
+function markMixed(state: OriginState): Transition {
   const { record } = state;
   if (record?.snapshot === undefined || record.isMixed === true) return { state, writes: [] };
   return withRecord(state, { ...record, isMixed: true });
 }
 
-function withRecord(state: OriginState, record: DataOrigin, options?: Pick<Write, "isBlocking">): Transition {
-  return saving({ ...state, record }, storeRecord(record, options));
+function withRecord(state: OriginState, record: DataOrigin, options?: Pick<MarkerWrite, "isBlocking">): Transition {
+  return withWrites({ ...state, record }, storeRecord(record, options));
 }
 
-function saving(state: OriginState, writes: readonly Write[]): Transition {
-  return { state: { ...state, unsaved: state.unsaved + 1 }, writes };
+function withWrites(state: OriginState, writes: readonly MarkerWrite[]): Transition {
+  return { state: { ...state, pendingSaves: state.pendingSaves + 1 }, writes };
 }
 
 // The marker files.
 
-function claimOfData(record: DataOrigin | undefined, generation: string | undefined): OriginClaim {
+function statementOfData(record: DataOrigin | undefined, generation: string | undefined): OriginStatement {
   if (record === undefined) return { kind: "log", generation };
   const { snapshot, isMixed } = record;
   const kind = snapshot ? "restored" : "imported";
@@ -321,11 +323,14 @@ function claimOfData(record: DataOrigin | undefined, generation: string | undefi
 }
 
 /** The log may outlive the database's volume, so it has a copy of the record. */
-function storedRecord({ markers, hasDatabase }: Omit<Directory, "fingerprint">): DataOrigin | undefined {
+function storedRecord({ markers, hasDatabase }: Omit<DataDirectoryView, "fingerprint">): DataOrigin | undefined {
   return decodeOrigin(markers.read("origin") ?? (hasDatabase ? undefined : markers.read("logOrigin")));
 }
 
-function storeRecord(record: DataOrigin | undefined, options?: Pick<Write, "isBlocking">): readonly Write[] {
+function storeRecord(
+  record: DataOrigin | undefined,
+  options?: Pick<MarkerWrite, "isBlocking">,
+): readonly MarkerWrite[] {
   const text = encodeOrigin(record);
   return [
     { file: "origin", text, ...options },

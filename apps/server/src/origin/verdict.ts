@@ -1,12 +1,12 @@
 // Decides whether a member admits a peer's call, rejects it, or has to stop because the call proves that it has lost
 // its own log. The decision is a pure function of the two members' origin statements and member lists.
 // `lifecycle/start/plan.ts` makes the checks that need no peer.
-import { hasLostLog, isConflict, type OriginClaim, predates } from "./claim.js";
+import { hasLostLog, isConflict, type OriginStatement, predatesPeerCluster } from "./statement.js";
 
 /** The member that is called. IDs in lists are hexadecimal. */
 export type Callee = Readonly<{
   id: bigint;
-  claim: OriginClaim;
+  originStatement: OriginStatement;
   members: readonly string[];
   /** The members whose addition is certain from its own log, whether or not they have started. */
   added: readonly string[];
@@ -20,7 +20,7 @@ export type Callee = Readonly<{
 }>;
 
 /** A peer's call. etcd and the first releases send no origin statement. */
-export type Call = Readonly<{ from: bigint; to: bigint; isSameCluster: boolean; claim: OriginClaim | undefined }>;
+export type Call = Readonly<{ from: bigint; to: bigint; isSameCluster: boolean; claim: OriginStatement | undefined }>;
 
 export type Verdict =
   | "admit"
@@ -37,28 +37,31 @@ export type Verdict =
   /** This member runs a cluster of its own, although it should be a member of the caller's: it has lost that log. */
   | "stop-second-store";
 
-export function judgeCall(own: Callee, call: Call): Verdict {
+export function decideCall(own: Callee, call: Call): Verdict {
   const { claim: theirs } = call;
   const from = call.from.toString(16);
   if (own.removed.includes(from)) {
     // A restore or a second bootstrap brings removed IDs back, and a caller that is told of its removal exits.
-    const isOtherCluster = call.isSameCluster && theirs !== undefined && isConflict(own.claim, theirs);
+    const isOtherCluster = call.isSameCluster && theirs !== undefined && isConflict(own.originStatement, theirs);
     return isOtherCluster ? "refuse-data" : "refuse-ids";
   }
-  const isStranger = call.from !== own.id && !own.members.includes(from);
-  if (isStranger && isSecondStore(own, call)) return "stop-second-store";
+  const isUnknownCaller = call.from !== own.id && !own.members.includes(from);
+  if (isUnknownCaller && isSecondStore(own, call)) return "stop-second-store";
   if (!call.isSameCluster || call.to !== own.id || call.from === own.id) return "refuse-ids";
-  if (isStranger && isOtherBranch(own, call)) return "refuse-branch";
+  if (isUnknownCaller && isOtherBranch(own, call)) return "refuse-branch";
   // While it replays its log after --force-new-cluster, a member still lists the members of the old cluster.
-  if (isStranger && own.isRecovered && own.claim.unstarted === undefined) return "refuse-for-now";
+  if (isUnknownCaller && own.isRecovered && own.originStatement.unstarted === undefined) return "refuse-for-now";
   if (theirs === undefined) return "admit";
 
   // These checks are symmetric, because messages travel in both directions of a connection that either side has opened.
-  const predating = [predates(own.id, own.claim, call.from, theirs), predates(call.from, theirs, own.id, own.claim)];
-  if (isConflict(own.claim, theirs) || predating.includes("yes")) return "refuse-data";
+  const predating = [
+    predatesPeerCluster(own.id, own.originStatement, call.from, theirs),
+    predatesPeerCluster(call.from, theirs, own.id, own.originStatement),
+  ];
+  if (isConflict(own.originStatement, theirs) || predating.includes("yes")) return "refuse-data";
   if (predating.includes("unknown")) return "refuse-for-now";
-  if (hasLostLog(call.from, theirs, own.claim)) return "refuse-lost-log";
-  return hasLostLog(own.id, own.claim, theirs) ? "stop-lost-log" : "admit";
+  if (hasLostLog(call.from, theirs, own.originStatement)) return "refuse-lost-log";
+  return hasLostLog(own.id, own.originStatement, theirs) ? "stop-lost-log" : "admit";
 }
 
 /**
@@ -71,7 +74,7 @@ function isSecondStore(own: Callee, { to, isSameCluster, claim: theirs }: Call):
   if (theirs?.started?.length === 0) return false;
   // Up to version 0.4.0, the removals were the only trace of --force-new-cluster.
   if (own.removed.some((id) => theirs?.started?.includes(id) ?? true)) return false;
-  const { kind, generation } = own.claim;
+  const { kind, generation } = own.originStatement;
   if (kind === "restored") return generation !== undefined && generation === theirs?.generation;
   if (isSameCluster && to === own.id) return true;
   // A new bootstrap derives the original member and cluster IDs again. In the real cluster, a replacement may since
@@ -98,7 +101,7 @@ function isOtherBranch(own: Callee, { from, claim: theirs }: Call): boolean {
  * IDs reports that too, if it runs etcd or an earlier release. Such a peer has never started in this cluster, and so is
  * not believed.
  */
-export function believesRemoval(self: bigint, own: OriginClaim, peer: bigint): boolean {
+export function believesRemoval(self: bigint, own: OriginStatement, peer: bigint): boolean {
   if (own.unstarted === undefined) return false; // The peer will report it again after this member's replay.
   return own.unstarted.includes(self.toString(16)) || !own.unstarted.includes(peer.toString(16));
 }

@@ -15,7 +15,7 @@ const key = "quorate/installed-files";
 /**
  * Files of this size are kept open instead of in memory. That applies to about fifteen, which have most of the bytes.
  */
-const openFromBytes = 128 * 1024;
+const keepOpenBytesMin = 128 * 1024;
 /**
  * A name with a content hash. Only such a script may be kept open, since an upgrade cannot write different code into
  * it.
@@ -50,7 +50,8 @@ function hold(sources: ReadonlyMap<string, Source>): InstalledFiles {
 function sourceOf(path: string): Source {
   const bytes = statSync(path).size;
   const descriptor = openSync(path, "r");
-  if (bytes >= openFromBytes && (hashedName.test(path) || path.endsWith("LICENSES.txt"))) return { descriptor, bytes };
+  if (bytes >= keepOpenBytesMin && (hashedName.test(path) || path.endsWith("LICENSES.txt")))
+    return { descriptor, bytes };
   try {
     return readInto(new Uint8Array(new SharedArrayBuffer(bytes)), descriptor);
   } finally {

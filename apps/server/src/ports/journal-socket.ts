@@ -4,10 +4,10 @@ import { loadSystemCalls, type SystemCalls } from "./system-calls.js";
 import { hasUnixDatagrams, openDatagramSocket, sendFlags, unixAddressOf } from "./unix-datagram.js";
 
 // Constants from Linux's headers.
-const [memoryCloseOnExec, mayBeSealed] = [1, 2];
-const [addSeals, allSeals] = [1033, 15];
-const [socketLevel, passesDescriptors] = [1, 1];
-const tooLarge: readonly unknown[] = ["EMSGSIZE", "ENOBUFS"];
+const [mfdCloexec, mfdAllowSealing] = [1, 2];
+const [fAddSeals, allSeals] = [1033, 15];
+const [solSocket, scmRights] = [1, 1];
+const tooLargeCodes: readonly unknown[] = ["EMSGSIZE", "ENOBUFS"];
 
 /**
  * Connects to the systemd journal. `send` is synchronous, and passes an entry that is too large for a datagram as a
@@ -30,14 +30,14 @@ export function openJournalSocket(path = "/run/systemd/journal/socket"): Journal
     throw error;
   }
   const send = senderOf(system, { socket, address });
-  const makeFile = fileMaker(system);
+  const createMemfd = memfdCreator(system);
   return {
     send: (entry) => {
       try {
         return send(entry);
       } catch (error) {
-        if (!tooLarge.includes((error as NodeJS.ErrnoException).code)) throw error;
-        const file = makeFile(entry);
+        if (!tooLargeCodes.includes((error as NodeJS.ErrnoException).code)) throw error;
+        const file = createMemfd(entry);
         try {
           return send(new Uint8Array(), file);
         } finally {
@@ -59,12 +59,12 @@ function senderOf(
 ): (bytes: Uint8Array, descriptor?: number) => boolean {
   const sendMessage = system.call("int64_t sendmsg(int socket, const void *message, int flags)");
   return (bytes, descriptor) => {
-    const part = pointersOf([system.addressOf(bytes), BigInt(bytes.length)]);
-    const control = descriptor === undefined ? undefined : controlOf(descriptor);
-    const message = pointersOf([
+    const iovec = packUint64s([system.addressOf(bytes), BigInt(bytes.length)]);
+    const control = descriptor === undefined ? undefined : controlMessageOf(descriptor);
+    const message = packUint64s([
       system.addressOf(address),
       BigInt(address.length),
-      control === undefined ? system.addressOf(part) : 0n,
+      control === undefined ? system.addressOf(iovec) : 0n,
       control === undefined ? 1n : 0n,
       control === undefined ? 0n : system.addressOf(control),
       BigInt(control?.length ?? 0),
@@ -81,30 +81,30 @@ function senderOf(
 }
 
 /** On 64-bit machines, `struct iovec` and `struct msghdr` consist only of eight-byte fields. */
-function pointersOf(values: readonly bigint[]): Buffer {
+function packUint64s(values: readonly bigint[]): Buffer {
   const bytes = Buffer.alloc(values.length * 8);
   for (const [index, value] of values.entries()) bytes.writeBigUInt64LE(value, index * 8);
   return bytes;
 }
 
 /** `struct cmsghdr` with one descriptor behind it. */
-function controlOf(descriptor: number): Buffer {
+function controlMessageOf(descriptor: number): Buffer {
   const bytes = Buffer.alloc(24);
   bytes.writeBigUInt64LE(20n, 0);
-  bytes.writeInt32LE(socketLevel, 8);
-  bytes.writeInt32LE(passesDescriptors, 12);
+  bytes.writeInt32LE(solSocket, 8);
+  bytes.writeInt32LE(scmRights, 12);
   bytes.writeInt32LE(descriptor, 16);
   return bytes;
 }
 
 /** Returns a function that writes bytes to a sealed memfd. The journal accepts only a sealed one. */
-function fileMaker(system: SystemCalls): (bytes: Uint8Array) => number {
+function memfdCreator(system: SystemCalls): (bytes: Uint8Array) => number {
   const create = system.call("int memfd_create(const char *name, unsigned int flags)");
   const control = system.call("int fcntl(int descriptor, int command, ...)");
   return (bytes) => {
-    const file = create("quorate-log", memoryCloseOnExec | mayBeSealed);
+    const file = create("quorate-log", mfdCloexec | mfdAllowSealing);
     for (let written = 0; written < bytes.length; ) written += writeSync(file, bytes, written);
-    control(file, addSeals, "int", allSeals);
+    control(file, fAddSeals, "int", allSeals);
     return file;
   };
 }

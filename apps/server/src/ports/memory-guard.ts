@@ -8,7 +8,7 @@ export type GuardedMemory = Readonly<{
   /** Memory that the kernel cannot reclaim. */
   usedBytes(): number;
   /** The memory that the other processes of the container leave for this one, given its own use. */
-  roomBytes(usedBytes: number): number;
+  availableBytes(usedBytes: number): number;
   /** `usedBytes` is an estimate, because the system does not report it. An estimate never causes rejections. */
   isEstimated: boolean;
   /** The total time in which the main thread was not waiting for events. */
@@ -31,9 +31,12 @@ const mebibyte = 1024 * 1024;
  * The memory use at which reclaiming and each pressure level begin. The rest of the limit is for code, the page cache
  * and sockets. The runtime takes most of a small limit and cannot release it, so the thresholds have a minimum.
  */
-function stagesOf(limitBytes: number, roomBytes: number): Record<"limit" | "reclaim" | "high" | "critical", number> {
-  const limit = Math.min(limitBytes, Math.max(roomBytes, 128 * mebibyte));
-  const missingBytes = Math.max(limit - roomBytes, 0);
+function thresholdsOf(
+  limitBytes: number,
+  availableBytes: number,
+): Record<"limit" | "reclaim" | "high" | "critical", number> {
+  const limit = Math.min(limitBytes, Math.max(availableBytes, 128 * mebibyte));
+  const missingBytes = Math.max(limit - availableBytes, 0);
   const from = (fraction: number, mebibytesMin: number): number =>
     Math.max(limit * fraction, mebibytesMin * mebibyte) - missingBytes;
   return { limit, reclaim: from(0.62, 104), high: from(0.7, 108), critical: from(0.8, 114) };
@@ -53,7 +56,7 @@ const repeatMs = 2000;
 /** Shrinking is repeated after `repeatMs`, and takes at most this fraction of the time. */
 const shrinkShareMax = 0.05;
 /** Reported allocations of this fraction of the limit cause a check. */
-const checkAfter = 0.01;
+const checkAfterFraction = 0.01;
 /** The memory of a snapshot thread, including its buffers. */
 const threadBytes = 30 * mebibyte;
 const warnEveryMs = 10_000;
@@ -68,7 +71,7 @@ export class MemoryGuard {
   /** How often memory was reclaimed. */
   reclaims = 0;
   #limitBytes = Number.POSITIVE_INFINITY;
-  #stages = stagesOf(this.#limitBytes, this.#limitBytes);
+  #thresholds = thresholdsOf(this.#limitBytes, this.#limitBytes);
   #collectsInSteps = false;
   readonly #memory: GuardedMemory;
   readonly #ports: { clock: Clock; logger: Logger };
@@ -92,7 +95,7 @@ export class MemoryGuard {
   configure(limitBytes: number, options: Readonly<{ collectsInSteps: boolean; usedBytes: number }>): void {
     this.#limitBytes = limitBytes;
     this.#collectsInSteps = options.collectsInSteps;
-    this.#updateStages(options.usedBytes);
+    this.#updateThresholds(options.usedBytes);
   }
 
   stop(): void {
@@ -103,29 +106,29 @@ export class MemoryGuard {
   /** Checks at once after much was allocated: one event loop iteration can serve hundreds of large reads. */
   allocated(bytes: number): void {
     this.#allocatedBytes += bytes;
-    if (this.#allocatedBytes >= this.#limitBytes * checkAfter) this.#check();
+    if (this.#allocatedBytes >= this.#limitBytes * checkAfterFraction) this.#check();
   }
 
   /** Frees memory for a thread that is starting, which allocates faster than the periodic checks could react. */
-  readonly threadStarts = (): void => {
+  readonly onThreadStart = (): void => {
     const used = this.#memory.usedBytes();
-    this.#updateStages(used);
-    if (used + threadBytes < this.#stages.critical) return;
+    this.#updateThresholds(used);
+    if (used + threadBytes < this.#thresholds.critical) return;
     this.#memory.evict();
     if (this.#collectsInSteps) this.#memory.shrinkInSteps();
     else if (this.#ports.clock.monotonicMs() >= this.#shrinkFromMs) this.#shrink();
   };
 
   /** To be called after each batch of work. */
-  worked(): void {
+  afterWork(): void {
     if (this.#dueActiveMs !== undefined && this.#memory.activeMs() >= this.#dueActiveMs) this.#check();
   }
 
-  #updateStages(usedBytes: number): void {
-    const stages = stagesOf(this.#limitBytes, this.#memory.roomBytes(usedBytes));
+  #updateThresholds(usedBytes: number): void {
+    const thresholds = thresholdsOf(this.#limitBytes, this.#memory.availableBytes(usedBytes));
     // A lower threshold counts like growth of the same size.
-    if (this.#reclaimed.usedBytes > 0) this.#reclaimed.usedBytes += stages.reclaim - this.#stages.reclaim;
-    this.#stages = stages;
+    if (this.#reclaimed.usedBytes > 0) this.#reclaimed.usedBytes += thresholds.reclaim - this.#thresholds.reclaim;
+    this.#thresholds = thresholds;
   }
 
   #check(): void {
@@ -133,27 +136,27 @@ export class MemoryGuard {
     this.#timer.cancel();
     this.#allocatedBytes = 0;
     const { clock } = this.#ports;
-    const stages = this.#stages;
+    const thresholds = this.#thresholds;
     let used = this.#memory.usedBytes();
-    if (used < stages.reclaim) {
+    if (used < thresholds.reclaim) {
       this.pressure = "none";
       this.#reclaimed.usedBytes = 0;
     } else if (
-      used >= this.#reclaimed.usedBytes + stages.limit * regrowth[this.pressure] ||
+      used >= this.#reclaimed.usedBytes + thresholds.limit * regrowth[this.pressure] ||
       (this.pressure !== "none" && clock.monotonicMs() >= this.#reclaimed.repeatAtMs)
     ) {
       const before = this.pressure;
       if (this.pressure !== "none") this.#memory.evict();
       used = this.#reclaimInSteps() ?? this.#reclaim();
       this.reclaims++;
-      const isCritical = used >= stages.critical && !this.#memory.isEstimated;
-      this.pressure = isCritical ? "critical" : used >= stages.high ? "high" : "none";
+      const isCritical = used >= thresholds.critical && !this.#memory.isEstimated;
+      this.pressure = isCritical ? "critical" : used >= thresholds.high ? "high" : "none";
       // Memory that has survived an eviction is in use, as by connections. "high" rejects nothing, so wait longer.
       const waitMs = before === "high" && this.pressure === "high" ? 5 * repeatMs : repeatMs;
       this.#reclaimed = { repeatAtMs: clock.monotonicMs() + waitMs, usedBytes: used };
       if (this.pressure === "critical") this.#warn(used);
     }
-    this.#schedule(Math.max((stages.reclaim - used) / growthBytesPerMs, intervalMsMin));
+    this.#schedule(Math.max((thresholds.reclaim - used) / growthBytesPerMs, intervalMsMin));
   }
 
   /** @param safeMs how long a busy member needs to reach the first threshold. */
@@ -179,7 +182,7 @@ export class MemoryGuard {
     if (hasGarbage && bufferBytes >= this.#limitBytes * bulkBufferShare) return undefined;
     memory.shrinkInSteps();
     const used = memory.usedBytes();
-    return used < this.#stages.critical ? used : undefined;
+    return used < this.#thresholds.critical ? used : undefined;
   }
 
   /** @returns the bytes in use afterwards. */
@@ -187,7 +190,9 @@ export class MemoryGuard {
     this.#memory.reclaim();
     this.#neededBufferBytes = this.#memory.bufferBytes();
     const used = this.#memory.usedBytes();
-    return used >= this.#stages.high && this.#ports.clock.monotonicMs() >= this.#shrinkFromMs ? this.#shrink() : used;
+    return used >= this.#thresholds.high && this.#ports.clock.monotonicMs() >= this.#shrinkFromMs
+      ? this.#shrink()
+      : used;
   }
 
   /** @returns the bytes in use afterwards. */

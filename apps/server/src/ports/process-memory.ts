@@ -6,7 +6,7 @@ import { loadSystemCalls } from "./system-calls.js";
 const trims: Partial<Record<"call" | "callAside", (keptBytes: number) => unknown>> = {};
 
 /** What the runtime, its other threads and SQLite are assumed to take beside the main thread's heap and buffers. */
-const unseenBytes = 48 * 1024 * 1024;
+const estimatedOverheadBytes = 48 * 1024 * 1024;
 
 /** Anonymous memory of this process, swapped pages included. It is estimated where the system does not report it. */
 export function anonymousBytes(): number {
@@ -14,7 +14,7 @@ export function anonymousBytes(): number {
   if (reported !== undefined) return reported;
   // The resident size includes mapped files, and in gVisor also pages that were never touched.
   const { total_physical_size: heap, external_memory: buffers } = getHeapStatistics();
-  return Math.min(readMemoryUsage().rss || Number.POSITIVE_INFINITY, heap + buffers + unseenBytes);
+  return Math.min(readMemoryUsage().rss || Number.POSITIVE_INFINITY, heap + buffers + estimatedOverheadBytes);
 }
 
 /** Undefined outside Linux, in gVisor, and when no file descriptor is left. */

@@ -13,7 +13,7 @@ export interface SpaceFiles {
   remove(path: string): Promise<void>;
 }
 
-const pieceBytes = 262_144;
+const chunkBytes = 262_144;
 
 /** The machine's file system. */
 export const realSpaceFiles: SpaceFiles = {
@@ -21,7 +21,7 @@ export const realSpaceFiles: SpaceFiles = {
   async write(path, bytes, { isSynced }) {
     try {
       // A network file system may report a full disk only at the sync.
-      await writeFile(path, randomPieces(bytes), { mode: 0o600, flush: isSynced });
+      await writeFile(path, randomChunks(bytes), { mode: 0o600, flush: isSynced });
       await inheritOwnerInBackground(path);
       return "written";
     } catch (error) {
@@ -39,7 +39,7 @@ export const realSpaceFiles: SpaceFiles = {
 /**
  * The data is random, since some file systems compress or deduplicate, and is made in chunks to avoid a large buffer.
  */
-function* randomPieces(bytes: number): Generator<Uint8Array> {
-  const piece = new Uint8Array(pieceBytes);
-  for (let at = 0; at < bytes; at += pieceBytes) yield randomFillSync(piece).subarray(0, bytes - at);
+function* randomChunks(bytes: number): Generator<Uint8Array> {
+  const chunk = new Uint8Array(chunkBytes);
+  for (let at = 0; at < bytes; at += chunkBytes) yield randomFillSync(chunk).subarray(0, bytes - at);
 }

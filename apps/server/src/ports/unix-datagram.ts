@@ -3,11 +3,11 @@ import { endianness, platform } from "node:os";
 import type { SystemCalls } from "./system-calls.js";
 
 // Constants from Linux's headers.
-const [unixFamily, datagram, closeOnExec] = [1, 2, 0o2000000];
-const [withoutWaiting, withoutSignal] = [0x40, 0x4000];
+const [afUnix, sockDgram, sockCloexec] = [1, 2, 0o2000000];
+const [msgDontwait, msgNosignal] = [0x40, 0x4000];
 
 /** Flags for sending that neither block nor raise SIGPIPE. */
-export const sendFlags = withoutWaiting | withoutSignal;
+export const sendFlags = msgDontwait | msgNosignal;
 
 /** Whether the constants and structures here are those of this system. */
 export function hasUnixDatagrams(): boolean {
@@ -16,13 +16,13 @@ export function hasUnixDatagrams(): boolean {
 
 /** Opens a Unix datagram socket, which Node cannot do. @returns its descriptor. */
 export function openDatagramSocket(system: SystemCalls): number {
-  return system.call("int socket(int family, int type, int protocol)")(unixFamily, datagram | closeOnExec, 0);
+  return system.call("int socket(int family, int type, int protocol)")(afUnix, sockDgram | sockCloexec, 0);
 }
 
 /** `struct sockaddr_un`. A leading `@` stands for the abstract namespace, where a name has no final zero. */
 export function unixAddressOf(path: string): Buffer {
   const family = Buffer.alloc(2);
-  family.writeUInt16LE(unixFamily);
+  family.writeUInt16LE(afUnix);
   return Buffer.concat([family, Buffer.from(path.startsWith("@") ? `\0${path.slice(1)}` : `${path}\0`)]);
 }
 

@@ -9,7 +9,7 @@ type Usage = Readonly<{ cpuMs: number; blocksRead: number }>;
 /** Reading the usage takes two system calls, so it is done only after this much work, or after this long. */
 const readAfter = { workMs: 4, elapsedMs: 250 };
 /** Work of up to this duration is assumed not to have been interrupted. */
-const trustedMs = 1;
+const uninterruptedMs = 1;
 
 /**
  * Leaves out the time in which the thread was throttled, preempted or stopped. Work that may have
@@ -29,7 +29,7 @@ export function measureWorkTime(readUsage: () => Usage = realUsage): WorkTime {
     last = usage;
     lastMs = nowMs;
     countedMs = 0;
-    return Math.min(elapsedMs, Math.max(ranMs, trustedMs));
+    return Math.min(elapsedMs, Math.max(ranMs, uninterruptedMs));
   };
 }
 

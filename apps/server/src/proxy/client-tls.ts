@@ -6,8 +6,8 @@ import { commonNameOf, readRereadable, reloading, systemCaCertificates } from "@
 import type { PeerTls } from "@quorate/transport";
 import type { TlsSettings } from "../config/config.js";
 import { loadRevocations, loadTlsFiles } from "../config/tls-paths.js";
-import { openSslSuite, parseTlsVersion, type TlsVersion, usualSuites } from "../config/tls-settings.js";
-import { ownCertificateFiles } from "../certificates/self-signed.js";
+import { openSslSuite, parseTlsVersion, type TlsVersion, defaultSuites } from "../config/tls-settings.js";
+import { selfSignedFiles } from "../certificates/self-signed.js";
 import { StartupError, orStartupError } from "./startup-error.js";
 import { currentTls, type MemberTls } from "./members/member-transport.js";
 import type { FlagValues } from "./flags/flag-table.js";
@@ -70,7 +70,7 @@ export function listenerTls(flags: Flags, host: string): TlsSettings | undefined
   }
   const directory = join(flags["data-dir"], "fixtures", "proxy");
   const isSelfSigned = certFile === "";
-  const files = isSelfSigned ? ownCertificateFiles(directory) : { certFile, keyFile };
+  const files = isSelfSigned ? selfSignedFiles(directory) : { certFile, keyFile };
   if (!isSelfSigned) orStartupError(() => readTlsFiles(loadTlsFiles({ ...files, trustedCaFile }, readFileSync)));
   if (revocationFile !== "") orStartupError(() => loadRevocations(revocationFile, readFileSync));
   return {
@@ -84,9 +84,7 @@ export function listenerTls(flags: Flags, host: string): TlsSettings | undefined
     minVersion: versionOf(flags["tls-min-version"]),
     maxVersion: versionOf(flags["tls-max-version"]),
     ciphers: suitesOf(flags["listen-cipher-suites"]),
-    ownCertificate: isSelfSigned
-      ? { directory, hosts: [host], validYears: flags["self-signed-cert-validity"] }
-      : undefined,
+    selfSigned: isSelfSigned ? { directory, hosts: [host], validYears: flags["self-signed-cert-validity"] } : undefined,
   };
 }
 
@@ -102,5 +100,5 @@ function suitesOf(names: readonly string[]): string {
     if (suite === undefined) throw new StartupError(`unexpected TLS cipher suite ${JSON.stringify(name)}`);
     return suite;
   });
-  return (suites.length === 0 ? usualSuites : suites).join(":");
+  return (suites.length === 0 ? defaultSuites : suites).join(":");
 }

@@ -1,5 +1,5 @@
 import { findPathFlagProblem } from "@quorate/common/internal";
-import { noticeReady, noticeStopping } from "../lifecycle/process/init-notice.js";
+import { notifyReady, notifyStopping } from "../lifecycle/process/init-notice.js";
 import { stopOnSignals } from "../lifecycle/process/signals.js";
 import { StartupError } from "./startup-error.js";
 import type { ProgramPorts, RunningProgram } from "./running-program.js";
@@ -62,10 +62,10 @@ function supervise(program: RunningProgram, { world, clock }: ProgramPorts): voi
   let isStopping = false;
   const stop = async (): Promise<void> => {
     isStopping = true;
-    await Promise.all([noticeStopping(world.notifyInit, logger), program.stop()]);
+    await Promise.all([notifyStopping(world.notifyInit, logger), program.stop()]);
   };
   stopOnSignals(stop, { deadlineMs: stopTimeoutMs }, { process: world.signals, clock, logger });
-  void noticeReady(world.notifyInit, { logger, isOver: () => isStopping });
+  void notifyReady(world.notifyInit, { logger, isEnding: () => isStopping });
 }
 
 function helpOf(name: ProgramName): string {

@@ -2,11 +2,11 @@ import type { Clock, Random } from "@quorate/common";
 import type { AppLogger } from "@quorate/telemetry";
 import type { ProcessInfo } from "../api/http/debug-pages.js";
 import type { Wait } from "../api/http/profiles.js";
-import type { ProcessWorld } from "../lifecycle/process/daemon.js";
+import type { ProcessContext } from "../lifecycle/process/daemon.js";
 
 /** The injected environment of the gateway and the gRPC proxy. */
 export type ProgramPorts = Readonly<{
-  world: ProcessWorld;
+  world: ProcessContext;
   clock: Clock;
   random: Random;
   wait: Wait;

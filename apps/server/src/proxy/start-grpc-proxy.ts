@@ -7,7 +7,7 @@ import { httpTimeouts, streamLimit } from "../config/listener-policy.js";
 import { defaultLogSettings } from "../config/log-settings.js";
 import { reasonOf } from "../failure/system-error.js";
 import { expiriesIn } from "../certificates/expiry.js";
-import { ensureOwnCertificate } from "../certificates/self-signed.js";
+import { ensureSelfSignedCertificate } from "../certificates/self-signed.js";
 import { CertificateInventory } from "../api/listen/certificate-inventory.js";
 import { tlsOptionsOf } from "../api/listen/open-listeners.js";
 import { collectCertificates } from "../metrics/collect-certificates.js";
@@ -209,9 +209,9 @@ class GrpcProxy implements RunningProgram {
       throw new StartupError(
         "--metrics-addr is https, but there is no certificate: --cert-file and --key-file are missing",
       );
-    if (settings?.ownCertificate !== undefined)
-      await ensureOwnCertificate(settings.ownCertificate, { clock, random, logger });
-    const plan: ListenerPlan = { address, urls: [], accepts: "combined", takesPlain: false, takesTls: true };
+    if (settings?.selfSigned !== undefined)
+      await ensureSelfSignedCertificate(settings.selfSigned, { clock, random, logger });
+    const plan: ListenerPlan = { address, urls: [], accepts: "combined", acceptsPlain: false, acceptsTls: true };
     const { observeClient } = this.#certificates;
     const tls =
       settings === undefined

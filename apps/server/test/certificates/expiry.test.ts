@@ -122,9 +122,9 @@ describe("observeClients", () => {
     const clock = new SimulatedClock({ wallMs: startMs });
     const clients = new RecentClients(clock);
     let reports = 0;
-    const observe = observeClients((sighting) => {
+    const observe = observeClients((observation) => {
       reports++;
-      clients.record(sighting);
+      clients.record(observation);
     }, clock);
     const certificate = new X509Certificate((await issue("app", startMs - ageMs, lifetimeMs)).cert);
     const sockets = [1, 2].map(() => Object.assign(new EventEmitter(), { getPeerX509Certificate: () => certificate }));

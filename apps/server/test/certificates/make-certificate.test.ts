@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { type CertificateWish, makeCertificate } from "../../src/certificates/make-certificate.js";
+import { type CertificateSpec, makeCertificate } from "../../src/certificates/make-certificate.js";
 
-const wish: CertificateWish = {
+const wish: CertificateSpec = {
   commonName: "member",
   organization: "etcd",
   hosts: ["localhost", "127.0.0.1", "::1", "2001:db8::7:0:1", "*.example.com"],
@@ -31,9 +31,9 @@ describe("makeCertificate", () => {
 
   it("makes one that another signs", async () => {
     const authority = { ...wish, commonName: "authority", hosts: [], isAuthority: true };
-    const issuer = { made: await makeCertificate(authority), wish: authority };
+    const issuer = { keyPair: await makeCertificate(authority), spec: authority };
     const made = await makeCertificate(wish, issuer);
-    const [ca, certificate] = [new X509Certificate(issuer.made.cert), new X509Certificate(made.cert)];
+    const [ca, certificate] = [new X509Certificate(issuer.keyPair.cert), new X509Certificate(made.cert)];
     expect([ca.ca, certificate.checkIssued(ca), certificate.verify(ca.publicKey)]).toEqual([true, true, true]);
     expect(certificate.issuer).toBe("O=etcd\nCN=authority");
     expect(certificate.verify(certificate.publicKey)).toBe(false);

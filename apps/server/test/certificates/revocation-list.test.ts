@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { type CertificateWish, makeCertificate } from "../../src/certificates/make-certificate.js";
+import { type CertificateSpec, makeCertificate } from "../../src/certificates/make-certificate.js";
 import { readRevokedSerials, serialOf } from "../../src/certificates/revocation-list.js";
 import { makeRevocationList } from "../support/revocation-lists.js";
 
-const wish: CertificateWish = {
+const wish: CertificateSpec = {
   commonName: "authority",
   organization: "test",
   hosts: [],
@@ -12,7 +12,7 @@ const wish: CertificateWish = {
   isAuthority: true,
   serial: new Uint8Array([1]),
 };
-const issuer = { made: await makeCertificate(wish), wish };
+const issuer = { keyPair: await makeCertificate(wish), spec: wish };
 // A number of 20 bytes, and one with the highest bit set, which DER writes behind a zero.
 const serials = ["01", "c80102", "7fffffffffffffffffffffffffffffffffffffff"];
 const pem = await makeRevocationList(issuer, serials);
@@ -39,7 +39,7 @@ describe("readRevokedSerials", () => {
   });
 
   it("refuses whatever is no whole list", () => {
-    const others = ["", "hello", pem.slice(0, 200), issuer.made.cert].map((text) => Buffer.from(text));
+    const others = ["", "hello", pem.slice(0, 200), issuer.keyPair.cert].map((text) => Buffer.from(text));
     const cut = Array.from({ length: der.length - 1 }, (_, length) => der.subarray(0, length + 1));
     for (const bytes of [...others, ...cut]) expect(() => readRevokedSerials(bytes)).toThrow("x509: malformed crl");
   });

@@ -4,7 +4,7 @@ import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import type { CallOptions, FakeStream } from "../support/fake-call.js";
 import { type Ask, guard, logIn, READWRITE, withToken } from "../support/guarded.js";
-import { answerOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
+import { responseOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 
 const mustStart = clusters();
 const denied = { error: { code: 7, message: "etcdserver: permission denied" } };
@@ -57,7 +57,7 @@ describe("a token", () => {
     const [nonce] = (metadata?.get("token") ?? "").split(".");
     const call = harness.begin(leader, "KV/Range", { key: "mine/1" }, withToken(`${nonce}.999999`));
     await harness.cluster.until(() => call.isOver);
-    expect(answerOf("KV/Range", call)).toMatchObject({ error: { code: 16 } });
+    expect(responseOf("KV/Range", call)).toMatchObject({ error: { code: 16 } });
   });
 });
 

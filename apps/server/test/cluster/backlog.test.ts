@@ -14,16 +14,16 @@ async function start() {
 
 it.each(["abandoned", "expired"])("does not run %s reads once the leader answers again", async (kind) => {
   const { harness, cluster, at, counts } = await start();
-  const { front } = harness.member(at);
+  const { api } = harness.member(at);
   cluster.network.partition([[at]]);
   await cluster.advance(2500);
   const calls = Array.from({ length: 200 }, () => harness.begin(at, "KV/Range", { key: "k" }));
   await cluster.advance(10);
-  expect(front.pending).toBe(200);
+  expect(api.pending).toBe(200);
   for (const call of calls) call.cancel();
   if (kind === "expired") await cluster.advance(7200);
-  else for (const call of calls) front.abandon(call);
-  expect(front.pending).toBe(0);
+  else for (const call of calls) api.abandon(call);
+  expect(api.pending).toBe(0);
   cluster.network.heal();
   await cluster.advance(2000);
   await harness.must(at, "KV/Range", { key: "k" });
@@ -32,16 +32,16 @@ it.each(["abandoned", "expired"])("does not run %s reads once the leader answers
 
 it("proposes only those held writes whose clients still wait", async () => {
   const { harness, cluster, at } = await start();
-  const { front, state } = harness.member(at);
+  const { api, state } = harness.member(at);
   cluster.network.partition([[at]]);
   await cluster.advance(2500);
   const [awaited, ...calls] = Array.from({ length: 200 }, () => harness.begin(at, "KV/Put", { key: "k" }));
   await cluster.advance(500);
   for (const call of calls) {
     call.cancel();
-    front.abandon(call);
+    api.abandon(call);
   }
-  expect(front.pending).toBe(1);
+  expect(api.pending).toBe(1);
   cluster.network.heal();
   await cluster.advance(2000);
   expect([awaited?.status?.code, state.mvcc.revision]).toEqual([0, 2]);

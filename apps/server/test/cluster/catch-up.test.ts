@@ -15,7 +15,7 @@ const value = "x".repeat(1000);
 /** A cluster whose log leaves memory after eight writes, and the WAL after some fifty unless a member needs it. */
 async function start(given: Partial<MemberOptions> = {}, seed = 1) {
   const memory = {
-    ...divideMemory(192 * 2 ** 20, { frontThreads: 0 }),
+    ...divideMemory(192 * 2 ** 20, { apiThreads: 0 }),
     ...{ logTailBytes: 3000, logBytes, pinnedLogBytes: 2 * logBytes },
     blockFile: { directory: undefined, bytesMax: 0 },
   };

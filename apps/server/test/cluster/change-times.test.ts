@@ -35,8 +35,8 @@ async function leaderAndFollower(harness: ClusterHarness): Promise<[MemberId, Me
 
 type Absence = (harness: ClusterHarness, member: MemberId) => Promise<() => unknown>;
 
-const partition: Absence = async ({ cluster, founders }, member) => {
-  cluster.network.partition([[member], founders.filter((id) => id !== member)]);
+const partition: Absence = async ({ cluster, founders: initialMembers }, member) => {
+  cluster.network.partition([[member], initialMembers.filter((id) => id !== member)]);
   return () => cluster.network.heal();
 };
 const pause: Absence = async ({ cluster }, member) => {
@@ -154,9 +154,9 @@ describe("the times of revisions", () => {
       await harness.cluster.advance(3_000);
       const first = await write(harness, leader);
       await write(harness, leader);
-      const answer = await changes(harness, skewed, { revisions: [first.revision], atUs: first.afterUs });
-      expect(answer.revisionAt).toBe(first.revision);
-      expect(Math.abs(Number((answer.changes[0]?.timeUs ?? 0n) - first.madeUs))).toBeLessThan(1_000_000);
+      const response = await changes(harness, skewed, { revisions: [first.revision], atUs: first.afterUs });
+      expect(response.revisionAt).toBe(first.revision);
+      expect(Math.abs(Number((response.changes[0]?.timeUs ?? 0n) - first.madeUs))).toBeLessThan(1_000_000);
     });
   }
 

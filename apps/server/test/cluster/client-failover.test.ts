@@ -8,7 +8,7 @@ import { buildPorts } from "../api/http/fake-member.js";
 import { clusters } from "../support/clusters.js";
 import { memoryWith } from "../support/drawn-limits.js";
 import { newConnection } from "../support/fake-call.js";
-import { faulty, goMetadata, refusal } from "../support/faulty-cluster.js";
+import { faulty, goMetadata, rejection } from "../support/faulty-cluster.js";
 import { watchHealth } from "../support/health.js";
 import { pathOf } from "../support/method-codec.js";
 
@@ -39,9 +39,9 @@ describe("a member that is cut off", () => {
     await cutOff(700);
     const read = { key: "a", serializable: true };
     for (const method of ["KV/Put", "KV/Range", "KV/DeleteRange"])
-      expect(harness.begin(at, method, { key: "a" }, go()).status).toMatchObject(refusal);
+      expect(harness.begin(at, method, { key: "a" }, go()).status).toMatchObject(rejection);
     for (const method of ["Lease/LeaseGrant", "Auth/Authenticate", "Cluster/MemberRemove"])
-      expect(harness.begin(at, method, {}, go()).status).toMatchObject(refusal);
+      expect(harness.begin(at, method, {}, go()).status).toMatchObject(rejection);
     await harness.must(at, "KV/Range", read, go());
     await harness.must(at, "KV/Txn", { success: [{ request: { kind: "requestRange", value: read } }] }, go());
     for (const method of ["Maintenance/Status", "Cluster/MemberList"]) await harness.must(at, method, {}, go());
@@ -64,7 +64,7 @@ describe("a member that is cut off", () => {
     await cutOff(0);
     const [read, put] = ["KV/Range", "KV/Put"].map((method) => harness.begin(at, method, { key: "a" }, go()));
     await cluster.advance(3000);
-    expect([read?.status, put?.isOver]).toMatchObject([refusal, false]);
+    expect([read?.status, put?.isOver]).toMatchObject([rejection, false]);
     cluster.network.heal();
     await cluster.advance(500);
     expect(put?.status?.code).toBe(0);
@@ -96,7 +96,7 @@ describe("a member that is cut off", () => {
           { key: "a" },
           { ...client, deadlineMs: cluster.get(at).clock.monotonicMs() + 5000 },
         ).status,
-      ).toMatchObject(refusal);
+      ).toMatchObject(rejection);
       await cluster.advance(10);
     }
   });
@@ -113,13 +113,13 @@ describe("a member that is cut off", () => {
   it("accepts such a request after 100 ms, although others with the same content come between", async () => {
     const { harness, cluster, at, cutOff } = await started();
     await cutOff(700);
-    const refusals = [];
+    const rejections = [];
     for (let ms = 0; ms <= 150; ms += 30) {
       const deadlineMs = cluster.get(at).clock.monotonicMs() + 5000 + 60 * ms;
-      refusals.push(...[0, 1].map(() => harness.begin(at, "KV/Range", { key: "a" }, { ...go(), deadlineMs }).isOver));
+      rejections.push(...[0, 1].map(() => harness.begin(at, "KV/Range", { key: "a" }, { ...go(), deadlineMs }).isOver));
       await cluster.advance(30);
     }
-    expect(refusals).toEqual([...Array(8).fill(true), ...Array(4).fill(false)]);
+    expect(rejections).toEqual([...Array(8).fill(true), ...Array(4).fill(false)]);
   });
 
   it("never refuses another client, unless it has asked for that", async () => {
@@ -127,7 +127,7 @@ describe("a member that is cut off", () => {
     const put = (options = {}) => harness.begin(at, "KV/Put", { key: "a" }, options).status?.message;
     const stating = (value: string) => ({ metadata: new Metadata([["quorate-failover", value]]) });
     await cutOff(5000);
-    expect([put(), put(stating("true"))]).toEqual([undefined, refusal.message]);
+    expect([put(), put(stating("true"))]).toEqual([undefined, rejection.message]);
     await cluster.advance(3000);
     expect([put(stating("false")), put(), put()]).toEqual([undefined, undefined, undefined]);
     expect(put(go(["hasleader", "true"]))).toBe(noLeader.message);
@@ -139,9 +139,9 @@ describe("a member that is cut off", () => {
     const watches = [go(), go(["hasleader", "true"]), {}].map((options) => watch(options));
     await cutOff(700);
     await cluster.advance(1600);
-    expect([keepAlive.status, watches.some(({ isOver }) => isOver)]).toMatchObject([refusal, false]);
+    expect([keepAlive.status, watches.some(({ isOver }) => isOver)]).toMatchObject([rejection, false]);
     await cluster.advance(1000);
-    expect(watches.map(({ status }) => status?.message)).toEqual([refusal.message, refusal.message, undefined]);
+    expect(watches.map(({ status }) => status?.message)).toEqual([rejection.message, rejection.message, undefined]);
     // A watch that requires a leader may come back, and lasts as long as it would have on etcd.
     const requiring = go(["hasleader", "true"]);
     const returned = Array.from({ length: 9 }, () => watch(requiring)).at(-1);
@@ -157,12 +157,12 @@ describe("a member that is cut off", () => {
   it("accepts a keep-alive stream that has come back twice, because a renewal may yet get through", async () => {
     const { cluster, cutOff, open } = await started();
     await cutOff(2300);
-    const refusals = [];
+    const rejections = [];
     for (let count = 0; count < 4; count++) {
-      refusals.push(open("Lease/LeaseKeepAlive", go()).isOver);
+      rejections.push(open("Lease/LeaseKeepAlive", go()).isOver);
       await cluster.advance(500);
     }
-    expect(refusals).toEqual([true, true, true, false]);
+    expect(rejections).toEqual([true, true, true, false]);
   });
 
   it("moves keep-alive streams only once in half a minute while its links flap", async () => {
@@ -184,12 +184,12 @@ describe("a member that is cut off", () => {
     await cutOff(5000);
     const client = go();
     harness.begin(at, "KV/Put", { key: "a" }, client);
-    const refusals = [early.isOver];
+    const rejections = [early.isOver];
     for (let count = 0; count < 4; count++) {
-      refusals.push(open("Lease/LeaseKeepAlive", client).isOver);
+      rejections.push(open("Lease/LeaseKeepAlive", client).isOver);
       await cluster.advance(500);
     }
-    expect(refusals).toEqual([true, true, true, true, false]);
+    expect(rejections).toEqual([true, true, true, true, false]);
   });
 
   it("keeps a watch that is still catching up, and has no revision to resume from", async () => {
@@ -227,7 +227,7 @@ describe("a member that is cut off", () => {
       await cluster.advance(50);
     }
     const events = watch.take().flatMap((message) => WatchResponse.decode(message).events);
-    expect([events.length, watch.status]).toMatchObject([6, refusal]);
+    expect([events.length, watch.status]).toMatchObject([6, rejection]);
   });
 
   it("gives no notification after an event of the latest revision, which older Go clients would receive again", async () => {
@@ -258,7 +258,7 @@ describe("a member that is cut off", () => {
       { created: true, header: { revision: 1n } },
       { created: false, events: [], header: { revision: 4n } },
     ]);
-    expect(watch.status).toMatchObject(refusal);
+    expect(watch.status).toMatchObject(rejection);
   });
 
   it("bounds its refusals of streams that each have a new connection", async () => {
@@ -293,7 +293,7 @@ it("stays healthy on slow links, and serves a client that returns after a long p
   await load(2000);
   const client = go();
   await harness.must(at, "KV/Put", { key: "first" }, client);
-  expect(harness.begin(at, "KV/Put", { key: "a" }, client).status).toMatchObject(refusal);
+  expect(harness.begin(at, "KV/Put", { key: "a" }, client).status).toMatchObject(rejection);
   await cluster.advance(1200);
   await harness.must(at, "KV/Put", { key: "a" }, client);
   expect(readiness()).toEqual([1]);
@@ -322,7 +322,7 @@ describe("a member with healthy links", () => {
   it("accepts a Go watch that requires a leader during the election after the leader's process has ended", async () => {
     const { harness, cluster, leader, at, open } = await started();
     cluster.crash(leader, "process");
-    await cluster.until(() => harness.member(at).front.state.leader === undefined, 2000);
+    await cluster.until(() => harness.member(at).api.state.leader === undefined, 2000);
     const watch = open("Watch/Watch", go(["hasleader", "true"]));
     await cluster.advance(5000);
     expect(watch.isOver).toBe(false);
@@ -348,7 +348,7 @@ describe("a member with healthy links", () => {
       await load(200);
     }
     expect(await load(3000)).toEqual([at]);
-    expect(keepAlive.status?.message).toBe(isMoved ? refusal.message : undefined);
+    expect(keepAlive.status?.message).toBe(isMoved ? rejection.message : undefined);
   });
 
   it("keeps and accepts keep-alive streams while only its disk is stalled", async () => {
@@ -383,16 +383,16 @@ describe("a member with healthy links", () => {
     for (const kind of ["requestRange", "requestDeleteRange"]) await harness.must(at, "KV/Txn", txnOf(kind), client);
     const additions = { "KV/Put": { key: "a" }, "KV/Txn": txnOf("requestPut"), "Lease/LeaseGrant": { TTL: 5n } };
     for (const [method, request] of Object.entries(additions))
-      expect(harness.begin(at, method, request, go()).status).toMatchObject(refusal);
+      expect(harness.begin(at, method, request, go()).status).toMatchObject(rejection);
     const leader = { key: "e/1", rev: 1n };
     const locking = { "Lock/Lock": {}, "Election/Campaign": {}, "Election/Proclaim": { leader } };
     for (const [method, request] of Object.entries(locking))
-      expect(harness.begin(at, method, request, go()).status).toMatchObject(refusal);
+      expect(harness.begin(at, method, request, go()).status).toMatchObject(rejection);
     await harness.must(at, "Lock/Unlock", { key: "l/1" }, client);
     await harness.must(at, "Election/Resign", { leader }, client);
     around(at, { delayMs: 125 });
     await load(2000);
-    expect(harness.begin(at, "KV/Put", { key: "b" }, go()).status).toMatchObject(refusal);
+    expect(harness.begin(at, "KV/Put", { key: "b" }, go()).status).toMatchObject(rejection);
   });
 
   it("sends clients away until it has caught up", async () => {
@@ -466,12 +466,12 @@ describe("a member on slow links", () => {
       await load(4000);
     }
     await load(4000);
-    expect(harness.member(at).front.failover.canServe).toBe(false);
+    expect(harness.member(at).api.failover.canServe).toBe(false);
     for (let count = 0; count < 3; count++) {
       const put = harness.begin(at, "KV/Put", { key: "a" });
       await load(4000);
       expect(put.status?.code).toBe(0);
     }
-    expect(harness.begin(at, "Cluster/MemberList", {}, { metadata: check }).status).toMatchObject(refusal);
+    expect(harness.begin(at, "Cluster/MemberList", {}, { metadata: check }).status).toMatchObject(rejection);
   });
 });

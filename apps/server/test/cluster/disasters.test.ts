@@ -3,7 +3,7 @@ import type { Entry } from "@quorate/raft";
 import { encodeConfChange, entryKindOf } from "@quorate/raft/internal";
 import { encodeMemberChange } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
-import { findExpelled, possibleMembers } from "../../src/lifecycle/member/force-new-cluster.js";
+import { findForceRemoved, possibleMembers } from "../../src/lifecycle/member/force-new-cluster.js";
 import type { MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
@@ -114,7 +114,7 @@ describe("a forced new cluster", () => {
         return { index, term: mvcc.applied.term, kind: entryKindOf(change), data: encodeConfChange(change) };
       });
       const commit = mvcc.applied.index + committed;
-      return findExpelled({ entries, commit }, mvcc, { member: leader, cluster: membership.cluster });
+      return findForceRemoved({ entries, commit }, mvcc, { member: leader, cluster: membership.cluster });
     };
 
     expect(expelled(followers, 2)).toEqual(followers);

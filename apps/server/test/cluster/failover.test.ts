@@ -168,8 +168,8 @@ describe("a running leader whose connections are refused", () => {
       const network = harness.networks.get(id);
       const ask = network?.ask;
       if (network === undefined || ask === undefined) throw new Error("a running member has a network");
-      network.ask = (to, question, options) =>
-        ask(to, question[0] === PeerRequestKind.leaderLease ? Uint8Array.of(255) : question, options);
+      network.ask = (to, request, options) =>
+        ask(to, request[0] === PeerRequestKind.leaderLease ? Uint8Array.of(255) : request, options);
     }
     await harness.must(first, "Maintenance/MoveLeader", { targetID: leader }); // each leader is asked once
     await harness.must(leader, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });

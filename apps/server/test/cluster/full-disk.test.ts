@@ -27,7 +27,7 @@ describe("a follower whose log disk is full", () => {
   ])("applies nothing, refuses writes, and catches up $how when there is space", async ({ options }) => {
     const { harness, leader, follower, free } = await startWithFullFollower(options);
     await putMany(harness, leader, 600);
-    await harness.cluster.until(() => !harness.member(follower).front.state.hasFreeSpace);
+    await harness.cluster.until(() => !harness.member(follower).api.state.hasFreeSpace);
     expect(harness.member(follower).state.mvcc.keyCount()).toBe(0);
     expect(await harness.ask(follower, "KV/Put", { key: "a", value: "1" })).toMatchObject({
       error: { message: "etcdserver: mvcc: database space exceeded" },
@@ -35,7 +35,7 @@ describe("a follower whose log disk is full", () => {
     free();
     await harness.level();
     expect(harness.member(follower).state.mvcc.keyCount()).toBe(600);
-    await harness.cluster.until(() => harness.member(follower).front.state.hasFreeSpace);
+    await harness.cluster.until(() => harness.member(follower).api.state.hasFreeSpace);
     await harness.must(follower, "KV/Put", { key: "a", value: "1" });
   });
 

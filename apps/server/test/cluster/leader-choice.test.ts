@@ -109,7 +109,7 @@ describe("the leadership moves", () => {
     const { harness, cluster, leader, followers, between, load } = await faulty(await mustStart({ members: 5 }));
     between(followers[0], followers[1], cut);
     await load(3000);
-    await cluster.finished(harness.member(leader).handOver());
+    await cluster.finished(harness.member(leader).transferLeadership());
     expect(followers.slice(2)).toContain(harness.leader);
   });
 

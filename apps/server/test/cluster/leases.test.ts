@@ -44,8 +44,8 @@ describe("leases at a follower", () => {
     await harness.must(follower, "KV/Put", { key: "k", lease: 7n });
     await harness.cluster.advance(10_000);
     expect(await timeToLive(harness, follower, 7n)).toMatchObject({ ID: 7n, TTL: 49n, grantedTTL: 60n, keys: ["k"] });
-    const { header, ...answer } = (await renewed(harness, follower, 7n)) as PlainMessage;
-    expect(answer).toEqual({ ID: 7n, TTL: 60n });
+    const { header, ...response } = (await renewed(harness, follower, 7n)) as PlainMessage;
+    expect(response).toEqual({ ID: 7n, TTL: 60n });
     expect(header).toMatchObject({ memberId: follower, revision: 2n });
     expect(await timeToLive(harness, follower, 7n)).toMatchObject({
       header: { memberId: follower, revision: 2n },
@@ -81,11 +81,11 @@ describe("leases at a follower", () => {
     const harness = await mustStart({ network: { dropChance: 0, repeatChance: 0, delayMsMin: 20, delayMsMax: 20 } });
     const [follower] = others(harness, await harness.led()) as [MemberId];
     await harness.must(follower, "Lease/LeaseGrant", { ID: 7n, TTL: 60n });
-    const questions = vi.spyOn(PeerRequests.prototype, "handle");
-    onTestFinished(() => questions.mockRestore());
+    const requests = vi.spyOn(PeerRequests.prototype, "handle");
+    onTestFinished(() => requests.mockRestore());
     const flood = Array.from({ length: 2000 }, () => harness.begin(follower, "Lease/LeaseTimeToLive", { ID: 7n }));
     expect(await renewed(harness, follower, 7n)).toMatchObject({ TTL: 60n });
-    expect(questions.mock.calls.length).toBeLessThan(1024);
+    expect(requests.mock.calls.length).toBeLessThan(1024);
     await harness.cluster.until(() => flood.every(({ isOver }) => isOver));
     expect(new Set(flood.map(({ status }) => status?.code))).toEqual(new Set([0]));
   });
@@ -132,10 +132,10 @@ describe("leases at a follower", () => {
     const [one, two] = others(harness, leader) as [MemberId, MemberId];
     harness.cluster.crash(leader, "process");
     harness.cluster.crash(two, "process");
-    await harness.cluster.until(() => harness.member(one).front.state.leader === undefined);
+    await harness.cluster.until(() => harness.member(one).api.state.leader === undefined);
     expect(await renewed(harness, one, 7n)).toBe("etcdserver: no leader");
-    const answer = await harness.ask(one, "Lease/LeaseTimeToLive", { ID: 7n });
-    expect(answer).toEqual({ error: { code: 14, message: "etcdserver: no leader" } });
+    const response = await harness.ask(one, "Lease/LeaseTimeToLive", { ID: 7n });
+    expect(response).toEqual({ error: { code: 14, message: "etcdserver: no leader" } });
   });
 
   it("time out when the leader cannot be reached", async () => {

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { expect, it } from "vitest";
 import { ClusterHarness } from "../support/cluster-harness.js";
-import { answerOf } from "../support/method-codec.js";
+import { responseOf } from "../support/method-codec.js";
 
 it("logs in although the leader is lost meanwhile, once there is another", async () => {
   const harness = await ClusterHarness.started();
@@ -14,6 +14,6 @@ it("logs in although the leader is lost meanwhile, once there is another", async
   harness.cluster.crash(leader, "process");
   const login = harness.begin(follower, "Auth/Authenticate", { name: "root", password: "r" });
   await harness.cluster.until(() => login.isOver);
-  expect(answerOf("Auth/Authenticate", login)).toMatchObject({ ok: { token: expect.stringMatching(/./) } });
+  expect(responseOf("Auth/Authenticate", login)).toMatchObject({ ok: { token: expect.stringMatching(/./) } });
   await harness.dispose();
 });

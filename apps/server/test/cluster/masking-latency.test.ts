@@ -2,7 +2,7 @@ import type { LinkFault } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
 import { newConnection } from "../support/fake-call.js";
-import { faulty, goMetadata, refusal } from "../support/faulty-cluster.js";
+import { faulty, goMetadata, rejection } from "../support/faulty-cluster.js";
 
 const mustStart = clusters();
 /** The Go client waits this long before it repeats a refused request at its only endpoint. */
@@ -38,7 +38,7 @@ async function measure({ link, isDiskFull }: Fault, masksFaults: boolean) {
       const call = harness.begin(at, "KV/Range", { key }, { connection, deadlineMs, metadata: goMetadata() });
       while (!call.isOver) await cluster.advance(nowMs() - beganMs < 50 ? 1 : 10);
       if (call.status?.code === 0) return nowMs() - beganMs;
-      expect(call.status).toMatchObject(refusal);
+      expect(call.status).toMatchObject(rejection);
       await cluster.advance(retryMs);
     }
   };

@@ -10,9 +10,9 @@ const electionMs = 1000;
 const notLeading = (harness: ClusterHarness, leader: MemberId): MemberId =>
   harness.cluster.running.find((id) => id !== leader) as MemberId;
 
-async function refusalOf(harness: ClusterHarness, at: MemberId, method: string, request: PlainMessage) {
-  const answer = await harness.ask(at, method, request);
-  return "error" in answer ? answer.error.message : "none";
+async function rejectionOf(harness: ClusterHarness, at: MemberId, method: string, request: PlainMessage) {
+  const response = await harness.ask(at, method, request);
+  return "error" in response ? response.error.message : "none";
 }
 
 async function valueAt(harness: ClusterHarness, at: MemberId, key: string): Promise<unknown> {
@@ -139,7 +139,7 @@ describe("a cluster whose members change", () => {
     const request = { ID: gone };
     expect(await harness.must(leader, "Cluster/MemberRemove", request)).toMatchObject({ members: { length: 2 } });
     await harness.cluster.finished(removed);
-    expect(await refusalOf(harness, leader, "Cluster/MemberRemove", request)).toBe("etcdserver: member not found");
+    expect(await rejectionOf(harness, leader, "Cluster/MemberRemove", request)).toBe("etcdserver: member not found");
     expect(harness.member(leader).state.membership.isRemoved(gone)).toBe(true);
   });
 
@@ -158,18 +158,18 @@ describe("a cluster whose members change", () => {
 
   it("promotes a learner that is in sync, whoever is asked", async () => {
     const promoted: (string | undefined)[] = [];
-    const observe = () => ({ learnerPromoted: (refusal: string | undefined) => promoted.push(refusal) });
+    const observe = () => ({ learnerPromoted: (rejection: string | undefined) => promoted.push(rejection) });
     const harness = await mustStart({ observe });
     const leader = await harness.led();
     await settled(harness);
     const learner = await harness.join(leader, { isLearner: true });
-    expect(await refusalOf(harness, learner, "KV/Put", { key: "a", value: "1" })).toBe(
+    expect(await rejectionOf(harness, learner, "KV/Put", { key: "a", value: "1" })).toBe(
       "etcdserver: rpc not supported for learner",
     );
     const follower = harness.founders.find((id) => id !== leader) as MemberId;
-    const answer = await harness.must(follower, "Cluster/MemberPromote", { ID: learner });
-    expect(answer).toMatchObject({ header: { memberId: follower }, members: { length: 4 } });
-    expect(await refusalOf(harness, follower, "Cluster/MemberPromote", { ID: learner })).toBe(
+    const response = await harness.must(follower, "Cluster/MemberPromote", { ID: learner });
+    expect(response).toMatchObject({ header: { memberId: follower }, members: { length: 4 } });
+    expect(await rejectionOf(harness, follower, "Cluster/MemberPromote", { ID: learner })).toBe(
       "etcdserver: can only promote a learner member",
     );
     await harness.level();
@@ -184,11 +184,11 @@ describe("a cluster whose members change", () => {
     const added = await harness.must(first, "Cluster/MemberAdd", { peerURLs: ["http://x:1"], isLearner: true });
     const { ID } = added.member as PlainMessage;
     for (const at of harness.founders) {
-      expect(await refusalOf(harness, at, "Cluster/MemberPromote", { ID: ID as bigint })).toBe(
+      expect(await rejectionOf(harness, at, "Cluster/MemberPromote", { ID: ID as bigint })).toBe(
         "etcdserver: can only promote a learner member which is in sync with leader",
       );
     }
-    expect(await refusalOf(harness, first, "Cluster/MemberAdd", { peerURLs: ["http://y:1"], isLearner: true })).toBe(
+    expect(await rejectionOf(harness, first, "Cluster/MemberAdd", { peerURLs: ["http://y:1"], isLearner: true })).toBe(
       "etcdserver: too many learner members in cluster",
     );
   });
@@ -208,10 +208,12 @@ describe("a cluster whose members change", () => {
     const harness = await mustStart({ options: { isReconfigStrict: false } });
     for (const at of harness.founders) {
       const taken = { peerURLs: ["http://10.0.0.1:2380"], isLearner: true };
-      expect(await refusalOf(harness, at, "Cluster/MemberAdd", taken)).toBe("etcdserver: Peer URLs already exists");
+      expect(await rejectionOf(harness, at, "Cluster/MemberAdd", taken)).toBe("etcdserver: Peer URLs already exists");
       const update = { ID: 2n, peerURLs: ["http://10.0.0.1:2380"] };
-      expect(await refusalOf(harness, at, "Cluster/MemberUpdate", update)).toBe("etcdserver: Peer URLs already exists");
-      expect(await refusalOf(harness, at, "Cluster/MemberRemove", { ID: 77n })).toBe("etcdserver: member not found");
+      expect(await rejectionOf(harness, at, "Cluster/MemberUpdate", update)).toBe(
+        "etcdserver: Peer URLs already exists",
+      );
+      expect(await rejectionOf(harness, at, "Cluster/MemberRemove", { ID: 77n })).toBe("etcdserver: member not found");
     }
     await harness.level();
     const applied = harness.founders.map((id) => harness.member(id).state.mvcc.applied.index);
@@ -227,9 +229,9 @@ describe("a cluster whose members change", () => {
     await harness.cluster.advance(electionMs * 3);
     const leader = await harness.led();
     const add = { peerURLs: ["http://x:1"] };
-    expect(await refusalOf(harness, leader, "Cluster/MemberAdd", add)).toBe("etcdserver: unhealthy cluster");
+    expect(await rejectionOf(harness, leader, "Cluster/MemberAdd", add)).toBe("etcdserver: unhealthy cluster");
     const other = leader === first ? second : first;
-    expect(await refusalOf(harness, leader, "Cluster/MemberRemove", { ID: other })).toBe(
+    expect(await rejectionOf(harness, leader, "Cluster/MemberRemove", { ID: other })).toBe(
       "etcdserver: unhealthy cluster",
     );
     // Nobody counts on the one that is down.
@@ -240,8 +242,8 @@ describe("a cluster whose members change", () => {
     const harness = await mustStart();
     const leader = await harness.led();
     const to = notLeading(harness, leader);
-    expect(await refusalOf(harness, to, "Maintenance/MoveLeader", { targetID: to })).toBe("etcdserver: not leader");
-    expect(await refusalOf(harness, leader, "Maintenance/MoveLeader", { targetID: 9n })).toBe(
+    expect(await rejectionOf(harness, to, "Maintenance/MoveLeader", { targetID: to })).toBe("etcdserver: not leader");
+    expect(await rejectionOf(harness, leader, "Maintenance/MoveLeader", { targetID: 9n })).toBe(
       "etcdserver: bad leader transferee",
     );
     await harness.must(leader, "Maintenance/MoveLeader", { targetID: to });
@@ -284,5 +286,5 @@ it("remembers the removal of its only peer after a crash just afterwards", async
   for (const id of harness.cluster.running) harness.cluster.crash(id, "power");
   await harness.start(leader);
   expect(idsOf(harness, leader)).toEqual([leader]);
-  expect(await refusalOf(harness, leader, "KV/Put", { key: "a" })).toBe("none");
+  expect(await rejectionOf(harness, leader, "KV/Put", { key: "a" })).toBe("none");
 });

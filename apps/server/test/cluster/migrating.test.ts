@@ -147,10 +147,10 @@ describe("a migrating cluster", () => {
   it("refuses a downgrade", async () => {
     const { harness } = await migratingCluster(mustStart, "3.6.14");
     const call = new FakeUnary(pathOf("Maintenance/Downgrade"), {});
-    harness.cluster.enter(first, ({ member: { front } }) => {
-      front.link.send({
+    harness.cluster.enter(first, ({ member: { api } }) => {
+      api.link.send({
         kind: "downgrade",
-        serial: front.register(call),
+        serial: api.register(call),
         caller: anonymousCaller,
         action: 1,
         version: "3.5",

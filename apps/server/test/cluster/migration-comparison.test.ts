@@ -46,15 +46,15 @@ function watchScans(harness: ClusterHarness, id: MemberId): number[] {
 
 /** The stand-in for etcd is not migrating, so it does not know the question that etcd's peer port answers. */
 function confirmCatchUp(confirm = async () => new Uint8Array(0)): void {
-  const { handle: answer } = PeerRequests.prototype;
+  const { handle: response } = PeerRequests.prototype;
   const spy = vi.spyOn(PeerRequests.prototype, "handle").mockImplementation(function (
     this: PeerRequests,
     from,
-    question,
+    request,
   ) {
-    const answering = answer.call(this, from, question);
-    if (question[0] !== PeerRequestKind.catchUp) return answering;
-    return answering.catch((error: Error) =>
+    const responding = response.call(this, from, request);
+    if (request[0] !== PeerRequestKind.catchUp) return responding;
+    return responding.catch((error: Error) =>
       error.message === unknownRequestMessage ? confirm() : Promise.reject(error),
     );
   });
@@ -227,7 +227,7 @@ describe("a full comparison", () => {
 
   it("asks no further etcd member once its callers have gone", async () => {
     const { harness, scans, calls } = await slowEtcd();
-    for (const call of calls) harness.cluster.enter(first, ({ member }) => member.front.abandon(call));
+    for (const call of calls) harness.cluster.enter(first, ({ member }) => member.api.abandon(call));
     await harness.cluster.advance(100);
     scans[0]?.end();
     await harness.cluster.advance(10_000);
@@ -256,13 +256,13 @@ describe("a full comparison stops no member", () => {
   });
 
   it("if the confirmation would ask an etcd member that may still be scanning", async () => {
-    const [asked, halt] = [[] as MemberId[], vi.fn()];
+    const [asked, stopMember] = [[] as MemberId[], vi.fn()];
     const ids = [first, second, third];
     const learner = 4n as MemberId;
-    const ask = async (kind: number, _body: unknown, _codec: unknown, { members }: { members: MemberId[] }) => {
+    const requestAll = async (kind: number, _body: unknown, _codec: unknown, { members }: { members: MemberId[] }) => {
       if (kind === PeerRequestKind.hashKv) asked.push(...members);
-      const answer = { hash: 2, compactRevision: -1n, hashRevision: 5n, header: { revision: 5n } };
-      return kind === PeerRequestKind.hashKv && members[0] === third ? [] : [{ member: members[0], response: answer }];
+      const response = { hash: 2, compactRevision: -1n, hashRevision: 5n, header: { revision: 5n } };
+      return kind === PeerRequestKind.hashKv && members[0] === third ? [] : [{ member: members[0], response }];
     };
     const state = {
       member: learner,
@@ -272,9 +272,9 @@ describe("a full comparison stops no member", () => {
     };
     const parts = {
       state,
-      otherMembers: { ids, requestAll: ask, nameOf: String },
+      otherMembers: { ids, requestAll, nameOf: String },
       peerRequests: new PeerRequests(),
-      stopMember: halt,
+      stopMember,
     };
     const check = new DivergenceCheck(
       { ...parts, leader: () => third, isConnected: () => true, caughtUp: async () => true } as never,
@@ -282,7 +282,7 @@ describe("a full comparison stops no member", () => {
     );
     expect([...(await check.compareAll(() => true)).members.keys()]).toEqual([first, second]);
     expect(asked).toEqual(ids);
-    expect(halt).not.toHaveBeenCalled();
+    expect(stopMember).not.toHaveBeenCalled();
   });
 });
 
@@ -338,7 +338,7 @@ describe("finishing", () => {
     vi.spyOn(mvcc, "hashKv").mockImplementation((revision) => scan.promise.then(() => hashKv(revision)));
     const call = harness.begin(first, "Migration/Finish", {});
     await harness.cluster.advance(30_000);
-    if (!stays) harness.cluster.enter(first, ({ member }) => member.front.abandon(call));
+    if (!stays) harness.cluster.enter(first, ({ member }) => member.api.abandon(call));
     await harness.cluster.advance(100);
     scan.resolve();
     await harness.cluster.advance(3000);

@@ -28,7 +28,7 @@ describe("with the followers' peer ports closed", () => {
     const { harness, leader, followers } = await start();
     for (const id of followers) harness.cluster.network.closePort(id);
     await harness.cluster.advance(500);
-    await harness.cluster.finished(harness.member(leader).handOver());
+    await harness.cluster.finished(harness.member(leader).transferLeadership());
     expect(followers).toContain(harness.leader);
   });
 });

@@ -225,13 +225,13 @@ describe("a follower", () => {
 
   it("has each request appended once while permissions and leaders change and frames are repeated", async () => {
     const { harness, other, ask } = await prepare();
-    const { cluster, founders } = harness;
+    const { cluster, founders: initialMembers } = harness;
     const returns = countReturns();
     const appended = vi.spyOn(harness.member(other).state.lessor, "grant");
     cluster.network.setFaults({ dropChance: 0, repeatChance: 0.3, delayMsMin: 1, delayMsMax: 20 });
     const calls: FakeUnary[] = [];
     for (let round = 0; round < 150; round++) {
-      const member = founders[round % 3] as MemberId;
+      const member = initialMembers[round % 3] as MemberId;
       if (round % 4 === 0) harness.begin(member, "Auth/RoleAdd", { name: `role-${round}` });
       if (round % 25 === 10) harness.begin(await harness.led(), "Maintenance/MoveLeader", { targetID: member });
       calls.push(harness.begin(member, "Lease/LeaseGrant", { ID: BigInt(100 + round), TTL: 600n }));

@@ -20,8 +20,8 @@ it("answers probes alike with and without Fetch, before and after the quorum is 
   const ports = buildPorts(view);
   const probe = async (target: string): Promise<number> => {
     const direct = Promise.withResolvers<[number, string]>();
-    const answer = (status: number, _: unknown, body: string) => direct.resolve([status, String(Buffer.from(body))]);
-    const call = { info: { method: "GET", target }, headers: [], onGone() {}, answer } as unknown as HttpCall;
+    const respond = (status: number, _: unknown, body: string) => direct.resolve([status, String(Buffer.from(body))]);
+    const call = { info: { method: "GET", target }, headers: [], onGone() {}, answer: respond } as unknown as HttpCall;
     expect(monitoringCalls(ports).handle(call)).toBe(true);
     const fetched = createMetricsHandler(ports)(new Request(`http://localhost${target}`), call.info);
     const [page, response] = await cluster.finished(Promise.all([direct.promise, fetched]));

@@ -3,7 +3,7 @@ import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
-import { answerOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
+import { responseOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
 
 const mustStart = clusters();
@@ -16,7 +16,7 @@ const others = (harness: ClusterHarness, member: MemberId): MemberId[] =>
 async function leaveAlone(harness: ClusterHarness): Promise<MemberId> {
   const [last, ...gone] = harness.cluster.running as [MemberId, ...MemberId[]];
   for (const id of gone) harness.cluster.crash(id, "process");
-  await harness.cluster.until(() => harness.member(last).front.state.leader === undefined);
+  await harness.cluster.until(() => harness.member(last).api.state.leader === undefined);
   return last;
 }
 
@@ -99,9 +99,9 @@ describe("linearizable reads", () => {
     const call = harness.begin(old, "KV/Range", { key: "a" });
     harness.cluster.wake(old);
     await harness.cluster.until(() => call.isOver);
-    const answer = answerOf("KV/Range", call);
-    if ("ok" in answer) expect(answer.ok.kvs).toMatchObject([{ value: "2" }]);
-    else expect(answer.error.message).toBe("etcdserver: leader changed");
+    const response = responseOf("KV/Range", call);
+    if ("ok" in response) expect(response.ok.kvs).toMatchObject([{ value: "2" }]);
+    else expect(response.error.message).toBe("etcdserver: leader changed");
   });
 
   it("tell nothing stale at a leader that is cut off while another is elected", async () => {
@@ -181,7 +181,7 @@ describe("serializable reads at a revision that another member has told", () => 
     harness.cluster.network.partition([[harness.leader as MemberId]]);
     const call = harness.begin(behind, "KV/Range", { ...range, revision });
     await harness.cluster.until(() => call.isOver);
-    expect(answerOf("KV/Range", call)).toMatchObject({ ok: { kvs: [{ value: "1" }] } });
+    expect(responseOf("KV/Range", call)).toMatchObject({ ok: { kvs: [{ value: "1" }] } });
     const { kvs } = await harness.must(behind, "KV/Range", { key: "a" });
     expect(kvs).toMatchObject([{ value: "1" }]);
   });
@@ -193,7 +193,7 @@ describe("serializable reads at a revision that another member has told", () => 
       harness.begin(behind, "KV/Txn", txnOf(revision + 1n)),
     ];
     await harness.cluster.advance(20);
-    expect(calls.map((call) => answerOf("KV/Range", call))).toEqual([future, future]);
+    expect(calls.map((call) => responseOf("KV/Range", call))).toEqual([future, future]);
   });
 
   it("are refused after a second when there is no quorum to ask, and others are still answered at once", async () => {
@@ -203,7 +203,7 @@ describe("serializable reads at a revision that another member has told", () => 
     await harness.cluster.advance(900);
     expect(call.isOver).toBe(false);
     await harness.cluster.advance(200);
-    expect(answerOf("KV/Range", call)).toEqual(future);
+    expect(responseOf("KV/Range", call)).toEqual(future);
     expect(harness.begin(last, "KV/Range", range).isOver).toBe(true);
   });
 
@@ -222,7 +222,7 @@ describe("a member that knows no leader", () => {
     const harness = await mustStart();
     const last = await leaveAlone(harness);
     const refused = harness.begin(last, "KV/Range", { key: "a", serializable: true }, insists);
-    expect(answerOf("KV/Range", refused)).toEqual({ error: { code: 14, message: "etcdserver: no leader" } });
+    expect(responseOf("KV/Range", refused)).toEqual({ error: { code: 14, message: "etcdserver: no leader" } });
     const watch = harness.stream(last, pathOf("Watch/Watch"), undefined, insists);
     expect(watch.status).toEqual({ code: 14, message: "etcdserver: no leader" });
     await harness.must(last, "KV/Range", { key: "a", serializable: true });

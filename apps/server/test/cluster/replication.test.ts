@@ -20,15 +20,15 @@ async function failureOf(
   method: string,
   request: PlainMessage,
 ): Promise<string> {
-  const answer = await harness.ask(at, method, request);
-  return "error" in answer ? answer.error.message : "none";
+  const response = await harness.ask(at, method, request);
+  return "error" in response ? response.error.message : "none";
 }
 
 /** Waits until these members know a leader that is none of the gone. */
 async function knows(harness: ClusterHarness, members: readonly MemberId[]): Promise<void> {
   const { running } = harness.cluster;
   await harness.cluster.until(() =>
-    members.every((id) => running.includes(harness.member(id).front.state.leader ?? (0n as MemberId))),
+    members.every((id) => running.includes(harness.member(id).api.state.leader ?? (0n as MemberId))),
   );
 }
 
@@ -130,7 +130,7 @@ describe("a cluster without a leader, or without a majority", () => {
     expect(await failureOf(harness, leader, "KV/Put", { key: "b" })).toBe("context deadline exceeded");
     expect(await failureOf(harness, leader, "KV/Range", { key: "a" })).toBe("etcdserver: request timed out");
     harness.cluster.network.heal();
-    await harness.cluster.until(() => harness.member(leader).front.state.leader !== undefined);
+    await harness.cluster.until(() => harness.member(leader).api.state.leader !== undefined);
     expect(await valueAt(harness, leader, "a")).toBe("2");
     expect(await valueAt(harness, leader, "b")).toBeUndefined();
   });
@@ -173,7 +173,7 @@ describe("a cluster without a leader, or without a majority", () => {
     const leader = await harness.led();
     const [follower] = others(harness, leader) as [MemberId];
     harness.cluster.crash(leader, "process");
-    await harness.cluster.until(() => harness.member(follower).front.state.leader === undefined);
+    await harness.cluster.until(() => harness.member(follower).api.state.leader === undefined);
     const call = harness.begin(follower, "KV/Put", { key: "a", value: "1" });
     await harness.cluster.until(() => call.isOver, 6000);
     expect(call.status?.code).toBe(0);

@@ -126,7 +126,7 @@ describe("a member that was away too long", () => {
     await putMany(harness, at, 90);
     harness.cluster.network.heal();
     await harness.level();
-    await harness.cluster.until(() => harness.member(lagging).hub.stats().slowWatchers === 0);
+    await harness.cluster.until(() => harness.member(lagging).watchHub.stats().slowWatchers === 0);
     await putMany(harness, at, 3);
     await harness.level();
     await harness.cluster.advance(50);

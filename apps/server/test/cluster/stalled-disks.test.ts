@@ -156,7 +156,7 @@ describe.each(faults)("a leader with a %s", (fault) => {
     await harness.cluster.advance(1500);
     expect(await renew(harness, leader)).toBe(5n);
     await harness.cluster.advance(7000);
-    expect(harness.member(leader).front.state.leader).toBe(leader);
+    expect(harness.member(leader).api.state.leader).toBe(leader);
     repair(harness, leader);
     await harness.cluster.advance(2500);
     expect(await hasLock(harness, leader)).toBe(true);
@@ -233,7 +233,7 @@ describe("leadership and bad disks", () => {
     for (const place of ["follower", "third"] as const) {
       const { harness, leader, ...others } = await withLease(200n);
       await breakDisk(harness, others[place], "stalled log", leader);
-      await harness.cluster.finished(harness.member(leader).handOver(), 500);
+      await harness.cluster.finished(harness.member(leader).transferLeadership(), 500);
       expect(harness.leader).toBe(others[place === "third" ? "follower" : "third"]);
     }
   });

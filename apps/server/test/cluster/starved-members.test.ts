@@ -38,7 +38,7 @@ async function started() {
         if (ms % 1500 === 0) cluster.enter(at, () => renewals.receive(renewal));
         await cluster.advance(stepMs);
         for (const id of cluster.running) {
-          const { level } = harness.member(id).front.state.service;
+          const { level } = harness.member(id).api.state.service;
           if (level > (levels.get(id) ?? ServiceLevel.serving)) levels.set(id, level);
         }
       }

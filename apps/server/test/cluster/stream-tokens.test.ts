@@ -3,7 +3,7 @@ import { WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto"
 import { describe, expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
 import { newConnection } from "../support/fake-call.js";
-import { faulty, goMetadata, refusal } from "../support/faulty-cluster.js";
+import { faulty, goMetadata, rejection } from "../support/faulty-cluster.js";
 import { pathOf } from "../support/method-codec.js";
 
 const mustStart = clusters();
@@ -66,7 +66,7 @@ describe("a Go watch with a token, at a member that is cut off", () => {
     const watches = [await watchAt(at, token), await watchAt(at, token, ["quorate-failover", "true"])];
     await cutOff(8000);
     watches.push(await watchAt(at, token));
-    expect(watches.map(({ status }) => status?.message)).toEqual([undefined, refusal.message, undefined]);
+    expect(watches.map(({ status }) => status?.message)).toEqual([undefined, rejection.message, undefined]);
   });
 
   it("receives the events from before a compaction when the partition heals", async () => {

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import type { FakeStream, FakeUnary } from "../support/fake-call.js";
-import { answerOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
+import { responseOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
 import { Troubles } from "../support/troubles.js";
 
@@ -57,10 +57,10 @@ class Load {
   collect(): void {
     const endMs = this.#harness.cluster.clock.monotonicMs();
     for (const { call, key, value, startMs } of this.#open.filter(({ call }) => call.isOver)) {
-      const answer = answerOf(value === undefined ? "KV/Range" : "KV/Put", call);
-      if ("error" in answer) continue;
-      const [kv] = (answer.ok.kvs ?? []) as readonly PlainMessage[];
-      const header = answer.ok.header as PlainMessage;
+      const response = responseOf(value === undefined ? "KV/Range" : "KV/Put", call);
+      if ("error" in response) continue;
+      const [kv] = (response.ok.kvs ?? []) as readonly PlainMessage[];
+      const header = response.ok.header as PlainMessage;
       const seen =
         value === undefined
           ? { kind: "get" as const, revision: Number(kv?.modRevision ?? 0), value: String(kv?.value ?? "") }
@@ -109,7 +109,7 @@ async function runTroubles(seed: number, steps: number): Promise<void> {
   const harness = await mustStart({ seed, options: { snapshotCount: 60, catchUpEntries: 20 } });
   const load = new Load(harness, random);
   const troubles = new Troubles(harness, random);
-  const { cluster, founders } = harness;
+  const { cluster, founders: initialMembers } = harness;
   for (let step = 0; step < steps; step++) {
     for (let i = random.integer(0, 4); i > 0; i--) load.begin();
     troubles.next();
@@ -123,9 +123,9 @@ async function runTroubles(seed: number, steps: number): Promise<void> {
   checkOrder(load.done);
   await harness.level();
   await checkHistory(harness, load.done);
-  const hashes = founders.map((id) => harness.begin(id, "Maintenance/HashKV", {}));
+  const hashes = initialMembers.map((id) => harness.begin(id, "Maintenance/HashKV", {}));
   await cluster.until(() => hashes.every((call) => call.isOver));
-  const values = hashes.map((call) => (answerOf("Maintenance/HashKV", call) as { ok: PlainMessage }).ok.hash);
+  const values = hashes.map((call) => (responseOf("Maintenance/HashKV", call) as { ok: PlainMessage }).ok.hash);
   expect(new Set(values).size).toBe(1);
 }
 

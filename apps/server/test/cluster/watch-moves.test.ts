@@ -2,7 +2,7 @@ import { WatchResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
 import { newConnection } from "../support/fake-call.js";
-import { faulty, goMetadata, refusal } from "../support/faulty-cluster.js";
+import { faulty, goMetadata, rejection } from "../support/faulty-cluster.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
 
@@ -49,7 +49,7 @@ async function run({ watches, written, requestsProgress, metadata = [], fault = 
   await load(6000);
   const stream = early ?? open();
   await load(2000);
-  expect(harness.member(at).front.failover.canServe).toBe(false);
+  expect(harness.member(at).api.failover.canServe).toBe(false);
   const responses = stream.take().map((message) => WatchResponse.decode(message));
   return [stream.status?.message, responses.map(({ created, header }) => (created ? "created" : header?.revision))];
 }
@@ -87,12 +87,12 @@ describe("a Go watch at a faulty member", () => {
     ],
     ["its stream has sent a progress request", { watches: [{}], written: "abb", requestsProgress: true }],
   ])("moves after a notification if %s", async (_, scenario) => {
-    expect(await run(scenario)).toEqual([refusal.message, [4n]]);
+    expect(await run(scenario)).toEqual([rejection.message, [4n]]);
   });
 
   it("moves if its client has asked for masking, and gets no notification that it has not asked for", async () => {
     const watches = [{}, { progressNotify: true }];
-    expect(await run({ watches, written: "abb", metadata: [asks] })).toEqual([refusal.message, [4n]]);
+    expect(await run({ watches, written: "abb", metadata: [asks] })).toEqual([rejection.message, [4n]]);
   });
 
   it.each<[string, Partial<Scenario>, unknown[]]>([
@@ -102,8 +102,8 @@ describe("a Go watch at a faulty member", () => {
       { metadata: [requiresLeader], fault: "stalled" },
       [undefined, ["created"]],
     ],
-    ["refused if it wants progress", { watches: [{ progressNotify: true }] }, [refusal.message, []]],
-    ["refused if its client has asked for masking", { metadata: [asks] }, [refusal.message, []]],
+    ["refused if it wants progress", { watches: [{ progressNotify: true }] }, [rejection.message, []]],
+    ["refused if its client has asked for masking", { metadata: [asks] }, [rejection.message, []]],
   ])("is opened during the fault, and %s", async (_, scenario, expected) => {
     expect(await run({ watches: [{}], written: "a", opensLate: true, ...scenario })).toEqual(expected);
   });

@@ -46,7 +46,7 @@ describe("a watch", () => {
       harness.cluster.crash(at, "process");
       const next = harness.cluster.running[round % 2] as MemberId;
       await harness.cluster.until(() => {
-        const { leader } = harness.member(next).front.state;
+        const { leader } = harness.member(next).api.state;
         return leader !== undefined && leader !== at;
       });
       const gone = at;

@@ -9,8 +9,8 @@ import { type SettingName, settingNames } from "../../src/config/settings.js";
 import { RealClock, RealRandom } from "@quorate/common";
 import { findFreePort } from "@quorate/tests-harness";
 import { realTurn } from "../../src/ports/turn.js";
-import { type ProcessWorld, type RunningMember, runDaemon } from "../../src/lifecycle/process/daemon.js";
-import { realProcess, realProcessView, realWait } from "../../src/lifecycle/process/real-process.js";
+import { type ProcessContext, type RunningMember, runDaemon } from "../../src/lifecycle/process/daemon.js";
+import { realProcessContext, realProcessInfo, realWait } from "../../src/lifecycle/process/real-process.js";
 import { readCertificateFile } from "../support/certificate-files.js";
 
 const tls = ["--cert-file=c", "--key-file=k", "--trusted-ca-file=c"];
@@ -243,13 +243,18 @@ describe("every setting is read by the member, refused, or said to have no effec
       "--peer-auto-tls",
       "--auto-compaction-retention=1",
     ];
-    const world: ProcessWorld = { ...realProcess(), argv, environment: {}, readFile: (path) => readFileSync(path) };
+    const world: ProcessContext = {
+      ...realProcessContext(),
+      argv,
+      environment: {},
+      readFile: (path) => readFileSync(path),
+    };
     const ports = {
       clock: new RealClock(),
       random: new RealRandom(),
       turn: realTurn,
       wait: realWait,
-      process: realProcessView,
+      process: realProcessInfo,
     };
     const signals = { ...world.signals, on: () => {}, off: () => {} };
     await runDaemon({ ...world, signals, onUncaught: () => {} }, async (context) => {

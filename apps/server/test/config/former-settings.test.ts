@@ -138,7 +138,7 @@ describe("settings of etcd 3.4 to 3.6", () => {
         expect(warnings(input, "setting has no effect here")).toMatchObject([
           { reason: expect.stringContaining(reason) },
         ]);
-        expect(configOf(input).bootstrap.refusal !== undefined).toBe(name === "proxy");
+        expect(configOf(input).bootstrap.bootstrapError !== undefined).toBe(name === "proxy");
       }
     });
   }
@@ -155,7 +155,7 @@ describe("settings of etcd 3.4 to 3.6", () => {
       expect(warnings(input, "setting has no effect here")).toMatchObject([{ flag: "discovery" }]);
     }
     for (const input of everyWay("discovery", url)) {
-      expect(configOf(input).bootstrap.refusal).toContain(`${url} is not supported: v2 discovery was removed`);
+      expect(configOf(input).bootstrap.bootstrapError).toContain(`${url} is not supported: v2 discovery was removed`);
     }
   });
 
@@ -276,6 +276,8 @@ describe("passwords in settings", () => {
 
   it("are hidden in the lines about variables and in the settings that a start logs", () => {
     const environment = { ETCD_DISCOVERY_PASSWORD: "walrus", ETCD_DISCOVERY_USER: "root:walrus" };
-    expect(JSON.stringify([read({ environment }).lines, configOf({ environment }).shown])).not.toContain("walrus");
+    expect(JSON.stringify([read({ environment }).lines, configOf({ environment }).startLogFields])).not.toContain(
+      "walrus",
+    );
   });
 });

@@ -6,7 +6,7 @@ import { readConfig } from "../../src/config/read-config.js";
 import { ResponseMemory } from "../../src/core/respond/response-memory.js";
 import { storeMemoryOf } from "../../src/lifecycle/member/memory-shares.js";
 import { memberSettings } from "../../src/lifecycle/process/member-settings.js";
-import { realMachine } from "../../src/lifecycle/process/real-process.js";
+import { realHostServices } from "../../src/lifecycle/process/real-process.js";
 
 const mebibyte = 2 ** 20;
 
@@ -28,7 +28,7 @@ describe("parseByteSize", () => {
 describe("--memory-limit", () => {
   const limitOf = (argv: string[], { environment = {}, file = "" } = {}): unknown => {
     const readFile = () => Buffer.from(file);
-    const result = readConfig({ ...realMachine(), argv, environment, readFile, memoryBytes: 1024 * mebibyte });
+    const result = readConfig({ ...realHostServices(), argv, environment, readFile, memoryBytes: 1024 * mebibyte });
     return result.kind === "run" ? result.config.memory.limitBytes / mebibyte : result.lines.at(-1)?.fields?.error;
   };
 
@@ -44,7 +44,12 @@ describe("--memory-limit", () => {
   });
 
   it("does not limit the preload, whose pages count only against the container", () => {
-    const input = { ...realMachine(), argv: ["--memory-limit=256Mi"], environment: {}, memoryBytes: 4096 * mebibyte };
+    const input = {
+      ...realHostServices(),
+      argv: ["--memory-limit=256Mi"],
+      environment: {},
+      memoryBytes: 4096 * mebibyte,
+    };
     const { config } = readConfig(input) as { config: Config };
     const settings = memberSettings(config, { member: "." } as never, undefined);
     expect(storeMemoryOf(settings).preloadBytes).toBe(2048 * mebibyte);
@@ -58,7 +63,7 @@ describe("--memory-limit", () => {
 
 describe("divideMemory", () => {
   it.each([128, 256, 1024, 65_536])("gives what fills in normal operation at most a fifth of %d MiB", (limit) => {
-    const budget = divideMemory(limit * mebibyte, { frontThreads: 0 });
+    const budget = divideMemory(limit * mebibyte, { apiThreads: 0 });
     const caches =
       budget.blockCacheBytes + budget.blockIndexBytes + budget.recentKeysBytes + budget.compactionHashBytes;
     const pages = budget.writerPageCacheBytes + budget.readerPageCacheBytes;
@@ -67,13 +72,13 @@ describe("divideMemory", () => {
 });
 
 it("resizes a budget, but not beyond --memory-limit", () => {
-  const config = { frontThreads: 0, memory: { ...divideMemory(3e8, { frontThreads: 0 }), configuredBytes: 6e8 } };
+  const config = { apiThreads: 0, memory: { ...divideMemory(3e8, { apiThreads: 0 }), configuredBytes: 6e8 } };
   const after = (bytes: number) => [resizeBudget(config, bytes), config.memory.heapBytes];
   expect([after(9e8), after(12e8), after(15e7)].flat()).toEqual([true, 2e8, false, 2e8, true, 5e7]);
 });
 
 it.each([192, 4096])("bounds sorts and watch queues after a resize to %i MiB as after a start", (mebibytes) => {
-  const config = { frontThreads: 0, memory: divideMemory(1024 * mebibyte, { frontThreads: 0 }) };
+  const config = { apiThreads: 0, memory: divideMemory(1024 * mebibyte, { apiThreads: 0 }) };
   const resized = new ResponseMemory(config, {});
   resizeBudget(config, mebibytes * mebibyte);
   const started = new ResponseMemory({ memory: divideMemory(mebibytes * mebibyte, config) }, {});

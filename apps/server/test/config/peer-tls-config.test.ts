@@ -37,7 +37,7 @@ describe("settings of TLS between members", () => {
       allowedHostnames: [],
       checksClientAddress: true,
       revocationFile: undefined,
-      ownCertificate: undefined,
+      selfSigned: undefined,
       minVersion: "TLSv1.2",
       maxVersion: undefined,
       ciphers: expect.stringMatching(/^ECDHE-[^:]*(?::ECDHE-[^:]*)*$/),
@@ -74,9 +74,9 @@ describe("settings of TLS between members", () => {
       certFile: "/d/fixtures/peer/cert.pem",
       clientKeyFile: "/d/fixtures/peer/key.pem",
       requiresClientCertificate: false,
-      ownCertificate: { directory: "/d/fixtures/peer", hosts: ["10.0.0.1", "::1"], validYears: 1 },
+      selfSigned: { directory: "/d/fixtures/peer", hosts: ["10.0.0.1", "::1"], validYears: 1 },
     });
-    expect(peerTls(...own, ...files)).toMatchObject({ certFile: "c", ownCertificate: undefined });
+    expect(peerTls(...own, ...files)).toMatchObject({ certFile: "c", selfSigned: undefined });
     expect(errorOf(...own, "--self-signed-cert-validity=0")).toBe(
       "selfSignedCertValidity is invalid,it should be greater than 0",
     );

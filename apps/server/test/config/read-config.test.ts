@@ -86,7 +86,7 @@ describe("readConfig", () => {
       bootstrap: { initialCluster: "default=http://localhost:2380", token: "etcd-cluster", isNewCluster: true },
       advertisedClientUrls: ["http://localhost:2379"],
       raft: { heartbeatMs: 100, electionMs: 1000, electionTicks: 10, snapshotCount: 10_000, catchUpEntries: 5000 },
-      store: { quotaBytes: 2147483648, quotaGiven: 0, compactionBatchLimit: 1000, compactionSleepMs: 0 },
+      store: { quotaBytes: 2147483648, configuredQuotaBytes: 0, compactionBatchLimit: 1000, compactionSleepMs: 0 },
       limits: { requestBytesMax: 1572864, txnOperationsMax: 128, requestTimeoutMs: 7000, watchProgressMs: 600_000 },
       keepAlive: { clientMinMs: 5000, intervalMs: 7_200_000, timeoutMs: 20_000 },
       tls: undefined,
@@ -105,8 +105,8 @@ describe("readConfig", () => {
         address: { host: "localhost", port: 2379 },
         urls: ["http://localhost:2379"],
         accepts: "combined",
-        takesPlain: true,
-        takesTls: false,
+        acceptsPlain: true,
+        acceptsTls: false,
       },
     ]);
   });
@@ -279,8 +279,8 @@ max-snapshots: 0
     ];
     const config = configOf(argv, { readFile: readCertificateFile });
     expect(config.clientListeners).toMatchObject([
-      { address: { host: "127.0.0.1", port: 1 }, takesPlain: true, takesTls: true },
-      { address: { path: "/tmp/s.sock" }, takesPlain: true, takesTls: false },
+      { address: { host: "127.0.0.1", port: 1 }, acceptsPlain: true, acceptsTls: true },
+      { address: { path: "/tmp/s.sock" }, acceptsPlain: true, acceptsTls: false },
     ]);
     expect(config.tls).toMatchObject({
       ciphers: "ECDHE-RSA-AES128-GCM-SHA256",

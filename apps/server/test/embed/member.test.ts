@@ -74,7 +74,7 @@ describe("an embedded member", () => {
 });
 
 describe("a failed start", () => {
-  async function expectRefusal(options: MemberOptions, reason: string): Promise<void> {
+  async function expectRejection(options: MemberOptions, reason: string): Promise<void> {
     const temporary = scratchDirectory();
     vi.stubEnv("TMPDIR", temporary);
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -86,9 +86,9 @@ describe("a failed start", () => {
     expect([(await worker).threadId, readdirSync(temporary)]).toEqual([-1, []]);
   }
 
-  it("names an unknown option", () => expectRefusal({ datadir: "x" } as MemberOptions, 'unknown option "datadir"'));
+  it("names an unknown option", () => expectRejection({ datadir: "x" } as MemberOptions, 'unknown option "datadir"'));
 
-  it("names an invalid setting", () => expectRefusal({ electionTimeout: 10 }, "--election-timeout[10ms] should be"));
+  it("names an invalid setting", () => expectRejection({ electionTimeout: 10 }, "--election-timeout[10ms] should be"));
 
   it("names a port in use", async () => {
     const server = createServer().listen(0, "127.0.0.1");
@@ -96,12 +96,12 @@ describe("a failed start", () => {
     await once(server, "listening");
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     const reason = `listen tcp ${address}: bind: address already in use. Stop the program`;
-    await expectRefusal({ listenClientUrls: `http://${address}` }, reason);
+    await expectRejection({ listenClientUrls: `http://${address}` }, reason);
   });
 
   it("gives up on a data directory that another member uses", async () => {
     const owner = stopped(await startMember());
-    await expectRefusal({ dataDir: owner.dataDir, startTimeoutMs: 700 }, "not ready after 700 ms");
+    await expectRejection({ dataDir: owner.dataDir, startTimeoutMs: 700 }, "not ready after 700 ms");
     await clientOf(owner).text.put("a", "1");
   });
 });

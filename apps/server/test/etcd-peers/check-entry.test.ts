@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { entryFromEtcd } from "@quorate/datadir";
 import { InternalRaftRequest, RaftpbConfChange, RaftpbEntry } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { whyRefused } from "../../src/etcd-peers/check-entry.js";
+import { findRejectionReason } from "../../src/etcd-peers/check-entry.js";
 
 type RecordedEntry = Readonly<{ as: string; hex: string }>;
 
@@ -19,7 +19,7 @@ describe("whyRefused", () => {
     expect(entries.length).toBeGreaterThan(20);
     for (const { as, hex } of entries) {
       const given = RaftpbEntry.create({ Type: as === "raftpb.ConfChange" ? 1 : 0, Data: Buffer.from(hex, "hex") });
-      expect([hex, whyRefused(entryFromEtcd(given))]).toEqual([hex, undefined]);
+      expect([hex, findRejectionReason(entryFromEtcd(given))]).toEqual([hex, undefined]);
     }
   });
 
@@ -34,11 +34,11 @@ describe("whyRefused", () => {
     ["a malformed version", request({ clusterVersionSet: { ver: "new" } }), /malformed/],
     ["attributes of a stranger", request({ clusterMemberAttrSet: { memberID: 2n, memberAttributes: {} } }), /unknown/],
   ])("refuses %s", (_, data, reason) => {
-    expect(whyRefused({ kind: "normal", data }, cluster)).toMatch(reason);
+    expect(findRejectionReason({ kind: "normal", data }, cluster)).toMatch(reason);
   });
 
   it("refuses a peer URL that etcd cannot parse", () => {
     const Data = RaftpbConfChange.encode({ type: 2, nodeId: 1n, context: Buffer.from('{"id":1,"peerURLs":["x"]}') });
-    expect(whyRefused(entryFromEtcd(RaftpbEntry.create({ Type: 1, Data })), cluster)).toMatch(/peer URLs/);
+    expect(findRejectionReason(entryFromEtcd(RaftpbEntry.create({ Type: 1, Data })), cluster)).toMatch(/peer URLs/);
   });
 });

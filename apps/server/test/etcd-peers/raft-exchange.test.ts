@@ -59,11 +59,11 @@ function buildMember() {
     membership: { known: () => confState.voters.map((id) => ({ id })) },
     compatibility: { etcdMinor: 4 },
   } as unknown as MemberState;
-  const wire = {
+  const rafthttp = {
     programOf: () => undefined,
     send: (_: MemberId, bytes: Uint8Array) => sent.push(RaftpbMessage.decode(bytes)) > 0,
   };
-  const exchange = new RaftExchange({ state, wire }, { clock: new SimulatedClock(), logger: silentLogger, random });
+  const exchange = new RaftExchange({ state, rafthttp }, { clock: new SimulatedClock(), logger: silentLogger, random });
   const settle = (): void => {
     for (let ready = raft.takeReady(); ready !== undefined; ready = raft.takeReady()) {
       if (ready.persist !== undefined) log.append(ready.persist.entries);
@@ -114,13 +114,20 @@ describe("RaftExchange", () => {
     const { raft, sent, post, exchange } = buildMember();
     post({ type: Type.MsgHeartbeat, term: 1n });
     const context = new Uint8Array(16).fill(7);
-    const question = { from: self, to: etcd, message: { kind: "read-index", context, askedIn: term } } as const;
-    exchange.send(question);
-    exchange.send(question);
+    const request = { from: self, to: etcd, message: { kind: "read-index", context, askedIn: term } } as const;
+    exchange.send(request);
+    exchange.send(request);
     const [first, second] = sent.slice(-2) as [RaftpbMessage, RaftpbMessage];
     expect(first.entries[0]?.Data).not.toEqual(second.entries[0]?.Data);
-    const answer = { type: Type.MsgReadIndexResp, from: etcd, to: self, term: 1n, index: 9n, entries: second.entries };
-    exchange.receive(etcd, RaftpbMessage.encode(answer), "stream");
+    const response = {
+      type: Type.MsgReadIndexResp,
+      from: etcd,
+      to: self,
+      term: 1n,
+      index: 9n,
+      entries: second.entries,
+    };
+    exchange.receive(etcd, RaftpbMessage.encode(response), "stream");
     expect(raft.takeReady()?.readStates.map((read) => [read.index, [...read.context]])).toEqual([[9, [...context]]]);
   });
 

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { type Described, isCopy } from "../../src/origin/copy.js";
+import { type MemberIdentity, isCopy } from "../../src/origin/copy.js";
 
-const at = (name: string, ...peerURLs: string[]): Described => ({ name, peerURLs });
+const at = (name: string, ...peerURLs: string[]): MemberIdentity => ({ name, peerURLs });
 const [owner, others] = [at("b", "B", "B2"), [at("a", "A"), at("c", "C")]];
 
-it.each<[string, Described, Described, readonly Described[], boolean]>([
+it.each<[string, MemberIdentity, MemberIdentity, readonly MemberIdentity[], boolean]>([
   ["its own settings", owner, owner, others, false],
   ["a new name", at("x", "B"), owner, others, false],
   ["a new URL", at("b", "X"), owner, others, false],

@@ -55,7 +55,10 @@ async function runningMember({ log: shape, members, ...contents }: Case<typeof d
   const endings: string[] = [];
   const fatal = (error: Error): void => void endings.push(error.message);
   const recovered = { state: "", entries } as never;
-  const origin = await loadOrigin({ log: recovered, mark: undefined }, { files, logger: silentLogger, fatal });
+  const origin = await loadOrigin(
+    { log: recovered, snapshotRecord: undefined },
+    { files, logger: silentLogger, fatal },
+  );
   changes.length = 0;
   const log = new MemoryLog({ entries: entries.slice(0, shape.last) });
   if (shape.base > 0) log.compact(shape.base as LogIndex);
@@ -79,8 +82,8 @@ async function runningMember({ log: shape, members, ...contents }: Case<typeof d
   const compatibility = { isMigrating, mayRaiseCorruptAlarm: !isMigrating, etcdReleases: [] };
   const state = { member: 1n, cluster: 5n, membership, mvcc, compatibility, alarms: { list: () => [] } };
   const raft = { status: () => ({ commit: shape.commit }), confState: emptyConfState };
-  const others = { ids: members.listed.slice(1), requestAll: async () => [] };
-  const parts = { state, log, raft, files, origin, otherMembers: others };
+  const otherMembers = { ids: members.listed.slice(1), requestAll: async () => [] };
+  const parts = { state, log, raft, files, origin, otherMembers };
   const origins = new OriginCheck(parts as never, { name: "m1" }, ports);
   /** @returns the changes of files since the last call. */
   const changed = async (): Promise<string> => {
@@ -104,7 +107,7 @@ it("states and records its origin as recorded", { timeout: 120_000 }, async () =
     const claim = origins.claim();
     const { started, unstarted, known, isFresh } = JSON.parse(claim);
     let isServing = false;
-    void origins.passedAfter(Promise.resolve()).then(() => {
+    void origins.whenVerified(Promise.resolve()).then(() => {
       isServing = true;
     });
     const afterCatchingUp = await changed();
@@ -150,11 +153,11 @@ const verdicts = {
 it("judges a peer's call as recorded", { timeout: 600_000 }, async () => {
   const tables = await decisionTables({ ...directories, claim: claims }, async ({ claim, ...given }) => {
     const { origins, changed, ending } = await runningMember(given);
-    const refusal = origins.refusal(2n as MemberId, JSON.stringify(claim));
+    const rejection = origins.refusal(2n as MemberId, JSON.stringify(claim));
     origins.applied();
-    const verdict = Object.entries(verdicts).find(([, words]) => words.test(refusal ?? ""))?.[0];
+    const verdict = Object.entries(verdicts).find(([, words]) => words.test(rejection ?? ""))?.[0];
     return {
-      "verdict on member 2": ending() ?? verdict ?? refusal ?? "no objection",
+      "verdict on member 2": ending() ?? verdict ?? rejection ?? "no objection",
       "changes of files by the call and the next apply": await changed(),
     };
   });

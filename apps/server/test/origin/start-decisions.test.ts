@@ -104,16 +104,19 @@ it("opens a directory as recorded", { timeout: 120_000 }, async () => {
     log: logs,
     database: databases,
   };
-  const tables = await decisionTables(inputs, async ({ hardState, log: { mark, terms }, database, ...contents }) => {
-    const { files, changes } = recordedFiles(database, contents);
-    const log = { state: hardState, entries: terms } as never;
-    const origin = await loadOrigin({ log, mark }, { ...ports, files }).then(
-      ({ found }) => brief(encodeOrigin(found)),
-      failure,
-    );
-    const written = changes.map((change) => change.replace(`=${origin}`, (text) => (origin === "none" ? text : "")));
-    return { origin, "changes of files; a file without a value gets the origin": written.join("; ") || "nothing" };
-  });
+  const tables = await decisionTables(
+    inputs,
+    async ({ hardState, log: { mark: snapshotRecord, terms }, database, ...contents }) => {
+      const { files, changes } = recordedFiles(database, contents);
+      const log = { state: hardState, entries: terms } as never;
+      const origin = await loadOrigin({ log, snapshotRecord }, { ...ports, files }).then(
+        ({ found }) => brief(encodeOrigin(found)),
+        failure,
+      );
+      const written = changes.map((change) => change.replace(`=${origin}`, (text) => (origin === "none" ? text : "")));
+      return { origin, "changes of files; a file without a value gets the origin": written.join("; ") || "nothing" };
+    },
+  );
   await expect(tables).toMatchFileSnapshot("decisions/open.txt");
 });
 
@@ -139,15 +142,15 @@ it("asks its peers as recorded", { timeout: 120_000 }, async () => {
   const tables = await decisionTables(inputs, async ({ log, database, ...contents }) => {
     const given = { ...ports, ...recordedFiles(database, contents) };
     const settings = { walDirectory: log, databasePath: database, initialMembers: membersOf(true) };
-    const answers: Record<string, string> = {};
+    const responses: Record<string, string> = {};
     for (const name of ["log", "restored", "other-snapshot"] as const) {
       const claim = { ...claims[name], isFresh: false, started: ["1", "2"] };
-      const histories = { offer: () => {}, ask: async () => ({ cluster: "5", claim }) };
+      const histories = { publish: () => {}, fetch: async () => ({ cluster: "5", claim }) };
       const host = { histories, identify: async () => ({ settings: {} }) };
-      const answer = askPeers(settings as never, given as never, host as never, { waits: false });
-      answers[`peers that have seen it run, and claim "${name}"`] = await answer.catch(failure);
+      const response = askPeers(settings as never, given as never, host as never, { waits: false });
+      responses[`peers that have seen it run, and claim "${name}"`] = await response.catch(failure);
     }
-    return { "is an unused restore": String(isRestored(settings, given)), ...answers };
+    return { "is an unused restore": String(isRestored(settings, given)), ...responses };
   });
   await expect(tables).toMatchFileSnapshot("decisions/ask.txt");
 });

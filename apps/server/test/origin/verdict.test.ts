@@ -1,9 +1,9 @@
 // Invariants of the handshake, over all pairs of states in a few histories.
 import { expect, it } from "vitest";
-import { decodeClaim, encodeClaim, type OriginClaim } from "../../src/origin/claim.js";
-import { believesRemoval, type Call, type Callee, judgeCall } from "../../src/origin/verdict.js";
+import { decodeStatement, encodeStatement, type OriginStatement } from "../../src/origin/statement.js";
+import { believesRemoval, type Call, type Callee, decideCall } from "../../src/origin/verdict.js";
 
-type Beginning = Partial<OriginClaim> & Partial<Pick<Callee, "isRecovered" | "isFromEtcd">>;
+type Beginning = Partial<OriginStatement> & Partial<Pick<Callee, "isRecovered" | "isFromEtcd">>;
 const snapshot = { digest: "d", revision: 7 };
 const beginnings: Record<string, Beginning> = {
   bootstrapped: { generation: "a" },
@@ -19,10 +19,10 @@ function statesOf({ isRecovered = false, isFromEtcd = false, ...origin }: Beginn
   return steps.flatMap((step, at) => {
     const [members, known] = [[...step], [...new Set(steps.slice(0, at + 1).join(""))]];
     const removed = known.filter((id) => !members.includes(id));
-    const claim = { kind: "log", isFresh: false, started: members, unstarted: [], known, ...origin } as const;
+    const originStatement = { kind: "log", isFresh: false, started: members, unstarted: [], known, ...origin } as const;
     // A sole voter has the next addition in its log.
     const isSoleVoter = members.length === 1 && at === steps.length - 1;
-    const state = { claim, members, added: members, removed, isSoleVoter, isRecovered, isFromEtcd };
+    const state = { originStatement, members, added: members, removed, isSoleVoter, isRecovered, isFromEtcd };
     return members.map((id) => ({ id: BigInt(id), ...state }));
   });
 }
@@ -32,13 +32,13 @@ function verdicts(callees: Callee[], callers: Callee[], changes: Partial<Call> =
   const all = callees.flatMap((own) =>
     callers
       .filter(({ id }) => id !== own.id)
-      .flatMap(({ id: from, claim }) =>
-        [claim, ...(hasOld ? [{ ...claim, known: undefined }] : [])].map((stated) =>
-          judgeCall(own, {
+      .flatMap(({ id: from, originStatement }) =>
+        [originStatement, ...(hasOld ? [{ ...originStatement, known: undefined }] : [])].map((stated) =>
+          decideCall(own, {
             from,
             to: own.id,
             isSameCluster: true,
-            claim: decodeClaim(encodeClaim(stated)),
+            claim: decodeStatement(encodeStatement(stated)),
             ...changes,
           }),
         ),

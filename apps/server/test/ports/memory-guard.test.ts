@@ -7,10 +7,10 @@ const mebibyte = 2 ** 20;
 
 function guardOf(
   limitBytes: number,
-  memory: Omit<GuardedMemory, "roomBytes" | "shrinkInSteps"> & { shrinkInSteps?(): void },
+  memory: Omit<GuardedMemory, "availableBytes" | "shrinkInSteps"> & { shrinkInSteps?(): void },
   ports: ConstructorParameters<typeof MemoryGuard>[1],
 ) {
-  const guard = new MemoryGuard({ roomBytes: () => Infinity, shrinkInSteps() {}, ...memory }, ports);
+  const guard = new MemoryGuard({ availableBytes: () => Infinity, shrinkInSteps() {}, ...memory }, ports);
   guard.configure(limitBytes, { collectsInSteps: "shrinkInSteps" in memory, usedBytes: 0 });
   return guard;
 }
@@ -99,10 +99,10 @@ it.each([
   await clock.advance(100);
   seen.used = 120;
   seen.burstMs = 4;
-  guard.worked();
+  guard.afterWork();
   expect(guard.pressure).toBe("none");
   seen.burstMs = 5;
-  guard.worked();
+  guard.afterWork();
   expect(guard.pressure).toBe(pressure);
 });
 
@@ -118,8 +118,8 @@ it.each([
     { ...memory, reclaim: step("reclaim"), shrink: step("shrink"), evict: step("evict") },
     { clock: new SimulatedClock(), logger: silentLogger },
   );
-  guard.threadStarts();
-  guard.threadStarts();
+  guard.onThreadStart();
+  guard.onThreadStart();
   expect(steps).toEqual(expected);
 });
 
@@ -139,7 +139,7 @@ it("with little CPU time, stops the thread for a collection only at the last sta
     guard.allocated(2 * mebibyte);
     return [...steps.splice(0), guard.pressure];
   };
-  guard.threadStarts();
+  guard.onThreadStart();
   expect(steps.splice(0)).toEqual(["in steps"]);
   expect(growTo(104)).toEqual(["in steps", "none"]);
   expect(growTo(111)).toEqual(["in steps", "high"]);

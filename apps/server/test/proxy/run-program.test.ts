@@ -1,7 +1,7 @@
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { otherPrograms } from "../../src/config/usage.js";
-import type { ProcessWorld } from "../../src/lifecycle/process/daemon.js";
+import type { ProcessContext } from "../../src/lifecycle/process/daemon.js";
 import { runProgram } from "../../src/proxy/run-program.js";
 import { normalised, recordedCases } from "../config/recorded-case.js";
 
@@ -10,7 +10,7 @@ async function run(...argv: string[]): Promise<{ exit: number; stdout: string; s
   const said = { exit: 0, stdout: "", stderr: "" };
   const name = otherPrograms.find((one) => one === argv[0]);
   if (name === undefined) throw new Error(`${argv[0]} is no program`);
-  const world: Partial<ProcessWorld> = {
+  const world: Partial<ProcessContext> = {
     argv,
     resolve: async (host) => (host === "localhost" ? "127.0.0.1" : host),
     resolveService: () => Promise.reject(Object.assign(new Error("none"), { code: "ENOTFOUND" })),
@@ -26,7 +26,7 @@ async function run(...argv: string[]): Promise<{ exit: number; stdout: string; s
   };
   const process = { argv, memory: () => ({}), fileDescriptorLimit: () => 0, activeResources: () => [] };
   const ports = { clock: new SimulatedClock(), random: new SimulatedRandom(1), wait: () => Promise.resolve() };
-  await runProgram(name, { ...ports, world: world as ProcessWorld, process, hostname: "here" });
+  await runProgram(name, { ...ports, world: world as ProcessContext, process, hostname: "here" });
   return said;
 }
 

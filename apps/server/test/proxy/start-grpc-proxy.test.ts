@@ -2,7 +2,7 @@ import { RealClock } from "@quorate/common";
 import { SimulatedRandom } from "@quorate/testkit";
 import { findFreePort } from "@quorate/tests-harness";
 import { expect, describe, it, onTestFinished } from "vitest";
-import type { ProcessWorld } from "../../src/lifecycle/process/daemon.js";
+import type { ProcessContext } from "../../src/lifecycle/process/daemon.js";
 import { startGrpcProxy } from "../../src/proxy/start-grpc-proxy.js";
 import { readFlags } from "../../src/proxy/flags/flag-table.js";
 import { grpcProxyFlags } from "../../src/proxy/flags/flags.js";
@@ -13,7 +13,7 @@ async function asksWith(...words: string[]) {
   const flags = readFlags([`--listen-addr=127.0.0.1:${port}`, ...words], grpcProxyFlags);
   if (flags.kind !== "values") throw new Error(JSON.stringify(flags));
   const asked: unknown[] = [];
-  const world: Partial<ProcessWorld> = {
+  const world: Partial<ProcessContext> = {
     resolveService: async () => [{ name: "one.example.test", port: 2379, priority: 0 }],
     askPeer: async (url, { tls }) => {
       asked.push({ url, tls });
@@ -22,7 +22,7 @@ async function asksWith(...words: string[]) {
   };
   const process = { argv: [], memory: () => ({}), fileDescriptorLimit: () => 0, activeResources: () => [] };
   const ports = { clock: new RealClock(), random: new SimulatedRandom(1), wait: () => Promise.resolve(), process };
-  const proxy = await startGrpcProxy(flags.values, { ...ports, world: world as ProcessWorld, hostname: "here" });
+  const proxy = await startGrpcProxy(flags.values, { ...ports, world: world as ProcessContext, hostname: "here" });
   onTestFinished(() => proxy.stop());
   expect((await fetch(`http://127.0.0.1:${port}/metrics`)).status).toBe(200);
   return asked;

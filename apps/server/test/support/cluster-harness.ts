@@ -19,7 +19,7 @@ import type { CreateBackup } from "../../src/features/backup/backup-port.js";
 import type { InitialMember } from "../../src/lifecycle/member/member-options.js";
 import { type CallOptions, FakeStream, FakeUnary, lend } from "./fake-call.js";
 import { clusterId, defaultOptions } from "./harness.js";
-import { type MethodResponse, answerOf, encodeRequest, pathOf } from "./method-codec.js";
+import { type MethodResponse, responseOf, encodeRequest, pathOf } from "./method-codec.js";
 import type { PlainMessage } from "./plain.js";
 import { plainPasswords } from "./plain-passwords.js";
 
@@ -49,7 +49,7 @@ export type ServerProcess = SimulatedProcess & {
 
 const restartForRepair = new Error("the member restarts itself");
 const urlsOf = (member: MemberId, port: number): string[] => [`http://10.0.0.${member}:${port}`];
-const founder = (id: MemberId): InitialMember => ({ id, name: `m${id}`, peerURLs: urlsOf(id, 2380) });
+const initialMember = (id: MemberId): InitialMember => ({ id, name: `m${id}`, peerURLs: urlsOf(id, 2380) });
 
 /** A cluster of whole members in one test. What it is, `SimulatedCluster` says; here are the calls that clients make. */
 export class ClusterHarness {
@@ -148,11 +148,11 @@ export class ClusterHarness {
     const path = pathOf(method);
     const call = new FakeUnary(path, options);
     const message = request instanceof Uint8Array ? request : encodeRequest(method, request);
-    this.cluster.enter(at, ({ services, member: { front }, clock }) => {
+    this.cluster.enter(at, ({ services, member: { api }, clock }) => {
       const startMs = clock.monotonicMs();
-      call.onEnded = (code) => front.recorder.onCallEnded(call, code, startMs, clock.monotonicMs());
-      const refusal = services.runInterceptors(call);
-      if (refusal !== undefined) call.fail(refusal);
+      call.onEnded = (code) => api.recorder.onCallEnded(call, code, startMs, clock.monotonicMs());
+      const rejection = services.runInterceptors(call);
+      if (rejection !== undefined) call.fail(rejection);
       else lend(message, (lent) => (this.#handlerOf(services, path) as UnaryHandler)(call, lent));
     });
     return call;
@@ -162,23 +162,23 @@ export class ClusterHarness {
   async ask(at: MemberId, method: string, request: PlainMessage, options: CallOptions = {}): Promise<MethodResponse> {
     const call = this.begin(at, method, request, options);
     await this.cluster.until(() => call.isOver);
-    return answerOf(method, call);
+    return responseOf(method, call);
   }
 
   /** The answer of a call that has to succeed. */
   async must(at: MemberId, method: string, request: PlainMessage, options: CallOptions = {}): Promise<PlainMessage> {
-    const answer = await this.ask(at, method, request, options);
-    if ("error" in answer) throw new Error(`${method} failed: ${answer.error.message}`);
-    return answer.ok;
+    const response = await this.ask(at, method, request, options);
+    if ("error" in response) throw new Error(`${method} failed: ${response.error.message}`);
+    return response.ok;
   }
 
   /** Begins a call that streams. @param message the request of a call that streams only its answers. */
   stream(at: MemberId, path: string, message?: Uint8Array, options: CallOptions = {}): FakeStream {
     const call = new FakeStream(path, message === undefined ? "bidi" : "server-stream", options);
     const { services } = this.cluster.get(at);
-    const refusal = services.runInterceptors(call);
-    if (refusal !== undefined) {
-      call.fail(refusal);
+    const rejection = services.runInterceptors(call);
+    if (rejection !== undefined) {
+      call.fail(rejection);
       return call;
     }
     const handler = this.#handlerOf(services, path);
@@ -194,7 +194,7 @@ export class ClusterHarness {
   async #open(world: MemberWorld): Promise<ServerProcess> {
     const { member: id, network, directory } = world;
     const { options = {}, logger, observe, tracer, verboseTracer } = this.#given;
-    const initialMembers = this.founders.map(founder);
+    const initialMembers = this.founders.map(initialMember);
     const known = this.#joiners.get(id);
     this.networks.set(id, network);
     this.diverting.delete(id);
@@ -225,7 +225,7 @@ export class ClusterHarness {
       },
     );
     const services = new GrpcServices({ borrowsMessages: true });
-    registerInterceptors(services, member.front, () => {});
+    registerInterceptors(services, member.api, () => {});
     member.register(services);
     const { mvcc } = member.state;
     return {
@@ -235,7 +235,7 @@ export class ClusterHarness {
       databaseMark: () => ({ flushed: mvcc.flushed.index, durable: mvcc.durable.index }),
       abandon: () => mvcc.close(),
       stop: async () => {
-        await member.handOver();
+        await member.transferLeadership();
         member.endStreams();
         await member.stop();
       },

@@ -7,7 +7,7 @@ const mebibyte = 1024 * 1024;
 /** The shares of a member with 256 MiB, but for those that a test makes smaller. */
 export function memoryWith(shares: Partial<MemoryOptions>): MemoryOptions {
   const blockFile = { directory: undefined, bytesMax: 0 };
-  return { ...divideMemory(256 * mebibyte, { frontThreads: 0 }), segmentBytes: 65_536, blockFile, ...shares };
+  return { ...divideMemory(256 * mebibyte, { apiThreads: 0 }), segmentBytes: 65_536, blockFile, ...shares };
 }
 
 /** A member's memory shares, each drawn by itself between 200 bytes and 200 kB. */

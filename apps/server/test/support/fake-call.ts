@@ -33,7 +33,7 @@ abstract class FakeEnd {
   #queued = 0;
   #isDraining = false;
   /** The pieces of the message that is being sent, and how many of its bytes have yet to come. */
-  #pieces: Uint8Array[] = [];
+  #chunks: Uint8Array[] = [];
   #restBytes = 0;
 
   constructor(path: string, kind: CallKind, options: CallOptions = {}) {
@@ -59,14 +59,14 @@ abstract class FakeEnd {
 
   sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
     if (this.isOver) return true;
-    const piece = Buffer.concat(parts);
-    if (this.#restBytes > 0 && piece.length + restBytes !== this.#restBytes) {
+    const chunk = Buffer.concat(parts);
+    if (this.#restBytes > 0 && chunk.length + restBytes !== this.#restBytes) {
       throw new Error("a message is not as long as it was announced");
     }
     this.#restBytes = restBytes;
-    this.#pieces.push(piece);
-    this.#queued += piece.length;
-    if (restBytes === 0) this.received(Buffer.concat(this.#pieces.splice(0)));
+    this.#chunks.push(chunk);
+    this.#queued += chunk.length;
+    if (restBytes === 0) this.received(Buffer.concat(this.#chunks.splice(0)));
     this.#isDraining ||= this.#queued > this.room;
     return !this.#isDraining;
   }
@@ -74,8 +74,8 @@ abstract class FakeEnd {
   /** A whole message has arrived. */
   protected abstract received(message: Uint8Array): void;
 
-  onDrain(run: () => void): void {
-    this.#onDrain = run;
+  onDrain(callback: () => void): void {
+    this.#onDrain = callback;
   }
 
   /** The client has read everything that waited. */
@@ -96,8 +96,8 @@ abstract class FakeEnd {
     this.finish(ok);
   }
 
-  onCancel(run: () => void): void {
-    this.#onCancel = run;
+  onCancel(callback: () => void): void {
+    this.#onCancel = callback;
   }
 
   /** The client resets the call. */

@@ -5,7 +5,7 @@ import type { ClusterHarness } from "./cluster-harness.js";
 import { newConnection } from "./fake-call.js";
 import type { PlainMessage } from "./plain.js";
 
-export const refusal = { code: 14, message: "there is no connection available" };
+export const rejection = { code: 14, message: "there is no connection available" };
 
 /** What etcd's Go client sends. */
 export const goMetadata = (...more: [string, string][]) =>
@@ -28,7 +28,7 @@ export async function faulty(harness: ClusterHarness) {
   const leader = await harness.led();
   const term = () => Math.max(...cluster.running.map((id) => harness.member(id).core.raftStatus().term));
   const firstTerm = term();
-  const causeAt = (id: MemberId) => harness.member(id).front.state.service.cause;
+  const causeAt = (id: MemberId) => harness.member(id).api.state.service.cause;
   return {
     harness,
     cluster,
@@ -55,7 +55,7 @@ export async function faulty(harness: ClusterHarness) {
       return async (method: string, request: PlainMessage, deadlineMs?: number) => {
         for (let attempts = 1; ; attempts++) {
           const call = harness.begin(at, method, request, { connection, deadlineMs, metadata: goMetadata() });
-          if (call.status?.message !== refusal.message || attempts === 100) return { call, attempts };
+          if (call.status?.message !== rejection.message || attempts === 100) return { call, attempts };
           await cluster.advance(25);
         }
       };

@@ -15,11 +15,11 @@ export const withToken = (token: string): CallOptions => ({ metadata: new Metada
 
 /** Adds users with a role each, and root; then turns authorization on. A password is the name of its user, doubled. */
 export async function guard(must: Ask, people: readonly Person[] = []): Promise<void> {
-  for (const { name, rights } of people) {
+  for (const { name, rights: permissions } of people) {
     await must("Auth/UserAdd", { name, password: name + name });
     await must("Auth/RoleAdd", { name });
     await must("Auth/UserGrantRole", { user: name, role: name });
-    for (const perm of rights) await must("Auth/RoleGrantPermission", { name, perm });
+    for (const perm of permissions) await must("Auth/RoleGrantPermission", { name, perm });
   }
   await must("Auth/UserAdd", { name: "root", password: "rootroot" });
   await must("Auth/UserGrantRole", { user: "root", role: "root" });

@@ -33,7 +33,7 @@ import { registerInterceptors } from "../../src/api/grpc/interceptors.js";
 import type { Member } from "../../src/lifecycle/member/member.js";
 import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import { type CallOptions, FakeStream, FakeUnary, lend } from "./fake-call.js";
-import { type MethodResponse, answerOf, encodeRequest, pathOf } from "./method-codec.js";
+import { type MethodResponse, responseOf, encodeRequest, pathOf } from "./method-codec.js";
 import type { PlainMessage } from "./plain.js";
 import { plainPasswords } from "./plain-passwords.js";
 
@@ -185,7 +185,7 @@ export class Harness {
     );
     const member = await this.finished(opening);
     const services = new GrpcServices({ borrowsMessages: true });
-    registerInterceptors(services, member.front, () => {});
+    registerInterceptors(services, member.api, () => {});
     member.register(services);
     this.#life = { member, services, clock, directory: this.#directory };
     await this.finished(member.ready);
@@ -274,9 +274,9 @@ export class Harness {
   unary(path: string, message: Uint8Array, options: CallOptions = {}): FakeUnary {
     const { services } = this.#living();
     const call = new FakeUnary(path, options);
-    const refusal = services.runInterceptors(call);
-    if (refusal === undefined) lend(message, (lent) => (this.#handlerOf(path) as UnaryHandler)(call, lent));
-    else call.fail(refusal);
+    const rejection = services.runInterceptors(call);
+    if (rejection === undefined) lend(message, (lent) => (this.#handlerOf(path) as UnaryHandler)(call, lent));
+    else call.fail(rejection);
     return call;
   }
 
@@ -294,7 +294,7 @@ export class Harness {
     const call = this.begin(method, request, options);
     await this.settle();
     for (let ms = 0; !call.isOver && ms < 20_000; ms += 10) await this.advance(10);
-    return answerOf(method, call);
+    return responseOf(method, call);
   }
 
   /** Begins a unary call of a method like "KV/Put". */
@@ -304,9 +304,9 @@ export class Harness {
 
   /** The answer of a call that has to succeed. */
   async must(method: string, request: PlainMessage, options: CallOptions = {}): Promise<PlainMessage> {
-    const answer = await this.ask(method, request, options);
-    if ("error" in answer) throw new Error(`${method} failed: ${answer.error.message}`);
-    return answer.ok;
+    const response = await this.ask(method, request, options);
+    if ("error" in response) throw new Error(`${method} failed: ${response.error.message}`);
+    return response.ok;
   }
 
   /** Revision and term, as the member tells them. */

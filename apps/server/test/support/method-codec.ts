@@ -4,7 +4,7 @@ import type { FakeUnary } from "./fake-call.js";
 export { type MethodResponse, decodeResponse, encodeRequest, pathOf } from "@quorate/state-machine/model/method-codec";
 
 /** How a unary call ended. */
-export function answerOf(method: string, call: FakeUnary): MethodResponse {
+export function responseOf(method: string, call: FakeUnary): MethodResponse {
   const { status } = call;
   if (status === undefined) throw new Error(`${method} was not answered`);
   if (call.ends !== 1) throw new Error(`${method} was ended ${call.ends} times`);

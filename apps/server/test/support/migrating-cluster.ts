@@ -60,7 +60,7 @@ export async function migratingCluster(
       if (!keepsEtcd) vi.spyOn(member.core.migration, "admit").mockImplementationOnce((message) => message);
       member.core.send({
         kind: "propose",
-        serial: member.front.ids.next(),
+        serial: member.api.ids.next(),
         caller: anonymousCaller,
         entry,
         trace: undefined,

@@ -14,7 +14,7 @@ const noSuchName = 3;
 /** A name server on loopback that knows one zone, and a resolver that asks it alone. */
 export async function startNameServer(zone: Zone): Promise<{ resolver: Resolver; close(): Promise<void> }> {
   const socket = createSocket("udp4");
-  socket.on("message", (query, from) => socket.send(answer(query, zone), from.port, from.address));
+  socket.on("message", (query, from) => socket.send(respond(query, zone), from.port, from.address));
   await new Promise<void>((resolve) => socket.bind(0, "127.0.0.1", resolve));
   const resolver = new Resolver({ timeout: 5000, tries: 2 });
   resolver.setServers([`127.0.0.1:${(socket.address() as AddressInfo).port}`]);
@@ -22,7 +22,7 @@ export async function startNameServer(zone: Zone): Promise<{ resolver: Resolver;
 }
 
 /** @see RFC 1035 section 4 and RFC 2782. */
-function answer(query: Buffer, zone: Zone): Buffer {
+function respond(query: Buffer, zone: Zone): Buffer {
   const labels: string[] = [];
   let at = 12;
   for (let length = query.readUInt8(at); length > 0; length = query.readUInt8(at)) {
@@ -42,16 +42,16 @@ function answer(query: Buffer, zone: Zone): Buffer {
   header.writeUInt16BE(0x8180 | (address === undefined && servers === undefined ? noSuchName : 0), 2);
   header.writeUInt16BE(records.length, 6);
   header.fill(0, 8); // the query may have had additional records
-  const question = query.subarray(12, at + 5);
+  const request = query.subarray(12, at + 5);
   // Each answer repeats the name by a pointer to the question, and may be kept for no time.
-  const answers = records.flatMap((data) => [
+  const responses = records.flatMap((data) => [
     Buffer.from([0xc0, 12]),
     twoBytes(type),
     Buffer.from([0, 1, 0, 0, 0, 0]),
     twoBytes(data.length),
     data,
   ]);
-  return Buffer.concat([header, question, ...answers]);
+  return Buffer.concat([header, request, ...responses]);
 }
 
 function twoBytes(value: number): Buffer {

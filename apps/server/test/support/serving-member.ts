@@ -6,8 +6,8 @@ import { findFreePort } from "@quorate/tests-harness";
 import { onTestFinished } from "vitest";
 import { memberStarter } from "../../src/lifecycle/compose.js";
 import { realTurn } from "../../src/ports/turn.js";
-import { type ProcessWorld, type RunningMember, runDaemon } from "../../src/lifecycle/process/daemon.js";
-import { realProcess, realProcessView, realWait } from "../../src/lifecycle/process/real-process.js";
+import { type ProcessContext, type RunningMember, runDaemon } from "../../src/lifecycle/process/daemon.js";
+import { realProcessContext, realProcessInfo, realWait } from "../../src/lifecycle/process/real-process.js";
 
 /** A member in this process that serves on real sockets. */
 export type ServingMember = Readonly<{
@@ -47,14 +47,14 @@ export async function serve(
     `--initial-cluster=one=${peer}`,
     ...flags,
   ];
-  const real = realProcess();
+  const real = realProcessContext();
   const signals = { ...real.signals, on: () => {}, off: () => {} };
   const quiet = { onUncaught: () => {}, writeError: () => {}, exit: () => {}, end: () => {} };
-  const world: ProcessWorld = { ...real, ...quiet, argv, environment: {}, signals, notifyInit: undefined };
+  const world: ProcessContext = { ...real, ...quiet, argv, environment: {}, signals, notifyInit: undefined };
   const ports = {
     ...{ clock: new RealClock(), random: new RealRandom(), turn: realTurn },
     wait: realWait,
-    process: { ...realProcessView, fileDescriptorLimit: () => given.filesMax ?? realProcessView.fileDescriptorLimit() },
+    process: { ...realProcessInfo, fileDescriptorLimit: () => given.filesMax ?? realProcessInfo.fileDescriptorLimit() },
   };
   let running: RunningMember | undefined;
   const opened = Promise.withResolvers<void>();

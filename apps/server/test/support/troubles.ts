@@ -23,21 +23,21 @@ export class Troubles {
 
   /** Everything is well again, and all members run and know a leader. */
   async end(): Promise<void> {
-    const { cluster, founders } = this.#harness;
+    const { cluster, founders: initialMembers } = this.#harness;
     cluster.network.heal();
     cluster.network.setFaults({ dropChance: 0, repeatChance: 0, delayMsMin: 1, delayMsMax: 1 });
-    for (const id of founders) cluster.wake(id);
+    for (const id of initialMembers) cluster.wake(id);
     await cluster.until(() => {
       this.#restart();
-      return this.#comingUp.size === 0 && founders.every((id) => cluster.find(id) !== undefined);
+      return this.#comingUp.size === 0 && initialMembers.every((id) => cluster.find(id) !== undefined);
     });
-    await cluster.until(() => founders.every((id) => this.#harness.member(id).front.state.leader !== undefined));
+    await cluster.until(() => initialMembers.every((id) => this.#harness.member(id).api.state.leader !== undefined));
   }
 
   #begin(): void {
-    const { cluster, founders } = this.#harness;
+    const { cluster, founders: initialMembers } = this.#harness;
     const random = this.#random;
-    const member = random.pick(founders);
+    const member = random.pick(initialMembers);
     switch (random.integer(0, 8)) {
       case 0:
         if (cluster.find(member) !== undefined) cluster.crash(member, random.pick(["process", "power"]));
@@ -45,7 +45,7 @@ export class Troubles {
       case 1:
         return cluster.network.partition([[member]]);
       case 2:
-        return cluster.network.cut(member, random.pick(founders));
+        return cluster.network.cut(member, random.pick(initialMembers));
       case 3:
         return cluster.pause(member);
       case 4:
@@ -53,7 +53,7 @@ export class Troubles {
       case 5:
         return cluster.network.setFaults({ dropChance: 0, repeatChance: 0, delayMsMin: 1, delayMsMax: 3 });
       case 6:
-        for (const id of founders) cluster.wake(id);
+        for (const id of initialMembers) cluster.wake(id);
         return;
       default:
         return cluster.network.heal();
@@ -61,8 +61,8 @@ export class Troubles {
   }
 
   #restart(): void {
-    const { cluster, founders } = this.#harness;
-    for (const id of founders) {
+    const { cluster, founders: initialMembers } = this.#harness;
+    for (const id of initialMembers) {
       const { life, disk } = cluster.machine(id);
       if (life !== undefined || disk.isDark || this.#comingUp.has(id)) continue;
       this.#comingUp.add(id);

@@ -19,7 +19,7 @@ const headStartMs = 4000;
 export class LargeCounters {
   readonly #start: Counters;
   /** The request IDs of each initial member's first process. */
-  readonly #ids = new Map<MemberId, SimMember["member"]["front"]["ids"] | undefined>();
+  readonly #ids = new Map<MemberId, SimMember["member"]["api"]["ids"] | undefined>();
 
   constructor(start: Counters) {
     this.#start = start;
@@ -52,7 +52,7 @@ export class LargeCounters {
     this.#ids.set(world.member, undefined);
     await this.#writeFiles(world, initialMembers);
     const process = await open();
-    const { ids } = process.member.front;
+    const { ids } = process.member.api;
     while (ids.next() < this.#start.request);
     this.#ids.set(world.member, ids);
     return process;

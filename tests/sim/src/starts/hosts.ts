@@ -32,10 +32,10 @@ export type Host = {
   mayRefuse?: boolean;
   /** Present while it runs a store of its own, which the client of the cluster does not use. */
   ownTruth?: Truth | undefined;
-  history?: () => Awaited<ReturnType<Histories["ask"]>> | undefined;
+  history?: () => Awaited<ReturnType<Histories["fetch"]>> | undefined;
   peerUrl: string;
   /** Whom it finds at its own peer URL. */
-  occupant: Awaited<ReturnType<Join["occupantOf"]>>;
+  occupant: Awaited<ReturnType<Join["ownerOf"]>>;
   isPeerPortClosed: boolean;
   freeBytes: number | undefined;
   options: Partial<MemberOptions>;
@@ -260,10 +260,10 @@ export class Hosts implements AsyncDisposable {
 
   #historiesOf(host: Host, clock: Clock, isRunning: () => boolean): Histories {
     return {
-      offer: (history) => {
+      publish: (history) => {
         host.history = () => (isRunning() ? history() : undefined);
       },
-      ask: async (url) => {
+      fetch: async (url) => {
         await new Promise<void>((resolve) => clock.after(1, resolve));
         return this.all.find(({ peerUrl }) => peerUrl === url)?.history?.() ?? Promise.reject(new Error("no answer"));
       },
@@ -284,7 +284,7 @@ export class Hosts implements AsyncDisposable {
             transport: () => this.#transportTo(others[urls.indexOf(url)] as Host, clock),
           },
         ),
-      occupantOf: async () => host.occupant,
+      ownerOf: async () => host.occupant,
       checkPeers: async () => {},
     };
   }

@@ -102,7 +102,7 @@ export class ClientServer {
   attach(api: ApiLayer, register: (services: GrpcServices) => void, scheduling?: Scheduling): void {
     this.#api = api;
     this.#connectionScheduler.scheduling = scheduling;
-    registerInterceptors(this.#services, api, (call) => this.calls.begun(call));
+    registerInterceptors(this.#services, api, (call) => this.calls.onCallStart(call));
     register(this.#services);
     const listeners = this.#listeners.map(({ listener }) => listener);
     collectTraffic(this.#ports.metrics, { listeners, services: this.#services });
@@ -178,7 +178,7 @@ export class ClientServer {
       ...listenerOptions(this.#config, "client", plan, this.#ports),
       services: this.#services,
       // With API threads, each listener would refuse the same call once, and gRPC repeats it only once.
-      ...(this.#config.frontThreads ? {} : { probes: livenessOnly() }),
+      ...(this.#config.apiThreads ? {} : { probes: livenessOnly() }),
       scheduler: this.#connectionScheduler,
       http: this.#servePage,
       ...(this.#config.http.isGatewayOn ? { httpCalls: this.#gateway } : {}),
@@ -201,7 +201,7 @@ export class ClientServer {
     const endedMs = clock.monotonicMs();
     const tookMs = endedMs - startedMs;
     this.#api?.recorder.onCallEnded(call, code, startedMs, endedMs);
-    this.calls.ended(call, code, tookMs / 1000);
+    this.calls.onCallEnd(call, code, tookMs / 1000);
     if (code !== 0 && this.#api?.isAbandonedProposal(call) === true) this.calls.proposalAbandoned();
     if (code !== 0) this.#api?.abandon(call);
     const { limits, http } = this.#config;

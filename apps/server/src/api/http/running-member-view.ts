@@ -11,7 +11,7 @@ export function createMemberView(
   versions: { server: string; storage: string },
   ports: { clock: Clock; onProbed: (succeeded: boolean, seconds: number) => void },
 ): MemberView {
-  const { state, front: api, core } = member;
+  const { state, api, core } = member;
   const probe = async (isLinearizable: boolean, signal: AbortSignal): Promise<string | undefined> => {
     const startMs = ports.clock.monotonicMs();
     const error = await api.probe({ isLinearizable }, signal);

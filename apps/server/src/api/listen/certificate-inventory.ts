@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { type Clock, readTlsFiles, type TlsFiles } from "@quorate/common";
 import { type CertificateExpiry, expiriesIn } from "../../certificates/expiry.js";
-import { type ClientSighting, RecentClients } from "../../certificates/recent-clients.js";
+import { type ClientObservation, RecentClients } from "../../certificates/recent-clients.js";
 import type { Config } from "../../config/config.js";
 import { loadTlsFiles, type TlsPaths } from "../../config/tls-paths.js";
 import { keepLastGood } from "./last-good.js";
@@ -28,7 +28,7 @@ export class CertificateInventory {
   }
 
   /** Records a client certificate, also one that another thread has observed. */
-  readonly recordClient = (observation: ClientSighting): void => this.#clients.record(observation);
+  readonly recordClient = (observation: ClientObservation): void => this.#clients.record(observation);
 
   /** Reads the files as a handshake would, so a renewal shows without one. Call it once when they are first loaded. */
   readonly list = (): CertificateExpiry[] => [...this.#readers.flatMap((read) => read()), ...this.#clients.list()];

@@ -22,7 +22,7 @@ export async function checkCertificates(
   beginsMigration = config.migrateFromEtcd && findEtcdFiles(config) === "member",
 ): Promise<StartFailure | undefined> {
   const { tls, peerTls } = config;
-  const given = [tls, peerTls].filter((one) => one !== undefined && one.ownCertificate === undefined);
+  const given = [tls, peerTls].filter((one) => one !== undefined && one.selfSigned === undefined);
   const files = new Map<string, readonly [string | undefined, Use]>();
   const add = (path: string | undefined, use: Use): unknown => files.set(`${use} ${path}`, [path, use]);
   for (const settings of given) add(settings?.certFile, "server");

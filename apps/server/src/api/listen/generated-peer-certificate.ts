@@ -7,8 +7,7 @@ export function checkGeneratedCertificate({
   peerTls,
   peerListeners,
 }: Pick<Config, "peerTls" | "peerListeners">): StartFailure | undefined {
-  if (peerTls?.ownCertificate === undefined || peerListeners.some(({ takesPlain: acceptsPlain }) => acceptsPlain))
-    return undefined;
+  if (peerTls?.selfSigned === undefined || peerListeners.some(({ acceptsPlain }) => acceptsPlain)) return undefined;
   const { certFile, clientCertFile, trustedCaFile } = peerTls;
   // An operator may have collected the generated certificates in the CA file, or have issued others for dialing.
   const [own] = readCertificates(certFile);

@@ -1,7 +1,7 @@
 import type { TLSSocket } from "node:tls";
 import type { Clock, Timer } from "@quorate/common";
 import { type CertificateExpiry, clientSource, dayMs, expiryOf } from "../../certificates/expiry.js";
-import { type ClientSighting, stillConnectedEveryMs } from "../../certificates/recent-clients.js";
+import { type ClientObservation, stillConnectedEveryMs } from "../../certificates/recent-clients.js";
 
 /**
  * A certificate with at least this lifetime counts as in use while its connection is open: a Kubernetes API server can
@@ -14,7 +14,7 @@ const longLivedMs = 30 * dayMs;
 export type ClientObserver = (socket: Pick<TLSSocket, "getPeerX509Certificate" | "destroyed" | "once">) => void;
 
 /** Reports the certificates of one thread's clients. Its timer ends with the last connection. */
-export function observeClients(report: (observation: ClientSighting) => void, clock: Clock): ClientObserver {
+export function observeClients(report: (observation: ClientObservation) => void, clock: Clock): ClientObserver {
   const open = new Map<string, { readonly certificate: CertificateExpiry; connections: number }>();
   let timer: Timer | undefined;
   const reportLater = (): Timer =>

@@ -65,7 +65,7 @@ export function tlsOptionsOf(
   // Loading the system's CAs is slow, so do it at startup instead of in the first handshake.
   context();
   const checkClient = withObserver(clientCertificateCheck(settings, ports), ports.observeClient);
-  const options = { context, clientCertificate, allowsPlain: plan.takesPlain } as const;
+  const options = { context, clientCertificate, allowsPlain: plan.acceptsPlain } as const;
   return checkClient === undefined ? options : { ...options, checkClient };
 }
 

@@ -12,7 +12,7 @@ import { tlsContextReader } from "./tls-context.js";
 export function peerTlsOf({ peerTls }: Pick<Config, "peerTls">, ports: { logger: Logger }): PeerTls {
   if (peerTls === undefined) return { context: () => ({ ca: systemCaCertificates(), allowPartialTrustChain: true }) };
   const { clientCertFile: certFile, clientKeyFile: keyFile } = peerTls;
-  const verifiesServer = peerTls.ownCertificate === undefined;
+  const verifiesServer = peerTls.selfSigned === undefined;
   return {
     context: tlsContextReader({ ...peerTls, certFile, keyFile }, { trustsSystem: verifiesServer }, ports),
     verifiesServer,

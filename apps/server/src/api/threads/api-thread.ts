@@ -20,7 +20,7 @@ import { ThreadLoad } from "../../features/usage/thread-load.js";
 import { ApiLayer } from "../grpc/api-layer.js";
 import { observeClients } from "../listen/observe-clients.js";
 import { observeCore } from "../../metrics/observe-core.js";
-import { FrontServices } from "../../lifecycle/member/front-services.js";
+import { ApiServices } from "../../lifecycle/member/api-services.js";
 import { sumOfLoads } from "../../metrics/collect-traffic.js";
 import { countedMethods } from "../../metrics/daemon-metrics.js";
 import { ThreadClock } from "../../ports/thread-clock.js";
@@ -63,14 +63,14 @@ class ApiThread {
   #api: ApiLayer | undefined;
   #localReads: LocalReads | undefined;
   #isFlushScheduled = false;
-  #services: FrontServices | undefined;
+  #services: ApiServices | undefined;
 
   constructor(data: ApiThreadData, port: MessagePort) {
     const { config } = data;
     this.#data = data;
     this.#port = port;
     this.#clock = new ThreadClock(data.clockOriginMs);
-    const affordableCalls = Math.ceil(config.memory.limitBytes / config.frontThreads / waitingCalls.limitBytesEach);
+    const affordableCalls = Math.ceil(config.memory.limitBytes / config.apiThreads / waitingCalls.limitBytesEach);
     const queuedMax = Math.min(waitingCalls.max, affordableCalls);
     const scheduling = { ...schedulingOf({}), queuedMax };
     this.#scheduler = new Scheduler(scheduling, { clock: this.#clock, turn: realTurn, recordWait: () => {} });
@@ -95,7 +95,7 @@ class ApiThread {
       metrics: this.#metrics,
       tracer: this.#tracing?.tracer("@quorate/transport"),
       pages: this.#pages.handle,
-      threads: config.frontThreads,
+      threads: config.apiThreads,
       connectionLimit: new ConnectionRoom(connectionLimit),
       observeClient: observeClients(
         (observation) => this.#post({ kind: "client-certificate", observation }),
@@ -149,7 +149,7 @@ class ApiThread {
     const limits = {
       ...config.limits,
       get heapShareBytes() {
-        return memory.heapBytes / config.frontThreads;
+        return memory.heapBytes / config.apiThreads;
       },
     };
     const ports = { clock: this.#clock, logger: this.#logger };
@@ -160,12 +160,12 @@ class ApiThread {
       { limits, auth, memory },
       { ...ports, observe, tracer: this.#tracing?.tracer("@quorate/server") },
     );
-    const services = new FrontServices(api, ports);
+    const services = new ApiServices(api, ports);
     this.#clientServer?.attach(api, (all) => services.register(all), {
       scheduler: this.#scheduler,
       flows: this.#flows,
     });
-    const unsentBytesMax = memory.responseBytes / (4 * config.frontThreads);
+    const unsentBytesMax = memory.responseBytes / (4 * config.apiThreads);
     this.#localReads = new LocalReads(
       store,
       {

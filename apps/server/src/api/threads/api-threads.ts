@@ -2,7 +2,7 @@ import type { Clock } from "@quorate/common";
 import type { AppLogger, Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family } from "@quorate/telemetry/internal";
 import type { ConnectionRoom, HttpHandler } from "@quorate/transport";
-import type { ClientSighting } from "../../certificates/recent-clients.js";
+import type { ClientObservation } from "../../certificates/recent-clients.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
 import type { EndedCall } from "../grpc/call-recorder.js";
 import { listenFailed } from "../../failure/listen-failure.js";
@@ -25,7 +25,7 @@ type ApiThreadsPorts = Readonly<{
   pages: HttpHandler;
   /** The limit on client connections. */
   connectionLimit: ConnectionRoom;
-  recordClient?: (observation: ClientSighting) => void;
+  recordClient?: (observation: ClientObservation) => void;
   /** Called when a thread has died. The member must stop, or some of its connections would go unserved. */
   fatal: (error: Error) => void;
 }>;
@@ -69,7 +69,7 @@ export class ApiThreads {
    * SO_REUSEPORT balancing.
    */
   async choosePlans(plans: readonly ListenerPlan[]): Promise<readonly ListenerPlan[]> {
-    if (this.#config.frontThreads === 0) return [];
+    if (this.#config.apiThreads === 0) return [];
     const shared = plans.filter(({ address }) => "port" in address);
     if (shared.length === 0 || (await canSharePorts())) return shared;
     this.#ports.logger.warn("this system does not spread connections over threads: --front-threads has no effect");
@@ -88,7 +88,7 @@ export class ApiThreads {
         return listenFailed("client", plan.address, error);
       }
     }
-    const threadIndexes = Array.from({ length: this.#config.frontThreads }, (_, at) => at + 1);
+    const threadIndexes = Array.from({ length: this.#config.apiThreads }, (_, at) => at + 1);
     const started = await Promise.allSettled(threadIndexes.map((threadIndex) => this.#start(threadIndex, reserved)));
     for (const one of started) {
       if (one.status === "rejected") throw one.reason;
@@ -105,7 +105,7 @@ export class ApiThreads {
     const store = member.state.mvcc.replicaLocation;
     for (const { threadIndex, handle } of this.#threads) {
       handle.post({ kind: "join", member: id, startMs, store });
-      member.joinFront(threadIndex, (message) => handle.receive(message));
+      member.attachApiThread(threadIndex, (message) => handle.receive(message));
     }
     if (this.#threads.length === 0) return;
     const counter = (name: string, help: string): Family<CounterCell> =>
@@ -168,7 +168,7 @@ export class ApiThreads {
   }
 
   #start(threadIndex: number, plans: readonly ListenerPlan[]): Promise<StartFailure | undefined> {
-    const threadSlot = { threadIndex, threadCount: 1 + this.#config.frontThreads };
+    const threadSlot = { threadIndex, threadCount: 1 + this.#config.apiThreads };
     return new Promise((resolve, reject) => {
       const thread: Thread = {
         threadIndex,

@@ -4,7 +4,7 @@ import type { LineFacts } from "@quorate/telemetry";
 import type { Counts } from "@quorate/telemetry/internal";
 import type { RoomSize } from "@quorate/transport";
 import type { HttpInfo } from "@quorate/transport/internal";
-import type { ClientSighting } from "../../certificates/recent-clients.js";
+import type { ClientObservation } from "../../certificates/recent-clients.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
 import type { EndedCall, RequestStages } from "../grpc/call-recorder.js";
 import type { ApiThreadSlot } from "../../core/wire/request-ids.js";
@@ -81,5 +81,5 @@ export type FromApiThread =
   | { kind: "stages"; id: number; call: EndedCall }
   /** The reads that the thread has served itself. */
   | { kind: "load"; period: LoadPeriod }
-  | { kind: "client-certificate"; observation: ClientSighting }
+  | { kind: "client-certificate"; observation: ClientObservation }
   | { kind: "stopped" };

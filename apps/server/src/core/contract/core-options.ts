@@ -4,7 +4,7 @@ import type { Entry } from "@quorate/raft";
 import type { CertificateExpiry } from "../../certificates/expiry.js";
 import type { CpuLimit } from "../../ports/cpu-limit.js";
 import type { WorkTime } from "../../ports/work-time.js";
-import type { NoteFile } from "../../ports/note-file.js";
+import type { RotatingFile } from "../../ports/rotating-file.js";
 import type { ThreadUsage } from "../../ports/thread-usage.js";
 import type { Turn } from "../../ports/turn.js";
 import type { MemoryPressure } from "../../ports/memory-guard.js";
@@ -305,7 +305,7 @@ export type CorePorts = Readonly<{
   /** Absent: only late ticks show a shortage of CPU time. */
   threadUsage?: (() => ThreadUsage) | undefined;
   /** Persists revision metadata (time and user) across restarts. Absent: it is kept in memory only. */
-  noteFile?: NoteFile | undefined;
+  revisionMetadataFile?: RotatingFile | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
   observe: CoreObserver;

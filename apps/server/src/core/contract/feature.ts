@@ -25,7 +25,7 @@ export type Feature<Name extends string = string> = {
 /** Rejects peers, and keeps clients waiting, while the origin of this member's data may differ from the cluster's. */
 export interface OriginGuard extends OriginChecker {
   /** Resolves when the data may be served. @param caughtUp resolves when this member has caught up with a leader. */
-  passedAfter(caughtUp: Promise<void>): Promise<void>;
+  whenVerified(caughtUp: Promise<void>): Promise<void>;
   /** Whether the log may get a snapshot record at this entry, without losing evidence of the origin. */
   mayRecordSnapshot(at: Readonly<{ index: number; term: number }>): boolean;
 }

@@ -1,5 +1,5 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
-import type { NoteFile } from "../../ports/note-file.js";
+import type { RotatingFile } from "../../ports/rotating-file.js";
 import { RevisionMetadataTable } from "./revision-metadata.js";
 import { decodeBlocks } from "./revision-metadata-blocks.js";
 
@@ -10,7 +10,7 @@ const readCacheMs = 10_000;
 /** Appends new revision metadata to a file once a second, in the background, and reads older metadata back from it. */
 export class RevisionMetadataStore {
   readonly #metadata: RevisionMetadataTable;
-  readonly #file: NoteFile | undefined;
+  readonly #file: RotatingFile | undefined;
   readonly #clock: Clock;
   readonly #logger: Logger;
   #timer: Timer | undefined;
@@ -22,10 +22,10 @@ export class RevisionMetadataStore {
 
   constructor(
     metadata: RevisionMetadataTable,
-    ports: { clock: Clock; logger: Logger; noteFile?: NoteFile | undefined },
+    ports: { clock: Clock; logger: Logger; revisionMetadataFile?: RotatingFile | undefined },
   ) {
     this.#metadata = metadata;
-    this.#file = ports.noteFile;
+    this.#file = ports.revisionMetadataFile;
     this.#clock = ports.clock;
     this.#logger = ports.logger;
   }
@@ -46,7 +46,7 @@ export class RevisionMetadataStore {
     const block = this.#isWriting ? undefined : this.#file && this.#metadata.takeUnwritten();
     if (block === undefined) return;
     try {
-      this.#file?.appendNow(block);
+      this.#file?.appendSync(block);
     } catch (error) {
       this.#failed(error);
     }

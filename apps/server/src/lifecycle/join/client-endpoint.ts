@@ -1,27 +1,27 @@
 import { type Client, ClientError, type ErrorCode, type Membership, rpcs } from "@quorate/client";
 import type { ClusterId, MemberId } from "@quorate/common";
-import { type ClusterView, JoinDelayed, type JoinEndpoint, JoinRefused } from "./join-ports.js";
+import { type ClusterView, TransientJoinError, type JoinEndpoint, JoinRefused } from "./join-ports.js";
 
-const needsRoot =
+const needsRootAdvice =
   "Joining needs the root role: set --join-user and --join-password-file, or --join-cert and --join-key to the certificate of such a user.";
 
-const refusals: Partial<Record<ErrorCode, string>> = {
-  "etcd/user-empty": needsRoot,
-  "etcd/user-not-found": needsRoot,
-  "etcd/permission-denied": needsRoot,
-  "etcd/no-password-user": needsRoot,
+const adviceForFatalErrors: Partial<Record<ErrorCode, string>> = {
+  "etcd/user-empty": needsRootAdvice,
+  "etcd/user-not-found": needsRootAdvice,
+  "etcd/permission-denied": needsRootAdvice,
+  "etcd/no-password-user": needsRootAdvice,
   "etcd/authentication-failed":
     "Correct --join-user or the content of --join-password-file. Spaces and further lines in that file are part of the password.",
   "etcd/invalid-member-urls": "Correct --initial-advertise-peer-urls.",
   "client/bad-option": "Correct --join-cacert, --join-cert and --join-key.",
 };
 
-const needsQuorum =
+const needsQuorumAdvice =
   "Joining needs a quorum of the other members. Start those that are down. If a majority is lost for good, force a new cluster or restore a backup.";
 
-const hasWitness = "This member stays a learner until the witness, or one of the two voters, is removed.";
+const hasWitnessAdvice = "This member stays a learner until the witness, or one of the two voters, is removed.";
 
-const delays: Partial<Record<ErrorCode, string>> = {
+const adviceForTransientErrors: Partial<Record<ErrorCode, string>> = {
   "client/unreachable":
     "Check that --join lists client URLs of running members, with https:// if they use TLS, and that --join-cacert, --join-cert and --join-key fit their TLS settings.",
   "etcd/unimplemented": "--join takes client URLs, not peer URLs.",
@@ -37,16 +37,16 @@ const delays: Partial<Record<ErrorCode, string>> = {
 /** Implements `JoinEndpoint` with a client that is connected to one member. Closing the endpoint closes the client. */
 export function clientEndpoint(client: Client): JoinEndpoint {
   return {
-    list: () => explained("read the member list", async () => viewOf(await client.cluster.members())),
+    list: () => withJoinErrors("read the member list", async () => viewOf(await client.cluster.members())),
     isInContact: (id) =>
-      explained("ask the members for their connections", async () => {
+      withJoinErrors("ask the members for their connections", async () => {
         const { members } = await client.call(rpcs.diagnose, {});
         return members.some(({ memberId, silent, peers }) =>
           memberId === id ? !silent : peers.some((peer) => peer.memberId === id && peer.connected),
         );
       }),
-    notReaching: (id) =>
-      explained("ask the members for their connections", async () => {
+    votersNotConnectedTo: (id) =>
+      withJoinErrors("ask the members for their connections", async () => {
         const { members } = await client.call(rpcs.diagnose, {});
         // A member under repair reports no peers.
         const running = members.filter(
@@ -57,7 +57,7 @@ export function clientEndpoint(client: Client): JoinEndpoint {
         return running.filter((member) => !reaches(member)).map(({ memberName }) => memberName);
       }),
     checkReleases: () =>
-      explained("ask the members for their releases", async () => {
+      withJoinErrors("ask the members for their releases", async () => {
         const { members } = await client.call(rpcs.diagnose, {}).catch((error: unknown) => {
           // etcd's gRPC proxy does not forward this method.
           if (error instanceof ClientError && error.code === "etcd/unimplemented") return { members: [] };
@@ -72,13 +72,14 @@ export function clientEndpoint(client: Client): JoinEndpoint {
         );
       }),
     addLearner: (peerUrls) =>
-      explained("add a learner", async () => {
+      withJoinErrors("add a learner", async () => {
         const added = await client.cluster.add(peerUrls, { isLearner: true });
         return { ...viewOf(added), member: added.member.id as MemberId };
       }),
-    remove: (id) => explained(`remove member ${id.toString(16)}`, async () => void (await client.cluster.remove(id))),
+    remove: (id) =>
+      withJoinErrors(`remove member ${id.toString(16)}`, async () => void (await client.cluster.remove(id))),
     promote: (id) =>
-      explained("promote this member", async () => {
+      withJoinErrors("promote this member", async () => {
         try {
           await client.cluster.promote(id);
         } catch (error) {
@@ -98,14 +99,18 @@ function viewOf({ header, members }: Membership): ClusterView {
   };
 }
 
-async function explained<Result>(action: string, call: () => Promise<Result>): Promise<Result> {
+async function withJoinErrors<Result>(action: string, call: () => Promise<Result>): Promise<Result> {
   try {
     return await call();
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     const reason = `cannot ${action}: ${error.message}`;
-    const refusal = refusals[error.code];
-    const delay = error.message.includes("third voter") ? hasWitness : (delays[error.code] ?? needsQuorum);
-    throw refusal === undefined ? new JoinDelayed(reason, delay) : new JoinRefused(reason, refusal);
+    const fatalAdvice = adviceForFatalErrors[error.code];
+    const retryAdvice = error.message.includes("third voter")
+      ? hasWitnessAdvice
+      : (adviceForTransientErrors[error.code] ?? needsQuorumAdvice);
+    throw fatalAdvice === undefined
+      ? new TransientJoinError(reason, retryAdvice)
+      : new JoinRefused(reason, fatalAdvice);
   }
 }

@@ -1,7 +1,7 @@
 import type { ClusterId, MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
-import { type ClusterView, JoinDelayed, type JoinEndpoint, type JoinPorts, JoinRefused } from "./join-ports.js";
-import { pause, retryEndpoints } from "./retry-endpoints.js";
+import { type ClusterView, TransientJoinError, type JoinEndpoint, type JoinPorts, JoinRefused } from "./join-ports.js";
+import { sleep, retryEndpoints } from "./retry-endpoints.js";
 
 /**
  * The cluster that a member's old files belong to. The WAL records the cluster's ID, and the database only its members.
@@ -9,13 +9,13 @@ import { pause, retryEndpoints } from "./retry-endpoints.js";
 export type FormerCluster = Readonly<{ cluster?: ClusterId; members?: readonly MemberId[] }>;
 
 type Addresses = Readonly<{ urls: readonly string[]; peerUrls: readonly string[] }>;
-type Joiner = Addresses & Readonly<{ learnersMax: number; former: FormerCluster }>;
+type JoinRequest = Addresses & Readonly<{ learnersMax: number; former: FormerCluster }>;
 
 /** The ID of the new learner, and its cluster. */
-export type Enrollment = ClusterView & Readonly<{ member: MemberId }>;
+export type JoinResult = ClusterView & Readonly<{ member: MemberId }>;
 
 /** How often a removed member asks whether it was replaced. It retries because an election may be in progress. */
-const successorRounds = { count: 3, pauseMs: 1000 };
+const successorChecks = { count: 3, pauseMs: 1000 };
 
 /**
  * Adds a member without a usable WAL to the cluster as a learner with a new ID. The caller creates the WAL afterwards.
@@ -25,12 +25,12 @@ const successorRounds = { count: 3, pauseMs: 1000 };
  * list, and no progress has to be stored.
  * @throws JoinRefused; the system's error.
  */
-export async function enroll(joiner: Joiner, ports: JoinPorts): Promise<Enrollment> {
-  const retry = { urls: joiner.urls, waiting: "waiting to join the cluster", givesUp: true };
-  const enrollment = await retryEndpoints(retry, (endpoint) => addSelf(joiner, endpoint, ports), ports);
+export async function joinAsLearner(request: JoinRequest, ports: JoinPorts): Promise<JoinResult> {
+  const retry = { urls: request.urls, logMessage: "waiting to join the cluster", stopsOnFatalError: true };
+  const joinResult = await retryEndpoints(retry, (endpoint) => addSelf(request, endpoint, ports), ports);
   ports.logger.info("added this member to the cluster as a learner", {
-    "cluster-id": enrollment.cluster.toString(16),
-    "local-member-id": enrollment.member.toString(16),
+    "cluster-id": joinResult.cluster.toString(16),
+    "local-member-id": joinResult.member.toString(16),
   });
   // The old files are moved only now, because until a quorum had accepted this member they may have been the last copy.
   const directories = ports.files.setMemberAside(ports.clock.wallMs());
@@ -39,13 +39,13 @@ export async function enroll(joiner: Joiner, ports: JoinPorts): Promise<Enrollme
     ports.logger.warn("moved the files of the replaced member aside", { directories, advice });
   }
   await ports.files.write("joining", "");
-  return enrollment;
+  return joinResult;
 }
 
-async function addSelf(joiner: Joiner, endpoint: JoinEndpoint, ports: JoinPorts): Promise<Enrollment> {
-  const { peerUrls } = joiner;
+async function addSelf(request: JoinRequest, endpoint: JoinEndpoint, ports: JoinPorts): Promise<JoinResult> {
+  const { peerUrls } = request;
   const view = await endpoint.list();
-  checkCluster(view, joiner.former);
+  checkCluster(view, request.former);
   const { members } = view;
   const former = members.filter(({ peerURLs }) => peerURLs.some((url) => peerUrls.includes(url)));
   const others = members.filter((member) => !former.includes(member));
@@ -55,8 +55,8 @@ async function addSelf(joiner: Joiner, endpoint: JoinEndpoint, ports: JoinPorts)
     await ports.checkPeers(others);
     await endpoint.checkReleases();
   }
-  for (const member of former) await checkGone(member, endpoint, ports);
-  if (former.some(({ isLearner }) => !isLearner)) checkLearners(others, joiner.learnersMax);
+  for (const member of former) await checkFormerMemberGone(member, endpoint, ports);
+  if (former.some(({ isLearner }) => !isLearner)) checkLearners(others, request.learnersMax);
   // Removing a member that is down cannot cost the quorum, and neither can adding a learner.
   for (const { id, name } of former) {
     await endpoint.remove(id);
@@ -86,7 +86,7 @@ function checkCluster({ cluster, members }: ClusterView, former: FormerCluster):
 function checkLearners(others: readonly MemberRecord[], learnersMax: number): void {
   const learners = others.filter(({ isLearner }) => isLearner).map(({ id }) => id.toString(16));
   if (learners.length < learnersMax) return;
-  throw new JoinDelayed(
+  throw new TransientJoinError(
     `the cluster has no place for another learner beside ${learners.join(", ")}`,
     "This passes when another joining member has been promoted. Otherwise promote or remove a learner, or raise --max-learners on all members, this one included.",
   );
@@ -97,16 +97,16 @@ export async function hasSuccessor(
   { urls, peerUrls, id }: Addresses & Readonly<{ id: MemberId | undefined }>,
   ports: JoinPorts,
 ): Promise<"yes" | "no" | "unknown"> {
-  for (let round = 1; round <= successorRounds.count; round++) {
+  for (let round = 1; round <= successorChecks.count; round++) {
     for (const url of urls) {
       const members = await listAt(url, ports);
       if (members === undefined) continue;
       const listed = members.flatMap((member) => (member.id === id ? [] : member.peerURLs));
-      const occupants = await Promise.all(peerUrls.filter((own) => listed.includes(own)).map(ports.occupantOf));
-      if (occupants.includes("this-process")) return "yes";
-      if (!occupants.includes("nobody")) return "no";
+      const owners = await Promise.all(peerUrls.filter((own) => listed.includes(own)).map(ports.ownerOf));
+      if (owners.includes("this-process")) return "yes";
+      if (!owners.includes("nobody")) return "no";
     }
-    await pause(ports.clock, successorRounds.pauseMs, undefined);
+    await sleep(ports.clock, successorChecks.pauseMs, undefined);
   }
   return "unknown";
 }
@@ -117,7 +117,7 @@ async function listAt(url: string, ports: JoinPorts): Promise<readonly MemberRec
     endpoint = ports.connect(url);
     return (await endpoint.list()).members;
   } catch (error) {
-    if (error instanceof JoinDelayed || error instanceof JoinRefused) return undefined;
+    if (error instanceof TransientJoinError || error instanceof JoinRefused) return undefined;
     throw error;
   } finally {
     endpoint?.close();
@@ -125,18 +125,18 @@ async function listAt(url: string, ports: JoinPorts): Promise<readonly MemberRec
 }
 
 /** Silence does not prove that a member is gone. It must also have lost its address to this process. */
-async function checkGone(member: MemberRecord, endpoint: JoinEndpoint, ports: JoinPorts): Promise<void> {
+async function checkFormerMemberGone(member: MemberRecord, endpoint: JoinEndpoint, ports: JoinPorts): Promise<void> {
   const id = member.id.toString(16);
   const listed = `member ${id} at ${member.peerURLs.join(",")}`;
-  const occupants = await Promise.all(member.peerURLs.map((url) => ports.occupantOf(url)));
-  if (occupants.includes("another-process") || (await endpoint.isInContact(member.id))) {
+  const owners = await Promise.all(member.peerURLs.map((url) => ports.ownerOf(url)));
+  if (owners.includes("another-process") || (await endpoint.isInContact(member.id))) {
     const advice = "Give this member its own --initial-advertise-peer-urls, or stop the other one.";
-    throw new JoinDelayed(`${listed} has this member's peer URL and is running`, advice);
+    throw new TransientJoinError(`${listed} has this member's peer URL and is running`, advice);
   }
   // An interrupted join leaves such a learner, also on a host that cannot reach its own address.
   const isUnusedLearner = member.isLearner && member.name === "";
-  if (isUnusedLearner || occupants.includes("this-process")) return;
-  throw new JoinDelayed(
+  if (isUnusedLearner || owners.includes("this-process")) return;
+  throw new TransientJoinError(
     `${listed} is down, but that URL does not lead to this process`,
     `Check --initial-advertise-peer-urls, its DNS record and the peer TLS settings. If this host cannot connect to its own URL, run "quoratectl member remove ${id}".`,
   );

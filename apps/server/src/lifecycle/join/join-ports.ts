@@ -14,7 +14,7 @@ export interface JoinEndpoint {
   /** Whether the member responds to this one, or is connected to any member that does. */
   isInContact(member: MemberId): Promise<boolean>;
   /** The running voters whose own connections to the member's peer URL are down, by name. */
-  notReaching(member: MemberId): Promise<readonly string[]>;
+  votersNotConnectedTo(member: MemberId): Promise<readonly string[]>;
   /** @throws JoinRefused if a running member has a release before 0.6.0. */
   checkReleases(): Promise<void>;
   addLearner(peerUrls: readonly string[]): Promise<ClusterView & Readonly<{ member: MemberId }>>;
@@ -24,13 +24,13 @@ export interface JoinEndpoint {
 }
 
 /** The process that accepts connections at a peer URL. */
-export type Occupant = "this-process" | "another-process" | "nobody";
+export type PeerUrlOwner = "this-process" | "another-process" | "nobody";
 
 /** How a joining member reaches the cluster. */
 export type JoinAccess = Readonly<{
   /** @throws JoinRefused for credentials that cannot be read. */
   connect(url: string): JoinEndpoint;
-  occupantOf(peerUrl: string): Promise<Occupant>;
+  ownerOf(peerUrl: string): Promise<PeerUrlOwner>;
   /** Checks that this member could replicate with the other members. @throws JoinDelayed, JoinRefused. */
   checkPeers(others: readonly MemberRecord[]): Promise<void>;
 }>;
@@ -40,7 +40,7 @@ export type JoinPorts = JoinAccess &
   Readonly<{ clock: Clock; random: Random; logger: Logger; files: Pick<MemberFiles, "setMemberAside" | "write"> }>;
 
 /** Why a join does not proceed, and what an operator can do. */
-class JoinObstacle extends Error {
+class JoinError extends Error {
   readonly advice: string;
 
   constructor(reason: string, advice: string) {
@@ -50,7 +50,7 @@ class JoinObstacle extends Error {
 }
 
 /** A failure that may go away without a change to this member's settings, so the join is retried. */
-export class JoinDelayed extends JoinObstacle {}
+export class TransientJoinError extends JoinError {}
 
 /** A failure that only different settings can fix. */
-export class JoinRefused extends JoinObstacle {}
+export class JoinRefused extends JoinError {}

@@ -1,19 +1,19 @@
 import type { Clock } from "@quorate/common";
 import { type EndpointFailure, EndpointPolicy } from "@quorate/common/internal";
-import { JoinDelayed, type JoinEndpoint, type JoinPorts, JoinRefused } from "./join-ports.js";
+import { TransientJoinError, type JoinEndpoint, type JoinPorts, JoinRefused } from "./join-ports.js";
 
 /** The pause doubles up to the maximum. Jitter keeps members that join at once from colliding again. */
-const pauseMs = { first: 250, max: 4000 };
+const backoffMs = { first: 250, max: 4000 };
 /** An unchanged reason is logged again after this long. */
-const repeatMs = 30_000;
+const logRepeatMs = 30_000;
 
 type Retry = Readonly<{
   /** Not empty. */
   urls: readonly string[];
   /** The message that is logged when an attempt fails. */
-  waiting: string;
+  logMessage: string;
   /** Whether `JoinRefused` ends the attempts. */
-  givesUp: boolean;
+  stopsOnFatalError: boolean;
   signal?: AbortSignal;
 }>;
 
@@ -49,38 +49,38 @@ async function probe(url: string, ports: JoinPorts, signal: AbortSignal): Promis
   try {
     await attemptAt(ports.connect(url), (endpoint) => endpoint.list(), signal);
   } catch (failure) {
-    if (failure instanceof JoinDelayed || failure instanceof JoinRefused)
+    if (failure instanceof TransientJoinError || failure instanceof JoinRefused)
       return { reason: failure.message, responds: false };
   }
   return undefined;
 }
 
 async function retryRounds<Result>(
-  { waiting, givesUp, signal }: Retry,
+  { logMessage, stopsOnFatalError, signal }: Retry,
   policy: EndpointPolicy<string>,
   attempt: (endpoint: JoinEndpoint) => Promise<Result>,
   ports: JoinPorts,
 ): Promise<Result> {
   const { clock, random, logger } = ports;
   const logged = new Map<string, { error: string; atMs: number }>();
-  for (let limitMs = pauseMs.first; ; limitMs = Math.min(2 * limitMs, pauseMs.max)) {
+  for (let limitMs = backoffMs.first; ; limitMs = Math.min(2 * limitMs, backoffMs.max)) {
     for (const url of policy.preferred()) {
       signal?.throwIfAborted();
       try {
         return await attemptAt(ports.connect(url), attempt, signal);
       } catch (failure) {
         signal?.throwIfAborted();
-        if (givesUp && failure instanceof JoinRefused) throw failure;
-        if (!(failure instanceof JoinDelayed || failure instanceof JoinRefused)) throw failure;
+        if (stopsOnFatalError && failure instanceof JoinRefused) throw failure;
+        if (!(failure instanceof TransientJoinError || failure instanceof JoinRefused)) throw failure;
         policy.suspect(url);
         const { message: error, advice } = failure;
         const last = logged.get(url);
-        if (last?.error === error && clock.monotonicMs() < last.atMs + repeatMs) continue;
+        if (last?.error === error && clock.monotonicMs() < last.atMs + logRepeatMs) continue;
         logged.set(url, { error, atMs: clock.monotonicMs() });
-        logger.warn(waiting, { endpoint: url, error, advice });
+        logger.warn(logMessage, { endpoint: url, error, advice });
       }
     }
-    await pause(clock, random.integer(limitMs / 2, limitMs), signal);
+    await sleep(clock, random.integer(limitMs / 2, limitMs), signal);
   }
 }
 
@@ -100,7 +100,7 @@ async function attemptAt<Result>(
 }
 
 /** Waits for `ms`, or until the signal aborts. */
-export function pause(clock: Clock, ms: number, signal: AbortSignal | undefined): Promise<void> {
+export function sleep(clock: Clock, ms: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       timer.cancel();

@@ -31,10 +31,10 @@ import { RecoverError } from "./recover-error.js";
  * The content of the marker file `forced` if --force-new-cluster was already set when the directory was empty. Such a
  * flag is stale, and shows no intent to recover.
  */
-export const leftOverMark = "left over\n";
+export const staleFlagMarker = "left over\n";
 
 /** A member's opened WAL and database. `mark` is the WAL's snapshot record. */
-type Remains = Readonly<{ wal: Wal; mvcc: Mvcc; recovered: Recovered; mark: LogMark | undefined }>;
+type StoredState = Readonly<{ wal: Wal; mvcc: Mvcc; recovered: Recovered; snapshotRecord: LogMark | undefined }>;
 type Survivor = Readonly<{ member: MemberId; cluster: ClusterId; peerURLs: readonly string[] | undefined }>;
 
 /**
@@ -47,14 +47,14 @@ type Survivor = Readonly<{ member: MemberId; cluster: ClusterId; peerURLs: reado
  * @throws RecoverError "recover/not-a-member", before anything is written.
  */
 export async function forceNewCluster(
-  remains: Remains,
+  storedState: StoredState,
   survivor: Survivor,
   ports: Pick<MemberPorts, "logger" | "confirmForce"> & Readonly<{ files: MemberFiles }>,
 ): Promise<Recovered> {
-  const { wal, mvcc, recovered, mark } = remains;
+  const { wal, mvcc, recovered, snapshotRecord } = storedState;
   const { member, cluster } = survivor;
   const state = recovered.state === undefined ? undefined : decodeHardState(recovered.state);
-  const term = state?.term ?? mark?.term;
+  const term = state?.term ?? snapshotRecord?.term;
   // A peer's call has stopped this member before its first write, because it belongs to another cluster. By setting
   // the flag afterwards, the operator confirms that a new cluster is intended.
   if (term === undefined && readOutdated(ports.files)?.isSecondStore === true) {
@@ -64,7 +64,7 @@ export async function forceNewCluster(
   }
   if (term === undefined) {
     ports.logger.warn("--force-new-cluster has no effect: the data directory holds no data of a cluster");
-    await ports.files.ensure("forced", leftOverMark);
+    await ports.files.ensure("forced", staleFlagMarker);
     return recovered;
   }
   const stored = recovered.entries.map(({ data }) => decodeEntry(data));
@@ -74,14 +74,14 @@ export async function forceNewCluster(
   const self = members.find(({ id }) => id === member);
   if (self === undefined) throw new RecoverError({ code: "recover/not-a-member", member });
   const others = members.filter(({ id }) => id !== member);
-  if (others.length > 0 || ports.files.read("forced") !== leftOverMark) {
+  if (others.length > 0 || ports.files.read("forced") !== staleFlagMarker) {
     if ((await ports.confirmForce?.({ cluster, others })) === false) return recovered;
     await writeMarkers([markRecovered], ports);
   }
 
-  const last = kept.at(-1) ?? mark ?? mvcc.applied;
+  const last = kept.at(-1) ?? snapshotRecord ?? mvcc.applied;
   const forcedTerm = Math.max(last.term, term) as Term;
-  const added = changesToBeAlone(self, membership, survivor.peerURLs).map((change, at): Entry => {
+  const added = changesToSingleMember(self, membership, survivor.peerURLs).map((change, at): Entry => {
     const encoded = encodeMemberChange(change);
     const index = (last.index + 1 + at) as LogIndex;
     return { index, term: forcedTerm, kind: entryKindOf(encoded), data: encodeConfChange(encoded) };
@@ -112,7 +112,7 @@ export async function forceNewCluster(
  * Finds the members that committed but unapplied entries remove, up to the point where this member is alone. They are
  * read from the log, because a crash may come before the database has stored the removals of a forced start.
  */
-export function findExpelled(
+export function findForceRemoved(
   { entries, commit }: Readonly<{ entries: readonly Entry[]; commit: number }>,
   mvcc: Mvcc,
   { member, cluster }: Pick<Survivor, "member" | "cluster">,
@@ -123,15 +123,15 @@ export function findExpelled(
   if (pending.length === 0) return [];
   const membership = new Membership(cluster, mvcc);
   const removed: MemberId[] = [];
-  let expelled: readonly MemberId[] = [];
+  let forceRemoved: readonly MemberId[] = [];
   for (const entry of pending) {
     for (const change of applyChanges(entry, membership)) {
       if (change.kind !== "remove") continue;
       removed.push(change.id);
-      if (membership.list().length === 1 && membership.get(member) !== undefined) expelled = [...removed];
+      if (membership.list().length === 1 && membership.get(member) !== undefined) forceRemoved = [...removed];
     }
   }
-  return expelled;
+  return forceRemoved;
 }
 
 /**
@@ -178,7 +178,7 @@ function applyChanges(entry: Entry, membership: Membership): readonly MemberChan
   return changes;
 }
 
-function changesToBeAlone(
+function changesToSingleMember(
   self: MemberRecord,
   membership: Membership,
   peerURLs: readonly string[] | undefined,

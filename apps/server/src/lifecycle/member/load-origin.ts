@@ -6,34 +6,34 @@ import { DatadirError, type Fingerprint, fingerprintOf, type LogMark, type Membe
 import { QuorateDatabase, readMeta } from "@quorate/datadir/internal";
 import type { Recovered } from "@quorate/wal";
 import type { OriginRecord } from "../../origin/driver/origin-check.js";
-import { type Directory, openDirectory, staleMarkers, type Write } from "../../origin/machine.js";
+import { type DataDirectoryView, openDirectory, staleMarkers, type MarkerWrite } from "../../origin/machine.js";
 import { RecoverError } from "./recover-error.js";
 
 type Ports = Readonly<{ files: MemberFiles; logger: Logger }>;
 
 /** Call it before the database is opened, which resumes an unfinished compaction. */
 export async function loadOrigin(
-  { log, mark }: Readonly<{ log: Recovered; mark: LogMark | undefined }>,
+  { log, snapshotRecord }: Readonly<{ log: Recovered; snapshotRecord: LogMark | undefined }>,
   ports: Ports & Readonly<{ fatal(error: Error): void }>,
 ): Promise<OriginRecord> {
-  const shape = { hasHardState: log.state !== undefined, snapshot: mark, hasEntries: log.entries.length > 0 };
+  const shape = { hasHardState: log.state !== undefined, snapshot: snapshotRecord, hasEntries: log.entries.length > 0 };
   await writeMarkers(staleMarkers(shape), ports);
-  const { record, writes } = openDirectory(shape, directoryOf(ports.files, mark));
+  const { record, writes } = openDirectory(shape, directoryOf(ports.files, snapshotRecord));
   await writeMarkers(writes, ports);
   return { found: record, abandon: (code, reason) => ports.fatal(new RecoverError({ code, reason })) };
 }
 
 /** @param mark the snapshot record of the log, which only the fingerprint needs. */
-export function directoryOf(files: MemberFiles, mark?: LogMark): Directory {
+export function directoryOf(files: MemberFiles, snapshotRecord?: LogMark): DataDirectoryView {
   const { database } = files.places;
   return {
     markers: files,
     hasDatabase: existsSync(database),
-    fingerprint: () => mark && fingerprintAt(database, mark),
+    fingerprint: () => snapshotRecord && fingerprintAt(database, snapshotRecord),
   };
 }
 
-export async function writeMarkers(writes: readonly Write[], { files, logger }: Ports): Promise<void> {
+export async function writeMarkers(writes: readonly MarkerWrite[], { files, logger }: Ports): Promise<void> {
   for (const { file, text, isOptional } of writes) {
     try {
       await files.ensure(file, text);
@@ -44,11 +44,11 @@ export async function writeMarkers(writes: readonly Write[], { files, logger }: 
   }
 }
 
-function fingerprintAt(path: string, mark: LogMark): Fingerprint | undefined {
+function fingerprintAt(path: string, snapshotRecord: LogMark): Fingerprint | undefined {
   let database: QuorateDatabase | undefined;
   try {
     database = new QuorateDatabase(path);
-    return readMeta(database).appliedIndex === mark.index ? fingerprintOf(database) : undefined;
+    return readMeta(database).appliedIndex === snapshotRecord.index ? fingerprintOf(database) : undefined;
   } catch (error) {
     // Prefer the store's own error, whose advice fits: a file that cannot be opened is not corrupt.
     throw error instanceof DatadirError ? (error.cause ?? error) : error;

@@ -20,7 +20,7 @@ import type { Turn } from "../../ports/turn.js";
 import type { CpuLimit } from "../../ports/cpu-limit.js";
 import type { ThreadUsage } from "../../ports/thread-usage.js";
 import type { WorkTime } from "../../ports/work-time.js";
-import type { NoteFile } from "../../ports/note-file.js";
+import type { RotatingFile } from "../../ports/rotating-file.js";
 
 /** A member of the initial configuration, with which a cluster is bootstrapped. */
 export type InitialMember = Readonly<{ id: MemberId; name: string; peerURLs: readonly string[] }>;
@@ -41,7 +41,7 @@ export type MemberSettings = CoreOptions &
     /** Whether the WAL is written on its own thread. If not, it runs on the caller's, as in a simulation. */
     hasLogThread: boolean;
     /** The number of API threads, in addition to the API layer on the main thread. Absent: none. */
-    frontThreads?: number | undefined;
+    apiThreads?: number | undefined;
     /** Absent: client certificates do not authenticate users. */
     auth?: CallerOptions | undefined;
   }>;
@@ -103,7 +103,7 @@ export type MemberPorts = Readonly<{
   /** Absent: only late ticks show a shortage of CPU time. */
   threadUsage?: (() => ThreadUsage) | undefined;
   /** Persists the time and user of revisions across restarts. Absent: they are kept only in memory. */
-  noteFile?: NoteFile | undefined;
+  revisionMetadataFile?: RotatingFile | undefined;
   /** Whether the disk has enough free space for writes. Absent: always. */
   hasFreeSpace?: (() => boolean) | undefined;
   /** Free space on the disk of the database, if it is known. */

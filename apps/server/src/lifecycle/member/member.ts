@@ -24,10 +24,10 @@ import { type CorruptionHandler, describeCorruption } from "../../features/integ
 import { type FeatureAccess, openFeatures } from "../../features/open-features.js";
 import { ApiLayer } from "../../api/grpc/api-layer.js";
 import type { Readiness } from "../../api/grpc/health-service.js";
-import { FrontRouter } from "./front-router.js";
-import { FrontServices } from "./front-services.js";
+import { ApiRouter } from "./api-router.js";
+import { ApiServices } from "./api-services.js";
 import { importMigration, loadMigration } from "../../features/migration/load-migration.js";
-import { canServeLocally } from "./local-service.js";
+import { canServeLocally } from "./can-serve-locally.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { recoverMember, type RecoveredMember } from "./recover.js";
 
@@ -42,12 +42,12 @@ export type Member = Readonly<{
   files: MemberFiles;
   core: MemberCore & FeatureAccess;
   /** The API layer on the main thread. */
-  front: ApiLayer;
+  api: ApiLayer;
   /** When this member was started, in milliseconds since the Unix epoch. It seeds the request IDs. */
   startMs: number;
   /** Registers the receiver of the responses for an API thread, which sends its requests to `core`. */
-  joinFront(place: number, receive: (message: FromCore) => void): void;
-  hub: WatchHub<Watch>;
+  attachApiThread(threadIndex: number, receive: (message: FromCore) => void): void;
+  watchHub: WatchHub<Watch>;
   /** Resolves when clients may be served. */
   ready: Promise<void>;
   /** Whether clients may be answered from this member's own data while it reaches no leader. */
@@ -62,7 +62,7 @@ export type Member = Readonly<{
    * Transfers leadership if this member is the leader. Call it first when stopping. It takes at most the request
    * timeout.
    */
-  handOver(): Promise<void>;
+  transferLeadership(): Promise<void>;
   /** Handles an uncaught error. Corruption may lead to a repair; anything else is fatal. */
   fail(error: Error): void;
   /** Fails pending requests, persists the state that a restart needs, and closes all files. */
@@ -77,51 +77,52 @@ type OpeningPorts = MemberPorts & Readonly<{ files: MemberFiles; logDisk: Disk }
  */
 export async function startMember(
   settings: MemberSettings,
-  given: OpeningPorts,
+  givenPorts: OpeningPorts,
   options: Readonly<{ readsWholeLog: boolean }>,
 ): Promise<Member> {
-  let damage: CorruptionHandler | undefined;
+  let corruptionHandler: CorruptionHandler | undefined;
   const fatal = (error: Error): void => {
-    if (damage?.onFatalError(error) === true) return;
+    if (corruptionHandler?.onFatalError(error) === true) return;
     // The next start then checks the whole database.
-    if (isCorruptionError(error)) writeCorruptionMarkerSync(given.files, { reason: describeCorruption(error) });
-    given.fatal(error);
+    if (isCorruptionError(error)) writeCorruptionMarkerSync(givenPorts.files, { reason: describeCorruption(error) });
+    givenPorts.fatal(error);
   };
-  const damaged: NonNullable<CorePorts["onCorruption"]> = (error, options) => damage?.onCorruption(error, options);
+  const onCorruption: NonNullable<CorePorts["onCorruption"]> = (error, options) =>
+    corruptionHandler?.onCorruption(error, options);
   const storeFailed = (error: Error): void => {
-    if (damage?.onStoreFailure(error) !== true) fatal(error);
+    if (corruptionHandler?.onStoreFailure(error) !== true) fatal(error);
   };
-  const pacing = new Pacing(given);
-  const ports = { ...given, fatal, storeFailed, pacing, onCorruption: damaged };
+  const pacing = new Pacing(givenPorts);
+  const ports = { ...givenPorts, fatal, storeFailed, pacing, onCorruption };
   const { recovered, state } = await recoverState(settings, ports, options);
   const openMigration = state.compatibility.isMigrating ? await importMigration() : undefined;
   const { member, cluster } = recovered.identity;
   const recoveredIndex = recovered.log.lastIndex;
   const startMs = ports.clock.wallMs();
-  const ids = new RequestIds(member, startMs, { threadIndex: 0, threadCount: 1 + (settings.frontThreads ?? 0) });
-  const hub = new WatchHub<Watch>(recovered.mvcc, {
+  const requestIds = new RequestIds(member, startMs, { threadIndex: 0, threadCount: 1 + (settings.apiThreads ?? 0) });
+  const watchHub = new WatchHub<Watch>(recovered.mvcc, {
     bytesMax: Math.min(historyBytesMax, responseBoundsOf(settings).watchBytes / 4),
     revisionBytesMax: responseBoundsOf(settings).watchRevisionBytes,
   });
-  const router = new FrontRouter(ids);
+  const router = new ApiRouter(requestIds);
   const network = ports.network ?? ports.connect?.({ member, cluster }, state);
   // A write that has failed for lack of space counts, whatever the file system reports.
-  const hasRoom = (): boolean =>
+  const hasFreeSpace = (): boolean =>
     (ports.hasFreeSpace?.() ?? true) && recovered.wal.stats().isDiskFull !== true && !recovered.mvcc.isDiskFull();
   const { createBackup } = ports;
-  const archived = {
+  const backupOptions = {
     files: ports.files,
     walDirectory: settings.walDirectory,
     minLeaseTtlSeconds: minLeaseTtlSeconds(settings),
     startsTimeline: settings.bootstrap.forcesNewCluster === true,
   };
-  const backup = createBackup && ((source: BackupSource) => createBackup(source, archived, ports));
+  const backup = createBackup && ((source: BackupSource) => createBackup(source, backupOptions, ports));
   const { files, logDisk: disk } = ports;
   const kernel = openKernel(
-    { ...recovered, state, watchHub: hub, requestIds: ids, walDirectory: settings.walDirectory, disk, files, pacing },
+    { ...recovered, state, watchHub, requestIds, walDirectory: settings.walDirectory, disk, files, pacing },
     settings,
-    { ...ports, network, hasFreeSpace: hasRoom, passwords: ports.passwords ?? new Passwords() },
-    (message) => router.receive(screenDamage(message, state, ports)),
+    { ...ports, network, hasFreeSpace, passwords: ports.passwords ?? new Passwords() },
+    (message) => router.receive(interceptCorruptionError(message, state, ports)),
   );
   const { features, access } = openFeatures(kernel, {
     origin: recovered.origin,
@@ -132,10 +133,10 @@ export async function startMember(
     checkpointLog: (): Promise<void> => core.checkpointLog(),
   });
   const core = Object.assign(new MemberCore(kernel, features), access);
-  damage = access.integrity.corruptionHandler;
-  const front = new ApiLayer({ link: core, ids, memory: core.traces }, settings, ports);
-  router.join(0, (message) => front.receive(message));
-  const clients = new FrontServices(front, ports);
+  corruptionHandler = access.integrity.corruptionHandler;
+  const api = new ApiLayer({ link: core, ids: requestIds, memory: core.traces }, settings, ports);
+  router.attach(0, (message) => api.receive(message));
+  const apiServices = new ApiServices(api, ports);
   core.start();
   return {
     id: member,
@@ -143,20 +144,20 @@ export async function startMember(
     state,
     files: ports.files,
     core,
-    front,
+    api,
     startMs,
-    joinFront: (place, receive) => router.join(place, receive),
-    hub,
+    attachApiThread: (threadIndex, receive) => router.attach(threadIndex, receive),
+    watchHub,
     ready: core.ready,
-    canServeLocally: () => canServeLocally({ ...recovered, state }, front.state.service, recoveredIndex),
-    reportReadiness: (readiness) => clients.reportReadiness(readiness),
-    register: (services) => clients.register(services),
-    endStreams: () => clients.endStreams(),
-    handOver: () => core.transferLeadership(),
+    canServeLocally: () => canServeLocally({ ...recovered, state }, api.state.service, recoveredIndex),
+    reportReadiness: (readiness) => apiServices.reportReadiness(readiness),
+    register: (services) => apiServices.register(services),
+    endStreams: () => apiServices.endStreams(),
+    transferLeadership: () => core.transferLeadership(),
     fail: fatal,
     stop: async () => {
       await core.stop();
-      front.stop();
+      api.stop();
       await recovered.mvcc.close();
       await recovered.wal.close();
       await files.settled();
@@ -184,7 +185,11 @@ async function recoverState(
 /**
  * Reports corruption that a request has hit. With authentication enabled, it hides the details, which may name keys.
  */
-function screenDamage(message: FromCore, state: MemberState, ports: { onCorruption(error: Error): void }): FromCore {
+function interceptCorruptionError(
+  message: FromCore,
+  state: MemberState,
+  ports: { onCorruption(error: Error): void },
+): FromCore {
   if (message.kind !== "fail" || message.errorDetail.code !== "mvcc/corrupt") return message;
   ports.onCorruption(new MvccError(message.errorDetail));
   return state.auth.isEnabled
@@ -215,7 +220,7 @@ function stateOf(
     {
       // An --initial-cluster that has changed since the bootstrap derives the IDs of members that never existed.
       knownMembers: settings.identity.cluster === identity.cluster ? settings.knownMembers : undefined,
-      forceRemoved: recovered.expelled,
+      forceRemoved: recovered.forceRemoved,
       migration: recovered.migration,
     },
   );

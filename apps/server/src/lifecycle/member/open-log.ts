@@ -9,7 +9,7 @@ type LogPorts = Pick<MemberPorts, "clock" | "random" | "logger" | "meter" | "dis
  * Upper bound of a log record's size relative to its entry. The log asserts its limit of pending
  * bytes, so that limit must be this much above raft's, which refuses entries instead.
  */
-const recordFactor = 4;
+const recordOverheadFactor = 4;
 
 export function uncommittedBytesMax(settings: MemberSettings): number {
   return settings.raft.uncommittedBytesMax ?? 268_435_456;
@@ -31,7 +31,7 @@ export function openLog(
       metadata: Metadata.encode({ NodeID: member, ClusterID: cluster }),
       segmentsKept: settings.raft.logFilesKept,
       segmentBytesMax: settings.raft.segmentBytesMax ?? settings.memory?.segmentBytes,
-      pendingBytesMax: uncommittedBytesMax(settings) * recordFactor,
+      pendingBytesMax: uncommittedBytesMax(settings) * recordOverheadFactor,
       thread: settings.hasLogThread,
       lock: false,
       unsafeNoSync: settings.store.unsafeNoSync,

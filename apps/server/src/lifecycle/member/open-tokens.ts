@@ -2,10 +2,10 @@ import { AuthError, JwtTokens, noTokens, SimpleTokens, type TokenProvider } from
 import type { Clock, Logger } from "@quorate/common";
 import { equalBytes } from "@quorate/common/internal";
 import type { ReadFile } from "../../config/config-file.js";
-import { type JwtKeyPaths, readKeyFiles, type TokenPlan } from "../../config/token-plan.js";
+import { type JwtKeyPaths, readKeyFiles, type TokenConfig } from "../../config/token-config.js";
 
 /** The minimum interval between checks of the key files. */
-const lookMs = 1000;
+const keyCheckIntervalMs = 1000;
 /**
  * The heap budget per simple token. A token really takes a quarter of it, so tokens get a quarter of what leases get.
  */
@@ -19,7 +19,7 @@ type KeyFiles = ReturnType<typeof readKeyFiles>;
  * @throws AuthError "auth/invalid-key", and what `readFile` throws.
  */
 export function openTokens(
-  plan: TokenPlan,
+  plan: TokenConfig,
   ports: { clock: Clock; logger: Logger; readFile: ReadFile },
   budget: Readonly<{ heapBytes: number }> = { heapBytes: Number.POSITIVE_INFINITY },
 ): TokenProvider {
@@ -39,7 +39,7 @@ export function openTokens(
       );
     case "jwt": {
       const files = readKeyFiles(plan.keyFiles, ports.readFile);
-      return refreshed(new JwtTokens(plan, files, ports), { files, paths: plan.keyFiles }, ports);
+      return withKeyReload(new JwtTokens(plan, files, ports), { files, paths: plan.keyFiles }, ports);
     }
   }
 }
@@ -48,21 +48,21 @@ export function openTokens(
  * Reloads the keys when their files change. If the files become unusable, it logs that once and keeps the last good
  * keys.
  */
-function refreshed(
+function withKeyReload(
   tokens: JwtTokens,
-  first: { files: KeyFiles; paths: JwtKeyPaths },
+  initial: { files: KeyFiles; paths: JwtKeyPaths },
   { clock, logger, readFile }: { clock: Clock; logger: Logger; readFile: ReadFile },
 ): Required<TokenProvider> {
-  let { files } = first;
-  let nextLookMs = clock.monotonicMs() + lookMs;
+  let { files } = initial;
+  let nextCheckMs = clock.monotonicMs() + keyCheckIntervalMs;
   let lastProblem: string | undefined;
   const refresh = (): void => {
     const nowMs = clock.monotonicMs();
-    if (nowMs < nextLookMs) return;
-    nextLookMs = nowMs + lookMs;
+    if (nowMs < nextCheckMs) return;
+    nextCheckMs = nowMs + keyCheckIntervalMs;
     try {
-      const found = readKeyFiles(first.paths, readFile);
-      if (!holdTheSame(found, files)) {
+      const found = readKeyFiles(initial.paths, readFile);
+      if (!haveSameContents(found, files)) {
         tokens.replaceKeys(found);
         files = found;
         logger.info("keys for tokens have changed");
@@ -94,8 +94,8 @@ function refreshed(
   };
 }
 
-function holdTheSame(files: KeyFiles, others: KeyFiles): boolean {
-  const nothing = new Uint8Array();
+function haveSameContents(files: KeyFiles, others: KeyFiles): boolean {
+  const noBytes = new Uint8Array();
   const kinds = ["publicKey", "privateKey"] as const;
-  return kinds.every((kind) => equalBytes(files[kind] ?? nothing, others[kind] ?? nothing));
+  return kinds.every((kind) => equalBytes(files[kind] ?? noBytes, others[kind] ?? noBytes));
 }

@@ -26,11 +26,11 @@ import { isRecovered } from "../../origin/machine.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
 import { packageTracer } from "../../core/tracing/package-tracer.js";
 import { openLog, uncommittedBytesMax } from "./open-log.js";
-import { findExpelled, forceNewCluster } from "./force-new-cluster.js";
+import { findForceRemoved, forceNewCluster } from "./force-new-cluster.js";
 import { loadOrigin } from "./load-origin.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { databaseBehindLog, RecoverError } from "./recover-error.js";
-import { refuseCopy } from "./refuse-copy.js";
+import { rejectCopiedDirectory } from "./reject-copied-directory.js";
 import { raftMemoryOf, storeMemoryOf } from "./memory-shares.js";
 
 /** A member's WAL, store and Raft node, as recovered from its disk. */
@@ -41,10 +41,10 @@ export type RecoveredMember = Readonly<{
   log: MemoryLog;
   identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
   /** The index of the WAL's last snapshot record, or 0. */
-  markedIndex: LogIndex;
+  snapshotRecordIndex: LogIndex;
   origin: OriginRecord;
   /** Members that a forced start has removed, in entries that are not applied yet. */
-  expelled: readonly MemberId[];
+  forceRemoved: readonly MemberId[];
 }>;
 
 /**
@@ -63,9 +63,9 @@ export async function recoverMember(
 ): Promise<RecoveredMember> {
   const { wal, recovered } = await openLog(settings, ports, { isWhole: readsWholeLog });
   try {
-    const mark = recovered.snapshot === undefined ? undefined : decodeSnapshotRecord(recovered.snapshot);
+    const snapshotRecord = recovered.snapshot === undefined ? undefined : decodeSnapshotRecord(recovered.snapshot);
     purgeReceived(settings.databasePath, ports.logger);
-    const origin = await loadOrigin({ log: recovered, mark }, ports);
+    const origin = await loadOrigin({ log: recovered, snapshotRecord }, ports);
     const headBytesMax = settings.store.writeBufferBytesMax ?? settings.memory?.writeBufferBytes;
     const migration = migrationOf(ports.files);
     const isMigrating = migration !== undefined && migration.isFinished !== true;
@@ -91,15 +91,19 @@ export async function recoverMember(
     );
     try {
       await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);
-      const parts = { wal, mvcc, recovered, mark, origin };
+      const parts = { wal, mvcc, recovered, snapshotRecord, origin };
       if (settings.bootstrap.forcesNewCluster === true) {
         // Check first, so that nothing is appended to a WAL that does not match its database.
-        checkTogether(mvcc, { mark, entries: entriesOf(parts), databasePath: settings.databasePath });
+        checkLogMatchesDatabase(mvcc, {
+          snapshotRecord,
+          entries: entriesOf(parts),
+          databasePath: settings.databasePath,
+        });
         const survivor = { ...identityOf(recovered), peerURLs: settings.peerURLs };
         parts.recovered = await forceNewCluster(parts, survivor, ports);
       }
-      const member = assemble(settings, ports, parts);
-      await refuseCopy(member, settings, ports);
+      const member = createRaftNode(settings, ports, parts);
+      await rejectCopiedDirectory(member, settings, ports);
       return member;
     } catch (error) {
       await mvcc.close();
@@ -111,7 +115,7 @@ export async function recoverMember(
   }
 }
 
-type FoundLog = Readonly<{ recovered: Recovered; mark: LogMark | undefined }>;
+type RecoveredLog = Readonly<{ recovered: Recovered; snapshotRecord: LogMark | undefined }>;
 
 function identityOf(recovered: Recovered): RecoveredMember["identity"] {
   const metadata = Metadata.decode(recovered.metadata);
@@ -122,33 +126,37 @@ function identityOf(recovered: Recovered): RecoveredMember["identity"] {
  * A WAL without a hard state and without a snapshot belongs to a member that has never voted or acknowledged an entry.
  * Its bootstrap entries, if any, are discarded, and the member bootstraps again.
  */
-function isUnborn({ recovered, mark }: FoundLog): boolean {
-  return recovered.state === undefined && mark === undefined;
+function isUninitialized({ recovered, snapshotRecord }: RecoveredLog): boolean {
+  return recovered.state === undefined && snapshotRecord === undefined;
 }
 
-function entriesOf(found: FoundLog): readonly Entry[] {
-  return isUnborn(found) ? [] : found.recovered.entries.map((entry) => decodeEntry(entry.data));
+function entriesOf(found: RecoveredLog): readonly Entry[] {
+  return isUninitialized(found) ? [] : found.recovered.entries.map((entry) => decodeEntry(entry.data));
 }
 
-function assemble(
+function createRaftNode(
   settings: MemberSettings,
   ports: MemberPorts & Readonly<{ files: MemberFiles }>,
-  parts: FoundLog & Pick<RecoveredMember, "wal" | "mvcc" | "origin">,
+  parts: RecoveredLog & Pick<RecoveredMember, "wal" | "mvcc" | "origin">,
 ): RecoveredMember {
-  const { wal, mvcc, recovered, mark, origin } = parts;
+  const { wal, mvcc, recovered, snapshotRecord, origin } = parts;
   const identity = identityOf(recovered);
   const entries = entriesOf(parts);
   // Raft only needs to know which entry a snapshot would cover. The copy itself is made when it is
   // sent.
   const snapshot = (): Snapshot | undefined => snapshotOf(mvcc, raft);
-  const log = new MemoryLog(mark === undefined ? { entries, snapshot } : { base: mark, entries, snapshot });
-  checkTogether(mvcc, { mark, entries, databasePath: settings.databasePath });
+  const log = new MemoryLog(
+    snapshotRecord === undefined ? { entries, snapshot } : { base: snapshotRecord, entries, snapshot },
+  );
+  checkLogMatchesDatabase(mvcc, { snapshotRecord, entries, databasePath: settings.databasePath });
   const hardState =
-    recovered.state === undefined ? undefined : raisedTo(decodeHardState(recovered.state), mvcc.applied.index);
+    recovered.state === undefined ? undefined : withCommitAtLeast(decodeHardState(recovered.state), mvcc.applied.index);
   // The setting counts too, because a member on an injected disk keeps no marker file.
   const isForced = isRecovered(ports.files) || settings.bootstrap.forcesNewCluster === true;
-  const expelled = isForced ? findExpelled({ entries, commit: hardState?.commit ?? 0 }, mvcc, identity) : [];
-  const start = isUnborn(parts) ? foundingOf(settings, identity.member) : restartOf(mvcc, { mark, hardState });
+  const forceRemoved = isForced ? findForceRemoved({ entries, commit: hardState?.commit ?? 0 }, mvcc, identity) : [];
+  const start = isUninitialized(parts)
+    ? bootstrapStartOf(settings, identity.member)
+    : restartStateOf(mvcc, { snapshotRecord, hardState });
   const raft = new RaftNode(
     {
       id: identity.member,
@@ -166,14 +174,23 @@ function assemble(
     },
     { random: ports.random, log },
   );
-  return { wal, mvcc, raft, log, identity, origin, expelled, markedIndex: mark?.index ?? (0 as LogIndex) };
+  return {
+    wal,
+    mvcc,
+    raft,
+    log,
+    identity,
+    origin,
+    forceRemoved,
+    snapshotRecordIndex: snapshotRecord?.index ?? (0 as LogIndex),
+  };
 }
 
 /**
  * The initial Raft state of a member that bootstraps or joins a cluster.
  * @throws RecoverError if the WAL was created for a member that is not in the initial cluster.
  */
-function foundingOf(settings: MemberSettings, member: MemberId): RaftStart {
+function bootstrapStartOf(settings: MemberSettings, member: MemberId): RaftStart {
   if (settings.isJoining === true) return { kind: "restart", hardState: undefined, confState: noMembers };
   if (!settings.initialMembers.some(({ id }) => id === member)) {
     throw new RecoverError({ code: "recover/not-a-founder", member });
@@ -185,9 +202,12 @@ function foundingOf(settings: MemberSettings, member: MemberId): RaftStart {
   return { kind: "bootstrap", peers };
 }
 
-function restartOf(mvcc: Mvcc, found: { mark: LogMark | undefined; hardState: HardState | undefined }): RaftStart {
-  const { mark, hardState } = found;
-  const confState = loadConfState({ bucket: (name) => mvcc.bucket(name) }) ?? mark?.confState ?? noMembers;
+function restartStateOf(
+  mvcc: Mvcc,
+  found: { snapshotRecord: LogMark | undefined; hardState: HardState | undefined },
+): RaftStart {
+  const { snapshotRecord, hardState } = found;
+  const confState = loadConfState({ bucket: (name) => mvcc.bucket(name) }) ?? snapshotRecord?.confState ?? noMembers;
   return { kind: "restart", hardState, confState, applied: mvcc.applied.index };
 }
 
@@ -197,7 +217,7 @@ const noMembers: ConfState = { voters: [], votersOutgoing: [], learners: [], lea
  * A change of the commit index alone is not synced, so it can lag behind the applied index, which was certainly
  * committed.
  */
-function raisedTo(hardState: HardState, applied: LogIndex): HardState {
+function withCommitAtLeast(hardState: HardState, applied: LogIndex): HardState {
   return applied > hardState.commit ? { ...hardState, commit: applied } : hardState;
 }
 
@@ -209,18 +229,20 @@ function snapshotOf(mvcc: Mvcc, raft: RaftNode): Snapshot | undefined {
 const noData = new Uint8Array(0);
 
 /** The database must have applied all entries that the WAL has discarded, and none that the WAL lacks. */
-function checkTogether(
+function checkLogMatchesDatabase(
   mvcc: Mvcc,
-  found: { mark: LogMark | undefined; entries: readonly Entry[]; databasePath: string },
+  found: { snapshotRecord: LogMark | undefined; entries: readonly Entry[]; databasePath: string },
 ): void {
-  const { mark, entries } = found;
+  const { snapshotRecord, entries } = found;
   const applied = mvcc.applied.index;
-  const base = mark?.index ?? 0;
-  if (mark !== undefined && applied < base) throw databaseBehindLog(found.databasePath, { applied, base: mark.index });
+  const base = snapshotRecord?.index ?? 0;
+  if (snapshotRecord !== undefined && applied < base)
+    throw databaseBehindLog(found.databasePath, { applied, base: snapshotRecord.index });
   const last = entries.at(-1)?.index ?? base;
   if (applied > last) throw new RecoverError({ code: "recover/log-behind-database", applied, lastKept: last });
   const appliedTerm = mvcc.applied.term;
-  const logTerm = (applied === base ? mark : entries[applied - (entries[0]?.index ?? 0)])?.term ?? appliedTerm;
+  const logTerm =
+    (applied === base ? snapshotRecord : entries[applied - (entries[0]?.index ?? 0)])?.term ?? appliedTerm;
   if (logTerm !== appliedTerm) {
     throw new RecoverError({ code: "recover/log-of-other-database", applied, appliedTerm, logTerm });
   }

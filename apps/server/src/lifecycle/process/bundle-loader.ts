@@ -8,9 +8,9 @@ import type * as WorkerThreads from "node:worker_threads";
 import { assert } from "@quorate/common";
 import type { InstalledFiles } from "../../ports/installation.js";
 import { leaveDeletedDirectory } from "../../ports/working-directory.js";
-import { nameSources, readPlaces } from "./bundle-places.js";
-import { awaitData, EarlyThreads, type Handover } from "./early-threads.js";
-import { KeptCode } from "./kept-code.js";
+import { installStackTraceMapper, parseLineMap } from "./bundle-line-map.js";
+import { awaitData, PrestartedThreads, type Handover } from "./prestarted-threads.js";
+import { CodeCache } from "./code-cache.js";
 import { withSharedAddons } from "./native-addons.js";
 
 /** The file of the bundle that has this code and `run-bundled.ts`. It requires no other file. */
@@ -31,9 +31,9 @@ export function openBundle(
   directory: string,
   files: InstalledFiles,
   isEarly = false,
-): Readonly<{ code: KeptCode; outside: (id: string) => unknown; early: EarlyThreads }> {
+): Readonly<{ codeCache: CodeCache; requireExternal: (id: string) => unknown; prestarted: PrestartedThreads }> {
   const url = pathToFileURL(`${directory}/`).href;
-  nameSources(url, (file) => readPlaces(files.get(join(directory, `${file}.places.json`))));
+  installStackTraceMapper(url, (file) => parseLineMap(files.get(join(directory, `${file}.places.json`))));
   // Node defines these two globals as getters, which V8 calls at each use. Plain values can be inlined.
   for (const name of ["Buffer", "performance"] as const) {
     Object.defineProperty(globalThis, name, { value: globalThis[name], writable: true });
@@ -44,16 +44,22 @@ export function openBundle(
     return bytes;
   };
   const read = (file: string): string => Buffer.from(bytesOf(file)).toString("latin1");
-  const isSingle = files.has(join(directory, embeddedRequireFile));
-  const outside = isSingle
+  const isSingleExecutable = files.has(join(directory, embeddedRequireFile));
+  const requireExternal = isSingleExecutable
     ? embeddedRequire(read(embeddedRequireFile))
     : withSharedAddons(createRequire(join(directory, loaderFile)));
-  const { threads, early } = threadsFromMemory(directory, read);
+  const { threads, prestarted } = threadsFromMemory(directory, read);
   if (isEarly) deferData(threads);
-  const require = (id: string): unknown => (id === "node:worker_threads" ? threads : outside(id));
-  const embedded = isSingle ? files.get : undefined;
-  const code = new KeptCode({ directory, read: bytesOf, embedded, require, cache: process.env.NODE_COMPILE_CACHE });
-  return { code, outside, early };
+  const require = (id: string): unknown => (id === "node:worker_threads" ? threads : requireExternal(id));
+  const embedded = isSingleExecutable ? files.get : undefined;
+  const codeCache = new CodeCache({
+    directory,
+    read: bytesOf,
+    embedded,
+    require,
+    cache: process.env.NODE_COMPILE_CACHE,
+  });
+  return { codeCache, requireExternal, prestarted };
 }
 
 function embeddedRequire(text: string): (id: string) => unknown {
@@ -65,16 +71,16 @@ function embeddedRequire(text: string): (id: string) => unknown {
 function threadsFromMemory(
   directory: string,
   read: (file: string) => string,
-): Readonly<{ threads: typeof WorkerThreads; early: EarlyThreads }> {
+): Readonly<{ threads: typeof WorkerThreads; prestarted: PrestartedThreads }> {
   const threads = process.getBuiltinModule("node:worker_threads");
   const spawn = (file: string, options: WorkerThreads.WorkerOptions, isEarly: boolean): WorkerThreads.Worker => {
     leaveDeletedDirectory();
-    const place = JSON.stringify({ directory, file, isEarly });
+    const target = JSON.stringify({ directory, file, isEarly });
     const loader = `(function (exports, __dirname) {${read(loaderFile)}\nreturn exports;\n})`;
-    const text = `${loader}({}, ${JSON.stringify(directory)}).runThread(${place});`;
+    const text = `${loader}({}, ${JSON.stringify(directory)}).runThread(${target});`;
     return new threads.Worker(text, { ...options, eval: true });
   };
-  const early = new EarlyThreads((file, options) => spawn(file, options, true));
+  const prestarted = new PrestartedThreads((file, options) => spawn(file, options, true));
   const Worker = new Proxy(threads.Worker, {
     construct: (_, [url, options = {}]: [string | URL, WorkerThreads.WorkerOptions?]) => {
       if (options.eval === true) {
@@ -82,10 +88,10 @@ function threadsFromMemory(
         return new threads.Worker(url, options);
       }
       const file = fileURLToPath(url).slice(directory.length + 1);
-      return early.take(file, options) ?? spawn(file, options, false);
+      return prestarted.take(file, options) ?? spawn(file, options, false);
     },
   });
-  return { threads: { ...threads, Worker }, early };
+  return { threads: { ...threads, Worker }, prestarted };
 }
 
 /** Makes the first read of `workerData` block until the thread is taken. By then the thread has loaded its modules. */

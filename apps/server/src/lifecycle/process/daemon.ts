@@ -23,29 +23,29 @@ import { checkCertificates } from "../../api/listen/check-certificates.js";
 import { createDaemonMetrics } from "../../metrics/daemon-metrics.js";
 import { identifyDataDirectory } from "../start/data-directory.js";
 import { explainFailure } from "../start/explain-failure.js";
-import { failureOfStart } from "../start/explain-refusal.js";
-import type { AskPeer } from "../start/cluster/ask-peer.js";
-import { type NotifyInit, noticeReady, noticeStopping } from "./init-notice.js";
-import { LifeLog } from "./life-log.js";
+import { failureOfStart } from "../start/explain-rejection.js";
+import type { GetFromPeer } from "../start/cluster/peer-get.js";
+import { type NotifyInit, notifyReady, notifyStopping } from "./init-notice.js";
+import { LifecycleLog } from "./lifecycle-log.js";
 import type { OpenRegistry } from "../start/cluster/discover-cluster.js";
-import { type Prepared, prepareStart } from "../start/prepare-start.js";
+import { type LockedDirectories, prepareStart } from "../start/prepare-start.js";
 import type { ResolveService } from "../start/cluster/srv-discovery.js";
-import { endOnSignalsAsFirstProcess, type SignalPort, stopOnSignals } from "./signals.js";
+import { exitOnSignalsAsPid1, type SignalPort, stopOnSignals } from "./signals.js";
 import { exitCodes, fatal, type StartFailure } from "../../failure/start-failure.js";
 import { reasonOf } from "../../failure/system-error.js";
 
 /** The arguments, environment, signals, output and exit of the process, which a test can simulate. */
-export type ProcessWorld = ConfigInput &
+export type ProcessContext = ConfigInput &
   Readonly<{
     clock: Clock;
     resolve: Resolve;
     resolveService: ResolveService;
     openRegistry: OpenRegistry;
-    askPeer: AskPeer;
+    askPeer: GetFromPeer;
     /** Where `--log-outputs=systemd/journal` goes. */
     journal?: LogOutputPorts["journal"];
     /** Log files are written in the thread pool while the member serves, so that a stalled disk does not block it. */
-    defersLog?: boolean | undefined;
+    writesLogAsync?: boolean | undefined;
     signals: SignalPort;
     /** Notifies the init system. Absent if it has not asked for notifications. */
     notifyInit?: NotifyInit | undefined;
@@ -73,10 +73,13 @@ export type StartContext = Readonly<{
   metrics: Metrics;
   tracing: Tracing | undefined;
   metricsExport: MetricsExport | undefined;
-  life: LifeLog;
-  world: Pick<ProcessWorld, "clock" | "resolve" | "resolveService" | "openRegistry" | "askPeer" | "notifyInit">;
+  lifecycleLog: LifecycleLog;
+  processContext: Pick<
+    ProcessContext,
+    "clock" | "resolve" | "resolveService" | "openRegistry" | "askPeer" | "notifyInit"
+  >;
   /** Creates the directories and waits for their lock. Call it after the listeners are bound. */
-  prepare: () => Promise<Prepared | StartFailure>;
+  prepare: () => Promise<LockedDirectories | StartFailure>;
   /** Ends the process, because the member can no longer keep its guarantees. */
   crash: (error: Error) => void;
   /** Starts the member again, unless it is stopping. If that fails, it ends with `cause`. */
@@ -105,109 +108,123 @@ export type StartMember = (context: StartContext) => Promise<RunningMember | Sta
 const stopMarginMs = 2000;
 
 /** Runs a member from its settings to its end. Returns when it serves, or has failed to. */
-export async function runDaemon(world: ProcessWorld, start: StartMember): Promise<void> {
-  const result = readConfig(world);
-  return result.kind === "exit" ? leave(world, result) : runConfigured(world, result, start);
+export async function runDaemon(processContext: ProcessContext, start: StartMember): Promise<void> {
+  const result = readConfig(processContext);
+  return result.kind === "exit" ? exitEarly(processContext, result) : runConfigured(processContext, result, start);
 }
 
 /** Like `runDaemon`, for settings that have already been read. */
-export async function runConfigured(world: ProcessWorld, result: ConfigRun, start: StartMember): Promise<void> {
+export async function runConfigured(
+  processContext: ProcessContext,
+  result: ConfigRun,
+  start: StartMember,
+): Promise<void> {
   const { config } = result;
   // While the member starts or ends, log lines are written synchronously.
   let isServing = (): boolean => false;
-  const logger = openLogger(config.log, world, () => isServing());
+  const logger = openLogger(config.log, processContext, () => isServing());
   if (logger === undefined) return;
   writeLines(logger, result.lines);
-  logger.info("Running: ", { args: withoutSecrets(world.argv) });
+  logger.info("Running: ", { args: withoutSecrets(processContext.argv) });
   let running: RunningMember | undefined;
-  let isOver = (): boolean => false;
-  world.onUncaught((error) =>
-    running?.fail === undefined ? crash(world, { logger, config }, error) : running.fail(error),
+  let isEnding = (): boolean => false;
+  processContext.onUncaught((error) =>
+    running?.fail === undefined ? crash(processContext, { logger, config }, error) : running.fail(error),
   );
-  const restoreSignals = endOnSignalsAsFirstProcess(world.signals);
-  const unsupported = (config.tls ?? config.peerTls) && (await checkCertificates(config, { logger }));
-  if (unsupported !== undefined) return fail(world, logger, unsupported);
+  const restoreSignals = exitOnSignalsAsPid1(processContext.signals);
+  const certificateFailure = (config.tls ?? config.peerTls) && (await checkCertificates(config, { logger }));
+  if (certificateFailure !== undefined) return fail(processContext, logger, certificateFailure);
   const directory = identifyDataDirectory(config.dataDir);
-  if (directory.kind === "failure") return fail(world, logger, directory);
+  if (directory.kind === "failure") return fail(processContext, logger, directory);
   writeLines(logger, directory.lines);
   const tracing = config.tracing === undefined ? undefined : await startTracing(config.tracing, { logger });
-  const metrics = createDaemonMetrics(config, world.runtime.version);
-  const sent = config.metrics.export;
+  const metrics = createDaemonMetrics(config, processContext.runtime.version);
+  const exportOptions = config.metrics.export;
   const context: StartContext = {
     config,
     logger,
     tracing,
     metrics,
-    metricsExport: sent && (await startMetricsExport({ ...sent, metrics, wallMs: () => world.clock.wallMs() })),
-    life: new LifeLog(config, { runtime: world.runtime, logger }),
-    world,
-    prepare: () => prepareStart(config, { ...world, logger }),
-    crash: (error) => crash(world, { logger, config }, error),
+    metricsExport:
+      exportOptions &&
+      (await startMetricsExport({ ...exportOptions, metrics, wallMs: () => processContext.clock.wallMs() })),
+    lifecycleLog: new LifecycleLog(config, { runtime: processContext.runtime, logger }),
+    processContext,
+    prepare: () => prepareStart(config, { ...processContext, logger }),
+    crash: (error) => crash(processContext, { logger, config }, error),
     restart: (cause, options) => {
       const restart = (): void => {
-        if (!isOver()) world.restart?.(() => logger.close());
-        crash(world, { logger, config }, cause);
+        if (!isEnding()) processContext.restart?.(() => logger.close());
+        crash(processContext, { logger, config }, cause);
       };
-      if (options?.isUrgent === true || world.signals.afterPending === undefined) return restart();
-      world.signals.afterPending(() => (isOver() ? undefined : restart()));
+      if (options?.isUrgent === true || processContext.signals.afterPending === undefined) return restart();
+      processContext.signals.afterPending(() => (isEnding() ? undefined : restart()));
     },
   };
   const member = await start(context).catch((error: unknown) => failureOfStart(error, config));
   if ("kind" in member) {
     restoreSignals();
     await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
-    return fail(world, logger, member);
+    return fail(processContext, logger, member);
   }
   running = member;
-  isOver = supervise(world, context, member);
+  isEnding = supervise(processContext, context, member);
   // The temporary handlers are removed only now, because Node discards a queued signal with its last listener.
   restoreSignals();
-  isServing = () => world.defersLog === true && !isOver();
+  isServing = () => processContext.writesLogAsync === true && !isEnding();
   const isReady = await Promise.race([member.ready.then(() => true), member.ended.then(() => false)]);
-  if (isReady && !isOver()) await noticeReady(world.notifyInit, { logger, isOver });
+  if (isReady && !isEnding()) await notifyReady(processContext.notifyInit, { logger, isEnding });
 }
 
 /** Writes the output of a run that starts no member, such as `--help` or invalid settings, and exits. */
-function leave(world: ProcessWorld, exit: ConfigExit): void {
+function exitEarly(processContext: ProcessContext, exit: ConfigExit): void {
   if (exit.lines.length > 0) {
-    const logger = openLogger(exit.log, world);
+    const logger = openLogger(exit.log, processContext);
     if (logger === undefined) return;
     writeLines(logger, exit.lines);
     logger.close();
   }
-  if (exit.stdout !== "") world.writeOut(exit.stdout);
-  if (exit.stderr !== "") world.writeError(exit.stderr);
-  world.exit(exit.exitCode);
+  if (exit.stdout !== "") processContext.writeOut(exit.stdout);
+  if (exit.stderr !== "") processContext.writeError(exit.stderr);
+  processContext.exit(exit.exitCode);
 }
 
 /** Opens the logger. If that fails, it reports the error on stderr and exits. */
-function openLogger(log: LogSettings, world: ProcessWorld, isDeferred?: () => boolean): AppLogger | undefined {
+function openLogger(
+  log: LogSettings,
+  processContext: ProcessContext,
+  isDeferred?: () => boolean,
+): AppLogger | undefined {
   try {
-    return createLogger(log, { clock: world.clock, journal: world.journal, isDeferred });
+    return createLogger(log, { clock: processContext.clock, journal: processContext.journal, isDeferred });
   } catch (error) {
     if (!(error instanceof LogOutputError)) throw error;
-    const { fault } = error;
+    const { fault: errorDetail } = error;
     const reason =
-      fault.code === "telemetry/log-sink"
-        ? `open sink ${JSON.stringify(fault.path)}: open ${fault.path}: ${reasonOf(error.cause)}`
-        : `can't find journal (${error.cause === undefined ? fault.reason : reasonOf(error.cause)})`;
-    const logger = createLogger({ level: "info", format: "json", outputs: ["default"] }, world);
+      errorDetail.code === "telemetry/log-sink"
+        ? `open sink ${JSON.stringify(errorDetail.path)}: open ${errorDetail.path}: ${reasonOf(error.cause)}`
+        : `can't find journal (${error.cause === undefined ? errorDetail.reason : reasonOf(error.cause)})`;
+    const logger = createLogger({ level: "info", format: "json", outputs: ["default"] }, processContext);
     logger.warn("failed to verify flags", { error: reason });
-    world.onFailure?.([{ level: "warn", message: "failed to verify flags", fields: { error: reason } }]);
-    world.exit(exitCodes.start);
+    processContext.onFailure?.([{ level: "warn", message: "failed to verify flags", fields: { error: reason } }]);
+    processContext.exit(exitCodes.start);
     return undefined;
   }
 }
 
-function fail(world: ProcessWorld, logger: AppLogger, failure: StartFailure): void {
-  world.onFailure?.(failure.lines);
+function fail(processContext: ProcessContext, logger: AppLogger, failure: StartFailure): void {
+  processContext.onFailure?.(failure.lines);
   writeLines(logger, failure.lines);
   logger.close();
-  if (failure.stderr !== "") world.writeError(failure.stderr);
-  world.end(failure.exitCode);
+  if (failure.stderr !== "") processContext.writeError(failure.stderr);
+  processContext.end(failure.exitCode);
 }
 
-function crash(world: ProcessWorld, { logger, config }: Pick<StartContext, "logger" | "config">, error: Error): void {
+function crash(
+  processContext: ProcessContext,
+  { logger, config }: Pick<StartContext, "logger" | "config">,
+  error: Error,
+): void {
   const explanation = explainFailure(error, config);
   // These errors are not bugs, so a stack would only hide the advice. The exit code is etcd's.
   if (
@@ -216,50 +233,54 @@ function crash(world: ProcessWorld, { logger, config }: Pick<StartContext, "logg
       error.fault.code,
     )
   ) {
-    return fail(world, logger, { ...fatal("member cannot go on", explanation), exitCode: exitCodes.panic });
+    return fail(processContext, logger, { ...fatal("member cannot go on", explanation), exitCode: exitCodes.panic });
   }
   const fields = { ...explanation, cause: String(error.cause ?? ""), stack: error.stack };
-  world.onFailure?.([{ level: "panic", message: "member cannot go on", fields }]);
+  processContext.onFailure?.([{ level: "panic", message: "member cannot go on", fields }]);
   logger.panic("member cannot go on", fields);
   logger.close();
-  world.writeError(`panic: ${error.message}\n`);
-  world.end(exitCodes.panic);
+  processContext.writeError(`panic: ${error.message}\n`);
+  processContext.end(exitCodes.panic);
 }
 
 /**
  * Stops the member on a signal, and exits when it ends by itself. @returns a function that tells whether either has
  * happened.
  */
-function supervise(world: ProcessWorld, context: StartContext, member: RunningMember): () => boolean {
-  const { config, logger, life, tracing } = context;
+function supervise(processContext: ProcessContext, context: StartContext, member: RunningMember): () => boolean {
+  const { config, logger, lifecycleLog, tracing } = context;
   let stopped: Promise<void> | undefined;
   let isFailed = false;
   const stop = (): Promise<void> => {
     stopped ??= (async () => {
-      life.closing();
-      await Promise.all([noticeStopping(world.notifyInit, logger), member.stop()]);
+      lifecycleLog.closing();
+      await Promise.all([notifyStopping(processContext.notifyInit, logger), member.stop()]);
       await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
-      life.closed();
+      lifecycleLog.closed();
     })();
     return stopped;
   };
   const deadlineMs =
     config.limits.requestTimeoutMs + stopMarginMs + (config.backup === undefined ? 0 : backupStopMsMax);
   // The last lines may still be queued behind a deferred write.
-  const beforeEnd = (): void => (world.defersLog === true ? logger.close() : undefined);
-  stopOnSignals(stop, { deadlineMs }, { process: world.signals, clock: world.clock, logger, beforeEnd });
+  const beforeEnd = (): void => (processContext.writesLogAsync === true ? logger.close() : undefined);
+  stopOnSignals(
+    stop,
+    { deadlineMs },
+    { process: processContext.signals, clock: processContext.clock, logger, beforeEnd },
+  );
   const ended = async (): Promise<void> => {
     const failure = await member.ended;
     if (stopped !== undefined) return; // The signal handler that began the stop ends the process.
     if (failure === undefined) {
       await stop();
       beforeEnd();
-      return world.end(exitCodes.ok);
+      return processContext.end(exitCodes.ok);
     }
     isFailed = true;
     await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);
-    fail(world, logger, failure);
+    fail(processContext, logger, failure);
   };
-  ended().catch((error: unknown) => crash(world, context, toError(error)));
+  ended().catch((error: unknown) => crash(processContext, context, toError(error)));
   return () => stopped !== undefined || isFailed;
 }

@@ -1,6 +1,6 @@
 import process from "node:process";
 
-const lookMs = 500;
+const pollIntervalMs = 500;
 
 /**
  * Stops this process when its parent has exited, since nothing would be left to stop it. This is for a member that runs
@@ -12,6 +12,6 @@ export function endWithParent(): void {
     if (process.ppid === parent) return;
     clearInterval(timer);
     process.kill(process.pid, "SIGTERM");
-  }, lookMs);
+  }, pollIntervalMs);
   timer.unref();
 }

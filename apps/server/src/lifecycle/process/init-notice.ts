@@ -13,19 +13,19 @@ export type NotifyInit = (notice: InitNotice) => Promise<void>;
  * @param notify absent if the init system has not asked for notifications.
  * @param life `isOver` tells whether the member has ended meanwhile, and closed its logger.
  */
-export async function noticeReady(
+export async function notifyReady(
   notify: NotifyInit | undefined,
-  life: { logger: Logger; isOver(): boolean },
+  lifecycle: { logger: Logger; isEnding(): boolean },
 ): Promise<void> {
-  life.logger.info("notifying init daemon");
+  lifecycle.logger.info("notifying init daemon");
   const error = await failureOf(notify?.("READY=1"));
-  if (life.isOver()) return;
-  if (error === undefined) life.logger.info("successfully notified init daemon");
-  else life.logger.error("failed to notify systemd for readiness", { error });
+  if (lifecycle.isEnding()) return;
+  if (error === undefined) lifecycle.logger.info("successfully notified init daemon");
+  else lifecycle.logger.error("failed to notify systemd for readiness", { error });
 }
 
 /** Tells the init system that the member has begun to stop. */
-export async function noticeStopping(notify: NotifyInit | undefined, logger: Logger): Promise<void> {
+export async function notifyStopping(notify: NotifyInit | undefined, logger: Logger): Promise<void> {
   const error = await failureOf(notify?.("STOPPING=1"));
   if (error !== undefined) logger.warn("failed to notify systemd of the stop", { error });
 }

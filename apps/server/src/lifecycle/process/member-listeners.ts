@@ -7,15 +7,15 @@ import {
   type ListenerOptions,
   type ListenerPorts,
 } from "@quorate/transport";
-import { ensureOwnCertificate } from "../../certificates/self-signed.js";
+import { ensureSelfSignedCertificate } from "../../certificates/self-signed.js";
 import { ClientServer } from "../../api/connections/client-server.js";
 import type { ListenerPlan } from "../../config/config.js";
 import { httpPolicy } from "../../config/listener-policy.js";
 import { serverVersion } from "../../config/usage.js";
-import { repairPath } from "../../failure/advice.js";
-import { discoveryFailed, FailedStart, type StartFailure, withAdvice } from "../../failure/start-failure.js";
+import { pathErrorAdvice } from "../../failure/advice.js";
+import { discoveryFailed, StartFailureError, type StartFailure, withAdvice } from "../../failure/start-failure.js";
 import { reasonOf } from "../../failure/system-error.js";
-import { historyPath, type PeerHistory } from "../../origin/claim.js";
+import { historyPath, type PeerHistory } from "../../origin/statement.js";
 import { unroutedResponse } from "../../api/gateway/gateway.js";
 import type { ProcessInfo } from "../../api/http/debug-pages.js";
 import { etcdPeerRejectionLogger } from "../../api/http/etcd-rejection.js";
@@ -34,15 +34,21 @@ import { collectCertificates } from "../../metrics/collect-certificates.js";
 import { realConsoleFiles } from "../../ports/console-files.js";
 import type { Turn } from "../../ports/turn.js";
 import type { PeerRepair } from "../start/peer-repair.js";
-import type { RepairEnd } from "../start/host.js";
+import type { RepairResult } from "../start/host.js";
 import { ApiThreads } from "../../api/threads/api-threads.js";
 import type { StartContext } from "./daemon.js";
 import { serveRepair } from "./serve-repair.js";
 
-export type ListenerWorld = Readonly<{ clock: Clock; random: Random; turn: Turn; wait: Wait; process: ProcessInfo }>;
+export type ListenerDependencies = Readonly<{
+  clock: Clock;
+  random: Random;
+  turn: Turn;
+  wait: Wait;
+  process: ProcessInfo;
+}>;
 
 /** The data that the peer port serves. It becomes available when the member is open. */
-type Served = Readonly<{
+type PeerPortSources = Readonly<{
   member(): Member | undefined;
   etcdPages(): EtcdPages | undefined;
   history(): PeerHistory | undefined;
@@ -56,26 +62,26 @@ export class MemberListeners {
   readonly certificates: CertificateInventory;
   readonly view: DeferredMemberView;
   /** A random ID that the peer port reports, by which this process recognizes itself behind a URL. */
-  readonly instance: string;
+  readonly instanceId: string;
   readonly #context: StartContext;
-  readonly #ports: ListenerWorld;
-  readonly #served: Served;
-  readonly #others: OpenListener[] = [];
-  readonly #rooms: ConnectionLimits;
+  readonly #ports: ListenerDependencies;
+  readonly #peerPortSources: PeerPortSources;
+  readonly #peerAndMetricsListeners: OpenListener[] = [];
+  readonly #connectionLimits: ConnectionLimits;
 
-  constructor(context: StartContext, ports: ListenerWorld, served: Served) {
+  constructor(context: StartContext, ports: ListenerDependencies, peerPortSources: PeerPortSources) {
     this.#context = context;
     this.#ports = ports;
-    this.#served = served;
+    this.#peerPortSources = peerPortSources;
     const { config, logger, metrics, tracing, crash: fatal } = context;
     const counts = {
       clients: config.clientListeners.length,
       peers: config.peerListeners.length,
       metrics: config.metricsListeners.length,
     };
-    this.#rooms = connectionLimits(ports.process.fileDescriptorLimit(), counts, config.frontThreads);
-    this.instance = Buffer.from(ports.random.bytes(16)).toString("hex");
-    const room = this.#rooms.clients;
+    this.#connectionLimits = connectionLimits(ports.process.fileDescriptorLimit(), counts, config.apiThreads);
+    this.instanceId = Buffer.from(ports.random.bytes(16)).toString("hex");
+    const connectionLimit = this.#connectionLimits.clients;
     this.view = new DeferredMemberView({ serverVersion, waitMs: config.limits.requestTimeoutMs }, ports);
     const pages = this.#clientPages();
     const tracer = tracing?.tracer("@quorate/transport");
@@ -88,24 +94,16 @@ export class MemberListeners {
       metrics,
       tracer,
       pages,
-      connectionLimit: room,
+      connectionLimit,
       observeClient,
     });
-    this.threads = new ApiThreads(config, {
-      ...ports,
-      logger,
-      metrics,
-      pages,
-      connectionLimit: room,
-      fatal,
-      recordClient,
-    });
+    this.threads = new ApiThreads(config, { ...ports, logger, metrics, pages, connectionLimit, fatal, recordClient });
   }
 
   /** @throws FailedStart. */
   async open(): Promise<void> {
     const failure = (await this.#makeCertificates()) ?? (await this.#listen());
-    if (failure !== undefined) throw new FailedStart(failure);
+    if (failure !== undefined) throw new StartFailureError(failure);
   }
 
   /** Tests the peer port of a member that is about to take part in a migration. Call it before `open`. */
@@ -118,37 +116,37 @@ export class MemberListeners {
   /** The checks of a migration for a member without data, which learns only from its peers that they run etcd. @throws FailedStart. */
   async checkBeforeJoiningEtcd(): Promise<void> {
     await this.stopClients({ graceMs: 0 });
-    await this.stopOthers();
+    await this.stopPeerAndMetrics();
     const failure =
       (await checkCertificates(this.#context.config, { logger: silentLogger }, true)) ??
       (await this.checkMigration()) ??
       (await this.#listen());
-    if (failure !== undefined) throw new FailedStart(failure);
+    if (failure !== undefined) throw new StartFailureError(failure);
   }
 
   /** Closes the listeners, runs a repair that uses their addresses, and opens them again. @throws FailedStart. */
   async serveRepair(
     repair: PeerRepair,
     connect: (onRemoved: (by: MemberId) => void) => GrpcPeerNetwork,
-  ): Promise<RepairEnd> {
+  ): Promise<RepairResult> {
     await this.stopClients({ graceMs: 0 });
-    await this.stopOthers();
+    await this.stopPeerAndMetrics();
     const end = await serveRepair(repair, this.#context, {
       ...this.#ports,
-      room: this.#rooms.clients,
+      connectionLimit: this.#connectionLimits.clients,
       connect,
       peerOptions: (plan, http) => this.#peerOptions(plan, http),
       metricsOptions: (plan, http) => this.#metricsOptions(plan, http),
     });
-    if (typeof end !== "string") throw new FailedStart(end);
+    if (typeof end !== "string") throw new StartFailureError(end);
     const failure = await this.#listen();
-    if (failure !== undefined) throw new FailedStart(failure);
+    if (failure !== undefined) throw new StartFailureError(failure);
     return end;
   }
 
   /** Closes the peer and metrics ports. */
-  async stopOthers(): Promise<void> {
-    await Promise.all(this.#others.splice(0).map(({ listener }) => listener.stop({ graceMs: 0 })));
+  async stopPeerAndMetrics(): Promise<void> {
+    await Promise.all(this.#peerAndMetricsListeners.splice(0).map(({ listener }) => listener.stop({ graceMs: 0 })));
   }
 
   divertClients(isDiverted: boolean): void {
@@ -164,36 +162,37 @@ export class MemberListeners {
     const { config, logger } = this.#context;
     try {
       for (const tls of [config.peerTls, config.tls]) {
-        if (tls?.ownCertificate === undefined) continue;
-        await ensureOwnCertificate(tls.ownCertificate, { ...this.#ports, logger });
+        if (tls?.selfSigned === undefined) continue;
+        await ensureSelfSignedCertificate(tls.selfSigned, { ...this.#ports, logger });
       }
     } catch (error) {
       const reason = reasonOf(error);
-      return withAdvice(discoveryFailed(`could not get certs: ${reason}`), repairPath(config.dataDir, reason));
+      return withAdvice(discoveryFailed(`could not get certs: ${reason}`), pathErrorAdvice(config.dataDir, reason));
     }
     return undefined;
   }
 
   async #listen(): Promise<StartFailure | undefined> {
-    const { config, life } = this.#context;
+    const { config, lifecycleLog } = this.#context;
     const ports = this.#listenerPorts();
     // Load the files now, so that the inventory keeps their last good state as the listeners do.
     this.certificates.list();
-    const { member, etcdPages } = this.#served;
+    const { member, etcdPages } = this.#peerPortSources;
     const health = this.#healthPorts();
-    const peerPages = createPeerHandler({ ...health, instanceId: this.instance }, member, {
+    const peerPages = createPeerHandler({ ...health, instanceId: this.instanceId }, member, {
       pages: () => (config.migrateFromEtcd && member() === undefined ? "starting" : etcdPages()),
       onRejected: etcdPeerRejectionLogger(ports),
     });
     const peerHandler: HttpHandler = (request, info, body) => {
-      const history = info.method === "GET" && request.url.endsWith(historyPath) ? this.#served.history() : undefined;
+      const history =
+        info.method === "GET" && request.url.endsWith(historyPath) ? this.#peerPortSources.history() : undefined;
       return history === undefined ? peerPages(request, info, body) : new Response(JSON.stringify(history));
     };
     const metricsHandler = createMetricsHandler(health);
     const failure =
       (await openListeners(
         { kind: "peer", plans: config.peerListeners, optionsFor: (plan) => this.#peerOptions(plan, peerHandler) },
-        this.#others,
+        this.#peerAndMetricsListeners,
         ports,
       )) ??
       (await this.#listenToClients()) ??
@@ -203,18 +202,18 @@ export class MemberListeners {
           plans: config.metricsListeners,
           optionsFor: (plan) => ({ ...this.#metricsOptions(plan, metricsHandler), httpCalls: monitoringCalls(health) }),
         },
-        this.#others,
+        this.#peerAndMetricsListeners,
         ports,
       ));
-    if (failure === undefined) for (const plan of config.metricsListeners) life.servingMetrics(plan);
+    if (failure === undefined) for (const plan of config.metricsListeners) lifecycleLog.servingMetrics(plan);
     return failure;
   }
 
   async #listenToClients(): Promise<StartFailure | undefined> {
     const { clientListeners } = this.#context.config;
     const shared = await this.threads.choosePlans(clientListeners);
-    const own = clientListeners.filter((plan) => !shared.includes(plan));
-    return (await this.clients.listen(own)) ?? this.threads.listen(shared);
+    const mainThreadPlans = clientListeners.filter((plan) => !shared.includes(plan));
+    return (await this.clients.listen(mainThreadPlans)) ?? this.threads.listen(shared);
   }
 
   /** The handler for HTTP requests on client ports that are not RPCs. */
@@ -244,12 +243,16 @@ export class MemberListeners {
 
   #peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
     const options = listenerOptions(this.#context.config, "peer", plan, this.#context);
-    return { ...options, services: this.peerServices, http, room: this.#rooms.peers };
+    return { ...options, services: this.peerServices, http, room: this.#connectionLimits.peers };
   }
 
   #metricsOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
     const { config, logger } = this.#context;
     const { observeClient } = this.certificates;
-    return { ...listenerOptions(config, "metrics", plan, { logger, observeClient }), http, room: this.#rooms.metrics };
+    return {
+      ...listenerOptions(config, "metrics", plan, { logger, observeClient }),
+      http,
+      room: this.#connectionLimits.metrics,
+    };
   }
 }

@@ -6,7 +6,7 @@ import { withoutSecrets } from "../../config/secrets.js";
  * Makes the process list show the command that was run instead of Node and its script, and without passwords. `pgrep`,
  * `pidof`, `ps -C` and process monitors look for the name `etcd`, or for a command line that begins with it.
  */
-export function nameProcess(): void {
+export function setProcessTitle(): void {
   const given = process.argv.slice(2);
   const shown = withoutSecrets(given);
   const hasSecrets = shown.some((word, index) => word !== given[index]);

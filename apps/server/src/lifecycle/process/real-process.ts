@@ -9,19 +9,19 @@ import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/t
 import { RealClock } from "@quorate/common";
 import { containerMemory, exitDespiteLookups, lookUpAddresses, lookUpService, toError } from "@quorate/common/internal";
 import { openJournalSocket } from "../../ports/journal-socket.js";
-import { askPeer } from "../start/cluster/ask-peer.js";
-import type { ProcessWorld } from "./daemon.js";
+import { askPeer } from "../start/cluster/peer-get.js";
+import type { ProcessContext } from "./daemon.js";
 import { defaultHostOf } from "./default-host.js";
-import { endAtOnce } from "./end-at-once.js";
+import { exitImmediately } from "./exit-immediately.js";
 import { afterPendingSignals, restartProcess } from "./restart-process.js";
 import { systemdNotify } from "./systemd-notify.js";
 
 /** The `ProcessWorld` of the running Node process. */
-export function realProcess(): ProcessWorld {
+export function realProcessContext(): ProcessContext {
   return {
     argv: process.argv.slice(2),
     environment: process.env,
-    ...realMachine(),
+    ...realHostServices(),
     journal: { open: openJournalSocket, identifier: process.env.QUORATE_PROGRAM ?? "quorate" },
     signals: {
       pid: process.pid,
@@ -29,8 +29,8 @@ export function realProcess(): ProcessWorld {
       off: (signal, run) => process.off(signal, run),
       afterPending: afterPendingSignals,
       raise: (signal) => process.kill(process.pid, signal),
-      outlivesTerminal: process.env.QUORATE_OUTLIVES_TERMINAL === "true",
-      end: endAtOnce,
+      ignoresHangup: process.env.QUORATE_OUTLIVES_TERMINAL === "true",
+      end: exitImmediately,
     },
     notifyInit: systemdNotify(process.env),
     onUncaught: (run) => {
@@ -48,13 +48,13 @@ export function realProcess(): ProcessWorld {
     },
     exit: (code) => exitDespiteLookups(code, import.meta.url),
     restart: restartProcess,
-    end: endAtOnce,
+    end: exitImmediately,
   };
 }
 
 /** The files, clock and network of the host, which the daemon and an embedded member share. */
-export function realMachine(): Pick<
-  ProcessWorld,
+export function realHostServices(): Pick<
+  ProcessContext,
   | "readFile"
   | "runtime"
   | "defaultHost"
@@ -85,7 +85,7 @@ export function realMachine(): Pick<
 }
 
 /** The process as `/debug` shows it. */
-export const realProcessView: ProcessInfo = {
+export const realProcessInfo: ProcessInfo = {
   argv: withoutSecrets(process.argv),
   memory: () => ({ ...readMemoryUsage() }),
   heapBytesMax: () => getHeapStatistics().heap_size_limit,

@@ -17,14 +17,14 @@ type Ports = Readonly<{
   logger: Logger;
   cpuLimit: CpuLimit;
   threads: Pick<ApiThreads, "collectGarbage">;
-  resized(): void;
+  onMemoryBudgetChanged(): void;
 }>;
 
 /**
  * The `RuntimeHost` of a process that runs only this member. The memory budget in `config` follows the container's
  * limit.
  */
-export function realRuntime(config: Config, { logger, cpuLimit, threads, resized }: Ports): RuntimeHost {
+export function realRuntime(config: Config, { logger, cpuLimit, threads, onMemoryBudgetChanged }: Ports): RuntimeHost {
   const container = containerMemory(pollText);
   const millicoresMax = 1000 * availableParallelism();
   const free = (scope: "all" | "all-and-shrink") => (): void => {
@@ -35,7 +35,7 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, resized
   return {
     limits: () => {
       if (resizeBudget(config, container.limitBytes())) {
-        resized();
+        onMemoryBudgetChanged();
         logger.info("the memory limit has changed", { "memory-limit-bytes": config.memory.limitBytes });
       }
       return {
@@ -51,7 +51,7 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, resized
     cpuWaitMs: () => Number(pollText("/proc/self/schedstat")?.split(" ")[1] ?? 0) / 1e6,
     isThrottled: () => cpuLimit.isThrottled,
     usedBytes: anonymousBytes,
-    roomBytes: container.availableBytes,
+    availableBytes: container.availableBytes,
     bufferBytes: () => readMemoryUsage().arrayBuffers,
     isEstimated: reportedAnonymousBytes() === undefined,
     apply: flagWriter(),

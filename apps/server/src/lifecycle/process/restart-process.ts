@@ -29,9 +29,9 @@ export function afterPendingSignals(run: () => void): void {
  */
 export function restartProcess(beforeEnd: () => void): void {
   if (process.execve === undefined || !existsSync(process.execPath)) return;
-  const isSingle = process.getBuiltinModule("node:sea").isSea();
-  const words = isSingle ? process.argv.slice(2) : [...process.execArgv, ...process.argv.slice(1)];
+  const isSingleExecutable = process.getBuiltinModule("node:sea").isSea();
+  const args = isSingleExecutable ? process.argv.slice(2) : [...process.execArgv, ...process.argv.slice(1)];
   for (const signal of stopSignals) process.removeAllListeners(signal);
   beforeEnd();
-  process.execve(process.execPath, [process.argv0, ...words], process.env as Record<string, string>);
+  process.execve(process.execPath, [process.argv0, ...args], process.env as Record<string, string>);
 }

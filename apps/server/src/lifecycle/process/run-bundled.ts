@@ -4,11 +4,11 @@ import { explainAddonFailure } from "@quorate/common/internal";
 import { consoleDirectory } from "../../ports/console-files.js";
 import { holdEmbeddedFiles, holdInstalledFiles, installedFiles } from "../../ports/installation.js";
 import { openBundle } from "./bundle-loader.js";
-import type { EarlyThreads } from "./early-threads.js";
+import type { PrestartedThreads } from "./prestarted-threads.js";
 import { sqliteAddon } from "./native-addons.js";
 
 /** The services of the bundle's loader: starting threads ahead of their use, and saving V8's code cache. */
-export type Loader = Readonly<{ early: Pick<EarlyThreads, "start">; keepCode(): Promise<void> }>;
+export type Loader = Readonly<{ prestarted: Pick<PrestartedThreads, "start">; saveCodeCache(): Promise<void> }>;
 
 /**
  * Runs the daemon. The build writes the few lines that call this.
@@ -16,28 +16,28 @@ export type Loader = Readonly<{ early: Pick<EarlyThreads, "start">; keepCode(): 
  * @param embedded the asset keys of the files in the single executable, which has checked its addons itself.
  */
 export function runBundled(file: string, embedded?: ReadonlyMap<string, string>): void {
-  const { code, outside, early } = openBundle(
+  const { codeCache, requireExternal, prestarted } = openBundle(
     import.meta.dirname,
     embedded === undefined ? holdInstalledFiles([import.meta.dirname, consoleDirectory]) : holdEmbeddedFiles(embedded),
   );
   if (embedded === undefined) {
-    checkPlatform(outside);
-    outside("@node-rs/crc32"); // Load it on the main thread before any worker needs it.
+    checkPlatform(requireExternal);
+    requireExternal("@node-rs/crc32"); // Load it on the main thread before any worker needs it.
   }
   try {
-    outside("@node-rs/bcrypt"); // Load it now, because an upgrade may remove its files before its first use.
+    requireExternal("@node-rs/bcrypt"); // Load it now, because an upgrade may remove its files before its first use.
   } catch {
     // A member runs without bcrypt. The operations that need it report the failure.
   }
-  const { run } = code.run(file) as { run(loader: Loader): Promise<void> };
-  void run({ early, keepCode: () => code.keep() });
+  const { run } = codeCache.run(file) as { run(loader: Loader): Promise<void> };
+  void run({ prestarted, saveCodeCache: () => codeCache.save() });
 }
 
 /** Runs a file of the bundle as a thread. `bundle-loader.ts` writes the line that calls this. */
-export function runThread(place: Readonly<{ directory: string; file: string; isEarly: boolean }>): void {
+export function runThread(target: Readonly<{ directory: string; file: string; isEarly: boolean }>): void {
   const files = installedFiles();
   assert(files !== undefined, "a thread of the bundle inherits the installed files");
-  openBundle(place.directory, files, place.isEarly).code.run(place.file);
+  openBundle(target.directory, files, target.isEarly).codeCache.run(target.file);
 }
 
 /** Ends the process when SQLite does not load. Later that would look like a fault of the data directory. */

@@ -51,10 +51,10 @@ export type Decision = Readonly<{
   settings: RuntimeSettings;
   /** `release` returns caches and free memory to the system. `collect` also runs a full collection, in steps. */
   action: "none" | "release" | "collect";
-  history: History;
+  state: PolicyState;
 }>;
 
-type History = Readonly<{
+type PolicyState = Readonly<{
   last: LoadSample;
   /** A leaky bucket for each rate of `lightLoad`: the work that has exceeded it. */
   excess: Readonly<Record<keyof typeof lightLoad, number>>;
@@ -67,7 +67,7 @@ type History = Readonly<{
   releaseAtMs: number;
   releaseUntilMs: number;
   /** The lowest memory use since it last grew, and the lowest buffer use since the last collection. */
-  restingBytes: number;
+  baselineBytes: number;
   neededBufferBytes: number;
 }>;
 
@@ -88,7 +88,7 @@ const turbofan = { bytes: 96 * mebibyte, waitShareMax: 0.2, contendedEvery: 8 };
  * If the process is paused repeatedly, the compilers would take as much time as the requests. They then run only in
  * one of this many samples, which still optimizes the functions that are called often.
  */
-const pausedCompilesEvery = 15;
+const compileEveryWhenPaused = 15;
 /** A start leaves as much garbage as a heavy load. It is collected after this time, when clients have reconnected. */
 const collectAfterStartMs = 60_000;
 const garbageBytesMin = 64 * mebibyte;
@@ -97,11 +97,11 @@ const release = { grownBytesMin: 2 * mebibyte, everyMs: 5000, lastsMs: 40_000 };
 /** A smaller limit has no space for larger young generations. */
 const spareMemoryFromBytes = 192 * mebibyte;
 /** Below this fraction of the limit, the heap may grow faster. It is well below the memory guard's first threshold. */
-const plentifulShare = 0.45;
+const lowUsageFraction = 0.45;
 
 /** @param history the state that the previous decision returned, or undefined for the first. */
-export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadSample, history?: History): Decision {
-  const next = withLoad(history ?? firstHistory(sample), sample);
+export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadSample, state?: PolicyState): Decision {
+  const next = withLoad(state ?? initialState(sample), sample);
   const isHeavy = sample.atMs < next.heavyUntilMs;
   const hasSpace = limits.memoryBytes >= spareMemoryFromBytes;
   const fitsTurbofan = hasSpace && sample.usedBytes + turbofan.bytes <= limits.memoryBytes;
@@ -113,14 +113,14 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
     heapGrowthPercent: heapGrowthOf(limits, phase, sample, isHeavy),
     growsYoungGeneration: hasSpace && (isHeavy || phase !== "running"),
     runsTurbofan: fitsTurbofan && (phase === "opening" || next.contendedSamples % turbofan.contendedEvery === 0),
-    defersCompilers: next.pausedSamples % pausedCompilesEvery !== 0,
+    defersCompilers: next.pausedSamples % compileEveryWhenPaused !== 0,
     collectsInSteps: limits.millicores < 500,
   };
   const isDue = phase === "running" && !isHeavy && sample.atMs >= next.releaseAtMs;
-  return { settings, ...(isDue ? decideRelease(next, sample) : { action: "none", history: next }) };
+  return { settings, ...(isDue ? decideRelease(next, sample) : { action: "none", state: next }) };
 }
 
-function firstHistory(last: LoadSample): History {
+function initialState(last: LoadSample): PolicyState {
   return {
     last,
     excess: { entries: 0, cpuMs: 0, activeMs: 0 },
@@ -130,17 +130,17 @@ function firstHistory(last: LoadSample): History {
     collectAtMs: last.atMs + collectAfterStartMs,
     releaseAtMs: last.atMs + release.everyMs,
     releaseUntilMs: last.atMs,
-    restingBytes: 0,
+    baselineBytes: 0,
     neededBufferBytes: 0,
   };
 }
 
-function withLoad(history: History, sample: LoadSample): History {
-  const { last } = history;
-  const next = { ...history, last: sample, excess: { ...history.excess } };
+function withLoad(state: PolicyState, sample: LoadSample): PolicyState {
+  const { last } = state;
+  const next = { ...state, last: sample, excess: { ...state.excess } };
   const isContended = sample.cpuWaitMs - last.cpuWaitMs > turbofan.waitShareMax * (sample.atMs - last.atMs);
-  next.contendedSamples = isContended || sample.isStarved === true ? history.contendedSamples + 1 : 0;
-  next.pausedSamples = sample.wasPaused === true && !sample.isThrottled ? history.pausedSamples + 1 : 0;
+  next.contendedSamples = isContended || sample.isStarved === true ? state.contendedSamples + 1 : 0;
+  next.pausedSamples = sample.wasPaused === true && !sample.isThrottled ? state.pausedSamples + 1 : 0;
   // Frequent collections and emptied caches would take the little time that such a member has.
   if (next.pausedSamples > 1) next.heavyUntilMs = next.collectAtMs = sample.atMs + heavyLastsMs;
   for (const name of ["entries", "cpuMs", "activeMs"] as const) {
@@ -148,14 +148,14 @@ function withLoad(history: History, sample: LoadSample): History {
     const added = sample[name] - last[name] - perMs * (sample.atMs - last.atMs);
     next.excess[name] = Math.min(Math.max(next.excess[name] + added, 0), burst);
     // The end of a heavy load causes a full collection, so a pause within it does not earn a new burst.
-    if (next.excess[name] === burst || (last.atMs < history.heavyUntilMs && added > 0))
+    if (next.excess[name] === burst || (last.atMs < state.heavyUntilMs && added > 0))
       next.heavyUntilMs = next.collectAtMs = sample.atMs + heavyLastsMs;
   }
   return next;
 }
 
 function heapGrowthOf({ memoryBytes }: RuntimeLimits, phase: Phase, sample: LoadSample, isHeavy: boolean): number {
-  if (sample.usedBytes < memoryBytes * plentifulShare) {
+  if (sample.usedBytes < memoryBytes * lowUsageFraction) {
     // Nearly all garbage is buffers then, and 35% would cause a full collection for every 10 MB of them.
     if (phase === "receiving-snapshot") return 150;
     if (sample.bytesPerKey >= 2048) return 70;
@@ -164,21 +164,21 @@ function heapGrowthOf({ memoryBytes }: RuntimeLimits, phase: Phase, sample: Load
   return isHeavy || phase !== "running" || sample.isThrottled ? 35 : 20;
 }
 
-function decideRelease(history: History, sample: LoadSample): Omit<Decision, "settings"> {
+function decideRelease(state: PolicyState, sample: LoadSample): Omit<Decision, "settings"> {
   const { atMs, usedBytes } = sample;
   const bufferBytes = sample.bufferBytes();
-  const hasGarbage = atMs >= history.collectAtMs || bufferBytes - history.neededBufferBytes >= garbageBytesMin;
-  const hasGrown = usedBytes - history.restingBytes >= release.grownBytesMin;
-  const releaseUntilMs = hasGarbage || hasGrown ? atMs + release.lastsMs : history.releaseUntilMs;
+  const hasGarbage = atMs >= state.collectAtMs || bufferBytes - state.neededBufferBytes >= garbageBytesMin;
+  const hasGrown = usedBytes - state.baselineBytes >= release.grownBytesMin;
+  const releaseUntilMs = hasGarbage || hasGrown ? atMs + release.lastsMs : state.releaseUntilMs;
   return {
     action: hasGarbage ? "collect" : atMs < releaseUntilMs ? "release" : "none",
-    history: {
-      ...history,
-      collectAtMs: hasGarbage ? Number.POSITIVE_INFINITY : history.collectAtMs,
+    state: {
+      ...state,
+      collectAtMs: hasGarbage ? Number.POSITIVE_INFINITY : state.collectAtMs,
       releaseAtMs: atMs + release.everyMs,
       releaseUntilMs,
-      restingBytes: hasGrown ? usedBytes : Math.min(history.restingBytes, usedBytes),
-      neededBufferBytes: hasGarbage ? bufferBytes : Math.min(history.neededBufferBytes, bufferBytes),
+      baselineBytes: hasGrown ? usedBytes : Math.min(state.baselineBytes, usedBytes),
+      neededBufferBytes: hasGarbage ? bufferBytes : Math.min(state.neededBufferBytes, bufferBytes),
     },
   };
 }

@@ -22,7 +22,7 @@ export type RuntimeHost = Omit<GuardedMemory, "evict"> &
   }>;
 
 type Store = Pick<Mvcc, "applied" | "uncompressedBytes" | "keyCount" | "releasePages" | "evictCaches">;
-type Shortage = Pick<LoadSample, "isStarved" | "wasPaused">;
+type CpuShortage = Pick<LoadSample, "isStarved" | "wasPaused">;
 
 const sampleEveryMs = 500;
 /** Counting keys reads the database, so it is repeated only when the store's size has changed by this much. */
@@ -37,8 +37,8 @@ export class Runtime {
   readonly #host: RuntimeHost;
   readonly #clock: Clock;
   #store: Store | undefined;
-  #shortage: Shortage = {};
-  #history: Decision["history"] | undefined;
+  #cpuShortage: CpuShortage = {};
+  #policyState: Decision["state"] | undefined;
   #timer: Timer | undefined;
   #isReceivingSnapshot = false;
   #counted = { bytes: 0, bytesPerKey: 0 };
@@ -50,10 +50,10 @@ export class Runtime {
     this.#decide();
   }
 
-  opened(store: Store, shortage: Shortage = {}): void {
-    this.#shortage = shortage;
+  opened(store: Store, cpuShortage: CpuShortage = {}): void {
+    this.#cpuShortage = cpuShortage;
     this.#store = store;
-    this.#history = undefined; // The work of the start says nothing about the load.
+    this.#policyState = undefined; // The work of the start says nothing about the load.
     this.#decide();
   }
 
@@ -87,14 +87,14 @@ export class Runtime {
       activeMs: host.activeMs(),
       cpuWaitMs: host.cpuWaitMs(),
       isThrottled: host.isThrottled(),
-      isStarved: this.#shortage.isStarved === true,
-      wasPaused: this.#shortage.wasPaused === true,
+      isStarved: this.#cpuShortage.isStarved === true,
+      wasPaused: this.#cpuShortage.wasPaused === true,
       usedBytes: host.usedBytes(),
       bufferBytes: host.bufferBytes,
       bytesPerKey: store === undefined ? 0 : this.#bytesPerKey(store),
     };
-    const { settings, action, history } = decideRuntime(limits, phase, sample, this.#history);
-    this.#history = history;
+    const { settings, action, state: policyState } = decideRuntime(limits, phase, sample, this.#policyState);
+    this.#policyState = policyState;
     host.apply(settings);
     this.guard.configure(limits.memoryBytes, {
       collectsInSteps: settings.collectsInSteps,

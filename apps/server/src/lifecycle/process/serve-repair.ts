@@ -21,16 +21,16 @@ import type { Wait } from "../../api/http/profiles.js";
 import { listenerOptions, type OpenListener, openListeners } from "../../api/listen/open-listeners.js";
 import { realConsoleFiles } from "../../ports/console-files.js";
 import type { PeerRepair } from "../start/peer-repair.js";
-import type { RepairEnd } from "../start/host.js";
+import type { RepairResult } from "../start/host.js";
 import type { StartContext } from "./daemon.js";
 
-type RepairWorld = Readonly<{
+type RepairDependencies = Readonly<{
   clock: Clock;
   random: Random;
   wait: Wait;
   process: ProcessInfo;
   /** The limit on client connections. */
-  room: ConnectionRoom;
+  connectionLimit: ConnectionRoom;
   connect(onRemoved: (by: MemberId) => void): GrpcPeerNetwork;
   peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions;
   metricsOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions;
@@ -43,12 +43,12 @@ type RepairWorld = Readonly<{
 export async function serveRepair(
   repair: PeerRepair,
   { config, logger, metrics }: StartContext,
-  world: RepairWorld,
-): Promise<RepairEnd | StartFailure> {
+  dependencies: RepairDependencies,
+): Promise<RepairResult | StartFailure> {
   const message = (): string => `quorate: the member is repairing its database: ${repair.state}`;
   const health = { member: repairView(message), metrics, logger };
   const pages = createClientHandler(httpPolicy(config), {
-    ...world,
+    ...dependencies,
     ...health,
     unroutedResponse: (path) => {
       if (path.startsWith("/v3/")) return closedConnection();
@@ -58,7 +58,7 @@ export async function serveRepair(
     console: { files: realConsoleFiles, clientUrls: () => [] },
   });
   const removed = Promise.withResolvers<"removed">();
-  const network = world.connect(() => removed.resolve("removed"));
+  const network = dependencies.connect(() => removed.resolve("removed"));
   const peerServices = new GrpcServices();
   network.register(peerServices);
   const clientOptions = (plan: ListenerPlan): ListenerOptions => ({
@@ -66,13 +66,16 @@ export async function serveRepair(
     ...(plan.accepts === "grpcOnly" ? {} : { http: pages }),
     ...(plan.accepts === "httpOnly" ? {} : { probes: livenessOnly() }),
     accepts: "http1Only",
-    room: world.room,
+    room: dependencies.connectionLimit,
   });
   const [peerPages, metricsPages] = [createPeerHandler(health, () => undefined), createMetricsHandler(health)];
-  const peerOptions = (plan: ListenerPlan) => ({ ...world.peerOptions(plan, peerPages), services: peerServices });
-  const metricsOptions = (plan: ListenerPlan) => world.metricsOptions(plan, metricsPages);
+  const peerOptions = (plan: ListenerPlan) => ({
+    ...dependencies.peerOptions(plan, peerPages),
+    services: peerServices,
+  });
+  const metricsOptions = (plan: ListenerPlan) => dependencies.metricsOptions(plan, metricsPages);
   const opened: OpenListener[] = [];
-  const ports = { clock: world.clock, random: world.random, logger, meter: silentMeter };
+  const ports = { clock: dependencies.clock, random: dependencies.random, logger, meter: silentMeter };
   try {
     return (
       (await openListeners({ kind: "peer", plans: config.peerListeners, optionsFor: peerOptions }, opened, ports)) ??

@@ -8,7 +8,7 @@ export type StopSignal = "SIGTERM" | "SIGINT" | "SIGHUP";
 export interface SignalPort {
   readonly pid: number;
   /** The process should outlive its terminal, as under `nohup`. */
-  readonly outlivesTerminal: boolean;
+  readonly ignoresHangup: boolean;
   on(signal: StopSignal, run: () => void): void;
   off(signal: StopSignal, run: () => void): void;
   /** Before a restart: gives further signals their default action, and calls `run` when those already caught have been handled. */
@@ -41,7 +41,7 @@ export function stopOnSignals(
   let isStopping = false;
   const handlers = signals.map((signal) => {
     const run = (): void => {
-      if (isStopping || (signal === "SIGHUP" && process.outlivesTerminal)) return;
+      if (isStopping || (signal === "SIGHUP" && process.ignoresHangup)) return;
       isStopping = true;
       logger.info("received signal; shutting down", { signal: goNames[signal] });
       const timer = clock.after(options.deadlineMs, () => {
@@ -75,8 +75,8 @@ export function stopOnSignals(
  * does that, except in PID 1 of a container, which needs handlers.
  * @returns a function that removes the handlers.
  */
-export function endOnSignalsAsFirstProcess(process: SignalPort): () => void {
-  const handled = process.pid === 1 ? signals.filter((signal) => signal !== "SIGHUP" || !process.outlivesTerminal) : [];
+export function exitOnSignalsAsPid1(process: SignalPort): () => void {
+  const handled = process.pid === 1 ? signals.filter((signal) => signal !== "SIGHUP" || !process.ignoresHangup) : [];
   const end = (): void => process.end(0);
   for (const signal of handled) process.on(signal, end);
   return () => {

@@ -1,27 +1,27 @@
 import { findEtcdFiles, type MemberFiles } from "@quorate/datadir";
 import type { PeerTls } from "@quorate/transport";
-import { bootstrapFailed, FailedStart, withAdvice } from "../../failure/start-failure.js";
-import { decodeHistory, historyPath, type PeerHistory } from "../../origin/claim.js";
+import { bootstrapFailed, StartFailureError, withAdvice } from "../../failure/start-failure.js";
+import { decodeHistory, historyPath, type PeerHistory } from "../../origin/statement.js";
 import { peerTlsOf } from "../../api/listen/peer-tls.js";
 import type { ConfirmForce } from "../member/member-options.js";
-import type { Identified, StartHost } from "../start/host.js";
+import type { MemberIdentity, StartHost } from "../start/host.js";
 import type { StartContext } from "./daemon.js";
 import { confirmMoveWith } from "../start/cluster/confirm-move.js";
 import { discoverCluster } from "../start/cluster/discover-cluster.js";
 import { writeLines } from "../../config/log-line.js";
-import type { AskUrl } from "../start/cluster/remote-cluster.js";
+import type { HttpGet } from "../start/cluster/remote-cluster.js";
 import { guardRepeatedForce } from "../start/cluster/repeated-force.js";
 
 /** A request to a peer during the start times out after this time plus the election timeout. */
-const askBaseMs = 1000;
+const peerTimeoutBaseMs = 1000;
 
-const neverAsk: AskUrl = () => Promise.reject(new Error("a member with a log asks nobody"));
+const rejectPeerRequests: HttpGet = () => Promise.reject(new Error("a member with a log asks nobody"));
 
 type Parts = Pick<StartHost, "lock" | "createLogDirectory" | "repair"> &
   Readonly<{
     files: MemberFiles;
     /** The random ID that this process reports on its peer port. */
-    instance: string;
+    instanceId: string;
     /** @throws FailedStart. */
     checkBeforeJoiningEtcd(): Promise<void>;
   }>;
@@ -47,25 +47,25 @@ export class DaemonHost implements StartHost {
 
   constructor(
     context: StartContext,
-    { files, instance, lock, createLogDirectory, checkBeforeJoiningEtcd, repair }: Parts,
+    { files, instanceId, lock, createLogDirectory, checkBeforeJoiningEtcd, repair }: Parts,
   ) {
-    const { config, logger, world } = context;
+    const { config, logger, processContext } = context;
     const { join, advertisedPeerUrls } = config.bootstrap;
-    const ask = this.#askAs(undefined);
+    const httpGet = this.#peerGetterFor(undefined);
     this.#context = context;
     this.#checkBeforeJoiningEtcd = checkBeforeJoiningEtcd;
     this.clusterState = config.bootstrap.isNewCluster ? "new" : "existing";
     this.histories = {
-      ask: async (url) => decodeHistory((await ask(url + historyPath)).body),
-      offer: (history) => {
+      fetch: async (url) => decodeHistory((await httpGet(url + historyPath)).body),
+      publish: (history) => {
         this.history = history;
       },
     };
     this.lock = lock;
     this.createLogDirectory = createLogDirectory;
     this.repair = repair;
-    this.confirmForce = guardRepeatedForce(files, { logger, ask });
-    this.confirmMove = confirmMoveWith(ask);
+    this.confirmForce = guardRepeatedForce(files, { logger, httpGet });
+    this.confirmMove = confirmMoveWith(httpGet);
     this.etcd = {
       isAllowed: config.migrateFromEtcd,
       find: () => {
@@ -74,42 +74,52 @@ export class DaemonHost implements StartHost {
       },
       convert: async () => {
         const { convertDirectory } = await import("../start/convert-directory.js");
-        const refusal = await convertDirectory(config, { logger, notifyInit: world.notifyInit });
-        if (refusal !== undefined) throw new FailedStart(withAdvice(bootstrapFailed(refusal.error), refusal.advice));
+        const rejection = await convertDirectory(config, { logger, notifyInit: processContext.notifyInit });
+        if (rejection !== undefined)
+          throw new StartFailureError(withAdvice(bootstrapFailed(rejection.error), rejection.advice));
       },
     };
     this.join = join && {
       urls: join.endpoints.map(({ url }) => url),
       peerUrls: advertisedPeerUrls.map(({ text }) => text),
-      load: async () => (await import("../start/cluster/join-access.js")).joinAccess(config, join, { ask, instance }),
+      load: async () =>
+        (await import("../start/cluster/join-access.js")).joinAccess(config, join, { httpGet, instanceId }),
     };
   }
 
-  async identify({ hasLog }: Readonly<{ hasLog: boolean }>): Promise<Identified> {
-    const { config, logger, world } = this.#context;
+  async identify({ hasLog }: Readonly<{ hasLog: boolean }>): Promise<MemberIdentity> {
+    const { config, logger, processContext } = this.#context;
     const isJoining = !config.bootstrap.isNewCluster;
     // The WAL has the member's IDs and peers, so the peers are not asked. They may be down.
     if (hasLog && isJoining) return { settings: { isJoining } };
-    const askAs = (serverName: string | undefined): AskUrl => (hasLog ? neverAsk : this.#askAs(serverName));
-    const found = await discoverCluster(config, { isInitialised: hasLog }, { ...world, logger, askAs });
-    const { founding } = found;
-    if (founding.kind === "failure") {
+    const peerGetterFor = (serverName: string | undefined): HttpGet =>
+      hasLog ? rejectPeerRequests : this.#peerGetterFor(serverName);
+    const found = await discoverCluster(
+      config,
+      { isInitialised: hasLog },
+      { ...processContext, logger, peerGetterFor },
+    );
+    const { clusterIdentity } = found;
+    if (clusterIdentity.kind === "failure") {
       if (hasLog) return { settings: {} };
-      throw new FailedStart(founding);
+      throw new StartFailureError(clusterIdentity);
     }
-    writeLines(logger, founding.lines);
-    if (founding.migration !== undefined) await this.#checkBeforeJoiningEtcd();
+    writeLines(logger, clusterIdentity.lines);
+    if (clusterIdentity.migration !== undefined) await this.#checkBeforeJoiningEtcd();
     this.peerServerName = found.peerServerName;
-    const { identity, known: knownMembers } = founding;
+    const { identity, knownMembers } = clusterIdentity;
     const initialMembers = identity.members.map(({ id, name, peerUrls }) => ({ id, name, peerURLs: peerUrls }));
-    return { ...founding, settings: { identity, initialMembers, isJoining, knownMembers } };
+    return { ...clusterIdentity, settings: { identity, initialMembers, isJoining, knownMembers } };
   }
 
-  #askAs(serverName: string | undefined): AskUrl {
+  #peerGetterFor(serverName: string | undefined): HttpGet {
     return (url) => {
-      const { config, logger, world } = this.#context;
+      const { config, logger, processContext } = this.#context;
       this.#tls ??= peerTlsOf(config, { logger });
-      return world.askPeer(url, { timeoutMs: askBaseMs + config.raft.electionMs, tls: { ...this.#tls, serverName } });
+      return processContext.askPeer(url, {
+        timeoutMs: peerTimeoutBaseMs + config.raft.electionMs,
+        tls: { ...this.#tls, serverName },
+      });
     };
   }
 }

@@ -7,32 +7,32 @@ import { decodeSnapshotRecord } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
 import { type LogReadResult, readLog } from "@quorate/wal/internal";
-import { isConflict, type OriginClaim, type PeerHistory } from "../../origin/claim.js";
-import { claimBeforeStart, isBeforeElection } from "../../origin/machine.js";
-import { pause } from "../join/retry-endpoints.js";
+import { isConflict, type OriginStatement, type PeerHistory } from "../../origin/statement.js";
+import { statementBeforeStart, isBeforeElection } from "../../origin/machine.js";
+import { sleep } from "../join/retry-endpoints.js";
 import { directoryOf } from "../member/load-origin.js";
 import type { MemberSettings } from "../member/member-options.js";
 import type { StartHost } from "./host.js";
 import { storedMembers } from "./inspect.js";
 import { type OutdatedLog, readOutdated } from "../member/outdated-log.js";
-import type { Answer } from "./plan.js";
+import type { PeerVerdict } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 
 /** How long a start waits for peers that were started at the same time, and how often it asks them. */
-const waiting = { maxMs: 10_000, pauseMs: 250 };
+const peerWait = { maxMs: 10_000, pauseMs: 250 };
 
 /**
  * The local facts with which a peer's history is compared. IDs are hexadecimal. `isFresh` means that the log predates
  * any election. `origin` identifies the bootstrap or restore that the data descends from, and may read the whole
  * database.
  */
-export type Question = Readonly<{
+export type LocalEvidence = Readonly<{
   member: string;
   cluster: string;
   members: readonly string[];
   isFresh: boolean;
   outdated: OutdatedLog | undefined;
-  origin(): OriginClaim;
+  origin(): OriginStatement;
 }>;
 
 /** @throws WalError, MvccError. */
@@ -41,10 +41,10 @@ export async function askPeers(
   ports: StartPorts,
   host: StartHost,
   { waits }: Readonly<{ waits: boolean }>,
-): Promise<Answer> {
+): Promise<PeerVerdict> {
   const { clock, files, logger } = ports;
   const { histories } = host;
-  const { member, cluster, lastIndex, isFresh, origin } = readOwn(settings, ports);
+  const { member, cluster, lastIndex, isFresh, origin } = readLocalLog(settings, ports);
   const outdated = readOutdated(files);
   if (histories === undefined || (!isFresh && outdated?.acknowledged === undefined)) return "unknown";
   const members = await findMembers(settings, host);
@@ -52,7 +52,7 @@ export async function askPeers(
   const startMs = clock.monotonicMs();
   // Publish this member's own history, because a peer may be waiting in the same step.
   const claim = { kind: "empty", isFresh } as const;
-  histories.offer(() => ({
+  histories.publish(() => ({
     cluster,
     claim,
     members: ids,
@@ -64,50 +64,50 @@ export async function askPeers(
   // A learner may have been promoted in the entries that this log lacks.
   const peers = members.filter(({ id }) => id !== member);
   if (peers.length === 0) return outdated === undefined ? "no" : "unknown";
-  const question = { member: member.toString(16), cluster, members: ids, isFresh, outdated, origin };
+  const local = { member: member.toString(16), cluster, members: ids, isFresh, outdated, origin };
   for (;;) {
-    const told = await Promise.all(
-      peers.map(({ peerURLs }) => Promise.any(peerURLs.map((url) => histories.ask(url))).catch(() => undefined)),
+    const peerHistories = await Promise.all(
+      peers.map(({ peerURLs }) => Promise.any(peerURLs.map((url) => histories.fetch(url))).catch(() => undefined)),
     );
-    const answers = told.map((history) => answerOf(history, question, clock.wallMs()));
-    const answer = answers.includes("yes") ? "yes" : answers.includes("unknown") ? "unknown" : "no";
-    if (answer !== "unknown" || !waits || clock.monotonicMs() >= startMs + waiting.maxMs) {
-      const said = peers.map(({ id }, at) => `${id.toString(16)}: ${answers[at]}`);
-      logger.info("asked the peers whether they know more of this member than its log does", { answers: said });
-      return answer;
+    const answers = peerHistories.map((history) => verdictOf(history, local, clock.wallMs()));
+    const verdict = answers.includes("yes") ? "yes" : answers.includes("unknown") ? "unknown" : "no";
+    if (verdict !== "unknown" || !waits || clock.monotonicMs() >= startMs + peerWait.maxMs) {
+      const verdictTexts = peers.map(({ id }, at) => `${id.toString(16)}: ${answers[at]}`);
+      logger.info("asked the peers whether they know more of this member than its log does", { answers: verdictTexts });
+      return verdict;
     }
-    await pause(clock, waiting.pauseMs, undefined);
+    await sleep(clock, peerWait.pauseMs, undefined);
   }
 }
 
-export function answerOf(peer: PeerHistory | undefined, question: Question, wallMs: number): Answer {
+export function verdictOf(peer: PeerHistory | undefined, local: LocalEvidence, wallMs: number): PeerVerdict {
   if (peer === undefined) return "unknown";
   const { claim, members = [], removed = [] } = peer;
-  const isEmptied = peer.cluster !== question.cluster || claim.isFresh === true;
+  const hasPeerLostData = peer.cluster !== local.cluster || claim.isFresh === true;
   // The peer's real volume may only be unmounted, and have the entry that an older log lacks.
-  if (!question.isFresh && (isEmptied || claim.unstarted?.includes(question.member) === true)) return "unknown";
-  if (isEmptied) return "no";
-  const { acknowledged, foundAtMs } = question.outdated ?? {};
+  if (!local.isFresh && (hasPeerLostData || claim.unstarted?.includes(local.member) === true)) return "unknown";
+  if (hasPeerLostData) return "no";
+  const { acknowledged, foundAtMs } = local.outdated ?? {};
   if (acknowledged === undefined) {
     if (claim.started === undefined) return "unknown";
-    const isUsed = [...claim.started, ...removed].includes(question.member);
-    return isUsed && !isConflict(question.origin(), claim) ? "yes" : "no";
+    const isUsed = [...claim.started, ...removed].includes(local.member);
+    return isUsed && !isConflict(local.origin(), claim) ? "yes" : "no";
   }
   // A member that this log does not know may have the entry.
-  if (members.some((id) => !question.members.includes(id))) return "yes";
+  if (members.some((id) => !local.members.includes(id))) return "yes";
   // The entry was committed. If each peer has lacked it at some time since, they were all rolled back.
   const hasRestarted = foundAtMs !== undefined && peer.uptimeMs < wallMs - foundAtMs;
   return (hasRestarted ? peer.openedIndex : peer.lastIndex) < acknowledged ? "no" : "yes";
 }
 
-function readOwn({ walDirectory: directory }: MemberSettings, { files, logDisk, logger }: StartPorts) {
+function readLocalLog({ walDirectory: directory }: MemberSettings, { files, logDisk, logger }: StartPorts) {
   const { tail, entries } = readLog({ directory }, { disk: logDisk, logger }) as LogReadResult;
   const { NodeID, ClusterID = 0n } = Metadata.decode(tail.metadata);
-  const [mark, newest] = [tail.snapshot && decodeSnapshotRecord(tail.snapshot), entries.at(-1)];
-  const { index, term } = (newest && decodeEntry(newest.data)) ?? mark ?? { index: 0, term: 0 };
-  let claim: OriginClaim | undefined;
-  const origin = (): OriginClaim => {
-    claim ??= claimBeforeStart(directoryOf(files, mark), index);
+  const [snapshotRecord, newest] = [tail.snapshot && decodeSnapshotRecord(tail.snapshot), entries.at(-1)];
+  const { index, term } = (newest && decodeEntry(newest.data)) ?? snapshotRecord ?? { index: 0, term: 0 };
+  let claim: OriginStatement | undefined;
+  const origin = (): OriginStatement => {
+    claim ??= statementBeforeStart(directoryOf(files, snapshotRecord), index);
     return claim;
   };
   const isFresh = isBeforeElection(term);

@@ -2,9 +2,9 @@ import type { Logger } from "@quorate/common";
 import { formatGoBytes, quotaForConverted } from "@quorate/common/internal";
 import { convertInThread, DatadirError, type DatadirFault } from "@quorate/datadir";
 import type { Config } from "../../config/config.js";
-import { repairPath, replaceMember } from "../../failure/advice.js";
+import { pathErrorAdvice, replaceMemberAdvice } from "../../failure/advice.js";
 import { trimAllocator } from "../../ports/process-memory.js";
-import type { Refusal } from "./cluster/etcd-cluster.js";
+import type { ExplainedError } from "./cluster/etcd-cluster.js";
 
 type NotifyInit = (notice: `STATUS=${string}`) => Promise<void>;
 
@@ -15,13 +15,13 @@ const extensionMicroseconds = 300_000_000;
 export async function convertDirectory(
   config: Config,
   { logger, notifyInit }: { logger: Logger; notifyInit?: NotifyInit | undefined },
-): Promise<Refusal | undefined> {
+): Promise<ExplainedError | undefined> {
   const { dataDir, walDir } = config;
   // Errors are ignored here, because the readiness notification reports an unreachable init system.
-  const tell = (status: string): void =>
+  const reportStatus = (status: string): void =>
     void notifyInit?.(`STATUS=${status}\nEXTEND_TIMEOUT_USEC=${extensionMicroseconds}`).catch(() => {});
   logger.info("converting etcd's data directory", { "data-dir": dataDir });
-  tell("Converting etcd's data directory");
+  reportStatus("Converting etcd's data directory");
   try {
     const { kept, tookMs } = await convertInThread(
       {
@@ -34,7 +34,7 @@ export async function convertDirectory(
       {
         onProgress: ({ step, percent, bytes }) => {
           logger.info("conversion progress", { step, percent, size: formatGoBytes(bytes) });
-          tell(`Converting etcd's data directory: ${step}, ${percent}%`);
+          reportStatus(`Converting etcd's data directory: ${step}, ${percent}%`);
         },
       },
     );
@@ -45,23 +45,23 @@ export async function convertDirectory(
       "etcd-files": kept,
       advice: "etcd cannot run on these files again. Delete them when you no longer want them as a backup.",
     });
-    tell("Converted etcd's data directory");
+    reportStatus("Converted etcd's data directory");
     return undefined;
   } catch (error) {
     if (!(error instanceof DatadirError)) throw error;
-    const { cause, advice } = explain(error.fault, config) ?? { cause: error.message, advice: replace(config) };
+    const { cause, advice } = explain(error.fault, config) ?? { cause: error.message, advice: replaceAdvice(config) };
     return { error: `cannot convert etcd's data directory ${dataDir}: ${cause}`, advice };
   }
 }
 
-const unchanged = "etcd's files are unchanged, so etcd can be started on them again.";
-const replace = (config: Config): string => `${unchanged} If that fails, ${replaceMember(config)}.`;
+const unchangedAdvice = "etcd's files are unchanged, so etcd can be started on them again.";
+const replaceAdvice = (config: Config): string => `${unchangedAdvice} If that fails, ${replaceMemberAdvice(config)}.`;
 
-function explain(fault: DatadirFault, config: Config): { cause: string; advice: string } | undefined {
-  switch (fault.code) {
+function explain(errorDetail: DatadirFault, config: Config): { cause: string; advice: string } | undefined {
+  switch (errorDetail.code) {
     case "datadir/in-use":
     case "datadir/changed": {
-      const process = "process" in fault && fault.process > 0 ? ` (process ${fault.process})` : "";
+      const process = "process" in errorDetail && errorDetail.process > 0 ? ` (process ${errorDetail.process})` : "";
       return { cause: `etcd is still running on it${process}`, advice: "Stop etcd, then start this member again." };
     }
     case "datadir/busy":
@@ -71,30 +71,44 @@ function explain(fault: DatadirFault, config: Config): { cause: string; advice: 
       };
     case "datadir/no-space":
       return {
-        cause: `not enough free space in ${fault.path}: ${formatGoBytes(fault.neededBytes)} needed, ${formatGoBytes(fault.freeBytes)} free`,
-        advice: `Free some space, or compact and defragment etcd. ${unchanged}`,
+        cause: `not enough free space in ${errorDetail.path}: ${formatGoBytes(errorDetail.neededBytes)} needed, ${formatGoBytes(errorDetail.freeBytes)} free`,
+        advice: `Free some space, or compact and defragment etcd. ${unchangedAdvice}`,
       };
     case "datadir/over-quota":
       return {
-        cause: `the converted database would take ${formatGoBytes(fault.bytes)} of the quota of ${formatGoBytes(fault.quotaBytes)}, and a full member stops all writes`,
-        advice: `Start this member with a --quota-backend-bytes of at least ${quotaForConverted(fault.bytes)}, or compact etcd. ${unchanged}`,
+        cause: `the converted database would take ${formatGoBytes(errorDetail.bytes)} of the quota of ${formatGoBytes(errorDetail.quotaBytes)}, and a full member stops all writes`,
+        advice: `Start this member with a --quota-backend-bytes of at least ${quotaForConverted(errorDetail.bytes)}, or compact etcd. ${unchangedAdvice}`,
       };
     case "datadir/v2-keys":
       return {
-        cause: `it holds ${fault.count} key(s) of the v2 API (${fault.examples.join(", ")}), which Quorate does not serve`,
-        advice: `Copy the keys to the v3 API and delete them. ${unchanged}`,
+        cause: `it holds ${errorDetail.count} key(s) of the v2 API (${errorDetail.examples.join(", ")}), which Quorate does not serve`,
+        advice: `Copy the keys to the v3 API and delete them. ${unchangedAdvice}`,
       };
     case "datadir/exists":
-      return { cause: `${fault.path} is left from an earlier conversion`, advice: `Move it away. ${unchanged}` };
+      return {
+        cause: `${errorDetail.path} is left from an earlier conversion`,
+        advice: `Move it away. ${unchangedAdvice}`,
+      };
     case "datadir/newer":
-      return { cause: `its storage version ${fault.version} is newer than this release supports`, advice: unchanged };
+      return {
+        cause: `its storage version ${errorDetail.version} is newer than this release supports`,
+        advice: unchangedAdvice,
+      };
     case "datadir/io":
-      return { cause: `${fault.path}: ${fault.reason}`, advice: repairPath(fault.path, fault.reason) };
+      return {
+        cause: `${errorDetail.path}: ${errorDetail.reason}`,
+        advice: pathErrorAdvice(errorDetail.path, errorDetail.reason),
+      };
     case "datadir/missing":
-      return { cause: `${fault.path} is missing`, advice: `Check --data-dir and --wal-dir. ${replace(config)}` };
+      return {
+        cause: `${errorDetail.path} is missing`,
+        advice: `Check --data-dir and --wal-dir. ${replaceAdvice(config)}`,
+      };
     case "datadir/untranslatable":
-      return { cause: fault.reason, advice: unchanged };
+      return { cause: errorDetail.reason, advice: unchangedAdvice };
     default:
-      return "reason" in fault ? { cause: `${fault.path}: ${fault.reason}`, advice: replace(config) } : undefined;
+      return "reason" in errorDetail
+        ? { cause: `${errorDetail.path}: ${errorDetail.reason}`, advice: replaceAdvice(config) }
+        : undefined;
   }
 }

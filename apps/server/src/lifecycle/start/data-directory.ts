@@ -4,7 +4,7 @@ import { findDirectoryProblem, inheritOwner, isNoSpace } from "@quorate/common/i
 import type { Directories } from "@quorate/datadir";
 import { unfinishedRestoreIn } from "@quorate/datadir/internal";
 import type { LogLine } from "../../config/log-line.js";
-import { repairPath } from "../../failure/advice.js";
+import { pathErrorAdvice } from "../../failure/advice.js";
 import { bootstrapFailed, fatal, panic, type StartFailure, withAdvice } from "../../failure/start-failure.js";
 import { codeOf, reasonOf } from "../../failure/system-error.js";
 
@@ -23,10 +23,10 @@ export function identifyDataDirectory(path: string): DataDirectory | StartFailur
   try {
     names = readdirSync(path).sort();
   } catch (error) {
-    if (codeOf(error) === "ENOENT") return begin(path, true, []);
+    if (codeOf(error) === "ENOENT") return directoryResult(path, true, []);
     const operation = codeOf(error) === "ENOTDIR" ? "readdirent" : "open";
     const fields = { dir: path, error: `${operation} ${path}: ${reasonOf(error)}` };
-    return withAdvice(fatal("failed to list data directory", fields), repairPath(path, reasonOf(error)));
+    return withAdvice(fatal("failed to list data directory", fields), pathErrorAdvice(path, reasonOf(error)));
   }
   const unfinished = unfinishedRestoreIn(names);
   if (unfinished !== undefined) {
@@ -43,7 +43,7 @@ export function identifyDataDirectory(path: string): DataDirectory | StartFailur
       return { level: "warn", message: "found invalid file under data directory", fields };
     });
   const isMember = names.includes("member");
-  if (!names.includes("proxy")) return begin(path, !isMember, lines);
+  if (!names.includes("proxy")) return directoryResult(path, !isMember, lines);
   const failure = isMember
     ? fatal("invalid datadir; both member and proxy directories exist", undefined, lines)
     : panic("v2 http proxy has already been deprecated in 3.6", { "dir-type": "proxy" }, lines);
@@ -53,14 +53,14 @@ export function identifyDataDirectory(path: string): DataDirectory | StartFailur
   );
 }
 
-function begin(path: string, isEmpty: boolean, before: readonly LogLine[]): DataDirectory {
+function directoryResult(path: string, isEmpty: boolean, earlierLines: readonly LogLine[]): DataDirectory {
   const message = isEmpty ? "Initialize and start etcd server" : "server has already been initialized";
   const line: LogLine = {
     level: "info",
     message,
     fields: { "data-dir": path, "dir-type": isEmpty ? "empty" : "member" },
   };
-  return { kind: "directory", isEmpty, lines: [...before, line] };
+  return { kind: "directory", isEmpty, lines: [...earlierLines, line] };
 }
 
 /** Makes the directories that are missing, and tries to write into them. @returns warnings, or why the start cannot go on. */
@@ -73,11 +73,11 @@ export function prepareDirectories(directories: Directories): readonly LogLine[]
     [directories.member, "cannot access member directory"],
     [directories.snapshots, "failed to create snapshot directory"],
   ] as const;
-  for (const [path, what] of wanted) {
+  for (const [path, errorPrefix] of wanted) {
     const result = touchDirectory(path);
     lines.push(...result.lines);
     if (result.error !== undefined) {
-      return withAdvice(bootstrapFailed(`${what}: ${result.error}`, lines), repairPath(path, result.error));
+      return withAdvice(bootstrapFailed(`${errorPrefix}: ${result.error}`, lines), pathErrorAdvice(path, result.error));
     }
   }
   const log = touchDirectory(directories.log);
@@ -85,10 +85,10 @@ export function prepareDirectories(directories: Directories): readonly LogLine[]
   return log.error === undefined ? lines : logDirectoryFailed(directories.log, log.error, lines);
 }
 
-function logDirectoryFailed(path: string, error: string, before: readonly LogLine[]): StartFailure {
+function logDirectoryFailed(path: string, error: string, earlierLines: readonly LogLine[]): StartFailure {
   const fields = { "tmp-dir-path": `${path}.tmp`, "dir-path": path, error };
   const line: LogLine = { level: "warn", message: "failed to create a temporary WAL directory", fields };
-  return withAdvice(panic("failed to create WAL", { error }, [...before, line]), repairPath(path, error));
+  return withAdvice(panic("failed to create WAL", { error }, [...earlierLines, line]), pathErrorAdvice(path, error));
 }
 
 function touchDirectory(path: string): { lines: readonly LogLine[]; error: string | undefined } {
@@ -135,11 +135,11 @@ function permissionLines(path: string): readonly LogLine[] {
   const stat = statSync(path);
   const mode = stat.mode & 0o777;
   if (!stat.isDirectory() || mode === privateMode) return [];
-  const error = `directory ${JSON.stringify(path)} exist, but the permission is "d${letters(mode)}". The recommended permission is "-rwx------" to prevent possible unprivileged access to the data`;
+  const error = `directory ${JSON.stringify(path)} exist, but the permission is "d${permissionString(mode)}". The recommended permission is "-rwx------" to prevent possible unprivileged access to the data`;
   return [{ level: "warn", message: "check file permission", fields: { error } }];
 }
 
-function letters(mode: number): string {
+function permissionString(mode: number): string {
   return [6, 3, 0]
     .map((shift) => {
       const bits = (mode >> shift) & 7;

@@ -11,7 +11,7 @@ import { IntegrityFile } from "../../features/integrity/integrity-file.js";
 import { outvotedReasonPrefix } from "../../features/integrity/peer-comparison.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { openLog } from "../member/open-log.js";
-import { adoptReceived } from "./adopt-received.js";
+import { installReceivedSnapshot } from "./install-received-snapshot.js";
 import { hasCorruptHeader } from "./inspect.js";
 import type { Outcome } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
@@ -36,14 +36,14 @@ export function classify(error: unknown): Failure | undefined {
 export async function installReceived(settings: MemberSettings, ports: StartPorts): Promise<void> {
   const { wal, recovered } = await openLog(settings, ports, { isWhole: false });
   await wal.close();
-  await adoptReceived(recovered.snapshot && decodeSnapshotRecord(recovered.snapshot), ports);
+  await installReceivedSnapshot(recovered.snapshot && decodeSnapshotRecord(recovered.snapshot), ports);
 }
 
 /**
  * Checks the whole database, after the last run has found corruption in it.
  * @returns the failure if only records are corrupt. @throws MvccError for anything worse.
  */
-export function checkSuspect({ databasePath: path }: MemberSettings, ports: StartPorts): Failure | undefined {
+export function checkSuspectDatabase({ databasePath: path }: MemberSettings, ports: StartPorts): Failure | undefined {
   ports.logger.warn("checking the database, in which damage was met", {
     path,
     reason: readCorruptionMarker(ports.files)?.reason,
@@ -68,12 +68,12 @@ export async function discardDatabase(settings: MemberSettings, reason: string, 
   const path = settings.databasePath;
   ports.tracer?.startSpan("core.repair", { root: true, attributes: { "repair.requested": false } }).end();
   const sizeBytes = statSync(path).size;
-  const aside = files.setDatabaseAside() as string;
-  const fields = { path, "set-aside": aside, error: reason };
+  const setAsidePath = files.setDatabaseAside() as string;
+  const fields = { path, "set-aside": setAsidePath, error: reason };
   logger.warn("the database is damaged and was set aside; the log has everything that was in it", fields);
   if (((await ports.measureFreeBytes?.()) ?? Infinity) < spaceForCopy(sizeBytes)) {
-    files.removeDatabase(aside);
-    logger.warn("deleted a damaged database to make room for its replacement", { path: aside });
+    files.removeDatabase(setAsidePath);
+    logger.warn("deleted a damaged database to make room for its replacement", { path: setAsidePath });
   }
   await new IntegrityFile(files, ports).addRepair({ reason });
 }
@@ -82,13 +82,13 @@ export async function discardDatabase(settings: MemberSettings, reason: string, 
  * Removes the corruption marker (`db.suspect`) of the last run, before the member opens. A marker that says that the
  * other members have different data stays with the database, because no local check can disprove it.
  */
-export async function removeNote(
+export async function removeCorruptionMarker(
   { countsAsRepair, keepsDatabase }: Readonly<{ countsAsRepair: boolean; keepsDatabase: boolean }>,
   ports: StartPorts,
 ): Promise<void> {
-  const note = readCorruptionMarker(ports.files);
-  if (note === undefined) return;
-  const { reason, isRequested, version } = note;
+  const marker = readCorruptionMarker(ports.files);
+  if (marker === undefined) return;
+  const { reason, isRequested, version } = marker;
   if (keepsDatabase && reason.startsWith(outvotedReasonPrefix) && version === productVersion) return;
   if (countsAsRepair) await new IntegrityFile(ports.files, ports).addRepair({ reason, isRequested });
   await ports.files.write("suspect", undefined);

@@ -14,14 +14,14 @@ type Parts = Readonly<{
   work: FileOperationQueue;
   files: MemberFiles;
   /** Called before a copy of this size is written. @throws when it does not fit. */
-  makeRoom(bytes: number): Promise<void>;
+  ensureFreeSpace(bytes: number): Promise<void>;
 }>;
 type Ports = Readonly<{ clock: Clock; network: PeerNetwork }>;
 
-const askEveryMs = 500;
-const answerMs = 2000;
+const requestIntervalMs = 500;
+const responseTimeoutMs = 2000;
 /** A source is abandoned after this many consecutive failed requests during which no data has arrived. */
-const silencesMax = 3;
+const timeoutsMax = 3;
 
 /** A complete copy on this member's disk. */
 export type FetchedCopy = Readonly<{ path: string; sizeBytes: number; message: SnapshotMessage }>;
@@ -47,14 +47,14 @@ export class CopyFetch {
 
   /** Undefined until the transfer begins. */
   get percent(): number | undefined {
-    const { incoming: arriving } = this.#receiver;
-    return arriving && Math.floor((100 * arriving.bytes) / arriving.sizeBytes);
+    const { incoming } = this.#receiver;
+    return incoming && Math.floor((100 * incoming.bytes) / incoming.sizeBytes);
   }
 
   /** @throws why the source has provided no copy. */
   async run(): Promise<FetchedCopy> {
     this.#parts.files.removeDatabase(this.#path);
-    this.#keepAsking().catch(this.#outcome.reject);
+    this.#repeatRequest().catch(this.#outcome.reject);
     try {
       return await this.#outcome.promise;
     } finally {
@@ -67,12 +67,12 @@ export class CopyFetch {
   accept(header: Uint8Array, sizeBytes: number): SnapshotSink | undefined {
     const message = decodeCopyHeader(header)?.message;
     if (this.#isOver || message === undefined) return undefined;
-    const objection = this.#parts.log.objection(message.snapshot);
-    if (objection !== undefined) return void this.#outcome.reject(new Error(objection));
+    const rejectionReason = this.#parts.log.rejectionReason(message.snapshot);
+    if (rejectionReason !== undefined) return void this.#outcome.reject(new Error(rejectionReason));
     const sink = this.#receiver.accept(
       { from: this.source, header, sizeBytes, path: this.#path },
       {
-        ensureFreeSpace: () => this.#parts.makeRoom(sizeBytes),
+        ensureFreeSpace: () => this.#parts.ensureFreeSpace(sizeBytes),
         failed: (error) => this.#outcome.reject(new Error(`its copy was discarded here: ${describeObstacle(error)}`)),
       },
     );
@@ -86,26 +86,26 @@ export class CopyFetch {
     };
   }
 
-  async #keepAsking(): Promise<void> {
+  async #repeatRequest(): Promise<void> {
     const { network, clock } = this.#ports;
-    const question = encodePeerRequest(
+    const request = encodePeerRequest(
       PeerRequestKind.repairCopy,
       encodeCopyRequest(Math.max(1, this.#parts.log.indexMin)),
     );
-    let hasAnswered = false;
-    for (let silences = 0; !this.#isOver; ) {
+    let hasResponded = false;
+    for (let timeouts = 0; !this.#isOver; ) {
       const bytes = this.#receiver.incoming?.bytes;
       try {
-        await network.ask(this.source, question, { timeoutMs: answerMs });
-        hasAnswered = true;
-        silences = 0;
+        await network.ask(this.source, request, { timeoutMs: responseTimeoutMs });
+        hasResponded = true;
+        timeouts = 0;
       } catch (error) {
         if (this.#isOver) return;
-        const isRefusal = error instanceof PeerError && error.fault.code === "peer/refused";
-        silences = this.#receiver.incoming?.bytes === bytes ? silences + 1 : 0;
-        if (isRefusal || !hasAnswered || silences >= silencesMax) throw error;
+        const isRejection = error instanceof PeerError && error.fault.code === "peer/refused";
+        timeouts = this.#receiver.incoming?.bytes === bytes ? timeouts + 1 : 0;
+        if (isRejection || !hasResponded || timeouts >= timeoutsMax) throw error;
       }
-      await new Promise<void>((resolve) => clock.after(askEveryMs, resolve));
+      await new Promise<void>((resolve) => clock.after(requestIntervalMs, resolve));
     }
   }
 }

@@ -1,15 +1,15 @@
 import type { MigrationRecord } from "@quorate/datadir";
-import type { PeerHistory } from "../../origin/claim.js";
+import type { PeerHistory } from "../../origin/statement.js";
 import type { JoinAccess } from "../join/join-ports.js";
 import type { ConfirmMove, MemberSettings } from "../member/member-options.js";
 import type { PeerRepair } from "./peer-repair.js";
-import type { Answer, Findings, Refusal } from "./plan.js";
+import type { PeerVerdict, DirectoryState, RefusalReason } from "./plan.js";
 
 /** The identity of a member as derived from its settings and its peers, where its WAL does not provide it. */
-export type Identified = Readonly<{
+export type MemberIdentity = Readonly<{
   settings: Partial<Pick<MemberSettings, "identity" | "initialMembers" | "isJoining" | "knownMembers">>;
   /** Whether a peer has seen this ID run. Absent: unknown. */
-  hasRun?: Answer | undefined;
+  hasRun?: PeerVerdict | undefined;
   /** Present when it joins a cluster that is etcd's, or is being migrated. */
   migration?: MigrationRecord | undefined;
 }>;
@@ -18,11 +18,11 @@ export type Identified = Readonly<{
 export type Join = Readonly<{ urls: readonly string[]; peerUrls: readonly string[]; load(): Promise<JoinAccess> }>;
 
 /** How members exchange what they remember of each other, over HTTP, before they have a peer network. */
-export type Histories = Readonly<{
+export type PeerHistories = Readonly<{
   /** Rejects if the peer does not respond. */
-  ask(peerUrl: string): Promise<PeerHistory>;
+  fetch(peerUrl: string): Promise<PeerHistory>;
   /** Sets the history that this member serves from now on. */
-  offer(history: () => PeerHistory): void;
+  publish(history: () => PeerHistory): void;
 }>;
 
 /**
@@ -30,10 +30,10 @@ export type Histories = Readonly<{
  */
 export interface StartHost {
   /** Absent: the directory is never etcd's, and a migration needs no setting. */
-  readonly etcd?: Readonly<{ isAllowed: boolean; find(): Findings["etcd"]; convert(): Promise<void> }>;
+  readonly etcd?: Readonly<{ isAllowed: boolean; find(): DirectoryState["etcd"]; convert(): Promise<void> }>;
   readonly join?: Join | undefined;
   /** Absent: no peer can be asked. */
-  readonly histories?: Histories | undefined;
+  readonly histories?: PeerHistories | undefined;
   readonly confirmMove?: ConfirmMove | undefined;
   readonly clusterState: "new" | "existing";
   /** Binds the listeners, then creates and locks the directories. */
@@ -41,28 +41,28 @@ export interface StartHost {
   /** Runs when the member has an ID for a new log. Absent: opening the log creates its directory. */
   readonly createLogDirectory?: (() => void) | undefined;
   /** Derives the member's identity from its settings. A member with a log asks no peer. */
-  identify(options: Readonly<{ hasLog: boolean }>): Promise<Identified>;
+  identify(options: Readonly<{ hasLog: boolean }>): Promise<MemberIdentity>;
   /** Runs a repair on a peer network. Absent: there is none. */
-  readonly repair?: ((repair: PeerRepair) => Promise<RepairEnd>) | undefined;
+  readonly repair?: ((repair: PeerRepair) => Promise<RepairResult>) | undefined;
 }
 
-export type RepairEnd = "done" | "no-source" | "removed";
+export type RepairResult = "done" | "no-source" | "removed";
 
 /** The reasons for refusing a start whose messages name the daemon's flags. */
-export type HostRefusal =
-  | Extract<Refusal, `etcd-${string}` | "migrating" | "half-moved" | "force-without-log" | "join-without-others">
+export type HostRejection =
+  | Extract<RefusalReason, `etcd-${string}` | "migrating" | "half-moved" | "force-without-log" | "join-without-others">
   | "already-bootstrapped"
   | "restored-again"
   | "removed"
   | "perhaps-replaced";
 
 export class StartRefused extends Error {
-  readonly refusal: HostRefusal;
+  readonly rejection: HostRejection;
   readonly member: bigint | undefined;
 
-  constructor(refusal: HostRefusal, reason: string, member?: bigint) {
+  constructor(rejection: HostRejection, reason: string, member?: bigint) {
     super(`the member does not start: ${reason}`);
-    this.refusal = refusal;
+    this.rejection = rejection;
     this.member = member;
   }
 }

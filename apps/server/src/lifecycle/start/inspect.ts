@@ -17,7 +17,7 @@ import type { FormerCluster } from "../join/enroll.js";
 import { possibleMembers } from "../member/force-new-cluster.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { isRecovered, isUnusedRestore } from "../../origin/machine.js";
-import type { Findings, LogContents } from "./plan.js";
+import type { DirectoryState, LogContents } from "./plan.js";
 
 /** `logDisk` is the disk of the log. */
 export type InspectPorts = Readonly<{ files: MemberFiles; logDisk: Disk; clock: Clock; logger: Logger }>;
@@ -26,7 +26,7 @@ type Settings = Pick<MemberSettings, "walDirectory" | "databasePath" | "integrit
 /**
  * The part of the inspection that is safe before the lock is held, while another process may be using the directory.
  */
-export function inspectUnlocked(settings: Settings, etcd: Findings["etcd"], ports: InspectPorts): Findings {
+export function inspectUnlocked(settings: Settings, etcd: DirectoryState["etcd"], ports: InspectPorts): DirectoryState {
   const hasLog = hasSegments(settings.walDirectory, ports.logDisk);
   // Without a WAL, a migration record is only left over from deleted data.
   const record = hasLog && etcd === "none" ? migrationOf(ports.files) : undefined;
@@ -36,13 +36,13 @@ export function inspectUnlocked(settings: Settings, etcd: Findings["etcd"], port
     database: "none",
     isRestored: false,
     hasReceivedCopy: false,
-    note: "none",
+    corruptionMarker: "none",
     isAtRepairLimit: false,
   } as const;
   return { etcd, migration, log: hasLog ? "present" : "none", ...rest };
 }
 
-export function inspect(settings: Settings, ports: InspectPorts): Findings {
+export function inspect(settings: Settings, ports: InspectPorts): DirectoryState {
   const { files } = ports;
   const found = inspectUnlocked(settings, "none", ports);
   const isOutdated = found.log === "present" && files.has("logOutdated");
@@ -52,7 +52,7 @@ export function inspect(settings: Settings, ports: InspectPorts): Findings {
     log,
     database: databaseOf(settings.databasePath, log),
     hasReceivedCopy: namesIn(files.places.snapshots).some((name) => isReceived(join(files.places.snapshots, name))),
-    note: noteOf(files),
+    corruptionMarker: corruptionMarkerOf(files),
     isAtRepairLimit: new IntegrityFile(files, ports).isAtRepairLimit(settings),
   };
 }
@@ -76,7 +76,7 @@ function namesIn(directory: string): readonly string[] {
   }
 }
 
-function databaseOf(path: string, log: Findings["log"]): Findings["database"] {
+function databaseOf(path: string, log: DirectoryState["log"]): DirectoryState["database"] {
   try {
     if (statSync(path).size === 0) return "none";
     if (hasCorruptHeader(path)) return "corrupt";
@@ -103,7 +103,7 @@ export function storedMembers(path: string): Readonly<{ term: number; members: r
   }
 }
 
-function noteOf(files: MemberFiles): Findings["note"] {
+function corruptionMarkerOf(files: MemberFiles): DirectoryState["corruptionMarker"] {
   const note = readCorruptionMarker(files);
   if (note === undefined) return "none";
   if (note.isRequested === true) return "request";
@@ -115,15 +115,15 @@ function noteOf(files: MemberFiles): Findings["note"] {
 export type RepairSources = Readonly<{ others: readonly MemberId[]; isComplete: boolean }>;
 
 /** `firstKept` is the first entry after the log's snapshot. */
-export type ReadLog = LogContents & RepairSources & Readonly<{ firstKept: number }>;
+export type InspectedLog = LogContents & RepairSources & Readonly<{ firstKept: number }>;
 
 /** Reads the whole log, which a healthy start leaves to the step that opens it. @throws WalError. */
-export function inspectLog({ walDirectory: directory }: Settings, ports: InspectPorts): ReadLog {
+export function inspectLog({ walDirectory: directory }: Settings, ports: InspectPorts): InspectedLog {
   const read = (isWhole: boolean) => readLog({ directory, isWhole }, { disk: ports.logDisk, logger: ports.logger });
   const { tail, entries } = read(false) as LogReadResult;
-  const mark = tail.snapshot && decodeSnapshotRecord(tail.snapshot);
-  const found = peersOf({ tail, entries }, mark, ports.files);
-  if (mark === undefined) return { ...found, entries: entries.length === 0 ? "none" : "all", firstKept: 1 };
+  const snapshotRecord = tail.snapshot && decodeSnapshotRecord(tail.snapshot);
+  const found = peersOf({ tail, entries }, snapshotRecord, ports.files);
+  if (snapshotRecord === undefined) return { ...found, entries: entries.length === 0 ? "none" : "all", firstKept: 1 };
   let isWhole = false;
   try {
     isWhole = (tail.segments[0]?.firstIndex ?? 0) <= 1 && read(true)?.isWhole === true;
@@ -131,15 +131,15 @@ export function inspectLog({ walDirectory: directory }: Settings, ports: Inspect
     // Corruption in old segments is tolerated, because the member runs without them.
     if (!(error instanceof WalError) || error.fault.code !== "wal/corrupt") throw error;
   }
-  return { ...found, entries: isWhole ? "all" : "recent", firstKept: mark.index + 1 };
+  return { ...found, entries: isWhole ? "all" : "recent", firstKept: snapshotRecord.index + 1 };
 }
 
 function peersOf(
   { tail, entries }: Pick<LogReadResult, "tail" | "entries">,
-  mark: LogMark | undefined,
+  snapshotRecord: LogMark | undefined,
   files: MemberFiles,
 ): RepairSources & Pick<LogContents, "hasPeers"> {
-  const { voters = [], learners = [] } = mark?.confState ?? {};
+  const { voters = [], learners = [] } = snapshotRecord?.confState ?? {};
   const self = Metadata.decode(tail.metadata).NodeID;
   const changes = entries.flatMap(({ data }) => {
     const entry = decodeEntry(data);
@@ -152,10 +152,10 @@ function peersOf(
     const others = possibleMembers([...voters, ...learners], log).filter((member) => member !== self);
     return { others, isComplete: true, hasPeers: others.length > 0 };
   }
-  const noted = readCorruptionMarker(files)?.peers?.map(({ member }) => member);
-  const others = (noted ?? [...voters, ...learners]).filter((member) => member !== self);
+  const peersInMarker = readCorruptionMarker(files)?.peers?.map(({ member }) => member);
+  const others = (peersInMarker ?? [...voters, ...learners]).filter((member) => member !== self);
   // Members may have been added after the snapshot.
-  const mayHaveOthers = noted === undefined && changes.length > 0;
+  const mayHaveOthers = peersInMarker === undefined && changes.length > 0;
   return { others, isComplete: false, hasPeers: tail.state !== undefined && (others.length > 0 || mayHaveOthers) };
 }
 

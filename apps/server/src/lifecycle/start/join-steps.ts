@@ -1,12 +1,12 @@
 import { CodedError } from "@quorate/common";
-import { enroll, hasSuccessor } from "../join/enroll.js";
+import { joinAsLearner, hasSuccessor } from "../join/enroll.js";
 import { promoteSelf } from "../join/promote-self.js";
 import type { Member } from "../member/member.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { RecoverError } from "../member/recover-error.js";
 import type { Failure } from "./database-steps.js";
 import { formerCluster } from "./inspect.js";
-import { type Identified, type Join, StartRefused } from "./host.js";
+import { type MemberIdentity, type Join, StartRefused } from "./host.js";
 import { markOutdated } from "../member/outdated-log.js";
 import { afterRemoval } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
@@ -34,7 +34,7 @@ export class JoinSteps {
   }
 
   /** Gets a new ID. It waits as long as the cluster cannot give one. @param failure what is wrong with the log. */
-  async enroll(failure: Failure | undefined): Promise<Identified> {
+  async joinAsLearner(failure: Failure | undefined): Promise<MemberIdentity> {
     const [join, ports] = [this.#join as Join, this.#ports];
     if (failure !== undefined) {
       const message = "the log is damaged; this member rejoins under a new ID once the others have a quorum";
@@ -42,8 +42,8 @@ export class JoinSteps {
       ports.logger.error(message, { error: (failure.error as Error).message, advice });
     }
     const { learnersMax } = this.#settings.bootstrap;
-    const joiner = { ...join, learnersMax, former: formerCluster(this.#settings, ports) };
-    const { cluster, member, members } = await enroll(joiner, { ...ports, ...(await join.load()) });
+    const request = { ...join, learnersMax, former: formerCluster(this.#settings, ports) };
+    const { cluster, member, members } = await joinAsLearner(request, { ...ports, ...(await join.load()) });
     const settings = { identity: { member, cluster }, initialMembers: [], isJoining: true, knownMembers: members };
     return { settings };
   }
@@ -60,7 +60,7 @@ export class JoinSteps {
   }
 
   /** Promotes a joining member once it is ready, and decides what follows a removal. */
-  accompany(member: Member): StartedMember {
+  supervise(member: Member): StartedMember {
     const stopping = new AbortController();
     let wasReady = false;
     const joined = member.ready.then(async () => {
@@ -85,8 +85,8 @@ export class JoinSteps {
   async rejoinIfReplaced(member?: Member): Promise<void> {
     const join = this.#join;
     if (join === undefined || this.#isForced) return;
-    const joiner = { ...join, id: member?.id };
-    const next = afterRemoval(await hasSuccessor(joiner, { ...this.#ports, ...(await join.load()) }));
+    const request = { ...join, id: member?.id };
+    const next = afterRemoval(await hasSuccessor(request, { ...this.#ports, ...(await join.load()) }));
     if (next === "retire") return;
     if (next === "fail") throw new StartRefused("perhaps-replaced", "it was removed, and may have a successor");
     const reason = "the member was removed, and the cluster lists another one at its peer URL";

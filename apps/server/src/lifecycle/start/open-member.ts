@@ -15,7 +15,7 @@ import type { JoinAccess } from "../join/join-ports.js";
 import type { MemberPorts, MemberSettings } from "../member/member-options.js";
 import type { StartedMember } from "./join-steps.js";
 import { runStart } from "./run.js";
-import type { Histories, StartHost } from "./host.js";
+import type { PeerHistories, StartHost } from "./host.js";
 
 /**
  * All a member needs to know, in one flat object for programs that embed one. Paths are absolute;
@@ -55,7 +55,7 @@ export type OpenPorts = MemberPorts &
      * Creates the network for a repair, instead of `network`. It calls `removed` if the cluster has removed the member.
      */
     connectForRepair?: (self: Readonly<{ member: MemberId; cluster: ClusterId }>, removed: () => void) => PeerNetwork;
-    histories?: Histories | undefined;
+    histories?: PeerHistories | undefined;
     /** As `--join`. `connect` makes a client of one endpoint that does not repeat calls. It needs `stateDisk`. */
     join?:
       | (Omit<JoinAccess, "connect"> &

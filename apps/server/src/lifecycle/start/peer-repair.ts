@@ -12,8 +12,8 @@ import { type CorruptionMarker, readCorruptionMarker } from "../../features/inte
 import { restoreAdvice } from "../../features/integrity/corruption-handler.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";
 import { describeObstacle } from "../../features/integrity/repair-protocol.js";
-import { decodeClaim, encodeClaim, isConflict } from "../../origin/claim.js";
-import { claimDuringRepair } from "../../origin/machine.js";
+import { decodeStatement, encodeStatement, isConflict } from "../../origin/statement.js";
+import { statementDuringRepair } from "../../origin/machine.js";
 import { buildVersion } from "../../ports/build-version.js";
 import { directoryOf } from "../member/load-origin.js";
 import { CopyFetch, type FetchedCopy } from "./fetch-copy.js";
@@ -29,7 +29,7 @@ import type { StartPorts } from "./start-ports.js";
  */
 const retryMs = { first: 200, max: 5000 };
 /** Without a source for this long, the member says so in its log, and again at this interval. */
-const patienceMs = 10_000;
+const noSourceWarningMs = 10_000;
 
 /**
  * Replaces a corrupt or missing database by a copy from another member, before the member starts. Meanwhile the
@@ -41,8 +41,8 @@ export class PeerRepair {
   readonly #log: RepairLog;
   readonly #cause: CorruptionMarker;
   readonly #givesUp: boolean;
-  readonly #file: IntegrityFile;
-  readonly #work: FileOperationQueue;
+  readonly #integrityFile: IntegrityFile;
+  readonly #fileWork: FileOperationQueue;
   /** The possible sources, each with the reason for its last failure. */
   readonly #sources: Map<MemberId, string>;
   /** Undefined if every caller may be a source. */
@@ -61,8 +61,8 @@ export class PeerRepair {
     this.#log = new RepairLog(settings, ports);
     this.#cause = { ...readCorruptionMarker(ports.files), reason };
     this.#givesUp = givesUp;
-    this.#file = new IntegrityFile(ports.files, ports);
-    this.#work = new FileOperationQueue(settings);
+    this.#integrityFile = new IntegrityFile(ports.files, ports);
+    this.#fileWork = new FileOperationQueue(settings);
     this.#sources = new Map(others.map((member) => [member, ""]));
     this.#allowed = isComplete ? others : undefined;
   }
@@ -83,7 +83,7 @@ export class PeerRepair {
 
   condition(): IntegrityCondition {
     const corruption = this.#cause.isRequested === true ? "" : this.#cause.reason;
-    return IntegrityCondition.create({ ...this.#file.condition(), corruption, repairState: this.state });
+    return IntegrityCondition.create({ ...this.#integrityFile.condition(), corruption, repairState: this.state });
   }
 
   /** Fetches a copy and stages it for the start to install. Without a source it changes nothing. */
@@ -103,7 +103,7 @@ export class PeerRepair {
       return "no-source";
     }
     const source = found.source.toString(16);
-    const aside = await this.#adopt(found.copy);
+    const aside = await this.#stageForInstall(found.copy);
     const { sizeBytes, message } = found.copy;
     span?.setAttributes({ "raft.peer": source, "raft.index": message.snapshot.index, "repair.bytes": sizeBytes });
     logger.warn("repaired the database", {
@@ -113,7 +113,7 @@ export class PeerRepair {
       took: formatGoDuration(clock.monotonicMs() - startMs),
       ...(aside === undefined ? {} : { "set-aside": aside }),
     });
-    await this.#file.addRepair({ reason, source, isRequested });
+    await this.#integrityFile.addRepair({ reason, source, isRequested });
     span?.end();
     return "done";
   }
@@ -121,17 +121,17 @@ export class PeerRepair {
   /** @returns undefined when it gives up. */
   async #findCopy(network: PeerNetwork): Promise<{ source: MemberId; copy: FetchedCopy } | undefined> {
     const { clock } = this.#ports;
-    let complainAtMs = clock.monotonicMs() + patienceMs;
+    let warnAtMs = clock.monotonicMs() + noSourceWarningMs;
     for (let pauseMs = retryMs.first; ; pauseMs = Math.min(2 * pauseMs, retryMs.max)) {
       for (const source of this.#sources.keys()) {
         const copy = await this.#tryCopy(source, network);
         if (copy !== undefined) return { source, copy };
       }
-      if (pauseMs > 2 * retryMs.first) this.#log.reachBack();
-      if (clock.monotonicMs() >= complainAtMs) {
-        this.#complain();
+      if (pauseMs > 2 * retryMs.first) this.#log.includeOlderSegments();
+      if (clock.monotonicMs() >= warnAtMs) {
+        this.#logNoSource();
         if (this.#givesUp) return undefined;
-        complainAtMs = clock.monotonicMs() + patienceMs;
+        warnAtMs = clock.monotonicMs() + noSourceWarningMs;
       }
       await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
     }
@@ -141,8 +141,8 @@ export class PeerRepair {
     const parts = {
       log: this.#log,
       files: this.#ports.files,
-      work: this.#work,
-      makeRoom: (bytes: number) => this.#makeRoom(bytes),
+      work: this.#fileWork,
+      ensureFreeSpace: (bytes: number) => this.#ensureFreeSpace(bytes),
     };
     const { databasePath } = this.#settings;
     this.#fetch = new CopyFetch({ source, databasePath }, parts, { clock: this.#ports.clock, network });
@@ -190,7 +190,7 @@ export class PeerRepair {
    * Deletes damaged files only if the copy needs their space and then fits. The source has verified
    * the copy by now.
    */
-  async #makeRoom(sizeBytes: number): Promise<void> {
+  async #ensureFreeSpace(sizeBytes: number): Promise<void> {
     const { databasePath } = this.#settings;
     let freeBytes = (await this.#ports.measureFreeBytes?.()) ?? Infinity;
     const bytesOf = (path: string): number =>
@@ -213,15 +213,15 @@ export class PeerRepair {
    * Stages the copy. A start installs the file that the WAL's snapshot record names, so a crash before that record is
    * written repeats the repair, and a later crash completes it.
    */
-  async #adopt({ path, message }: FetchedCopy): Promise<string | undefined> {
+  async #stageForInstall({ path, message }: FetchedCopy): Promise<string | undefined> {
     const { databasePath } = this.#settings;
-    await this.#work.rename(path, receivedPath(databasePath, message.snapshot.index));
+    await this.#fileWork.rename(path, receivedPath(databasePath, message.snapshot.index));
     this.#ports.files.removeDatabase(path);
     await this.#log.continueFrom(message);
     return this.#ports.files.setDatabaseAside();
   }
 
-  #complain(): void {
+  #logNoSource(): void {
     const reasons = [...this.#sources].map(([member, reason]) => `${member.toString(16)}: ${reason}`);
     const next = this.#givesUp ? "checking this member's own" : "waiting for one";
     this.#ports.logger.error(`no healthy member provides a copy of the database; ${next}`, {
@@ -234,26 +234,26 @@ export class PeerRepair {
 
   #receiver(): PeerReceiver {
     const { member } = this.identity;
-    const claim = claimDuringRepair(directoryOf(this.#ports.files));
+    const claim = statementDuringRepair(directoryOf(this.#ports.files));
     // The member list was lost with the database. So every member that connects becomes a source, on its own
     // connection.
-    const heardFrom = (from: MemberId): void => void (this.#sources.has(from) || this.#sources.set(from, ""));
+    const addSource = (from: MemberId): void => void (this.#sources.has(from) || this.#sources.set(from, ""));
     return {
       origins: {
-        claim: () => encodeClaim(claim),
+        claim: () => encodeStatement(claim),
         refusal: (from, text) => {
-          const theirs = decodeClaim(text);
-          if (theirs !== undefined && isConflict(claim, theirs))
+          const peerOrigin = decodeStatement(text);
+          if (peerOrigin !== undefined && isConflict(claim, peerOrigin))
             return "its data comes from another restore or bootstrap";
-          heardFrom(from);
+          addSource(from);
           return undefined;
         },
       },
-      message: heardFrom,
+      message: addSource,
       linkLost: () => {},
       snapshot: (from, header, bytes) => (from === this.#fetch?.source ? this.#fetch.accept(header, bytes) : undefined),
-      answer: async (_, question) => {
-        if (question[0] !== PeerRequestKind.condition) throw new Error("it is being repaired");
+      answer: async (_, request) => {
+        if (request[0] !== PeerRequestKind.condition) throw new Error("it is being repaired");
         const names = { memberId: member, memberName: this.#settings.name, version: buildVersion() };
         return MemberCondition.encode({ ...names, integrity: this.condition() });
       },

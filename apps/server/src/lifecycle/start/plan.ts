@@ -20,7 +20,7 @@ export type StartSettings = Readonly<{
 }>;
 
 /** The state of the data directory, as far as names, markers and headers show it. */
-export type Findings = Readonly<{
+export type DirectoryState = Readonly<{
   /** Files of etcd: a whole member, an interrupted conversion, or a database without a log. */
   etcd: "none" | "member" | "converting" | "database";
   /** "stopped": the member has stopped itself to protect an etcd cluster. */
@@ -40,7 +40,7 @@ export type Findings = Readonly<{
    * "restart-alone": it had none. "request": an operator asked for a repair. "suspect": corruption ended the member, or
    * another version reported it, possibly through a bug of its own.
    */
-  note: "none" | "suspect" | "restart-alone" | "restart" | "request";
+  corruptionMarker: "none" | "suspect" | "restart-alone" | "restart" | "request";
   isAtRepairLimit: boolean;
 }>;
 
@@ -48,9 +48,9 @@ export type Findings = Readonly<{
 export type LogContents = Readonly<{ entries: "none" | "all" | "recent"; hasPeers: boolean }>;
 
 /** The peers' verdict: "yes" if any of them says so, "no" if all do, and "unknown" if some are silent. */
-export type Answer = "yes" | "no" | "unknown";
+export type PeerVerdict = "yes" | "no" | "unknown";
 
-export type Refusal =
+export type RefusalReason =
   | "etcd-member"
   | "etcd-converting"
   | "etcd-database"
@@ -94,7 +94,7 @@ export type Step = Readonly<
      * finds.
      */
     | { kind: "open" | "force"; readsWholeLog: boolean; countsAsRepair: boolean }
-    | { kind: "refuse"; refusal: Refusal }
+    | { kind: "refuse"; rejection: RefusalReason }
   )
 >;
 
@@ -113,42 +113,44 @@ export type Outcome =
   | "no-source";
 
 /** A step that this start has taken. A successful "open" or "force" ends the start. */
-export type Attempt = Readonly<{
+export type CompletedStep = Readonly<{
   step: Step;
   outcome: Outcome;
   log?: LogContents | undefined;
-  answer?: Answer | undefined;
+  verdict?: PeerVerdict | undefined;
 }>;
 
-type Situation = Readonly<{ settings: StartSettings; found: Findings; past: readonly Attempt[] }>;
+type PlanInput = Readonly<{ settings: StartSettings; directory: DirectoryState; attempts: readonly CompletedStep[] }>;
 
 /** The steps that give the member an empty log. */
-const creating: readonly Step["kind"][] = ["bootstrap", "enter", "join", "replace"];
+const logCreatingSteps: readonly Step["kind"][] = ["bootstrap", "enter", "join", "replace"];
 
 /** Decides the next step of a start. */
-export function nextStep(settings: StartSettings, found: Findings, past: readonly Attempt[]): Step {
-  const situation = { settings, found, past };
-  return planDirectory(situation) ?? planIdentity(situation) ?? planDatabase(situation);
+export function nextStep(settings: StartSettings, directory: DirectoryState, attempts: readonly CompletedStep[]): Step {
+  const input = { settings, directory, attempts };
+  return planDirectory(input) ?? planIdentity(input) ?? planDatabase(input);
 }
 
 /**
  * The reaction of a member that learns at its start that it was removed. Only "retire" ends it with exit code 0.
  * @param hasSuccessor whether the cluster lists this host under another ID.
  */
-export function afterRemoval(hasSuccessor: Answer): "replace" | "retire" | "fail" {
+export function afterRemoval(hasSuccessor: PeerVerdict): "replace" | "retire" | "fail" {
   return hasSuccessor === "yes" ? "replace" : hasSuccessor === "no" ? "retire" : "fail";
 }
 
 /** A conversion comes before the ports open, so that clients go to other members meanwhile. */
-function planDirectory({ settings, found, past }: Situation): Step | undefined {
-  const { etcd, migration } = found;
+function planDirectory({ settings, directory, attempts }: PlanInput): Step | undefined {
+  const { etcd, migration } = directory;
   if (etcd !== "none") {
-    const mayConvert = settings.migratesFromEtcd && etcd !== "database" && last(past, "convert") === undefined;
+    const mayConvert =
+      settings.migratesFromEtcd && etcd !== "database" && lastOfKind(attempts, "convert") === undefined;
     const reason = "the directory holds files of etcd";
     return mayConvert ? { kind: "convert", reason } : refuse(`etcd-${etcd}`, reason);
   }
   if (migration !== "none" && !settings.migratesFromEtcd) return refuse("migrating", "a migration is not finished");
-  if (last(past, "lock") === undefined) return { kind: "lock", reason: "only one process may use the directory" };
+  if (lastOfKind(attempts, "lock") === undefined)
+    return { kind: "lock", reason: "only one process may use the directory" };
   return undefined;
 }
 
@@ -158,29 +160,29 @@ function planDirectory({ settings, found, past }: Situation): Step | undefined {
  * A first start cannot wait for all peers, since any quorum must be able to bootstrap. So after "unknown" the check
  * continues in each peer's handshake, before any vote. A "yes" there brings the member back here with an outdated log.
  */
-function planIdentity({ settings, found, past }: Situation): Step | undefined {
+function planIdentity({ settings, directory, attempts }: PlanInput): Step | undefined {
   const { join, forcesNewCluster } = settings;
   const mayJoin = join === "others" && !forcesNewCluster;
-  const isNew = last(past, ...creating) !== undefined;
-  if (past.at(-1)?.outcome === "log-lost") {
+  const isNew = lastOfKind(attempts, ...logCreatingSteps) !== undefined;
+  if (attempts.at(-1)?.outcome === "log-lost") {
     const reason = "the log is corrupt or incomplete";
     return mayJoin && !isNew ? { kind: "replace", reason } : refuse("failure", reason);
   }
   if (isNew) return undefined;
-  const asked = last(past, "ask");
-  const answer = asked && (asked.answer ?? "unknown");
-  const unused =
-    answer === "no" ? "no peer has seen this ID run" : "silent peers are asked about this ID when they connect";
-  switch (found.log) {
+  const askStep = lastOfKind(attempts, "ask");
+  const verdict = askStep && (askStep.verdict ?? "unknown");
+  const unusedIdReason =
+    verdict === "no" ? "no peer has seen this ID run" : "silent peers are asked about this ID when they connect";
+  switch (directory.log) {
     case "none": {
-      const hasData = found.database === "present" || found.database === "corrupt";
+      const hasData = directory.database === "present" || directory.database === "corrupt";
       const reason = hasData ? "the database has no log" : "the member has no data";
       if (mayJoin) return { kind: hasData ? "replace" : "join", reason };
       if (hasData) return refuse("database-without-log", reason);
       if (join !== "unset") return refuse(forcesNewCluster ? "force-without-log" : "join-without-others", reason);
-      if (answer === undefined) return { kind: "ask", waits: false, reason };
-      if (answer === "yes") return refuse("already-bootstrapped", "a peer has seen this ID run");
-      return { kind: settings.clusterState === "new" ? "bootstrap" : "enter", reason: unused };
+      if (verdict === undefined) return { kind: "ask", waits: false, reason };
+      if (verdict === "yes") return refuse("already-bootstrapped", "a peer has seen this ID run");
+      return { kind: settings.clusterState === "new" ? "bootstrap" : "enter", reason: unusedIdReason };
     }
     case "half-moved": {
       const reason = "a replacement was interrupted";
@@ -189,47 +191,49 @@ function planIdentity({ settings, found, past }: Situation): Step | undefined {
     case "outdated": {
       const reason = "the cluster has moved on without this log";
       // After a forced start, no other member relies on the lost entries. After "no", all peers have lost them too.
-      if (forcesNewCluster || answer === "no") break;
-      if (answer === undefined) return { kind: "ask", waits: true, reason };
+      if (forcesNewCluster || verdict === "no") break;
+      if (verdict === undefined) return { kind: "ask", waits: true, reason };
       return mayJoin ? { kind: "replace", reason } : refuse("log-outdated", reason);
     }
     case "present": {
-      if (!found.isRestored || forcesNewCluster) break;
-      if (answer === undefined) return { kind: "ask", waits: false, reason: "the data was restored" };
-      if (answer !== "yes") break;
+      if (!directory.isRestored || forcesNewCluster) break;
+      if (verdict === undefined) return { kind: "ask", waits: false, reason: "the data was restored" };
+      if (verdict !== "yes") break;
       const reason = "a peer has seen this ID run since the restore";
       return mayJoin ? { kind: "replace", reason } : refuse("restored-again", reason);
     }
   }
-  if (found.migration === "stopped") return refuse("migration-stopped", "the member has stopped itself");
-  return last(past, "resume") === undefined ? { kind: "resume", reason: "the log says who the member is" } : undefined;
+  if (directory.migration === "stopped") return refuse("migration-stopped", "the member has stopped itself");
+  return lastOfKind(attempts, "resume") === undefined
+    ? { kind: "resume", reason: "the log says who the member is" }
+    : undefined;
 }
 
-function planDatabase(situation: Situation): Step {
-  const { found, past } = situation;
-  const creation = past.findLastIndex(({ step }) => creating.includes(step.kind));
-  if (creation !== -1) return openOnce(situation, creation, "the member is new");
-  if (found.hasReceivedCopy) {
+function planDatabase(input: PlanInput): Step {
+  const { directory, attempts } = input;
+  const creationIndex = attempts.findLastIndex(({ step }) => logCreatingSteps.includes(step.kind));
+  if (creationIndex !== -1) return openOnce(input, creationIndex, "the member is new");
+  if (directory.hasReceivedCopy) {
     const reason = "a received copy of the database is waiting";
-    return past.at(-1)?.step.kind === "install" ? refuse("failure", reason) : { kind: "install", reason };
+    return attempts.at(-1)?.step.kind === "install" ? refuse("failure", reason) : { kind: "install", reason };
   }
   // An error that recurs with a fresh database was not caused by the old one, so there is no second repair.
-  const renewal = past.findLastIndex(({ step, outcome }) => outcome === "done" && isRenewal(step));
-  if (past[renewal]?.step.kind === "rebuild")
-    return openOnce(situation, renewal, "the log rebuilds the database", true);
-  if (renewal !== -1) return openOnce(situation, renewal, "the database is a copy from another member");
+  const replacementIndex = attempts.findLastIndex(({ step, outcome }) => outcome === "done" && replacesDatabase(step));
+  if (attempts[replacementIndex]?.step.kind === "rebuild")
+    return openOnce(input, replacementIndex, "the log rebuilds the database", true);
+  if (replacementIndex !== -1) return openOnce(input, replacementIndex, "the database is a copy from another member");
 
-  const defect = defectOf(situation);
-  if (defect !== undefined) return planRepair(situation, defect);
-  if (found.note === "none") return open(situation, "nothing is known to be wrong");
-  if (last(past, "check") === undefined) return { kind: "check", reason: "the last run has met corruption" };
-  return keep(situation, "the database has passed a full check");
+  const defect = defectOf(input);
+  if (defect !== undefined) return planRepair(input, defect);
+  if (directory.corruptionMarker === "none") return open(input, "nothing is known to be wrong");
+  if (lastOfKind(attempts, "check") === undefined) return { kind: "check", reason: "the last run has met corruption" };
+  return openSuspectDatabase(input, "the database has passed a full check");
 }
 
 /** "reported": the last run has asked for a copy, so no time is spent on a check. */
 type Defect = "missing" | "behind" | "corrupt" | "records" | "reported";
 
-const defects: Readonly<Record<Defect, string>> = {
+const defectReasons: Readonly<Record<Defect, string>> = {
   missing: "the database is missing",
   behind: "the database is older than the log's snapshot",
   corrupt: "the database is corrupt",
@@ -237,85 +241,90 @@ const defects: Readonly<Record<Defect, string>> = {
   reported: "the last run has asked for a repair",
 };
 
-function defectOf({ settings, found, past }: Situation): Defect | undefined {
-  if (found.database === "none") return "missing";
-  if (found.database === "corrupt") return "corrupt";
-  const outcome = last(past, "check", "open", "force")?.outcome;
+function defectOf({ settings, directory, attempts }: PlanInput): Defect | undefined {
+  if (directory.database === "none") return "missing";
+  if (directory.database === "corrupt") return "corrupt";
+  const outcome = lastOfKind(attempts, "check", "open", "force")?.outcome;
   if (outcome === "database-behind") return "behind";
   if (outcome === "database-corrupt") return "corrupt";
   if (outcome === "records-corrupt") return "records";
-  const isWanted = found.note === "request" || (found.note === "restart" && settings.repairsAutomatically);
+  const isWanted =
+    directory.corruptionMarker === "request" ||
+    (directory.corruptionMarker === "restart" && settings.repairsAutomatically);
   return isWanted && !settings.forcesNewCluster && outcome === undefined ? "reported" : undefined;
 }
 
-function planRepair(situation: Situation, defect: Defect): Step {
-  const { settings, found, past } = situation;
-  const reason = defects[defect];
-  const log = last(past, "read-log")?.log;
+function planRepair(input: PlanInput, defect: Defect): Step {
+  const { settings, directory, attempts } = input;
+  const reason = defectReasons[defect];
+  const log = lastOfKind(attempts, "read-log")?.log;
   if (log === undefined) return { kind: "read-log", reason };
-  const isRequested = found.note === "request";
-  const isOverLimit = found.isAtRepairLimit && settings.repairsAutomatically && !isRequested;
+  const isRequested = directory.corruptionMarker === "request";
+  const isOverLimit = directory.isAtRepairLimit && settings.repairsAutomatically && !isRequested;
   const mayCopy =
     (isRequested || settings.repairsAutomatically) &&
     settings.canReachPeers &&
     !settings.forcesNewCluster &&
-    found.migration === "none" &&
+    directory.migration === "none" &&
     log.entries !== "none" &&
     log.hasPeers;
 
   // A requested repair copies from a peer, because the member's own WAL could produce the same wrong data again.
   if (log.entries === "all" && !(isRequested && mayCopy)) {
     if (defect === "missing" || defect === "behind") {
-      const hasTried = past.some(({ step }) => "readsWholeLog" in step && step.readsWholeLog);
-      return hasTried ? refuse("failure", reason) : open(situation, `${reason}, and the log has every entry`, true);
+      const hasTried = attempts.some(({ step }) => "readsWholeLog" in step && step.readsWholeLog);
+      return hasTried ? refuse("failure", reason) : open(input, `${reason}, and the log has every entry`, true);
     }
     return isOverLimit ? refuse("repeated-repairs", reason) : { kind: "rebuild", reason };
   }
 
   const mayBeUsable = defect === "reported" || defect === "records";
-  if (mayCopy && !(mayBeUsable && last(past, "repair") !== undefined)) {
+  if (mayCopy && !(mayBeUsable && lastOfKind(attempts, "repair") !== undefined)) {
     return isOverLimit ? refuse("repeated-repairs", reason) : { kind: "repair", givesUp: mayBeUsable, reason };
   }
 
   // No copy is available. A member that votes and serves its intact keys is better than none.
   if (defect === "reported") return { kind: "check", reason: "no member provides a copy" };
-  if (defect === "records") return keep(situation, `${reason}, but no member provides a copy`);
+  if (defect === "records") return openSuspectDatabase(input, `${reason}, but no member provides a copy`);
   // An empty WAL cannot show that a database beside it belongs to this member, so only a missing one is tolerated.
-  if (log.entries === "none" && defect === "missing") return openOnce(situation, 0, "the first start was interrupted");
-  if (defect === "behind" || (log.entries === "none" && found.database !== "corrupt")) return refuse("failure", reason);
+  if (log.entries === "none" && defect === "missing") return openOnce(input, 0, "the first start was interrupted");
+  if (defect === "behind" || (log.entries === "none" && directory.database !== "corrupt"))
+    return refuse("failure", reason);
   return refuse(defect === "missing" ? "database-missing" : "database-corrupt", reason);
 }
 
 /** Opens a database that the last run did not trust. */
-function keep(situation: Situation, reason: string): Step {
-  const { settings, found, past } = situation;
+function openSuspectDatabase(input: PlanInput, reason: string): Step {
+  const { settings, directory, attempts } = input;
   // The repair limit does not count a restart that has waited for a copy in vain. The wait already slows such
   // restarts, and they are no evidence of a failing disk.
-  const hasWaited = last(past, "repair") !== undefined && last(past, "check")?.outcome === "records-corrupt";
-  const countsAsRepair = found.note !== "suspect" && !hasWaited;
-  const isOverLimit = found.isAtRepairLimit && settings.repairsAutomatically && found.note !== "request";
+  const hasWaited =
+    lastOfKind(attempts, "repair") !== undefined && lastOfKind(attempts, "check")?.outcome === "records-corrupt";
+  const countsAsRepair = directory.corruptionMarker !== "suspect" && !hasWaited;
+  const isOverLimit =
+    directory.isAtRepairLimit && settings.repairsAutomatically && directory.corruptionMarker !== "request";
   if (countsAsRepair && isOverLimit) return refuse("repeated-repairs", reason);
-  return { ...open(situation, reason), countsAsRepair };
+  return { ...open(input, reason), countsAsRepair };
 }
 
 /** Opens the member, unless that has failed since the attempt at `since`. */
-function openOnce(situation: Situation, since: number, reason: string, readsWholeLog = false): Step {
-  const hasFailed = last(situation.past.slice(since), "open", "force") !== undefined;
-  return hasFailed ? refuse("failure", `${reason}, and does not open`) : open(situation, reason, readsWholeLog);
+function openOnce(input: PlanInput, since: number, reason: string, readsWholeLog = false): Step {
+  const hasFailed = lastOfKind(input.attempts.slice(since), "open", "force") !== undefined;
+  return hasFailed ? refuse("failure", `${reason}, and does not open`) : open(input, reason, readsWholeLog);
 }
 
-function open({ settings }: Situation, reason: string, readsWholeLog = false) {
+function open({ settings }: PlanInput, reason: string, readsWholeLog = false) {
   return { kind: settings.forcesNewCluster ? "force" : "open", reason, readsWholeLog, countsAsRepair: false } as const;
 }
 
-function refuse(refusal: Refusal, reason: string): Step {
-  return { kind: "refuse", refusal, reason };
+function refuse(rejection: RefusalReason, reason: string): Step {
+  return { kind: "refuse", rejection, reason };
 }
 
-function isRenewal({ kind }: Step): boolean {
+function replacesDatabase({ kind }: Step): boolean {
   return kind === "rebuild" || kind === "repair";
 }
 
-function last(past: readonly Attempt[], ...kinds: readonly Step["kind"][]): Attempt | undefined {
-  return past.findLast(({ step }) => kinds.includes(step.kind));
+function lastOfKind(attempts: readonly CompletedStep[], ...kinds: readonly Step["kind"][]): CompletedStep | undefined {
+  return attempts.findLast(({ step }) => kinds.includes(step.kind));
 }

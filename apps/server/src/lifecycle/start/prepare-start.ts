@@ -6,13 +6,13 @@ import type { AppLogger } from "@quorate/telemetry";
 import { type DirectoryLock, lockDirectory } from "@quorate/wal";
 import { RealDisk } from "@quorate/wal/internal";
 import type { Config } from "../../config/config.js";
-import { FailedStart, type StartFailure } from "../../failure/start-failure.js";
+import { StartFailureError, type StartFailure } from "../../failure/start-failure.js";
 import { hasSegments } from "./inspect.js";
 import { prepareDirectories } from "./data-directory.js";
 import { writeLines } from "../../config/log-line.js";
 
 /** The directories of a member, which exist and are locked. */
-export type Prepared = Readonly<{
+export type LockedDirectories = Readonly<{
   kind: "prepared";
   directories: Directories;
   /** Keeps other processes out; release it last. */
@@ -30,12 +30,12 @@ export type Prepared = Readonly<{
 export async function prepareStart(
   config: Config,
   ports: Readonly<{ clock: Clock; logger: AppLogger }>,
-): Promise<Prepared | StartFailure> {
+): Promise<LockedDirectories | StartFailure> {
   const directories = directoriesOf(config.dataDir, config.walDir);
   const isLogDirectoryNew = !existsSync(directories.log);
-  const made = prepareDirectories(directories);
-  if (!isLines(made)) return made;
-  writeLines(ports.logger, made);
+  const result = prepareDirectories(directories);
+  if (!isLines(result)) return result;
+  writeLines(ports.logger, result);
   const lock = await lockDirectory(directories.member, { ...ports, lockFile }, { reportedPath: directories.database });
   return { kind: "prepared", directories, lock, isLogDirectoryNew, isInitialised: hasLog(directories.log) };
 }
@@ -44,7 +44,7 @@ export async function prepareStart(
  * Removes a newly created WAL directory until it is needed. Scripts treat it as the sign of an existing member, because
  * etcd creates it with the first segment. So it must not exist while a start waits for its cluster and may be killed.
  */
-export function postponeLogDirectory({ directories, isLogDirectoryNew }: Prepared): void {
+export function postponeLogDirectory({ directories, isLogDirectoryNew }: LockedDirectories): void {
   try {
     // Keep it if there is a database, because the error about the missing WAL advises moving the WAL there.
     if (isLogDirectoryNew && readdirSync(directories.snapshots).length === 0) rmdirSync(directories.log);
@@ -56,14 +56,14 @@ export function postponeLogDirectory({ directories, isLogDirectoryNew }: Prepare
 /** @throws FailedStart. */
 export function createLogDirectory(directories: Directories): void {
   if (existsSync(directories.log)) return;
-  const made = prepareDirectories(directories);
-  if (!isLines(made)) throw new FailedStart(made);
+  const result = prepareDirectories(directories);
+  if (!isLines(result)) throw new StartFailureError(result);
 }
 
 export function hasLog(directory: string): boolean {
   return hasSegments(directory, new RealDisk());
 }
 
-function isLines(made: ReturnType<typeof prepareDirectories>): made is Extract<typeof made, readonly unknown[]> {
-  return Array.isArray(made);
+function isLines(result: ReturnType<typeof prepareDirectories>): result is Extract<typeof result, readonly unknown[]> {
+  return Array.isArray(result);
 }

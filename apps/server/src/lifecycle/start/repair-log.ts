@@ -19,41 +19,41 @@ type Terms = Readonly<{ firstIndex: number; terms: readonly number[] }>;
  */
 export class RepairLog {
   readonly identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
-  readonly mark: LogMark | undefined;
+  readonly snapshotRecord: LogMark | undefined;
   readonly #settings: MemberSettings;
   readonly #ports: StartPorts;
   readonly #state: HardState;
-  #known: Terms;
+  #terms: Terms;
   #hasReadAll = false;
 
   /** @throws WalError. */
   constructor(settings: MemberSettings, ports: StartPorts) {
-    const reading = read(settings, ports, { wantsCovered: false });
-    assert(reading?.tail.state !== undefined, "a member that is repaired has taken part in a cluster");
-    const { NodeID, ClusterID } = Metadata.decode(reading.tail.metadata);
+    const readResult = read(settings, ports, { includesCovered: false });
+    assert(readResult?.tail.state !== undefined, "a member that is repaired has taken part in a cluster");
+    const { NodeID, ClusterID } = Metadata.decode(readResult.tail.metadata);
     this.identity = { member: NodeID as MemberId, cluster: ClusterID as ClusterId };
-    this.mark = reading.tail.snapshot && decodeSnapshotRecord(reading.tail.snapshot);
+    this.snapshotRecord = readResult.tail.snapshot && decodeSnapshotRecord(readResult.tail.snapshot);
     this.#settings = settings;
     this.#ports = ports;
-    this.#state = decodeHardState(reading.tail.state);
-    this.#known = termsOf(reading);
+    this.#state = decodeHardState(readResult.tail.state);
+    this.#terms = termsOf(readResult);
   }
 
   /** A copy must include this entry, because the log has only the later ones. */
   get indexMin(): number {
-    return this.#known.firstIndex - 1;
+    return this.#terms.firstIndex - 1;
   }
 
   /**
    * Also reads the retained entries before the snapshot record, which lowers `indexMin`. A source that has lost its
    * quorum may stay behind that record forever.
    */
-  reachBack(): void {
+  includeOlderSegments(): void {
     if (this.#hasReadAll) return;
     this.#hasReadAll = true;
     try {
-      const reading = read(this.#settings, this.#ports, { wantsCovered: true });
-      if (reading !== undefined) this.#known = termsOf(reading);
+      const readResult = read(this.#settings, this.#ports, { includesCovered: true });
+      if (readResult !== undefined) this.#terms = termsOf(readResult);
     } catch (error) {
       if (!(error instanceof WalError)) throw error;
       this.#ports.logger.warn("old WAL segments cannot be used for the repair", { error: error.message });
@@ -61,9 +61,9 @@ export class RepairLog {
   }
 
   /** Why the log cannot continue a copy. Undefined when it can. */
-  objection({ index, term }: SnapshotMessage["snapshot"]): string | undefined {
+  rejectionReason({ index, term }: SnapshotMessage["snapshot"]): string | undefined {
     if (index < this.indexMin) return `its copy ends with entry ${index}, and entry ${this.indexMin} is needed`;
-    const isCommitted = index <= Math.max(this.#state.commit, this.mark?.index ?? 0);
+    const isCommitted = index <= Math.max(this.#state.commit, this.snapshotRecord?.index ?? 0);
     const differs = (this.#termAt(index) ?? term) !== term;
     return isCommitted && differs ? `its entry ${index} is not the one that was committed here` : undefined;
   }
@@ -76,14 +76,14 @@ export class RepairLog {
     const { index } = snapshot;
     // The copy may hold entries that were committed in a later term than this member knows of. If the member
     // stayed in its term, it would acknowledge them to a deposed leader that has other entries at those indexes.
-    const promised = term > this.#state.term ? { term, vote: undefined } : this.#state;
-    const state = encodeHardState({ ...promised, commit: Math.max(index, this.#state.commit) as LogIndex });
+    const termAndVote = term > this.#state.term ? { term, vote: undefined } : this.#state;
+    const state = encodeHardState({ ...termAndVote, commit: Math.max(index, this.#state.commit) as LogIndex });
     const keepsEntries = index === this.indexMin || this.#termAt(index) === snapshot.term;
     const { wal } = await openLog(this.#settings, this.#ports, { isWhole: false });
-    const mark = encodeMark(snapshot);
+    const snapshotRecord = encodeMark(snapshot);
     await new Promise<void>((done) => {
-      wal.append({ reset: keepsEntries ? undefined : mark, entries: [], state, mustSync: true }, () => {
-        if (keepsEntries) wal.saveSnapshot(mark, done);
+      wal.append({ reset: keepsEntries ? undefined : snapshotRecord, entries: [], state, mustSync: true }, () => {
+        if (keepsEntries) wal.saveSnapshot(snapshotRecord, done);
         else done();
       });
     });
@@ -91,14 +91,16 @@ export class RepairLog {
   }
 
   #termAt(index: number): number | undefined {
-    return index === this.mark?.index ? this.mark.term : this.#known.terms[index - this.#known.firstIndex];
+    return index === this.snapshotRecord?.index
+      ? this.snapshotRecord.term
+      : this.#terms.terms[index - this.#terms.firstIndex];
   }
 }
 
 function read(
   settings: MemberSettings,
   ports: StartPorts,
-  options: { wantsCovered: boolean },
+  options: { includesCovered: boolean },
 ): LogReadResult | undefined {
   return readLog({ directory: settings.walDirectory, ...options }, { disk: ports.logDisk, logger: ports.logger });
 }

@@ -4,7 +4,7 @@ import { encodeMigration } from "@quorate/datadir/internal";
 import { inspectDatabase } from "@quorate/mvcc";
 import { setForeignLogAside } from "@quorate/mvcc/internal";
 import { restartingMark, restoreAdvice } from "../../features/integrity/corruption-handler.js";
-import { leftOverMark } from "../member/force-new-cluster.js";
+import { staleFlagMarker } from "../member/force-new-cluster.js";
 import { loadMigration } from "../../features/migration/load-migration.js";
 import { type Member, startMember } from "../member/member.js";
 import type { ConfirmForce, MemberSettings } from "../member/member-options.js";
@@ -12,28 +12,28 @@ import { databaseBehindLog, RecoverError } from "../member/recover-error.js";
 import { askPeers } from "./ask-peers.js";
 import {
   causeOf,
-  checkSuspect,
+  checkSuspectDatabase,
   classify,
   discardDatabase,
   type Failure,
   installReceived,
-  removeNote,
+  removeCorruptionMarker,
 } from "./database-steps.js";
 import { IntegrityFile, repairWindowDays } from "../../features/integrity/integrity-file.js";
-import { inspect, inspectLog, inspectUnlocked, isRestored, type ReadLog } from "./inspect.js";
+import { inspect, inspectLog, inspectUnlocked, isRestored, type InspectedLog } from "./inspect.js";
 import { JoinSteps, type StartedMember } from "./join-steps.js";
 import { readOutdated } from "../member/outdated-log.js";
 import { PeerRepair } from "./peer-repair.js";
 import {
-  type Answer,
-  type Attempt,
-  type Findings,
+  type PeerVerdict,
+  type CompletedStep,
+  type DirectoryState,
   nextStep,
   type Outcome,
   type StartSettings,
   type Step,
 } from "./plan.js";
-import { type Identified, type StartHost, StartRefused } from "./host.js";
+import { type MemberIdentity, type StartHost, StartRefused } from "./host.js";
 import type { StartPorts } from "./start-ports.js";
 
 /** The tests of the plan show that no start takes this many. */
@@ -44,20 +44,20 @@ export const stepsMax = 16;
  * @throws WalError, MvccError, RecoverError, StartRefused, JoinRefused, and what the host throws.
  */
 export function runStart(settings: MemberSettings, ports: StartPorts, host: StartHost): Promise<StartedMember> {
-  return new Start(settings, ports, host).run();
+  return new StartRunner(settings, ports, host).run();
 }
 
-class Start {
+class StartRunner {
   readonly #ports: StartPorts;
   readonly #host: StartHost;
   readonly #joining: JoinSteps;
-  readonly #past: Attempt[] = [];
+  readonly #attempts: CompletedStep[] = [];
   #settings: MemberSettings;
   #failure: Failure | undefined;
-  #log: ReadLog | undefined;
-  #answer: Answer | undefined;
+  #log: InspectedLog | undefined;
+  #peerVerdict: PeerVerdict | undefined;
   /** The identity that a member without a WAL would take. */
-  #candidate: Identified | undefined;
+  #candidateIdentity: MemberIdentity | undefined;
   #ignoresForce = false;
   #member: Member | undefined;
 
@@ -70,34 +70,34 @@ class Start {
 
   async run(): Promise<StartedMember> {
     while (this.#member === undefined) {
-      assert(this.#past.length < stepsMax, "a start ends");
-      const found = this.#inspect();
-      const step = nextStep(startSettingsOf(this.#settings, this.#host), found, this.#past);
+      assert(this.#attempts.length < stepsMax, "a start ends");
+      const directory = this.#inspect();
+      const step = nextStep(startSettingsOf(this.#settings, this.#host), directory, this.#attempts);
       this.#ports.logger.info("next step of the start", { step: step.kind, reason: step.reason });
-      if (step.kind === "refuse") throw this.#refusal(step);
-      const outcome = await this.#take(step, found).catch((error: unknown) => {
+      if (step.kind === "refuse") throw this.#errorForRefusal(step);
+      const outcome = await this.#runStep(step, directory).catch((error: unknown) => {
         // Only the steps that read the log or the database can tell that one of them is at fault.
-        const failure = diagnosing.includes(step.kind) ? classify(error) : undefined;
+        const failure = diagnosingSteps.includes(step.kind) ? classify(error) : undefined;
         if (failure === undefined) throw error;
         this.#failure = failure;
         return failure.outcome;
       });
-      this.#past.push({ step, outcome, log: this.#log, answer: this.#answer });
+      this.#attempts.push({ step, outcome, log: this.#log, verdict: this.#peerVerdict });
     }
-    this.#host.histories?.offer(this.#member.core.history);
-    return this.#joining.accompany(this.#member);
+    this.#host.histories?.publish(this.#member.core.history);
+    return this.#joining.supervise(this.#member);
   }
 
-  #inspect(): Findings {
+  #inspect(): DirectoryState {
     const [settings, ports] = [this.#settings, this.#ports];
-    const hasTaken = (kind: Step["kind"]): boolean => this.#past.some(({ step }) => step.kind === kind);
+    const hasTaken = (kind: Step["kind"]): boolean => this.#attempts.some(({ step }) => step.kind === kind);
     if (!hasTaken("lock")) return inspectUnlocked(settings, this.#host.etcd?.find() ?? "none", ports);
-    const found = inspect(settings, ports);
-    const mayAsk = this.#host.histories !== undefined && found.database === "present" && !hasTaken("resume");
-    return { ...found, isRestored: mayAsk && isRestored(settings, ports) };
+    const directory = inspect(settings, ports);
+    const mayAsk = this.#host.histories !== undefined && directory.database === "present" && !hasTaken("resume");
+    return { ...directory, isRestored: mayAsk && isRestored(settings, ports) };
   }
 
-  async #take(step: Exclude<Step, { kind: "refuse" }>, found: Findings): Promise<Outcome> {
+  async #runStep(step: Exclude<Step, { kind: "refuse" }>, directory: DirectoryState): Promise<Outcome> {
     const [settings, ports, host] = [this.#settings, this.#ports, this.#host];
     switch (step.kind) {
       case "convert":
@@ -106,23 +106,24 @@ class Start {
       case "lock":
         await host.lock();
         setForeignLogAside(settings.databasePath, ports.logger);
-        await this.#dropForceAfterRestart();
-        await this.#dropLeftOverForce();
+        await this.#ignoreForceAfterRestart();
+        await this.#ignoreStaleForce();
         return "done";
       case "ask":
-        if (found.log === "none") this.#candidate = await host.identify({ hasLog: false });
-        this.#answer = found.log === "none" ? this.#candidate?.hasRun : await askPeers(settings, ports, host, step);
+        if (directory.log === "none") this.#candidateIdentity = await host.identify({ hasLog: false });
+        this.#peerVerdict =
+          directory.log === "none" ? this.#candidateIdentity?.hasRun : await askPeers(settings, ports, host, step);
         return "done";
       case "bootstrap":
       case "enter":
-        assert(this.#candidate !== undefined, "the peers are asked before an ID is taken");
+        assert(this.#candidateIdentity !== undefined, "the peers are asked before an ID is taken");
         // Clear the marker of an earlier --join, so that a learner which an operator has added does not promote itself.
         await ports.files.ensure("joining", undefined);
-        return this.#beginAs(this.#candidate);
+        return this.#prepareNewLog(this.#candidateIdentity);
       case "join":
       case "replace":
-        return this.#beginAs(
-          await this.#joining.enroll(this.#failure?.outcome === "log-lost" ? this.#failure : undefined),
+        return this.#prepareNewLog(
+          await this.#joining.joinAsLearner(this.#failure?.outcome === "log-lost" ? this.#failure : undefined),
         );
       case "resume": {
         const isJoining = ports.files.has("joining");
@@ -134,7 +135,7 @@ class Start {
         await installReceived(settings, ports);
         return "done";
       case "check": {
-        const failure = checkSuspect(settings, ports);
+        const failure = checkSuspectDatabase(settings, ports);
         this.#failure = failure ?? this.#failure;
         return failure?.outcome ?? "done";
       }
@@ -153,7 +154,7 @@ class Start {
   }
 
   /** A process that restarts itself for a repair still has the --force-new-cluster that it has already carried out. */
-  async #dropForceAfterRestart(): Promise<void> {
+  async #ignoreForceAfterRestart(): Promise<void> {
     const { files, logger } = this.#ports;
     const { bootstrap } = this.#settings;
     if (bootstrap.forcesNewCluster !== true || files.read("forced") !== restartingMark) return;
@@ -166,9 +167,9 @@ class Start {
    * Ignores a --force-new-cluster that was set ever since the directory was empty. Otherwise a supervisor's restart
    * would revive a member that has just been stopped for running apart from its real cluster.
    */
-  async #dropLeftOverForce(): Promise<void> {
+  async #ignoreStaleForce(): Promise<void> {
     const { files, logger } = this.#ports;
-    if (files.read("forced") !== leftOverMark) return;
+    if (files.read("forced") !== staleFlagMarker) return;
     if (this.#settings.bootstrap.forcesNewCluster !== true) return void (await files.ensure("forced", undefined));
     if (readOutdated(files)?.isSecondStore !== true) return;
     logger.warn("ignoring --force-new-cluster: it was already set when the data directory was empty");
@@ -181,7 +182,7 @@ class Start {
   }
 
   /** Writes the marker files before the WAL is created, because a member with a WAL does not ask its peers again. */
-  async #beginAs({ settings, migration }: Identified): Promise<Outcome> {
+  async #prepareNewLog({ settings, migration }: MemberIdentity): Promise<Outcome> {
     const { files } = this.#ports;
     this.#settings = { ...this.#settings, ...settings };
     this.#host.createLogDirectory?.();
@@ -205,7 +206,7 @@ class Start {
   async #open(step: Extract<Step, { kind: "open" | "force" }>): Promise<Outcome> {
     const { files, logger } = this.#ports;
     const path = this.#settings.databasePath;
-    if (this.#past.at(-1)?.outcome === "records-corrupt" || this.#past.at(-1)?.outcome === "no-source") {
+    if (this.#attempts.at(-1)?.outcome === "records-corrupt" || this.#attempts.at(-1)?.outcome === "no-source") {
       logger.error("the database is not repaired; requests for corrupt records fail", {
         path,
         error: causeOf(this.#failure, this.#ports),
@@ -213,16 +214,25 @@ class Start {
       });
     }
     if (step.readsWholeLog) logger.warn("the database is built again from the log", { path });
-    const isChecked = this.#past.some(({ step: { kind } }) => kind === "check");
-    const isRenewed = this.#past.some(({ step: { kind }, outcome }) => renewing.includes(kind) && outcome === "done");
-    await removeNote({ ...step, keepsDatabase: step.kind === "open" && isChecked && !isRenewed }, this.#ports);
+    const isChecked = this.#attempts.some(({ step: { kind } }) => kind === "check");
+    const isReplaced = this.#attempts.some(
+      ({ step: { kind }, outcome }) => databaseReplacingSteps.includes(kind) && outcome === "done",
+    );
+    await removeCorruptionMarker(
+      { ...step, keepsDatabase: step.kind === "open" && isChecked && !isReplaced },
+      this.#ports,
+    );
     if (step.kind === "open" && !this.#ignoresForce) await files.ensure("forced", undefined);
     if (step.kind === "open") await files.ensure("logOutdated", undefined);
     const confirmForce: ConfirmForce = async (cluster) => {
       const isForced = (await this.#ports.confirmForce?.(cluster)) ?? true;
       // The plan has admitted an outdated log only for a cluster of this member alone.
       if (isForced || !files.has("logOutdated")) return isForced;
-      throw this.#refusal({ kind: "refuse", refusal: "log-outdated", reason: "--force-new-cluster is ignored" });
+      throw this.#errorForRefusal({
+        kind: "refuse",
+        rejection: "log-outdated",
+        reason: "--force-new-cluster is ignored",
+      });
     };
     const fatal = (error: Error): void => this.#joining.fatal(error);
     const ports = { ...this.#ports, confirmForce, confirmMove: this.#host.confirmMove, fatal };
@@ -231,11 +241,11 @@ class Start {
     return "done";
   }
 
-  #refusal({ refusal, reason }: Extract<Step, { kind: "refuse" }>): unknown {
+  #errorForRefusal({ rejection, reason }: Extract<Step, { kind: "refuse" }>): unknown {
     const ports = this.#ports;
     const path = this.#settings.databasePath;
     const cause = this.#failure?.error;
-    switch (refusal) {
+    switch (rejection) {
       case "failure":
         return cause ?? new Error(`the member does not start: ${reason}`);
       case "migration-stopped":
@@ -265,13 +275,13 @@ class Start {
           reason: causeOf(this.#failure, ports),
         });
       default:
-        return new StartRefused(refusal, reason, this.#candidate?.settings.identity?.member);
+        return new StartRefused(rejection, reason, this.#candidateIdentity?.settings.identity?.member);
     }
   }
 }
 
-const renewing: readonly Step["kind"][] = ["install", "rebuild", "repair", "replace"];
-const diagnosing: readonly Step["kind"][] = ["ask", "install", "check", "read-log", "open", "force"];
+const databaseReplacingSteps: readonly Step["kind"][] = ["install", "rebuild", "repair", "replace"];
+const diagnosingSteps: readonly Step["kind"][] = ["ask", "install", "check", "read-log", "open", "force"];
 
 function startSettingsOf(
   { bootstrap, integrity }: MemberSettings,

@@ -7,13 +7,13 @@ import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 
 /** "unknown": the peer is unreachable or lags, or a compaction intervened. Try again later. */
-export type Verdict = "equal" | "different" | "unknown";
+export type DataComparison = "equal" | "different" | "unknown";
 
-type CompareParts = Readonly<{ mvcc: Mvcc; progress: ApplyProgress; others: OtherMembers; clock: Clock }>;
+type Dependencies = Readonly<{ mvcc: Mvcc; progress: ApplyProgress; otherMembers: OtherMembers; clock: Clock }>;
 
 /** Hashing a large database takes minutes. */
-const hashMs = 300_000;
-const catchUpMs = 1000;
+const hashTimeoutMs = 300_000;
+const catchUpTimeoutMs = 1000;
 const pollMs = 50;
 
 /**
@@ -22,51 +22,52 @@ const pollMs = 50;
  * reach the other's revision by the time it has applied the same entry. Uses only peer requests that every release
  * supports.
  */
-export async function compareData(peer: MemberId, parts: CompareParts): Promise<Verdict> {
-  const { mvcc, progress } = parts;
+export async function compareData(peer: MemberId, dependencies: Dependencies): Promise<DataComparison> {
+  const { mvcc, progress } = dependencies;
   const { revision, compactedRevision } = mvcc;
   const { index } = mvcc.applied;
-  if (!(await hasReached(peer, index, parts))) return "unknown";
-  const atOwn = await compareAt(peer, revision, parts);
-  if (atOwn === "future") return "different";
+  if (!(await hasReached(peer, index, dependencies))) return "unknown";
+  const atOwnRevision = await compareAt(peer, revision, dependencies);
+  if (atOwnRevision === "future") return "different";
   // The hash kept from a compaction names the compaction before it, so it is not always comparable.
-  if (atOwn === "incomparable" && revision !== compactedRevision) {
-    const isIdle = (await appliedAt(peer, parts)) === index && mvcc.applied.index === index;
+  if (atOwnRevision === "incomparable" && revision !== compactedRevision) {
+    const isIdle = (await fetchAppliedIndex(peer, dependencies)) === index && mvcc.applied.index === index;
     return isIdle ? "different" : "unknown";
   }
-  if (atOwn === "different" || atOwn === "unknown") return atOwn;
+  if (atOwnRevision === "different" || atOwnRevision === "unknown") return atOwnRevision;
 
   const next = (revision + 1) as Revision;
-  const theirs = await hashAt(peer, next, parts);
+  const theirs = await fetchPeerHash(peer, next, dependencies);
   if (theirs === "future") return "equal";
-  const reached = theirs === "unknown" ? undefined : await appliedAt(peer, parts);
+  const reached = theirs === "unknown" ? undefined : await fetchAppliedIndex(peer, dependencies);
   if (reached === undefined) return "unknown";
-  if (!(await new Promise<boolean>((resolve) => progress.whenApplied(reached, catchUpMs, resolve)))) return "unknown";
+  if (!(await new Promise<boolean>((resolve) => progress.whenApplied(reached, catchUpTimeoutMs, resolve))))
+    return "unknown";
   if (mvcc.revision < next) return "different";
   const atNext = typeof theirs === "string" ? "unknown" : await compareWithOwn(theirs, next, mvcc);
   return atNext === "incomparable" ? "unknown" : atNext;
 }
 
-async function hasReached(peer: MemberId, index: LogIndex, parts: CompareParts): Promise<boolean> {
-  for (let waitedMs = 0; waitedMs < catchUpMs; waitedMs += pollMs) {
-    const applied = await appliedAt(peer, parts);
+async function hasReached(peer: MemberId, index: LogIndex, dependencies: Dependencies): Promise<boolean> {
+  for (let waitedMs = 0; waitedMs < catchUpTimeoutMs; waitedMs += pollMs) {
+    const applied = await fetchAppliedIndex(peer, dependencies);
     if (applied === undefined) return false;
     if (applied >= index) return true;
-    await new Promise<void>((resolve) => parts.clock.after(pollMs, resolve));
+    await new Promise<void>((resolve) => dependencies.clock.after(pollMs, resolve));
   }
   return false;
 }
 
-async function appliedAt(peer: MemberId, { others }: CompareParts): Promise<LogIndex | undefined> {
-  const [found] = await others.requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition, {
+async function fetchAppliedIndex(peer: MemberId, { otherMembers }: Dependencies): Promise<LogIndex | undefined> {
+  const [found] = await otherMembers.requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition, {
     members: [peer],
   });
   return found && (Number(found.response.appliedIndex) as LogIndex);
 }
 
-async function compareAt(peer: MemberId, revision: Revision, parts: CompareParts) {
-  const theirs = await hashAt(peer, revision, parts);
-  return typeof theirs === "string" ? theirs : compareWithOwn(theirs, revision, parts.mvcc);
+async function compareAt(peer: MemberId, revision: Revision, dependencies: Dependencies) {
+  const theirs = await fetchPeerHash(peer, revision, dependencies);
+  return typeof theirs === "string" ? theirs : compareWithOwn(theirs, revision, dependencies.mvcc);
 }
 
 async function compareWithOwn(theirs: HistoryHash, revision: Revision, mvcc: Mvcc) {
@@ -78,16 +79,16 @@ async function compareWithOwn(theirs: HistoryHash, revision: Revision, mvcc: Mvc
   }
 }
 
-async function hashAt(
+async function fetchPeerHash(
   peer: MemberId,
   revision: Revision,
-  { others }: CompareParts,
+  { otherMembers }: Dependencies,
 ): Promise<HistoryHash | "future" | "incomparable" | "unknown"> {
   let reason = "";
-  const failed = (_member: MemberId, error: unknown): void => {
+  const onFailure = (_member: MemberId, error: unknown): void => {
     if (error instanceof PeerError && error.fault.code === "peer/refused") reason = error.fault.reason;
   };
-  const [found] = await peerHashes(others, revision, { members: [peer], timeoutMs: hashMs, onFailure: failed });
+  const [found] = await peerHashes(otherMembers, revision, { members: [peer], timeoutMs: hashTimeoutMs, onFailure });
   if (found !== undefined) return found;
   if (reason === "mvcc/future-revision") return "future";
   return reason === "mvcc/compacted" ? "incomparable" : "unknown";

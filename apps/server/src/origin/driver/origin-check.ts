@@ -8,21 +8,27 @@ import type { ApplyProgress } from "../../core/contract/apply-progress.js";
 import { isQuorum, isQuorumWithout, listedVoters, type Voters } from "../../core/contract/quorum.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import type { Proposals } from "../../core/propose/proposals.js";
-import { DifferentData } from "../../failure/start-failure.js";
+import { DivergedDataError } from "../../failure/start-failure.js";
 import { compareData } from "./compare-data.js";
-import { decodeClaim, describeClaim, encodeClaim, type OriginClaim, type PeerHistory } from "../claim.js";
 import {
-  claimOf,
+  decodeStatement,
+  describeStatement,
+  encodeStatement,
+  type OriginStatement,
+  type PeerHistory,
+} from "../statement.js";
+import {
+  statementOf,
   initialState,
   isVerified,
   mayRecordSnapshot,
   type OriginEvent,
   type OriginState,
-  type Position,
+  type LogPosition,
   step,
-  type Write,
+  type MarkerWrite,
 } from "../machine.js";
-import { believesRemoval, type Call, judgeCall } from "../verdict.js";
+import { believesRemoval, type Call, decideCall } from "../verdict.js";
 import { additionsOfSoleVoter } from "./sole-voter.js";
 
 /** The origin of this member's data, as read at startup. */
@@ -32,7 +38,7 @@ export type OriginRecord = Readonly<{
   abandon(code: "recover/log-lost" | "recover/second-store", reason: string): void;
 }>;
 
-type OriginParts = Readonly<{
+type OriginCheckDependencies = Readonly<{
   state: MemberState;
   log: MemoryLog;
   raft: RaftNode;
@@ -78,7 +84,7 @@ const idsOf = (members: readonly MemberRecord[]): string[] => members.map(({ id 
  * A member that cannot be part of a quorum with its data fails to start.
  */
 export class OriginCheck implements OriginChecker {
-  readonly #parts: OriginParts;
+  readonly #dependencies: OriginCheckDependencies;
   readonly #name: string;
   readonly #ports: OriginPorts;
   readonly #outcome = Promise.withResolvers<void>();
@@ -90,32 +96,32 @@ export class OriginCheck implements OriginChecker {
   /** Members that compare their data themselves before they serve. */
   readonly #selfChecking = new Set<MemberId>();
   /** Differing members for which no alarm has been committed yet. */
-  readonly #unalarmed = new Set<MemberId>();
+  readonly #awaitingAlarm = new Set<MemberId>();
   readonly #opened: Readonly<{ index: number; atMs: number }>;
   #state: OriginState;
   #timer: Timer | undefined;
 
-  constructor(parts: OriginParts, options: { name: string }, ports: OriginPorts) {
-    this.#parts = parts;
+  constructor(dependencies: OriginCheckDependencies, options: { name: string }, ports: OriginPorts) {
+    this.#dependencies = dependencies;
     this.#name = options.name;
     this.#ports = ports;
-    this.#opened = { index: parts.log.lastIndex, atMs: ports.clock.monotonicMs() };
-    const { isMigrating } = parts.state.compatibility;
-    this.#state = initialState(parts.origin.found, parts.files, {
+    this.#opened = { index: dependencies.log.lastIndex, atMs: ports.clock.monotonicMs() };
+    const { isMigrating } = dependencies.state.compatibility;
+    this.#state = initialState(dependencies.origin.found, dependencies.files, {
       isMigrating,
-      openedCommit: parts.raft.status().commit,
+      openedCommit: dependencies.raft.status().commit,
     });
   }
 
   claim(): string {
-    return encodeClaim(this.#own());
+    return encodeStatement(this.#ownStatement());
   }
 
   history(): PeerHistory {
-    const { state, log } = this.#parts;
+    const { state, log } = this.#dependencies;
     return {
       cluster: state.cluster.toString(16),
-      claim: this.#own(),
+      claim: this.#ownStatement(),
       members: idsOf(state.membership.list()),
       removed: this.#removed(),
       lastIndex: log.lastIndex,
@@ -125,25 +131,30 @@ export class OriginCheck implements OriginChecker {
   }
 
   refusal(from: MemberId, text: string | undefined): string | undefined {
-    const [own, theirs] = [this.#own(), decodeClaim(text)];
-    const objection = this.#objection(own, { from, to: this.#parts.state.member, isSameCluster: true, claim: theirs });
+    const [own, theirs] = [this.#ownStatement(), decodeStatement(text)];
+    const objection = this.#handleCall(own, {
+      from,
+      to: this.#dependencies.state.member,
+      isSameCluster: true,
+      claim: theirs,
+    });
     if (objection !== undefined) return objection;
-    void this.#step({ kind: "admitted", self: this.#parts.state.member.toString(16), own, theirs });
-    if (theirs?.isNew === true && this.#parts.state.membership.get(from) !== undefined) {
+    void this.#step({ kind: "admitted", self: this.#dependencies.state.member.toString(16), own, theirs });
+    if (theirs?.isNew === true && this.#dependencies.state.membership.get(from) !== undefined) {
       this.#selfChecking.add(from);
-      if (own.kind === "restored" && theirs.kind === "restored") this.#equals(from);
+      if (own.kind === "restored" && theirs.kind === "restored") this.#markEqual(from);
     }
     return undefined;
   }
 
   readonly mismatch: NonNullable<OriginChecker["mismatch"]> = (call) =>
-    this.#objection(this.#own(), { ...call, claim: decodeClaim(call.claim) });
+    this.#handleCall(this.#ownStatement(), { ...call, claim: decodeStatement(call.claim) });
 
   /**
    * Resolves when this member's data may be served, and rejects when it never may.
    * @param caughtUp resolves when this member has caught up with a leader.
    */
-  passedAfter(caughtUp: Promise<void>): Promise<void> {
+  whenVerified(caughtUp: Promise<void>): Promise<void> {
     const begin = async (): Promise<void> => {
       this.applied();
       if (isVerified(this.#state.record)) this.#outcome.resolve();
@@ -155,16 +166,16 @@ export class OriginCheck implements OriginChecker {
 
   /** Whether this member should exit, now that the given peer reports that it was removed. */
   believesRemoval(by: MemberId): boolean {
-    return believesRemoval(this.#parts.state.member, this.#own(), by);
+    return believesRemoval(this.#dependencies.state.member, this.#ownStatement(), by);
   }
 
   /** Must be called for applied entries before they are dropped from the log. */
   applied(): void {
-    if (this.#parts.state.compatibility.etcdReleases.length > 0) void this.#step({ kind: "met-etcd" });
+    if (this.#dependencies.state.compatibility.etcdReleases.length > 0) void this.#step({ kind: "met-etcd" });
     void this.#step({ kind: "applied", position: this.#position() });
   }
 
-  mayRecordSnapshot(at: Position["applied"]): boolean {
+  mayRecordSnapshot(at: LogPosition["applied"]): boolean {
     this.applied();
     return mayRecordSnapshot(this.#state, at);
   }
@@ -175,8 +186,8 @@ export class OriginCheck implements OriginChecker {
   }
 
   /** Gets the verdict on a peer's call and acts on it. @returns the reason if the caller's origin is rejected. */
-  #objection(own: OriginClaim, call: Call): string | undefined {
-    const { state, log, origin } = this.#parts;
+  #handleCall(own: OriginStatement, call: Call): string | undefined {
+    const { state, log, origin } = this.#dependencies;
     const members = idsOf(state.membership.known());
     // A start with --force-new-cluster excludes members before it has applied their removal.
     const removed = state.membership.shouldDisconnect(call.from as MemberId)
@@ -185,21 +196,21 @@ export class OriginCheck implements OriginChecker {
     const additions = additionsOfSoleVoter(state, log);
     const added = [...idsOf(state.membership.list()), ...(additions ?? []).map((id) => id.toString(16))];
     const { isRecovered, isFromEtcd } = this.#state;
-    const callee = { isRecovered, isFromEtcd, id: state.member, claim: own, members, added, removed };
+    const callee = { isRecovered, isFromEtcd, id: state.member, originStatement: own, members, added, removed };
     const caller = `member ${this.#nameOf(call.from as MemberId)}`;
-    switch (judgeCall({ ...callee, isSoleVoter: additions?.length === 0 }, call)) {
+    switch (decideCall({ ...callee, isSoleVoter: additions?.length === 0 }, call)) {
       case "admit":
       case "refuse-ids":
         return undefined;
       case "refuse-data": {
-        const theirs = call.claim as OriginClaim;
-        const isSecond = own.kind !== "restored" && theirs.kind !== "restored";
-        const how = isSecond
+        const theirs = call.claim as OriginStatement;
+        const isSecondCluster = own.kind !== "restored" && theirs.kind !== "restored";
+        const description = isSecondCluster
           ? "belongs to another cluster with the same IDs, because members that had lost their data were bootstrapped again"
-          : describeClaim(theirs);
-        const advice = isSecond ? secondClusterAdvice : differentDataAdvice;
-        this.#differs(call.from as MemberId, `${caller} ${how}`, advice);
-        return `${this.#explain([`${caller} ${how}`])}. ${advice}`;
+          : describeStatement(theirs);
+        const advice = isSecondCluster ? secondClusterAdvice : differentDataAdvice;
+        this.#markDifferent(call.from as MemberId, `${caller} ${description}`, advice);
+        return `${this.#explain([`${caller} ${description}`])}. ${advice}`;
       }
       case "refuse-branch":
         return `${caller} has this cluster's ID, but was never added to it. ${otherBranchAdvice}`;
@@ -217,20 +228,20 @@ export class OriginCheck implements OriginChecker {
   }
 
   #removed(): string[] {
-    return [...this.#parts.state.mvcc.bucket("members_removed").keys()];
+    return [...this.#dependencies.state.mvcc.bucket("members_removed").keys()];
   }
 
-  #own(): OriginClaim {
+  #ownStatement(): OriginStatement {
     this.applied();
-    const { member, membership } = this.#parts.state;
+    const { member, membership } = this.#dependencies.state;
     const members = membership.list();
     const started = idsOf(members.filter(({ clientURLs }) => clientURLs.length > 0));
     const ids = { self: member.toString(16), listed: idsOf(members), started, removed: this.#removed() };
-    return claimOf(this.#state, this.#position(), ids);
+    return statementOf(this.#state, this.#position(), ids);
   }
 
-  #position(): Position {
-    return { log: this.#parts.log, applied: this.#parts.state.mvcc.applied };
+  #position(): LogPosition {
+    return { log: this.#dependencies.log, applied: this.#dependencies.state.mvcc.applied };
   }
 
   /** @returns a promise, if there are files to write. It resolves when that has ended, and never rejects. */
@@ -240,8 +251,8 @@ export class OriginCheck implements OriginChecker {
     return writes.length === 0 ? undefined : this.#write(writes);
   }
 
-  async #write(writes: readonly Write[]): Promise<void> {
-    const { files } = this.#parts;
+  async #write(writes: readonly MarkerWrite[]): Promise<void> {
+    const { files } = this.#dependencies;
     try {
       for (const { file, text, isBlocking } of writes) {
         if (isBlocking === true) files.writeNow(file, text);
@@ -267,7 +278,7 @@ export class OriginCheck implements OriginChecker {
         if (this.#state.isStopped) return;
       }
       this.#outcome.resolve();
-      if (this.#unalarmed.size === 0 && unverified.every((peer) => this.#differing.has(peer))) return;
+      if (this.#awaitingAlarm.size === 0 && unverified.every((peer) => this.#differing.has(peer))) return;
     }
     const delayMs = isServing ? retryMs.serving : retryMs.starting;
     this.#timer = this.#ports.clock.after(delayMs, () => void this.#compareRound().catch(this.#ports.fatal));
@@ -275,63 +286,65 @@ export class OriginCheck implements OriginChecker {
 
   #unverified(): readonly MemberId[] {
     const listed = this.#state.record?.unverified;
-    return this.#parts.otherMembers.ids.filter((peer) => !this.#equal.has(peer) && (listed?.includes(peer) ?? true));
+    return this.#dependencies.otherMembers.ids.filter(
+      (peer) => !this.#equal.has(peer) && (listed?.includes(peer) ?? true),
+    );
   }
 
   async #compare(peer: MemberId): Promise<void> {
     const sinceMs = this.#ports.clock.monotonicMs() - (this.#differedAtMs.get(peer) ?? 0);
     const isStarting = !isVerified(this.#state.record);
     if (this.#differing.has(peer) && (!isStarting || sinceMs < retryMs.differing)) return;
-    const { state, progress, otherMembers: others } = this.#parts;
-    const verdict = await compareData(peer, { mvcc: state.mvcc, progress, others, clock: this.#ports.clock });
+    const { state, progress, otherMembers } = this.#dependencies;
+    const verdict = await compareData(peer, { mvcc: state.mvcc, progress, otherMembers, clock: this.#ports.clock });
     if (this.#state.isStopped || verdict === "unknown") return;
-    if (verdict === "equal") return this.#equals(peer);
+    if (verdict === "equal") return this.#markEqual(peer);
     const other = `member ${this.#nameOf(peer)} has different keys or revisions at the same log position`;
     this.#ports.logger.error("found a member with different data", {
       "remote-peer-id": peer.toString(16),
       error: this.#explain([other]),
       advice: differentDataAdvice,
     });
-    this.#unalarmed.add(peer);
-    this.#differs(peer, other);
+    this.#awaitingAlarm.add(peer);
+    this.#markDifferent(peer, other);
   }
 
-  #equals(peer: MemberId): void {
+  #markEqual(peer: MemberId): void {
     this.#equal.add(peer);
     this.#differing.delete(peer);
-    this.#unalarmed.delete(peer);
+    this.#awaitingAlarm.delete(peer);
   }
 
   /**
    * Records a differing peer. Fails the start if too few voters are left for a quorum, but never stops a serving
    * member.
    */
-  #differs(peer: MemberId, how: string, advice = differentDataAdvice): void {
+  #markDifferent(peer: MemberId, description: string, advice = differentDataAdvice): void {
     const voters = this.#voters();
-    if (!this.#parts.state.membership.known().some(({ id }) => id === peer)) return;
+    if (!this.#dependencies.state.membership.known().some(({ id }) => id === peer)) return;
     this.#equal.delete(peer);
-    this.#differing.set(peer, how);
+    this.#differing.set(peer, description);
     this.#differedAtMs.set(peer, this.#ports.clock.monotonicMs());
     if (!isQuorumWithout(voters, [...this.#differing.keys()])) {
-      this.#outcome.reject(new DifferentData(this.#explain([...this.#differing.values()]), advice));
+      this.#outcome.reject(new DivergedDataError(this.#explain([...this.#differing.values()]), advice));
     }
   }
 
   #hasQuorum(): boolean {
-    return isQuorum(this.#voters(), [this.#parts.state.member, ...this.#equal]);
+    return isQuorum(this.#voters(), [this.#dependencies.state.member, ...this.#equal]);
   }
 
   #voters(): Voters {
-    return listedVoters(this.#parts.state.membership.known());
+    return listedVoters(this.#dependencies.state.membership.known());
   }
 
   /** Proposes each alarm until it is committed: a proposal may be lost with its leader. */
   #raiseAlarms(): void {
-    const { state, proposals } = this.#parts;
+    const { state, proposals } = this.#dependencies;
     const raised = state.alarms.list(AlarmType.CORRUPT).map(({ memberID }) => memberID);
-    for (const memberID of this.#unalarmed) {
+    for (const memberID of this.#awaitingAlarm) {
       if (raised.includes(memberID) || this.#selfChecking.has(memberID) || state.membership.isRemoved(memberID)) {
-        this.#unalarmed.delete(memberID);
+        this.#awaitingAlarm.delete(memberID);
         continue;
       }
       const alarm = { action: AlarmAction.ACTIVATE, memberID, alarm: AlarmType.CORRUPT };
@@ -339,13 +352,13 @@ export class OriginCheck implements OriginChecker {
     }
   }
 
-  #explain(others: readonly string[]): string {
-    const own = `this member, ${this.#name} (${this.#parts.state.member.toString(16)}), ${describeClaim(this.#own())}`;
-    return `members have different data: ${own}, but ${others.join(", and ")}`;
+  #explain(otherMembers: readonly string[]): string {
+    const own = `this member, ${this.#name} (${this.#dependencies.state.member.toString(16)}), ${describeStatement(this.#ownStatement())}`;
+    return `members have different data: ${own}, but ${otherMembers.join(", and ")}`;
   }
 
   #nameOf(member: MemberId): string {
-    const known = this.#parts.state.membership.known().find(({ id }) => id === member);
+    const known = this.#dependencies.state.membership.known().find(({ id }) => id === member);
     const label = known?.name || known?.peerURLs[0];
     return label === undefined ? member.toString(16) : `${label} (${member.toString(16)})`;
   }

@@ -12,16 +12,16 @@ export function additionsOfSoleVoter(
   { member, membership, mvcc }: MemberState,
   log: MemoryLog,
 ): MemberId[] | undefined {
-  const deciding = membership.known().filter(({ id, isLearner }) => id === member || !isLearner);
-  if (deciding.length !== 1 || deciding[0]?.id !== member) return undefined;
+  const selfAndVoters = membership.known().filter(({ id, isLearner }) => id === member || !isLearner);
+  if (selfAndVoters.length !== 1 || selfAndVoters[0]?.id !== member) return undefined;
   for (let index = mvcc.applied.index + 1; index <= log.lastIndex; index++) {
     const entry = log.at(index as LogIndex);
     if (entry === undefined) return undefined;
     if (entry.kind === "normal") continue;
     const changes = decodeMemberChanges(readConfChange(decodeConfChange(entry.kind, entry.data)).change);
     const ids = changes.flatMap((change) => ("record" in change ? change.record.id : "id" in change ? change.id : []));
-    const others = ids.filter((id) => id !== member && !membership.shouldDisconnect(id));
-    if (others.length > 0) return others;
+    const addedIds = ids.filter((id) => id !== member && !membership.shouldDisconnect(id));
+    if (addedIds.length > 0) return addedIds;
   }
   return [];
 }

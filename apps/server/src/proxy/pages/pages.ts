@@ -7,7 +7,7 @@ import { plainTextResponse, methodNotAllowed, notFound, withoutBody, responseOf 
 import { type ProcessInfo, profilePage } from "../../api/http/debug-pages.js";
 import { metricsPage } from "../../api/http/metrics-page.js";
 import { Profiler, type Wait } from "../../api/http/profiles.js";
-import type { AskPeer } from "../../lifecycle/start/cluster/ask-peer.js";
+import type { GetFromPeer } from "../../lifecycle/start/cluster/peer-get.js";
 import type { MemberPool } from "../members/member-pool.js";
 import { membersHealth, proxyHealth } from "./health.js";
 
@@ -16,7 +16,7 @@ export type PagesPorts = Readonly<{
   members: MemberPool;
   metrics: Metrics;
   logger: Logger;
-  fetchFromMember: AskPeer;
+  fetchFromMember: GetFromPeer;
   tls: PeerTls;
   /** The scheme for members whose addresses have none. */
   defaultScheme: "http" | "https";

@@ -44,7 +44,7 @@ it.each([
   [256, 1500],
   [1024, 10_000],
 ])("keeps the connections that %i MiB promise, also under pressure", (mebibytes, count) => {
-  const { world, connect, closed } = begin(divideMemory(mebibytes * 2 ** 20, { frontThreads: 0 }).connectionBytes);
+  const { world, connect, closed } = begin(divideMemory(mebibytes * 2 ** 20, { apiThreads: 0 }).connectionBytes);
   world.hasMemoryPressure = true;
   untilRefused(() => connect());
   expect(closed[0]).toBeGreaterThanOrEqual(count);

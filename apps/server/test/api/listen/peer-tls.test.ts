@@ -14,10 +14,10 @@ import {
 } from "@quorate/transport";
 import { afterEach, describe, expect, it } from "vitest";
 import { makeRevocationList } from "../../support/revocation-lists.js";
-import { type CertificateWish, makeCertificate } from "../../../src/certificates/make-certificate.js";
-import { ensureOwnCertificate, ownCertificateFiles } from "../../../src/certificates/self-signed.js";
+import { type CertificateSpec, makeCertificate } from "../../../src/certificates/make-certificate.js";
+import { ensureSelfSignedCertificate, selfSignedFiles } from "../../../src/certificates/self-signed.js";
 import type { ListenerPlan, PeerTlsSettings } from "../../../src/config/config.js";
-import { usualSuites } from "../../../src/config/tls-settings.js";
+import { defaultSuites } from "../../../src/config/tls-settings.js";
 import { type NameService, checkClientAddress } from "../../../src/api/listen/client-certificate.js";
 import { tlsOptionsOf } from "../../../src/api/listen/open-listeners.js";
 import { peerTlsOf } from "../../../src/api/listen/peer-tls.js";
@@ -27,7 +27,7 @@ afterEach(async () => {
   for (const run of cleanups.splice(0).reverse()) await run();
 });
 
-const authority: CertificateWish = {
+const authority: CertificateSpec = {
   commonName: "authority",
   organization: "test",
   hosts: [],
@@ -36,14 +36,14 @@ const authority: CertificateWish = {
   isAuthority: true,
   serial: new Uint8Array([1]),
 };
-const ca = { made: await makeCertificate(authority), wish: authority };
+const ca = { keyPair: await makeCertificate(authority), spec: authority };
 const [one, two] = [1n as MemberId, 2n as MemberId];
 const plan: ListenerPlan = {
   address: { host: "127.0.0.1", port: 0 },
   urls: [],
   accepts: "combined",
-  takesPlain: false,
-  takesTls: true,
+  acceptsPlain: false,
+  acceptsTls: true,
 };
 
 function issue(commonName: string, hosts: readonly string[]) {
@@ -62,7 +62,7 @@ async function settingsFor(commonName: string, hosts: readonly string[], changes
   const made = await issue(commonName, hosts);
   writeFileSync(certFile, made.cert);
   writeFileSync(keyFile, made.key);
-  writeFileSync(trustedCaFile, ca.made.cert);
+  writeFileSync(trustedCaFile, ca.keyPair.cert);
   const settings: PeerTlsSettings = {
     certFile,
     keyFile,
@@ -74,10 +74,10 @@ async function settingsFor(commonName: string, hosts: readonly string[], changes
     allowedHostnames: [],
     checksClientAddress: true,
     revocationFile: undefined,
-    ownCertificate: undefined,
+    selfSigned: undefined,
     minVersion: undefined,
     maxVersion: undefined,
-    ciphers: usualSuites.join(":"),
+    ciphers: defaultSuites.join(":"),
     ...changes,
   };
   return settings;
@@ -186,10 +186,10 @@ describe("TLS between members", () => {
       const settings = await settingsFor("unused", here);
       const directory = join(dirname(settings.certFile), "fixtures", "peer");
       const own = { directory, hosts: here, validYears: 1 };
-      await ensureOwnCertificate(own, ports);
-      const { certFile, keyFile } = ownCertificateFiles(directory);
+      await ensureSelfSignedCertificate(own, ports);
+      const { certFile, keyFile } = selfSignedFiles(directory);
       const before = readFileSync(certFile, "utf8");
-      await ensureOwnCertificate(own, ports);
+      await ensureSelfSignedCertificate(own, ports);
       expect(readFileSync(certFile, "utf8")).toBe(before); // what is there stays
       expect(statSync(keyFile).mode & 0o777).toBe(0o600);
       return await settingsFor("unused", here, {
@@ -199,7 +199,7 @@ describe("TLS between members", () => {
         clientKeyFile: keyFile,
         trustedCaFile: undefined,
         requiresClientCertificate: false,
-        ownCertificate: own,
+        selfSigned: own,
       });
     };
     const { isConnected } = await start(await makeOwn(), await makeOwn());

@@ -32,7 +32,7 @@ it("a front thread that fails ends the process: the member would be deaf on its 
   expect([plans, await threads.listen(plans)]).toEqual([read.config.clientListeners, undefined]);
   // An id that is no number breaks what the thread relies on.
   const state = { mvcc: { replicaLocation: { path: "", guard: new SharedArrayBuffer(4) } } };
-  const broken = { id: "none" as unknown as MemberId, startMs: 0, joinFront: () => {}, state };
+  const broken = { id: "none" as unknown as MemberId, startMs: 0, attachApiThread: () => {}, state };
   threads.attach(broken as unknown as Member);
   expect((await failure.promise).message).toContain("BigInt");
 });

@@ -11,8 +11,8 @@ it("takes a password as etcd 3.4 wrote it into its log, and keeps only a hash of
   for (const seed of [1, 2]) {
     const harness = await mustStart({ seed });
     const request = AuthUserAddRequest.encode({ name: "old", password: "pw" });
-    const serial = harness.member.front.ids.next();
-    const entry = encodeEntry(EntryField.userAdd, request, { proposer: harness.member.front.ids.proposer, serial });
+    const serial = harness.member.api.ids.next();
+    const entry = encodeEntry(EntryField.userAdd, request, { proposer: harness.member.api.ids.proposer, serial });
     const caller = { token: undefined, certificateName: undefined };
     harness.member.core.send({ kind: "propose", serial, caller, entry, trace: undefined });
     await harness.advance(100);

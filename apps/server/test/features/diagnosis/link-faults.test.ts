@@ -111,7 +111,7 @@ describe("the diagnosis of a network fault", () => {
         targetID: target === "the leader itself" ? `${leader}` : "99",
       });
       cluster.pause(leader);
-      await cluster.until(() => followers.some((id) => harness.member(id).front.state.leader === id));
+      await cluster.until(() => followers.some((id) => harness.member(id).api.state.leader === id));
       cluster.wake(leader);
       await cluster.advance(1000);
       expect((await diagnose(followers[0])).reasons).toEqual(["timeout"]);

@@ -6,7 +6,7 @@ import { encodeClientLabel } from "../../../src/core/contract/client-text.js";
 import { RevisionMetadataTable } from "../../../src/features/diagnosis/revision-metadata.js";
 import { RevisionMetadataStore } from "../../../src/features/diagnosis/revision-metadata-store.js";
 import { decodeBlocks } from "../../../src/features/diagnosis/revision-metadata-blocks.js";
-import { openNoteFile } from "../../../src/ports/note-file.js";
+import { openRotatingFile } from "../../../src/ports/rotating-file.js";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-notes-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -17,7 +17,7 @@ const bob = { user: "", client: encodeClientLabel("10.0.0.8", "quoratectl") };
 function keep(notes: RevisionMetadataTable, path: string, warnings: string[] = []): RevisionMetadataStore {
   const clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel() {} }) };
   const logger = { debug() {}, info() {}, warn: (message: string) => void warnings.push(message), error() {} };
-  return new RevisionMetadataStore(notes, { clock, logger, noteFile: openNoteFile(path) } as never);
+  return new RevisionMetadataStore(notes, { clock, logger, revisionMetadataFile: openRotatingFile(path) } as never);
 }
 
 describe("KeepNotes", () => {
@@ -48,7 +48,7 @@ describe("KeepNotes", () => {
     const notes = new RevisionMetadataTable();
     notes.changed(2, 1_000, ann);
     keep(notes, path).stop();
-    openNoteFile(path).appendNow(Uint8Array.of(1, 2, 3));
+    openRotatingFile(path).appendSync(Uint8Array.of(1, 2, 3));
     expect(keep(notes, path).read().find(2)?.timeMs).toBe(1_000);
   });
 
@@ -78,7 +78,7 @@ describe("KeepNotes", () => {
 
   it("keeps two files of 4 MiB at most", async () => {
     const path = join(directory, "long");
-    const file = openNoteFile(path);
+    const file = openRotatingFile(path);
     for (let block = 0; block < 12; block++) await file.append(new Uint8Array(1_048_576));
     expect(readdirSync(directory).filter((name) => name.startsWith("long"))).toEqual(["long", "long.old"]);
     expect(file.read().map(({ length }) => length)).toEqual([4_194_304, 4_194_304]);

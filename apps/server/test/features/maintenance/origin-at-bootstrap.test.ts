@@ -1,11 +1,11 @@
 // What a member states about its data during the first moments of its cluster.
 import type { MemberId, PeerReceiver } from "@quorate/common";
 import { expect, it, onTestFinished } from "vitest";
-import { encodeClaim } from "../../../src/origin/claim.js";
+import { encodeStatement } from "../../../src/origin/statement.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
 
 it("refuses a restored peer that calls before the initial members are in the log", async () => {
-  const restored = encodeClaim({ kind: "restored", snapshot: { digest: "d", revision: 3 }, isFresh: true });
+  const restored = encodeStatement({ kind: "restored", snapshot: { digest: "d", revision: 3 }, isFresh: true });
   const rejections: (string | undefined)[] = [];
   const harness = new ClusterHarness({
     ports: ({ network }) => ({

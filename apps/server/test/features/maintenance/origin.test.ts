@@ -2,11 +2,11 @@ import { type MemberId, PeerError } from "@quorate/common";
 import { HashKVRequest, HashKVResponse, MemberCondition } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { compareData } from "../../../src/origin/driver/compare-data.js";
-import { decodeClaim, encodeClaim, isConflict, type OriginClaim } from "../../../src/origin/claim.js";
+import { decodeStatement, encodeStatement, isConflict, type OriginStatement } from "../../../src/origin/statement.js";
 import { OtherMembers } from "../../../src/core/peers/other-members.js";
 import { PeerRequestKind } from "../../../src/core/peers/peer-requests.js";
 
-const restored = (digest: string, isMixed = false): OriginClaim => ({
+const restored = (digest: string, isMixed = false): OriginStatement => ({
   kind: "restored",
   snapshot: { digest, revision: 7 },
   isMixed,
@@ -14,7 +14,7 @@ const restored = (digest: string, isMixed = false): OriginClaim => ({
 });
 
 describe("isConflict", () => {
-  it.each<[string, OriginClaim, OriginClaim, boolean]>([
+  it.each<[string, OriginStatement, OriginStatement, boolean]>([
     ["the same snapshot", restored("a"), restored("a", true), false],
     ["other content at the same revision", restored("a"), restored("b"), true],
     ["other snapshots in a mixed cluster", restored("a", true), restored("b", true), true],
@@ -37,9 +37,9 @@ describe("isConflict", () => {
 
 describe("decodeClaim", () => {
   it("reads what was written, and nothing that is malformed or unknown", () => {
-    expect(decodeClaim(encodeClaim(restored("ab")))).toEqual(restored("ab"));
+    expect(decodeStatement(encodeStatement(restored("ab")))).toEqual(restored("ab"));
     for (const text of [undefined, "", "7", "null", '{"kind":"later"}', '{"kind":"restored"}']) {
-      expect(decodeClaim(text)).toBeUndefined();
+      expect(decodeStatement(text)).toBeUndefined();
     }
   });
 });
@@ -79,7 +79,7 @@ function compare(own: Side, theirs: Side | undefined, caughtUp: Side = own) {
     run(side.index >= index);
   };
   const otherMembers = new OtherMembers({} as never, { clock, network: { ask } } as never);
-  return compareData(peer, { mvcc, progress: { whenApplied }, others: otherMembers, clock } as never);
+  return compareData(peer, { mvcc, progress: { whenApplied }, otherMembers, clock } as never);
 }
 
 describe("compareData", () => {

@@ -1,7 +1,7 @@
 import { type ClusterId, type MemberId, RealClock, RealRandom, silentLogger } from "@quorate/common";
 import { expect, it } from "vitest";
 import { clientEndpoint } from "../../../src/lifecycle/join/client-endpoint.js";
-import { enroll } from "../../../src/lifecycle/join/enroll.js";
+import { joinAsLearner } from "../../../src/lifecycle/join/enroll.js";
 import { type JoinPorts, JoinRefused } from "../../../src/lifecycle/join/join-ports.js";
 
 it("refuses a cluster of etcd members before it asks them whether its former member is gone", async () => {
@@ -15,7 +15,7 @@ it("refuses a cluster of etcd members before it asks them whether its former mem
   const unexpected = (): never => {
     throw new Error("only the member list may be read");
   };
-  const refusal = new JoinRefused("the cluster runs etcd", "");
+  const rejection = new JoinRefused("the cluster runs etcd", "");
   const ports: JoinPorts = {
     clock: new RealClock(),
     random: new RealRandom(),
@@ -24,19 +24,19 @@ it("refuses a cluster of etcd members before it asks them whether its former mem
     connect: () => ({
       list: async () => ({ cluster: 1n as ClusterId, members }),
       isInContact: unexpected,
-      notReaching: unexpected,
+      votersNotConnectedTo: unexpected,
       checkReleases: unexpected,
       addLearner: unexpected,
       remove: unexpected,
       promote: unexpected,
       close: () => {},
     }),
-    occupantOf: async () => "this-process",
-    checkPeers: () => Promise.reject(refusal),
+    ownerOf: async () => "this-process",
+    checkPeers: () => Promise.reject(rejection),
   };
   await expect(
-    enroll({ urls: ["http://e1:2379"], peerUrls: ["http://e3:2380"], learnersMax: 1, former: {} }, ports),
-  ).rejects.toBe(refusal);
+    joinAsLearner({ urls: ["http://e1:2379"], peerUrls: ["http://e3:2380"], learnersMax: 1, former: {} }, ports),
+  ).rejects.toBe(rejection);
 });
 
 it.each([

@@ -47,7 +47,7 @@ async function expectVoter(member: MemberProcess, size: number, options: Partial
   return header.memberId;
 }
 
-async function expectRefusal(member: MemberProcess, text: string): Promise<void> {
+async function expectRejection(member: MemberProcess, text: string): Promise<void> {
   member.start();
   expect(await member.exit).toMatchObject({ code: 1 });
   expect(member.log).toContain(text);
@@ -89,9 +89,9 @@ describe("--join", () => {
     await clientOf(member).text.put("later", "entry");
     await Promise.all([member.stop(), second.stop()]);
     const [segment] = globSync(dataOf(member, "member/wal/*.wal")) as [string];
-    const damaged = readFileSync(segment);
-    damaged.write("j", damaged.indexOf("hello"));
-    writeFileSync(segment, damaged);
+    const corrupt = readFileSync(segment);
+    corrupt.write("j", corrupt.indexOf("hello"));
+    writeFileSync(segment, corrupt);
     member.explain("corruption");
     // An earlier join may have logged this too, if a member had not yet applied the removal.
     const advice = "Joining needs a quorum";
@@ -99,12 +99,12 @@ describe("--join", () => {
     member.start();
     await member.waitForLog(advice, next);
     expect(member.log).toContain("wal/corrupt");
-    expect(readFileSync(segment).equals(damaged)).toBe(true);
+    expect(readFileSync(segment).equals(corrupt)).toBe(true);
     second.start();
     await member.waitForLog(ready, 3);
     ids.push(await expectVoter(member, 3));
     const segments = globSync(dataOf(member, "member/wal/lost-*/*.wal"));
-    expect(segments.map((path) => readFileSync(path).equals(damaged))).toEqual([true]);
+    expect(segments.map((path) => readFileSync(path).equals(corrupt))).toEqual([true]);
     expect(new Set(ids).size).toBe(4);
   });
 
@@ -205,14 +205,14 @@ describe("--join", () => {
     const password = join(scratchDirectory(), "password");
     const as = (user: string) => secure(`--join-user=${user}`, `--join-password-file=${password}`);
 
-    await expectRefusal(await secure(), "Joining needs the root role");
-    await expectRefusal(await as("root"), `open ${password}: no such file`);
+    await expectRejection(await secure(), "Joining needs the root role");
+    await expectRejection(await as("root"), `open ${password}: no such file`);
     writeFileSync(password, "wrong\n");
-    await expectRefusal(await as("root"), "authentication failed");
+    await expectRejection(await as("root"), "authentication failed");
     writeFileSync(password, "s\xe9cret", "latin1");
-    await expectRefusal(await as("root"), "which is not UTF-8");
+    await expectRejection(await as("root"), "which is not UTF-8");
     writeFileSync(password, "\ufeffsecret\r\n\n");
-    await expectRefusal(await as("bob"), "permission denied");
+    await expectRejection(await as("bob"), "permission denied");
     expect((await admin.cluster.members()).members).toHaveLength(1);
 
     const certified = await secure(`--join-cert=${fixture("client.crt")}`, `--join-key=${fixture("client.key")}`);
@@ -224,8 +224,8 @@ describe("--join", () => {
 
   it("never bootstraps a cluster", async () => {
     await using absent = await MemberProcess.prepare();
-    await expectRefusal(await joinerOf([absent], { clientPort: absent.clientPort }), "lists only its own client URL");
-    await expectRefusal(await joinerOf([absent], { flags: ["--force-new-cluster"] }), "needs a log");
+    await expectRejection(await joinerOf([absent], { clientPort: absent.clientPort }), "lists only its own client URL");
+    await expectRejection(await joinerOf([absent], { flags: ["--force-new-cluster"] }), "needs a log");
     const member = await joinerOf([absent]);
     member.start();
     await until("the reason", () => member.log.includes("Check that --join lists client URLs of running members"));

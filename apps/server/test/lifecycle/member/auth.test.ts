@@ -65,9 +65,9 @@ describe("without credentials", () => {
     expect(methods.length).toBeGreaterThan(30);
     for (const { method, kind } of methods) {
       if (kind === "unary") {
-        const answer = await harness.ask(method, minimal[method] ?? {});
-        const isBuilt = !("error" in answer && answer.error.code === 12);
-        if (isBuilt) expect([method, answer]).toEqual([method, nobody]);
+        const response = await harness.ask(method, minimal[method] ?? {});
+        const isBuilt = !("error" in response && response.error.code === 12);
+        if (isBuilt) expect([method, response]).toEqual([method, nobody]);
       } else if (kind === "server-stream") {
         const call = harness.stream(pathOf(method), encodeRequest(method, minimal[method] ?? {}));
         await harness.advance(100);
@@ -86,8 +86,8 @@ describe("without credentials", () => {
       const wantsLeader = /Proclaim|Resign/.test(path);
       const call = harness.unary(path, wantsLeader ? new Uint8Array(0) : Uint8Array.of(0x0a, 1, 0x6b));
       await harness.advance(100);
-      const refusal = wantsLeader ? '"leader" field must be provided' : nobody.error.message;
-      expect([path, call.status?.message]).toEqual([path, refusal]);
+      const rejection = wantsLeader ? '"leader" field must be provided' : nobody.error.message;
+      expect([path, call.status?.message]).toEqual([path, rejection]);
     }
     expect(harness.member.state.mvcc.revision).toBe(3);
   });

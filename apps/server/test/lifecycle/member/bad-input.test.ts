@@ -19,8 +19,8 @@ describe("the two requests that kill etcd", () => {
   it.each([3, -1, 2_147_483_647])("refuses an alarm with the unknown action %i", async (action) => {
     const harness = await mustStart();
     const before = await contents(harness);
-    const answer = await harness.ask("Maintenance/Alarm", { action, memberID: 1n, alarm: 1 });
-    expect(answer).toEqual({ error: { code: 3, message: "etcdserver: unknown alarm action" } });
+    const response = await harness.ask("Maintenance/Alarm", { action, memberID: 1n, alarm: 1 });
+    expect(response).toEqual({ error: { code: 3, message: "etcdserver: unknown alarm action" } });
     expect(await contents(harness)).toEqual(before);
   });
 
@@ -62,8 +62,8 @@ describe("a client that says its version", () => {
     const harness = await mustStart();
     const bytes = error === undefined ? Buffer.from(version).toString("latin1") : version;
     const metadata = Metadata.fromWire([["client-api-version", bytes]]);
-    const answer = await harness.ask("KV/Range", { key: "a" }, { metadata });
-    expect("error" in answer ? answer.error : undefined).toEqual(error);
+    const response = await harness.ask("KV/Range", { key: "a" }, { metadata });
+    expect("error" in response ? response.error : undefined).toEqual(error);
   });
 });
 
@@ -220,16 +220,16 @@ describe("requests beyond the limits", () => {
     const tooLarge = { error: { code: 3, message: "etcdserver: request is too large" } };
     const around = 1_572_864 - 40;
     const sizes = Array.from({ length: 60 }, (_, i) => around + i);
-    const answers = new Map<number, boolean>();
+    const responses = new Map<number, boolean>();
     for (const size of sizes.filter((_, i) => i % 4 === 0)) {
-      const answer = await harness.ask("KV/Put", { key: "k", value: "x".repeat(size) });
-      if ("error" in answer) expect(answer).toEqual(tooLarge);
-      answers.set(size, "ok" in answer);
+      const response = await harness.ask("KV/Put", { key: "k", value: "x".repeat(size) });
+      if ("error" in response) expect(response).toEqual(tooLarge);
+      responses.set(size, "ok" in response);
     }
-    const taken = [...answers].filter(([, isTaken]) => isTaken).map(([size]) => size);
+    const taken = [...responses].filter(([, isTaken]) => isTaken).map(([size]) => size);
     expect(taken.length).toBeGreaterThan(0);
     expect(Math.max(...taken)).toBeLessThan(1_572_864);
-    expect(answers.get(around + 56)).toBe(false);
+    expect(responses.get(around + 56)).toBe(false);
     const { kvs } = await harness.must("KV/Range", { key: "k" });
     expect((kvs as readonly { value: string }[])[0]?.value.length).toBe(Math.max(...taken));
   });
@@ -251,8 +251,8 @@ describe("requests beyond the limits", () => {
 
   it.each([9_000_000_001n, 9_223_372_036_854_775_807n])("refuses a TTL of %s", async (TTL) => {
     const harness = await mustStart();
-    const answer = await harness.ask("Lease/LeaseGrant", { ID: 5n, TTL });
-    expect(answer).toEqual({ error: { code: 11, message: "etcdserver: too large lease TTL" } });
+    const response = await harness.ask("Lease/LeaseGrant", { ID: 5n, TTL });
+    expect(response).toEqual({ error: { code: 11, message: "etcdserver: too large lease TTL" } });
     expect(await harness.must("Lease/LeaseLeases", {})).toMatchObject({ leases: [] });
   });
 

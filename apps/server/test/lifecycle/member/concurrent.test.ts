@@ -35,11 +35,11 @@ describe("many clients at once, on a slow disk", () => {
         writes += 1;
         return;
       }
-      const answer = decodeResponse("KV/Range", call.message as Uint8Array);
-      const [found] = answer.kvs as unknown as readonly Kv[];
+      const response = decodeResponse("KV/Range", call.message as Uint8Array);
+      const [found] = response.kvs as unknown as readonly Kv[];
       if (found === undefined) expect(floor).toBe(0n);
       else {
-        expect(found.modRevision >= floor && found.modRevision <= revisionOf(answer)).toBe(true);
+        expect(found.modRevision >= floor && found.modRevision <= revisionOf(response)).toBe(true);
         if (kind === "read" && found.modRevision > (seen.get(key) ?? 0n)) seen.set(key, found.modRevision);
       }
       reads += 1;

@@ -13,13 +13,13 @@ describe("a request that takes too long", () => {
     const read = harness.begin("KV/Range", { key: "b" });
     await harness.advance(6900);
     expect([put.isOver, read.status?.code]).toEqual([false, 0]); // a read needs no disk
-    expect(harness.member.front.pendingProposals).toBe(1);
+    expect(harness.member.api.pendingProposals).toBe(1);
     await harness.advance(300);
     expect([put.status, put.ends]).toEqual([{ code: 14, message: "etcdserver: request timed out" }, 1]);
     await harness.advance(2000);
     expect(put.ends).toBe(1);
     expect(await harness.must("KV/Range", { key: "a" })).toMatchObject({ count: 1n });
-    expect([harness.member.front.pending, harness.member.front.pendingProposals]).toEqual([0, 0]);
+    expect([harness.member.api.pending, harness.member.api.pendingProposals]).toEqual([0, 0]);
   });
 
   it("does not hold up others whose turn comes later", async () => {
@@ -50,7 +50,7 @@ describe("a client that has gone", () => {
     await harness.settle();
     for (const call of [put, read, keepAlive, snapshot]) call.cancel();
     await harness.advance(9000);
-    expect(harness.member.front.pending).toBe(0);
+    expect(harness.member.api.pending).toBe(0);
     await harness.must("KV/Put", { key: "b" });
     await harness.stop();
     await harness.start();

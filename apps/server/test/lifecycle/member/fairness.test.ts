@@ -6,7 +6,7 @@ import { memoryWith } from "../../support/drawn-limits.js";
 import type { FakeUnary } from "../../support/fake-call.js";
 import type { Harness, HarnessOptions } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
-import { answerOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
+import { responseOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";
 
 const mustStart = harnesses();
@@ -72,7 +72,7 @@ describe("a busy member", () => {
     const renewals = harness.stream(pathOf("Lease/LeaseKeepAlive"), undefined, noisy);
     renewals.receive(encodeRequest("Lease/LeaseKeepAlive", { ID: 1n }));
     expect(renewals.take()).toHaveLength(1);
-    expect(await harness.member.front.probe({ isLinearizable: true }, new AbortController().signal)).toBeUndefined();
+    expect(await harness.member.api.probe({ isLinearizable: true }, new AbortController().signal)).toBeUndefined();
     expect(harness.member.core.load().queuedTasks).toBeGreaterThanOrEqual(90);
   });
 
@@ -91,7 +91,7 @@ describe("a busy member", () => {
     const { queuedTasks, queuedWrites } = harness.member.core.load();
     expect(Math.min(queuedTasks, queuedWrites)).toBeGreaterThan(30);
     await harness.advance(500);
-    expect(puts.map((call) => answerOf("KV/Put", call))).toMatchObject(
+    expect(puts.map((call) => responseOf("KV/Put", call))).toMatchObject(
       puts.map((_, i) => ({ ok: { header: { revision: BigInt(i + 3) } } })),
     );
     expect(watch.take().map((message) => decodeResponse("Watch/Watch", message))).toMatchObject(
@@ -167,12 +167,12 @@ describe("a busy member", () => {
     const proposed = 100 - harness.member.core.load().queuedWrites;
     for (const call of calls) {
       call.cancel();
-      harness.member.front.abandon(call);
+      harness.member.api.abandon(call);
     }
     expect(harness.member.core.load()).toMatchObject({ queuedTasks: 0, queuedWrites: 0 });
     await harness.advance(100);
     expect(proposed).toBeLessThan(20);
-    expect([harness.member.state.mvcc.revision, harness.member.front.pending]).toEqual([2 + proposed, 0]);
+    expect([harness.member.state.mvcc.revision, harness.member.api.pending]).toEqual([2 + proposed, 0]);
   });
 
   it("reads no more from a connection whose writes fill the queue, until they have left it", async () => {
@@ -268,6 +268,6 @@ describe("a busy member", () => {
     expect(call.isOver).toBe(false);
     await until(harness, () => call.isOver);
     const keys = ["a", ...Array.from({ length: 98 }, (_, i) => keyOf(i + 1)), "z"];
-    expect(answerOf("Lease/LeaseTimeToLive", call)).toMatchObject({ ok: { keys } });
+    expect(responseOf("Lease/LeaseTimeToLive", call)).toMatchObject({ ok: { keys } });
   });
 });

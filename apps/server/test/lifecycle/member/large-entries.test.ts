@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { memoryWith } from "../../support/drawn-limits.js";
 import { guard, logIn, READWRITE } from "../../support/guarded.js";
 import { harnesses } from "../../support/harnesses.js";
-import { answerOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
+import { responseOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";
 
 const mustStart = harnesses();
@@ -55,7 +55,7 @@ describe.each([
     }
     world.turnMs = 0;
     await harness.advance(200);
-    expect(answerOf(method, call)).toMatchObject({ ok: { header: { revision: 22n } } });
+    expect(responseOf(method, call)).toMatchObject({ ok: { header: { revision: 22n } } });
     expect(await count()).toEqual([0, 22]);
   });
 
@@ -179,14 +179,14 @@ describe("a lease with more keys than fit into memory", () => {
   it("is refused to a user who lacks the permission for one of them", async () => {
     const { harness } = await begin();
     const must = harness.must.bind(harness);
-    const rightsUpTo = (gap: number, from: number) => [
+    const permissionsUpTo = (gap: number, from: number) => [
       { permType: READWRITE, key: "a", rangeEnd: keyOf(gap) },
       { permType: READWRITE, key: keyOf(from), rangeEnd: "\0" },
     ];
     await must("KV/DeleteRange", { key: keyOf(500) });
     await guard(must, [
-      { name: "ann", rights: rightsUpTo(1500, 1501) },
-      { name: "bob", rights: rightsUpTo(500, 501) },
+      { name: "ann", rights: permissionsUpTo(1500, 1501) },
+      { name: "bob", rights: permissionsUpTo(500, 501) },
     ]);
     const [ann, bob] = [await logIn(must, "ann"), await logIn(must, "bob")];
     expect(await harness.ask("Lease/LeaseRevoke", { ID: 1n }, ann)).toMatchObject({ error: { code: 7 } });

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { FakeStream } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
-import { answerOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
+import { responseOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";
 
 const mustStart = harnesses();
@@ -56,12 +56,12 @@ describe("Range over many keys", () => {
       await harness.clock.step();
     }
     await harness.settle();
-    const answer = answerOf("KV/Range", reading);
-    if (!("ok" in answer)) throw new Error("refused");
-    expect([answer.ok.count, kvsOf(answer.ok).length, answer.ok.more]).toEqual([BigInt(keys), keys, false]);
+    const response = responseOf("KV/Range", reading);
+    if (!("ok" in response)) throw new Error("refused");
+    expect([response.ok.count, kvsOf(response.ok).length, response.ok.more]).toEqual([BigInt(keys), keys, false]);
     const wanted = title === "keys only" ? "" : "old".repeat(50);
-    expect(kvsOf(answer.ok).filter(({ value }) => value !== wanted)).toEqual([]);
-    const inOrder = kvsOf(answer.ok).map(({ key }) => key);
+    expect(kvsOf(response.ok).filter(({ value }) => value !== wanted)).toEqual([]);
+    const inOrder = kvsOf(response.ok).map(({ key }) => key);
     if (title === "descending") inOrder.reverse();
     expect(inOrder).toEqual(Array.from({ length: keys }, (_, i) => keyOf(i)));
     expect(touched.status?.code).toBe(0);
@@ -80,7 +80,7 @@ describe("Range over many keys", () => {
     expect([slow.isOver, left.isOver]).toEqual([false, false]);
     left.cancel();
     await harness.advance(10_000);
-    expect([harness.member.front.pending, harness.member.front.pendingProposals]).toEqual([1, 0]);
+    expect([harness.member.api.pending, harness.member.api.pendingProposals]).toEqual([1, 0]);
     await harness.advance(30_000);
     expect(slow.status).toEqual({ code: 0, message: "" });
   });
@@ -99,7 +99,7 @@ describe("Range over many keys", () => {
     expect(calls.map(({ status }) => status?.code)).toEqual([undefined, 1, 1, undefined, undefined]);
     await harness.advance(10_000);
     expect(calls.map(({ status }) => status?.code)).toEqual([0, 1, 1, 0, 0]);
-    expect([harness.member.front.pending, harness.member.core.memoryUse().rangeBytes]).toEqual([0, 0]);
+    expect([harness.member.api.pending, harness.member.core.memoryUse().rangeBytes]).toEqual([0, 0]);
   });
 
   it("is given up with the member", async () => {
@@ -166,10 +166,10 @@ describe("RangeStream over many keys", () => {
   it("forgets a stream whose client has gone", async () => {
     const harness = await mustStart();
     const call = await stalledStream(harness);
-    expect(harness.member.front.pending).toBe(1);
+    expect(harness.member.api.pending).toBe(1);
     call.cancel();
     await harness.settle();
-    expect(harness.member.front.pending).toBe(0);
+    expect(harness.member.api.pending).toBe(0);
     await harness.must("KV/Compact", { revision: 41n, physical: true });
   });
 

@@ -5,7 +5,7 @@ import type { MemoryPressure } from "../../../src/ports/memory-guard.js";
 import { memoryWith } from "../../support/drawn-limits.js";
 import { type FakeStream, type FakeUnary, newConnection } from "../../support/fake-call.js";
 import { harnesses } from "../../support/harnesses.js";
-import { answerOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
+import { responseOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";
 
 const mustStart = harnesses();
@@ -74,15 +74,15 @@ describe("a response that is larger than its memory", () => {
       await harness.settle();
     }
     const prevKvs = Array.from({ length: 200 }, (_, i) => ({ key: keyOf(i), value }));
-    expect(answerOf("KV/DeleteRange", deleting)).toMatchObject({ ok: { deleted: 200n, prevKvs } });
-    expect([heldBytes(), harness.member.front.pending]).toEqual([0, 0]);
+    expect(responseOf("KV/DeleteRange", deleting)).toMatchObject({ ok: { deleted: 200n, prevKvs } });
+    expect([heldBytes(), harness.member.api.pending]).toEqual([0, 0]);
   });
 
   it("is fetched in pieces at its revision, also inside a transaction, while its keys change", async () => {
     const { harness, paused, heldBytes } = await begin({ responseBytes: 4_000_000 });
     await harness.advance(5000);
     await harness.must("KV/Put", { key: keyOf(100), value: "unflushed" });
-    const pieces = vi.spyOn(ResponseWriter.prototype, "chunk");
+    const chunks = vi.spyOn(ResponseWriter.prototype, "chunk");
     const range = paused("KV/Range", everything);
     const txn = paused("KV/Txn", { success: [{ request: { kind: "requestRange", value: everything } }] });
     await harness.advance(100);
@@ -92,11 +92,11 @@ describe("a response that is larger than its memory", () => {
       await harness.advance(10);
     }
     const kvs = Array.from({ length: 200 }, (_, i) => ({ key: keyOf(i), value: i === 100 ? "unflushed" : value }));
-    expect(answerOf("KV/Range", range)).toMatchObject({ ok: { kvs } });
-    expect(answerOf("KV/Txn", txn)).toMatchObject({ ok: { responses: [{ response: { value: { kvs } } }] } });
-    expect(new Set(pieces.mock.calls.map(([{ bytes }]) => bytes === undefined))).toEqual(new Set([true, false]));
-    expect([heldBytes(), harness.member.front.pending]).toEqual([0, 0]);
-    pieces.mockRestore();
+    expect(responseOf("KV/Range", range)).toMatchObject({ ok: { kvs } });
+    expect(responseOf("KV/Txn", txn)).toMatchObject({ ok: { responses: [{ response: { value: { kvs } } }] } });
+    expect(new Set(chunks.mock.calls.map(([{ bytes }]) => bytes === undefined))).toEqual(new Set([true, false]));
+    expect([heldBytes(), harness.member.api.pending]).toEqual([0, 0]);
+    chunks.mockRestore();
   });
 
   it.each([{}, { sortOrder: 2, sortTarget: 3, limit: 60n }])(
@@ -121,7 +121,7 @@ describe("a response that is larger than its memory", () => {
         for (const call of slow) call.drain();
         await harness.advance(10);
       }
-      for (const call of slow) expect(answerOf("KV/Range", call)).toEqual(answerOf("KV/Range", prompt));
+      for (const call of slow) expect(responseOf("KV/Range", call)).toEqual(responseOf("KV/Range", prompt));
       expect([heldBytes(), harness.member.state.mvcc.owner.fileUses]).toEqual([0, []]);
     },
   );
@@ -134,9 +134,9 @@ describe("a response that is larger than its memory", () => {
     const calls = Array.from({ length: 8 }, () => harness.begin("KV/Range", sorted));
     let pressed = 0;
     while (!calls.every(({ isOver }) => isOver)) {
-      for (const { applyPressure: press } of owner.fileUses) {
-        press?.("end");
-        if (press !== undefined) pressed++;
+      for (const { applyPressure } of owner.fileUses) {
+        applyPressure?.("end");
+        if (applyPressure !== undefined) pressed++;
       }
       await harness.advance(1);
     }
@@ -198,7 +198,7 @@ describe("many responses at once", () => {
       for (const put of puts) put.drain();
       await harness.advance(10);
     }
-    expect(puts.map((put) => answerOf("KV/Put", put))).toMatchObject(
+    expect(puts.map((put) => responseOf("KV/Put", put))).toMatchObject(
       puts.map((_, i) => ({ ok: { prevKv: { key: keyOf(i), value: large } } })),
     );
   });
@@ -215,7 +215,7 @@ describe("many responses at once", () => {
     for (let i = 0; i < 8; i++) paused("KV/Range", { ...sorted, limit: 30n });
     sorts.push(harness.begin("KV/Range", { ...sorted, limit: 1n }));
     await harness.advance(2000);
-    for (const sort of sorts) expect(answerOf("KV/Range", sort)).toMatchObject({ ok: { kvs: [{ key: keyOf(0) }] } });
+    for (const sort of sorts) expect(responseOf("KV/Range", sort)).toMatchObject({ ok: { kvs: [{ key: keyOf(0) }] } });
   });
 
   it.each([
@@ -243,7 +243,8 @@ describe("many responses at once", () => {
         for (const call of calls) call.drain();
         await harness.advance(round < 3 ? 2000 : 10);
       }
-      for (const call of calls) expect(withoutRevisions((answerOf(method, call) as { ok: unknown }).ok)).toBe(expected);
+      for (const call of calls)
+        expect(withoutRevisions((responseOf(method, call) as { ok: unknown }).ok)).toBe(expected);
       expect(harness.member.core.memoryUse().rangeBytes).toBe(0);
     },
   );
@@ -304,7 +305,7 @@ describe("clients that have stopped reading", () => {
     expect(heldBytes()).toBeLessThan(small.responseBytes / 2);
     const other = harness.begin("KV/Range", everything);
     await harness.settle();
-    expect(answerOf("KV/Range", other)).toMatchObject({ ok: { count: 200n } });
+    expect(responseOf("KV/Range", other)).toMatchObject({ ok: { count: 200n } });
   });
 
   it("delay others for a moment when they hold all of it, and have them refused only under critical pressure", async () => {
@@ -374,13 +375,13 @@ describe("a watch revision that is larger than its memory", () => {
 
 it("takes leases beyond their share while memory is plentiful", async () => {
   const { harness, world } = await begin();
-  const refusals = async () => {
+  const rejections = async () => {
     await harness.advance(500); // An idle member without peers checks its memory this often.
     const grants = Array.from({ length: 20 }, () => harness.begin("Lease/LeaseGrant", { TTL: 60n }));
     await harness.settle();
     return grants.filter(({ status }) => status?.code).length;
   };
-  expect(await refusals()).toBe(0);
+  expect(await rejections()).toBe(0);
   world.pressure = "high";
-  expect(await refusals()).toBe(19); // The reserve holds one.
+  expect(await rejections()).toBe(19); // The reserve holds one.
 });

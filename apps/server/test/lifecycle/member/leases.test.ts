@@ -211,12 +211,12 @@ describe("a stream of keep-alives", () => {
     const harness = await mustStart();
     const open = () => harness.stream(pathOf("Lease/LeaseKeepAlive"));
     const [halfClosed, canceled, malformed] = [open(), open(), open()];
-    expect(harness.member.front.openStreams).toBe(3);
+    expect(harness.member.api.openStreams).toBe(3);
     halfClosed.halfClose();
     canceled.cancel();
     malformed.receive(new Uint8Array([0xff]));
     await harness.settle();
-    expect(harness.member.front.openStreams).toBe(0);
+    expect(harness.member.api.openStreams).toBe(0);
   });
 });
 

@@ -141,7 +141,7 @@ describe("an election", () => {
 it("refuses more calls than may wait, and forgets those that have ended", async () => {
   const harness = await mustStart();
   const ports = { clock: harness.clock, logger: silentLogger };
-  const calls = new ConcurrencyCalls(harness.member.front, ports, { waitingMax: 2 });
+  const calls = new ConcurrencyCalls(harness.member.api, ports, { waitingMax: 2 });
   const begin = (): FakeUnary => {
     const call = new FakeUnary("/v3lockpb.Lock/Lock");
     calls.respond(call, async (_, signal) => {

@@ -11,11 +11,13 @@ it("refuses what needs memory under critical pressure, serves the rest, and reco
 
   pressure = "critical";
   await harness.advance(200);
-  const refusal = { error: { code: 2, message: "etcdserver: too many requests" } };
+  const rejection = { error: { code: 2, message: "etcdserver: too many requests" } };
   const put = { key: "b", value: "2" };
-  expect(await harness.ask("KV/Put", put)).toEqual(refusal);
-  expect(await harness.ask("KV/Txn", { success: [{ request: { kind: "requestPut", value: put } }] })).toEqual(refusal);
-  expect(await harness.ask("Lease/LeaseGrant", { TTL: 60n })).toEqual(refusal);
+  expect(await harness.ask("KV/Put", put)).toEqual(rejection);
+  expect(await harness.ask("KV/Txn", { success: [{ request: { kind: "requestPut", value: put } }] })).toEqual(
+    rejection,
+  );
+  expect(await harness.ask("Lease/LeaseGrant", { TTL: 60n })).toEqual(rejection);
   expect(await harness.must("KV/Range", { key: "a" })).toMatchObject({ count: 1n });
   expect(await harness.must("KV/DeleteRange", { key: "a" })).toMatchObject({ deleted: 1n });
   await harness.must("KV/Compact", { revision: 3n });

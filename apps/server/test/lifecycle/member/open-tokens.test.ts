@@ -2,13 +2,18 @@ import type { AuthRevision, Login } from "@quorate/auth";
 import { type Logger, type LogIndex, silentLogger } from "@quorate/common";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { findKeyProblem, planTokens, unknownJwtOptions, type TokenPlan } from "../../../src/config/token-plan.js";
+import {
+  findKeyProblem,
+  parseTokenConfig,
+  unknownJwtOptions,
+  type TokenConfig,
+} from "../../../src/config/token-config.js";
 import { openTokens } from "../../../src/lifecycle/member/open-tokens.js";
 
 const login: Login = { user: "ann", revision: 3 as AuthRevision, nonce: "nonce", index: 7 as LogIndex };
 
-function mustPlan(text: string, ttlSeconds = 300): TokenPlan {
-  const plan = planTokens(text, ttlSeconds);
+function mustPlan(text: string, ttlSeconds = 300): TokenConfig {
+  const plan = parseTokenConfig(text, ttlSeconds);
   if ("problem" in plan) throw new Error(JSON.stringify(plan.problem));
   return plan;
 }
@@ -21,7 +26,7 @@ describe("planTokens", () => {
     ["jwt,sign-method=HS256,priv-key=f", { kind: "jwt", method: "HS256", ttlMs: 300_000 }],
     ["jwt,sign-method=EdDSA,pub-key=f,ttl=90s", { kind: "jwt", method: "EdDSA", ttlMs: 90_000 }],
   ])("reads %j", (text, plan) => {
-    expect(planTokens(text, 300)).toMatchObject(plan);
+    expect(parseTokenConfig(text, 300)).toMatchObject(plan);
   });
 
   it.each([
@@ -32,11 +37,11 @@ describe("planTokens", () => {
     ["jwt,sign-method=none", { kind: "jwt", reason: "auth: invalid auth signature method" }],
     ["jwt,sign-method=HS256,ttl=soon", { kind: "jwt", reason: expect.stringContaining("soon") }],
   ])("refuses %j", (text, problem) => {
-    expect(planTokens(text, 300)).toEqual({ problem });
+    expect(parseTokenConfig(text, 300)).toEqual({ problem });
   });
 
   it("takes zero seconds for etcd's default", () => {
-    expect(planTokens("simple", 0)).toMatchObject({ ttlMs: 300_000 });
+    expect(parseTokenConfig("simple", 0)).toMatchObject({ ttlMs: 300_000 });
   });
 
   it("names options of jwt that mean nothing", () => {

@@ -29,8 +29,8 @@ describe("the claims of a JWT", () => {
     const harness = await withJwt();
     using sign = vi.spyOn(Access.prototype, "sign");
     const codeOf = async (...claims: Parameters<typeof jwt>) => {
-      const answer = await harness.ask("KV/Put", { key: "k" }, jwt(...claims));
-      return "error" in answer ? answer.error.code : 0;
+      const response = await harness.ask("KV/Put", { key: "k" }, jwt(...claims));
+      return "error" in response ? response.error.code : 0;
     };
     for (const revision of ["-1", "-129", "-1e300", "1e999", "-1e999", '"9"', "null"])
       expect(await codeOf(revision)).toBe(16);

@@ -69,7 +69,7 @@ describe.each<[string, NonNullable<HarnessOptions["options"]>]>([
     const compaction = harness.begin("KV/Compact", { revision: 5n, physical: true });
     await harness.advance(10);
     expect(await harness.ask("KV/Range", { key: "a", revision: 4n })).toMatchObject({ error: { code: 11 } });
-    expect(harness.member.hub.lag()).toBeGreaterThan(1);
+    expect(harness.member.watchHub.lag()).toBeGreaterThan(1);
     const late = open(harness, { startRevision: 3n });
     await read(harness, streams, 20, 100);
     expect(streams.map(received)).toEqual(streams.map(() => eventsOf(2, 3, 4, 5)));
@@ -80,7 +80,7 @@ describe.each<[string, NonNullable<HarnessOptions["options"]>]>([
   it("get a response to each progress request, after their events", async () => {
     const { harness, streams } = await start();
     await harness.must("KV/Compact", { revision: 5n });
-    expect(harness.member.hub.lag()).toBeGreaterThan(1);
+    expect(harness.member.watchHub.lag()).toBeGreaterThan(1);
     for (const stream of [...streams, ...streams]) send(stream, "progressRequest");
     await read(harness, streams, 20, 100);
     expect(streams.map(received)).toEqual(streams.map(() => [...eventsOf(2, 3, 4, 5), "progress 5", "progress 5"]));

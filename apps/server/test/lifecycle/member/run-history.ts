@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import type { FakeStream } from "../../support/fake-call.js";
 import { clusterId, type Harness, memberId } from "../../support/harness.js";
-import { type MethodResponse, answerOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
+import { type MethodResponse, responseOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";
 import { Model, type Operation, type RelativeRevision, streamCount, type Write } from "@quorate/state-machine/model";
 import { resourceExhausted, type SlowReaders } from "./slow-readers.js";
@@ -138,8 +138,8 @@ export class HistoryRun {
     const expected = writes.map((write) => this.#write(write));
     await this.#harness.settle();
     await this.#readAll();
-    const answers = calls.map(({ method, call }) => answerOf(method, call));
-    expect(answers).toEqual(expected);
+    const responses = calls.map(({ method, call }) => responseOf(method, call));
+    expect(responses).toEqual(expected);
   }
 
   async #range(operation: Extract<Operation, { kind: "range" }>): Promise<void> {
@@ -168,30 +168,30 @@ export class HistoryRun {
     await this.#harness.settle();
     await this.#readAll(); // their revisions may be compacted by now
     while (!call.isOver) await this.#harness.advance(10);
-    expect(answerOf("KV/Compact", call)).toEqual(expected);
+    expect(responseOf("KV/Compact", call)).toEqual(expected);
     await this.#harness.advance(30);
   }
 
   async #grant({ ID, TTL }: { ID: bigint; TTL: bigint }): Promise<void> {
-    const answer = await this.#harness.ask("Lease/LeaseGrant", { ID, TTL });
-    const chosen = ID === 0n && "ok" in answer ? (answer.ok.ID as bigint) : ID;
-    if (ID === 0n && "ok" in answer) {
+    const response = await this.#harness.ask("Lease/LeaseGrant", { ID, TTL });
+    const chosen = ID === 0n && "ok" in response ? (response.ok.ID as bigint) : ID;
+    if (ID === 0n && "ok" in response) {
       expect(chosen).toBeGreaterThan(0n);
       expect(this.#model.leases.has(chosen)).toBe(false);
     }
-    expect(answer).toEqual(this.#model.leaseGrant({ ID, TTL }, chosen));
+    expect(response).toEqual(this.#model.leaseGrant({ ID, TTL }, chosen));
   }
 
   async #keepAlive(ID: bigint): Promise<void> {
     const call = this.#harness.stream(pathOf("Lease/LeaseKeepAlive"));
-    const { response: answer, isPending } = this.#model.leaseKeepAlive(ID);
+    const { response, isPending } = this.#model.leaseKeepAlive(ID);
     call.receive(encodeRequest("Lease/LeaseKeepAlive", { ID }));
     await this.#harness.settle();
     if (isPending) {
       expect(call.take()).toEqual([]);
       await this.#harness.advance(500);
     }
-    expect(call.take().map((message) => decodeResponse("Lease/LeaseKeepAlive", message))).toEqual([answer]);
+    expect(call.take().map((message) => decodeResponse("Lease/LeaseKeepAlive", message))).toEqual([response]);
     call.halfClose();
     await this.#harness.settle();
     expect(call.status).toEqual({ code: 0, message: "" });
@@ -217,12 +217,12 @@ export class HistoryRun {
     const call = this.#harness.begin("KV/Put", operation.request);
     // No time passes: all that a put takes happens at once.
     for (let timers = 0; timers < operation.timers && !call.isOver; timers++) await this.#harness.clock.step();
-    const answer = call.isOver ? (call.status?.code ?? 0) === 0 : unanswered;
+    const response = call.isOver ? (call.status?.code ?? 0) === 0 : unanswered;
     await this.#harness.crash(operation.by);
     await this.#startAgain(false);
     const { header } = await this.#harness.status();
     const isThere = header?.revision === BigInt(this.#model.store.revision + 1);
-    if (answer !== unanswered) expect(isThere).toBe(answer);
+    if (response !== unanswered) expect(isThere).toBe(response);
     if (isThere) expect("ok" in this.#model.put(operation.request)).toBe(true);
     else expect(header?.revision).toBe(BigInt(this.#model.store.revision));
     for (let stream = 0; stream < streamCount; stream++) this.#model.watches.take(stream);

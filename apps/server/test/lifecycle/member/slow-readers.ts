@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import type { MemoryGauge } from "../../../src/core/contract/core-options.js";
 import type { FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
-import { type MethodResponse, answerOf } from "../../support/method-codec.js";
+import { type MethodResponse, responseOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";
 import { isReadOnly, type TxnRequest } from "@quorate/state-machine/model";
 
@@ -68,7 +68,7 @@ export class SlowReaders {
   #compare(): void {
     for (const { method, call, expected, mayBeRefused } of this.#readers) {
       if (!call.isOver || (mayBeRefused && call.status?.code === resourceExhausted)) continue;
-      expect(answerOf(method, call)).toEqual(expected);
+      expect(responseOf(method, call)).toEqual(expected);
     }
     this.#readers = this.#readers.filter(({ call }) => !call.isOver);
   }

@@ -47,10 +47,10 @@ describe("a watch of history", () => {
   it("in pieces when the client can take that, and else in messages below 4 MiB", async () => {
     const harness = await mustStart();
     await putAll(harness, 100, "x".repeat(50_000));
-    const pieces = open(harness, { ...everything, startRevision: 2n, fragment: true });
+    const chunks = open(harness, { ...everything, startRevision: 2n, fragment: true });
     const whole = open(harness, { ...everything, startRevision: 2n });
     await harness.advance(500);
-    const sent = messagesOf(pieces).slice(1);
+    const sent = messagesOf(chunks).slice(1);
     expect(sent.length).toBeGreaterThanOrEqual(3);
     expect(sent.map(({ fragment }) => fragment)).toEqual(sent.map((_, i) => i < sent.length - 1));
     expect(new Set(sent.map(({ header }) => (header as PlainMessage).revision))).toEqual(new Set([101n]));
@@ -209,10 +209,14 @@ describe("a watch stream", () => {
     watch.halfClose();
     await harness.must("KV/Put", { key: "a" });
     expect([revisionsOf(messagesOf(watch)), watch.status]).toEqual([[2], undefined]);
-    expect(harness.member.hub.stats().watchers).toBe(1);
+    expect(harness.member.watchHub.stats().watchers).toBe(1);
     watch.cancel();
     await harness.must("KV/Put", { key: "a" });
-    expect([watch.take(), harness.member.hub.stats().watchers, harness.member.core.watchStreams]).toEqual([[], 0, 0]);
+    expect([watch.take(), harness.member.watchHub.stats().watchers, harness.member.core.watchStreams]).toEqual([
+      [],
+      0,
+      0,
+    ]);
   });
 });
 

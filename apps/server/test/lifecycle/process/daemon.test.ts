@@ -4,7 +4,7 @@ import type { LogIndex } from "@quorate/common";
 import { RaftError } from "@quorate/raft";
 import { describe, expect, it } from "vitest";
 import {
-  type ProcessWorld,
+  type ProcessContext,
   type RunningMember,
   runDaemon,
   type StartMember,
@@ -22,7 +22,7 @@ function build(flags: readonly string[] = []) {
   const said: string[] = [];
   const handlers = new Map<StopSignal, () => void>();
   let uncaught = (_: Error): void => {};
-  const world: ProcessWorld = {
+  const world: ProcessContext = {
     argv: [`--data-dir=${join(directory, "data")}`, `--log-outputs=${log}`, "--name=m", ...flags],
     environment: {},
     readFile: (path) => readFileSync(path),
@@ -37,7 +37,7 @@ function build(flags: readonly string[] = []) {
       on: (signal, run) => handlers.set(signal, run),
       off: (signal, run) => handlers.get(signal) === run && handlers.delete(signal),
       raise: (signal) => said.push(`raise ${signal}`),
-      outlivesTerminal: false,
+      ignoresHangup: false,
       end: (code) => said.push(`exit ${code}`),
     },
     writeOut: (text) => said.push(`out ${text}`),
@@ -85,8 +85,8 @@ describe("runDaemon", () => {
         isInitialised: false,
       });
       if (prepared.kind === "failure") return prepared;
-      context.life.starting(prepared.directories, prepared.isInitialised);
-      for (const plan of context.config.clientListeners) context.life.servingClients(plan);
+      context.lifecycleLog.starting(prepared.directories, prepared.isInitialised);
+      for (const plan of context.config.clientListeners) context.lifecycleLog.servingClients(plan);
       return running(async () => {
         stops += 1;
         prepared.lock.release();

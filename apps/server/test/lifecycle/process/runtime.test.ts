@@ -17,7 +17,7 @@ function start(given = {}) {
     {
       limits: () => ({ memoryBytes: host.limit * mebibyte, millicores: host.millicores }),
       usedBytes: () => host.used * mebibyte,
-      roomBytes: () => host.room * mebibyte,
+      availableBytes: () => host.room * mebibyte,
       bufferBytes: () => host.buffers * mebibyte,
       isEstimated: false,
       cpuMs: () => done.cpuMs,

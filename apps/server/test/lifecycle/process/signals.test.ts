@@ -13,7 +13,7 @@ function build(options: { pid?: number; outlivesTerminal?: boolean; stop: () => 
   let ring = (): void => {};
   const process: SignalPort = {
     pid: options.pid ?? 100,
-    outlivesTerminal: options.outlivesTerminal ?? false,
+    ignoresHangup: options.outlivesTerminal ?? false,
     on: (signal, run) => handlers.get(signal)?.add(run),
     off: (signal, run) => handlers.get(signal)?.delete(run),
     raise: (signal) => said.push(`raise ${signal} ${[...handlers.values()].every((set) => set.size === 0)}`),

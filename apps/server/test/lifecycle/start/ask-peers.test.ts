@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { type OriginClaim, type PeerHistory, predates } from "../../../src/origin/claim.js";
-import { answerOf, type Question } from "../../../src/lifecycle/start/ask-peers.js";
+import { type OriginStatement, type PeerHistory, predatesPeerCluster } from "../../../src/origin/statement.js";
+import { verdictOf, type LocalEvidence } from "../../../src/lifecycle/start/ask-peers.js";
 
 const claim = { kind: "log", isFresh: false, started: ["1", "2"] } as const;
 const peer: PeerHistory = { cluster: "c", claim, members: ["1", "2"], lastIndex: 30, openedIndex: 10, uptimeMs: 100 };
 const outdated = { reason: "", acknowledged: 20, foundAtMs: 1000 };
-const question: Question = {
+const request: LocalEvidence = {
   member: "1",
   cluster: "c",
   members: ["1", "2"],
@@ -22,11 +22,11 @@ it.each<[string, Partial<PeerHistory>, string]>([
   ["has an empty volume", { claim: { kind: "log", isFresh: true } }, "unknown"],
   ["was bootstrapped again", { claim: { ...claim, started: ["2"], unstarted: ["1"] } }, "unknown"],
   ["belongs to another cluster", { cluster: "d" }, "unknown"],
-])("finds out whether a lost entry is remembered by a peer that %s", (_, changes, answer) => {
-  expect(answerOf({ ...peer, ...changes }, question, 2000)).toBe(answer);
+])("finds out whether a lost entry is remembered by a peer that %s", (_, changes, response) => {
+  expect(verdictOf({ ...peer, ...changes }, request, 2000)).toBe(response);
 });
 
-it.each<[string, Partial<OriginClaim>, string]>([
+it.each<[string, Partial<OriginStatement>, string]>([
   ["waits for it in a new cluster", { generation: "a", started: ["2"], unstarted: ["1"] }, "yes"],
   ["replays its log", { generation: "a", started: ["2"] }, "unknown"],
   ["replays its first entries", { started: [] }, "unknown"],
@@ -37,6 +37,6 @@ it.each<[string, Partial<OriginClaim>, string]>([
   ["was stopped while it joined the same cluster", { started: ["3"], unstarted: ["1", "2"] }, "no"],
   ["lags in the same cluster", { started: ["2"], unstarted: ["1"] }, "no"],
   ["runs version 0.3.0", { isFresh: undefined, started: ["2"] }, "no"],
-])("finds out whether a member without a generation predates a peer that %s", (_, changes, answer) => {
-  expect(predates(1n, claim, 2n, { ...claim, ...changes })).toBe(answer);
+])("finds out whether a member without a generation predates a peer that %s", (_, changes, response) => {
+  expect(predatesPeerCluster(1n, claim, 2n, { ...claim, ...changes })).toBe(response);
 });

@@ -107,7 +107,7 @@ describe("an emptied first member", () => {
       await startAll(others);
       const { error, advice } = await first.failure();
       expect(error).toMatch(/^recover\/second-store .* has run as a cluster of its own/);
-      expect(await first.refusal()).toMatchObject({ error, advice });
+      expect(await first.rejection()).toMatchObject({ error, advice });
 
       expect(advice).toContain("If the new cluster is intended, start this member once with --force-new-cluster");
       await startAll([first], "--force-new-cluster");
@@ -131,7 +131,7 @@ describe("an emptied first member", () => {
     await grow(hosts);
     await first.stop();
     first.remove();
-    const { advice } = await first.refusal();
+    const { advice } = await first.rejection();
     expect(first.process?.log).not.toContain("serving client traffic");
     (first.all as Host[]).reverse(); // The operator uses the first host of this list.
     await follow(advice, "have a quorum", first);
@@ -144,14 +144,14 @@ describe("an emptied first member", () => {
     await grow(hosts, 2);
     await first.stop();
     first.remove();
-    expect((await first.refusal()).error).toContain("recover/second-store");
+    expect((await first.rejection()).error).toContain("recover/second-store");
     // An early call leaves a log that has only the member's IDs.
     const directory = first.path("wal");
     const metadata = readMetadata(directory, new RealDisk()) as Uint8Array;
     for (const name of ["wal", "snap/db", "snap/db-wal", "snap/db-shm"]) first.remove(`member/${name}`);
     await (await openWal({ directory, metadata, lock: false })).wal.close();
 
-    expect((await first.refusal()).advice).toContain("start this member once with --force-new-cluster");
+    expect((await first.rejection()).advice).toContain("start this member once with --force-new-cluster");
     await startAll([first], "--force-new-cluster");
     await first.put("intended");
     await startAll([first]);
@@ -172,8 +172,8 @@ describe("an emptied first member", () => {
     await startAll([first]);
     await second.start();
     expect((await first.failure()).error).toContain("recover/second-store");
-    expect((await first.refusal()).advice).toContain("once without, and then once with --force-new-cluster");
-    await first.refusal("--force-new-cluster=false");
+    expect((await first.rejection()).advice).toContain("once without, and then once with --force-new-cluster");
+    await first.rejection("--force-new-cluster=false");
     await startAll([first]);
     await expectHealthy([first], "of the second store");
   });
@@ -212,7 +212,7 @@ describe("members that are left over", () => {
     await first.stop();
     await second.put("left over");
     rollBack();
-    expect((await first.refusal()).error).toContain("recover/second-store");
+    expect((await first.rejection()).error).toContain("recover/second-store");
     await startAll([first], "--force-new-cluster");
     await untilRefused(first);
     await second.stop();
@@ -287,7 +287,7 @@ describe("members that are left over", () => {
   it("do not repair a forced member that is still alone", async () => {
     const [first] = await forceAndLoseDatabase(1);
 
-    expect((await first.refusal()).error).toContain("recover/database-behind-log");
+    expect((await first.rejection()).error).toContain("recover/database-behind-log");
   });
 
   it.each(["keys", "no keys"])("do not stop a member that was restored alone from a snapshot with %s", async (kind) => {

@@ -6,7 +6,7 @@ import { RealDisk } from "@quorate/wal/internal";
 import { describe, expect, it } from "vitest";
 import { readConfig } from "../../../src/config/read-config.js";
 import type { StartContext } from "../../../src/lifecycle/process/daemon.js";
-import { failureOfStart } from "../../../src/lifecycle/start/explain-refusal.js";
+import { failureOfStart } from "../../../src/lifecycle/start/explain-rejection.js";
 import { memberSettings } from "../../../src/lifecycle/process/member-settings.js";
 import { DaemonHost } from "../../../src/lifecycle/process/start-host.js";
 import { runStart } from "../../../src/lifecycle/start/run.js";
@@ -34,12 +34,12 @@ async function adopt(dataDir: string, ...flags: string[]) {
   const { config } = result;
   const [lines, notices]: [string[], string[]] = [[], []];
   const logger = { ...silentLogger, info: (message: string) => void lines.push(message) };
-  const world = { notifyInit: async (notice: string) => void notices.push(notice) };
+  const processContext = { notifyInit: async (notice: string) => void notices.push(notice) };
   const directories = directoriesOf(config.dataDir, config.walDir);
   const files = new MemberFiles(directories);
   const passed = new Error("the start has got to the lock");
-  const parts = { files, instance: "", checkBeforeJoiningEtcd: async () => {}, lock: () => Promise.reject(passed) };
-  const host = new DaemonHost({ config, logger, world } as unknown as StartContext, parts);
+  const parts = { files, instanceId: "", checkBeforeJoiningEtcd: async () => {}, lock: () => Promise.reject(passed) };
+  const host = new DaemonHost({ config, logger, processContext } as unknown as StartContext, parts);
   const ports = { logger: silentLogger, files, logDisk: new RealDisk() } as unknown as StartPorts;
   const error = await runStart(memberSettings(config, directories, undefined), ports, host).catch((thrown) => thrown);
   const failure = error === passed ? undefined : failureOfStart(error, config);
@@ -60,8 +60,8 @@ describe("a start on etcd's data directory", () => {
 
   it("converts it with progress, and needs the setting until the migration is finished", async () => {
     const dataDir = etcdDirectory();
-    const { refusal, lines, notices } = await adopt(dataDir, setting);
-    expect(refusal).toBeUndefined();
+    const { refusal: rejection, lines, notices } = await adopt(dataDir, setting);
+    expect(rejection).toBeUndefined();
     expect(lines).toEqual(expect.arrayContaining(["conversion progress", "converted etcd's data directory"]));
     expect(notices[0]).toMatch(/^STATUS=Converting.*\nEXTEND_TIMEOUT_USEC=\d+$/);
     const untouched = { refusal: undefined, lines: [], notices: [] };

@@ -37,7 +37,7 @@ async function stopAt(text: string, host: Host): Promise<void> {
 it("keeps them at a failure, at a signal in each step of a start, and when it stops or is killed", async () => {
   const [host] = await prepareHosts(1);
   const expectKept = plant(host);
-  await host.refusal("--initial-cluster-state=existing");
+  await host.rejection("--initial-cluster-state=existing");
   expectKept();
   for (const step of ["lock", "ask", "bootstrap", "open"]) {
     await stopAt(`"step":"${step}"`, host);

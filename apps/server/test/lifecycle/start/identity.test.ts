@@ -21,7 +21,7 @@ it("keeps a member that was restored again from voting, and lets it rejoin with 
   await third.start();
   expect((await second.failure()).error).toMatch(/^recover\/log-lost reason=member m3 .* has seen this member run/);
   await second.restore(snapshot);
-  expect((await second.refusal()).error).toContain("has run since then");
+  expect((await second.rejection()).error).toContain("has run since then");
   await startAll([first, second], second.joinFlag);
   await expectHealthy(hosts, "acknowledged");
 });
@@ -37,9 +37,9 @@ it("uses an outdated log again once all members were rolled back, and no earlier
   await third.put("later");
   await third.stop();
   rollBacks.pop()?.();
-  expect((await third.refusal()).error).toContain("raft/log-lost");
+  expect((await third.rejection()).error).toContain("raft/log-lost");
   await startAll([first, second]);
-  expect((await third.refusal()).error).toMatch(/^recover\/log-lost reason=a leader has seen/);
+  expect((await third.rejection()).error).toMatch(/^recover\/log-lost reason=a leader has seen/);
   await stopAll(hosts);
   for (const rollBack of rollBacks) rollBack();
   await startAll([first, second]);
@@ -65,7 +65,7 @@ it("keeps an outdated log out while a member that it knows as a learner is silen
   rollBack();
   writeFileSync(join(second.data, "member/snap/log-outdated"), `raft/log-lost acknowledged=${hardState?.commit}`);
   await (await first.start()).waitForLog(open);
-  expect((await second.refusal()).error).toContain("recover/log-lost");
+  expect((await second.rejection()).error).toContain("recover/log-lost");
   expect(second.process?.log).toMatch(/"answers":.*: no/);
 });
 
@@ -79,7 +79,7 @@ it("lets emptied members begin again once the old cluster was wiped", async () =
     await third.start();
     await emptied.failure();
   }
-  expect((await first.refusal()).error.match(/recover\/log-lost/g)).toHaveLength(1);
+  expect((await first.rejection()).error.match(/recover\/log-lost/g)).toHaveLength(1);
   await third.stop();
   third.remove();
   await startAll(hosts);
@@ -111,7 +111,7 @@ it.each([true, false])(
       await third.stop();
       await startAll([follower]);
     }
-    const { error, advice } = await third.refusal(third.joinFlag);
+    const { error, advice } = await third.rejection(third.joinFlag);
     expect(error).toContain("members that had lost their data were bootstrapped again");
     expect(advice).toMatch(
       /Stop all members.*--force-new-cluster.*move the data directories of all others away.*--join/,
@@ -139,7 +139,7 @@ it("repairs a member that still runs with --force-new-cluster, without forcing a
   // The flag is ignored while the other member runs, so it does not excuse an outdated log.
   await first.stop();
   writeFileSync(join(first.data, "member/snap/log-outdated"), "");
-  for (const _ of [1, 2]) expect((await first.refusal("--force-new-cluster")).error).toContain("recover/log-lost");
+  for (const _ of [1, 2]) expect((await first.rejection("--force-new-cluster")).error).toContain("recover/log-lost");
 });
 
 it.each([2, 3])("lets at most one of %i members leave when all are asked at once", async (size) => {
@@ -150,9 +150,9 @@ it.each([2, 3])("lets at most one of %i members leave when all are asked at once
     clients.map((client, at) => client.call(rpcs.repair, { memberId: lists[at]?.header.memberId ?? 0n })),
   );
   for (const client of clients) client.close();
-  const refusals = ends.flatMap((end) => (end.status === "rejected" ? [String(end.reason)] : []));
-  expect(refusals.length).toBeGreaterThanOrEqual(size - 1);
-  for (const refusal of refusals) expect(refusal).toMatch(/the quorum depends on it|no other member can provide/);
+  const rejections = ends.flatMap((end) => (end.status === "rejected" ? [String(end.reason)] : []));
+  expect(rejections.length).toBeGreaterThanOrEqual(size - 1);
+  for (const rejection of rejections) expect(rejection).toMatch(/the quorum depends on it|no other member can provide/);
 });
 
 it("ends a removed member with status 0 only if it certainly has no successor", async () => {
@@ -160,7 +160,7 @@ it("ends a removed member with status 0 only if it certainly has no successor", 
   await third.stop();
   await first.ctl("member", "remove", await first.idOf(third));
   await second.stop();
-  expect(await third.refusal(third.joinFlag)).toMatchObject({
+  expect(await third.rejection(third.joinFlag)).toMatchObject({
     error: expect.stringContaining("cannot find out"),
     advice: expect.stringContaining("Start member m3 again when a quorum is reachable"),
   });

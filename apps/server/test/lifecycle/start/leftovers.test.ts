@@ -48,7 +48,7 @@ it("keeps a member with the old data out of a cluster that etcd's tool has resto
     for (const host of [first, second]) await restoreWithEtcd(host, snapshot);
     await startAll([first, second], migrate);
     await first.put("acknowledged");
-    expect((await third.refusal(migrate)).error).toContain("members have different data");
+    expect((await third.rejection(migrate)).error).toContain("members have different data");
     await restoreWithEtcd(third, snapshot);
     await startAll([third], migrate);
     await expectHealthy(hosts, "acknowledged");
@@ -100,7 +100,7 @@ it.for([
 it.for([
   ["Quorate", undefined, /data origin|different data/],
   ["etcd, and was swapped", etcdBinary, /this member was removed/],
-] as const)("is not retired by a leftover that has removed it under %s", async ([, binary, refusal], { skip }) => {
+] as const)("is not retired by a leftover that has removed it under %s", async ([, binary, rejection], { skip }) => {
   skip(binary !== undefined && !hasEtcd(), "needs etcd");
   const hosts = await launchHosts(3, binary, "--strict-reconfig-check=false");
   const [first, second, third] = hosts;
@@ -114,7 +114,7 @@ it.for([
   // Without the first member, the leftover does not find out that it is one.
   await first.stop();
   await third.start(migrate);
-  await until("the leftover's refusal", () => refusal.test(second.process?.log ?? ""));
+  await until("the leftover's refusal", () => rejection.test(second.process?.log ?? ""));
   await third.stop();
   await startAll([first]);
   expect(await colourAt(second)).toBe("new");
@@ -128,7 +128,7 @@ it("refuses a copy under a new name and URL, until its cluster lists it there", 
   const peerUrl = `http://127.0.0.1:${await findFreePort()}`;
   Object.assign(third, { name: "m4", peerUrl, data: join(scratchDirectory(), "data") });
   cpSync(source, third.data, { recursive: true });
-  expect((await third.refusal()).error).toContain("holds the data of member m3");
+  expect((await third.rejection()).error).toContain("holds the data of member m3");
   await first.ctl("member", "update", id, `--peer-urls=${peerUrl}`);
   await startAll([third]);
   await expectHealthy(hosts);

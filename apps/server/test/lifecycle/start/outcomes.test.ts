@@ -49,7 +49,7 @@ const states: Record<string, Change> = {
 };
 
 /** The first of these lines shows where a start has got to. */
-const milestones = [
+const hooks = [
   ["now serving peer/client/metrics", "opens"],
   ["waiting to join the cluster", "waits to join"],
   ["repairing the database from another member", "waits for a copy"],
@@ -78,7 +78,7 @@ async function outcomeOf(from: Awaited<ReturnType<typeof prepare>>, change: Chan
   cpSync(from.data, at(""), { recursive: true });
   change(at, from.otherIds);
   member.start();
-  const reached = () => milestones.find(([line]) => member.log.includes(line))?.[1];
+  const reached = () => hooks.find(([line]) => member.log.includes(line))?.[1];
   await until("a milestone or an exit", () => reached() !== undefined || !member.isRunning);
   const { code } = await member.stop("SIGKILL");
   const error = /"(?:fatal|panic)".*?"error":"([a-z]+\/[a-z-]+|[^"]*)/.exec(member.log)?.[1];

@@ -38,9 +38,9 @@ async function putBehindProxy(host: Host): Promise<() => void> {
   const port = await findFreePort();
   const http = createHttpServer((incoming, response) => {
     const { method, url: path, headers } = incoming;
-    const onward = request({ host: "127.0.0.1", port, method, path, headers, agent: false }, (answer) => {
-      response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
-      answer.on("error", () => response.destroy()).pipe(response);
+    const onward = request({ host: "127.0.0.1", port, method, path, headers, agent: false }, (result) => {
+      response.writeHead(result.statusCode ?? 502, result.headers).flushHeaders();
+      result.on("error", () => response.destroy()).pipe(response);
     });
     incoming.pipe(onward).on("error", () => response.destroy());
     response.on("close", () => onward.destroy());
@@ -58,7 +58,7 @@ async function putBehindProxy(host: Host): Promise<() => void> {
 it("refuses to verify generated peer certificates, but only where peers would use them", async () => {
   const hosts = await prepareTls(2);
   for (const flags of [[verify, hosts[0].joinFlag], [verify]]) {
-    expect((await hosts[0].refusal(...flags)).error).toContain(`${auto} cannot be combined with ${verify}`);
+    expect((await hosts[0].rejection(...flags)).error).toContain(`${auto} cannot be combined with ${verify}`);
   }
   await startAll(hosts, "--peer-cert-allowed-cn=peer");
   await startAll(await prepareTls(1), verify);
@@ -104,7 +104,7 @@ describe.skipIf(!hasEtcd())("a migration (needs etcd)", () => {
   /** Expects a refusal that leaves the directory to etcd. */
   async function refusedSwap(host: Host, ...flags: string[]): Promise<string> {
     host.binary = undefined;
-    const { error } = await host.refusal(migrate, ...flags);
+    const { error } = await host.rejection(migrate, ...flags);
     host.binary = etcdBinary;
     await startAll([host]);
     return error;
@@ -143,7 +143,7 @@ describe.skipIf(!hasEtcd())("a migration (needs etcd)", () => {
       "--initial-cluster-state=existing",
       `--initial-cluster=m1=${etcd.peerUrl},m2=${joiner.peerUrl}`,
     ];
-    expect((await joiner.refusal(...flags)).error).toContain(`${joiner.peerUrl} leads through a reverse proxy`);
+    expect((await joiner.rejection(...flags)).error).toContain(`${joiner.peerUrl} leads through a reverse proxy`);
     repair();
     await startAll([joiner], ...flags);
     expect(await joiner.ctl("get", "colour", "--consistency=s")).toContain("red");

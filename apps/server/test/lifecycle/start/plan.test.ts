@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import {
   afterRemoval,
-  type Answer,
-  type Attempt,
-  type Findings,
+  type PeerVerdict,
+  type CompletedStep,
+  type DirectoryState,
   type LogContents,
   nextStep,
   type Outcome,
@@ -28,14 +28,14 @@ const allSettings = combinations<StartSettings>({
   repairsAutomatically: either,
   canReachPeers: either,
 });
-const allFindings = combinations<Findings>({
+const allFindings = combinations<DirectoryState>({
   etcd: ["none", "member", "converting", "database"],
   migration: ["none", "running", "stopped"],
   log: ["none", "present", "outdated", "half-moved"],
   database: ["none", "unused", "present", "corrupt"],
   isRestored: either,
   hasReceivedCopy: either,
-  note: ["none", "suspect", "restart-alone", "restart", "request"],
+  corruptionMarker: ["none", "suspect", "restart-alone", "restart", "request"],
   isAtRepairLimit: either,
 }).filter(({ isRestored, etcd, database }) => !isRestored || (etcd === "none" && database === "present"));
 const allLogs = combinations<LogContents>({ entries: ["none", "all", "recent"], hasPeers: either });
@@ -43,12 +43,12 @@ const allLogs = combinations<LogContents>({ entries: ["none", "all", "recent"], 
 /** How a step can end, and what it changes in the directory. */
 type Effect = Readonly<{
   outcome: Outcome;
-  changes?: Partial<Findings> | undefined;
+  changes?: Partial<DirectoryState> | undefined;
   log?: LogContents;
-  answer?: Answer;
+  answer?: PeerVerdict;
 }>;
 
-const done = (changes?: Partial<Findings>): Effect => ({ outcome: "done", changes });
+const done = (changes?: Partial<DirectoryState>): Effect => ({ outcome: "done", changes });
 
 /** The first effect is the usual one. A successful opening ends the start, and is not among them. */
 function effectsOf(step: Step): readonly Effect[] {
@@ -56,7 +56,10 @@ function effectsOf(step: Step): readonly Effect[] {
     case "convert":
       return [done({ etcd: "none", migration: "running", log: "present", database: "present" }), done()];
     case "ask":
-      return [...(["no", "yes", "unknown"] as const).map((answer) => ({ ...done(), answer })), { outcome: "log-lost" }];
+      return [
+        ...(["no", "yes", "unknown"] as const).map((response) => ({ ...done(), answer: response })),
+        { outcome: "log-lost" },
+      ];
     case "enter":
     case "lock":
     case "resume":
@@ -64,10 +67,12 @@ function effectsOf(step: Step): readonly Effect[] {
       return [done()];
     case "join":
     case "replace":
-      return [done({ log: "none", database: "none", hasReceivedCopy: false, note: "none", migration: "none" })];
+      return [
+        done({ log: "none", database: "none", hasReceivedCopy: false, corruptionMarker: "none", migration: "none" }),
+      ];
     case "install":
       return [
-        done({ hasReceivedCopy: false, database: "present", note: "none" }),
+        done({ hasReceivedCopy: false, database: "present", corruptionMarker: "none" }),
         done({ hasReceivedCopy: false }),
         { outcome: "log-lost" },
         { outcome: "database-corrupt" },
@@ -86,25 +91,30 @@ function effectsOf(step: Step): readonly Effect[] {
     case "open":
     case "force":
       return (["log-lost", "database-behind", "database-corrupt"] as const).flatMap((outcome) => [
-        { outcome, changes: { note: "none" } },
-        ...(outcome === "log-lost" ? [] : [{ outcome, changes: { note: "suspect", database: "present" } } as const]),
+        { outcome, changes: { corruptionMarker: "none" } },
+        ...(outcome === "log-lost"
+          ? []
+          : [{ outcome, changes: { corruptionMarker: "suspect", database: "present" } } as const]),
       ]);
     case "refuse":
       return [];
   }
 }
 
-type Point = Readonly<{ settings: StartSettings; found: Findings; past: readonly Attempt[]; step: Step }>;
+type Point = Readonly<{ settings: StartSettings; found: DirectoryState; past: readonly CompletedStep[]; step: Step }>;
 
 const isOneOf = ({ kind }: Step, ...kinds: readonly Step["kind"][]): boolean => kinds.includes(kind);
 const opens = (step: Step): boolean => isOneOf(step, "open", "force");
 const creates = (step: Step): boolean => isOneOf(step, "bootstrap", "enter", "join", "replace");
-const answerOf = (past: readonly Attempt[]) => past.find(({ step }) => step.kind === "ask")?.answer;
-const renews = ({ step, outcome }: Attempt): boolean => outcome === "done" && isOneOf(step, "rebuild", "repair");
-const logOf = (past: readonly Attempt[]) => past.findLast(({ log }) => log !== undefined)?.log;
+const responseOf = (past: readonly CompletedStep[]) => past.find(({ step }) => step.kind === "ask")?.verdict;
+const renews = ({ step, outcome }: CompletedStep): boolean => outcome === "done" && isOneOf(step, "rebuild", "repair");
+const logOf = (past: readonly CompletedStep[]) => past.findLast(({ log }) => log !== undefined)?.log;
 
 /** The attempts after the last one that satisfies `isBoundary`, or all of them. */
-function since(past: readonly Attempt[], isBoundary: (attempt: Attempt) => boolean): readonly Attempt[] {
+function since(
+  past: readonly CompletedStep[],
+  isBoundary: (attempt: CompletedStep) => boolean,
+): readonly CompletedStep[] {
   return past.slice(past.findLastIndex(isBoundary) + 1);
 }
 
@@ -122,20 +132,20 @@ const invariants: Readonly<Record<string, (point: Point) => boolean>> = {
     if (since(past, (attempt) => creates(attempt.step)).some(({ outcome }) => outcome === "log-lost")) return false;
     if (past.some((attempt) => isOneOf(attempt.step, "join", "replace"))) return true;
     // The settings and a restore give the same ID each time, so only the peers know whether it has had another log.
-    const mayBeUsed = answerOf(past) === undefined || answerOf(past) === "yes";
+    const mayBeUsed = responseOf(past) === undefined || responseOf(past) === "yes";
     if (past.some((attempt) => creates(attempt.step))) return !mayBeUsed;
-    if (found.log === "outdated") return step.kind === "force" || answerOf(past) === "no";
+    if (found.log === "outdated") return step.kind === "force" || responseOf(past) === "no";
     return found.log === "present" && (step.kind === "force" || !found.isRestored || !mayBeUsed);
   },
   "takes a listed ID only with --initial-cluster-state=existing": ({ settings, step }) => {
     return !isOneOf(step, "bootstrap", "enter") || (step.kind === "enter") === (settings.clusterState === "existing");
   },
   "opens a member to which it has given an ID": ({ past, step }) =>
-    opens(step) || past.length === 0 || !creates((past.at(-1) as Attempt).step),
+    opens(step) || past.length === 0 || !creates((past.at(-1) as CompletedStep).step),
   "keeps its ID while its log is intact": ({ found, past, step }) =>
     step.kind !== "replace" ||
     found.log !== "present" ||
-    answerOf(past) === "yes" ||
+    responseOf(past) === "yes" ||
     past.at(-1)?.outcome === "log-lost",
   "never bootstraps with --join": ({ settings, step }) =>
     !isOneOf(step, "bootstrap", "enter") || settings.join === "unset",
@@ -159,25 +169,25 @@ const invariants: Readonly<Record<string, (point: Point) => boolean>> = {
     found.database === "corrupt" ||
     past.some(({ outcome }) => outcome === "database-corrupt" || outcome === "database-behind"),
   "names a failure only if there was one": ({ past, step }) =>
-    step.kind !== "refuse" || step.refusal !== "failure" || past.some(({ outcome }) => outcome !== "done"),
+    step.kind !== "refuse" || step.rejection !== "failure" || past.some(({ outcome }) => outcome !== "done"),
 };
 
 /** @returns the steps and refusals that were reached. @throws the first invariant that is broken. */
 function checkPlan(plan: typeof nextStep): ReadonlySet<string> {
   const rules = Object.entries(invariants);
   const [reached, converted] = [new Set<string>(), new Set<string>()];
-  const explore = (settings: StartSettings, found: Findings, past: readonly Attempt[]): void => {
+  const explore = (settings: StartSettings, found: DirectoryState, past: readonly CompletedStep[]): void => {
     const point = { settings, found, past, step: plan(settings, found, past) };
     const { step } = point;
     for (const [name, holds] of rules) if (!holds(point)) throw new Error(`${name}: ${JSON.stringify(point)}`);
-    reached.add(step.kind === "refuse" ? step.refusal : step.kind);
-    for (const { outcome, changes, log, answer } of effectsOf(step)) {
+    reached.add(step.kind === "refuse" ? step.rejection : step.kind);
+    for (const { outcome, changes, log, answer: response } of effectsOf(step)) {
       const next = changes === undefined ? found : { ...found, ...changes };
       // Most conversions lead to the same few directories.
       const key = step.kind === "convert" && next.etcd === "none" ? JSON.stringify([settings, next]) : undefined;
       if (key !== undefined && converted.has(key)) continue;
       if (key !== undefined) converted.add(key);
-      explore(settings, next, [...past, { step, outcome, log, answer }]);
+      explore(settings, next, [...past, { step, outcome, log, verdict: response }]);
     }
   };
   for (const settings of allSettings) {
@@ -193,12 +203,12 @@ it("keeps its invariants for all settings, findings and outcomes of steps", () =
 });
 
 const takingForNo =
-  (wrong: Answer, log: Findings["log"]): typeof nextStep =>
-  (settings, found, past) =>
+  (wrong: PeerVerdict, log: DirectoryState["log"]): typeof nextStep =>
+  (settings, directory, attempts) =>
     nextStep(
       settings,
-      found,
-      past.map((one) => (one.answer === wrong && found.log === log ? { ...one, answer: "no" } : one)),
+      directory,
+      attempts.map((one) => (one.verdict === wrong && directory.log === log ? { ...one, verdict: "no" } : one)),
     );
 
 it.each<[string, typeof nextStep]>([
@@ -207,7 +217,7 @@ it.each<[string, typeof nextStep]>([
   ["takes unknown for no", takingForNo("unknown", "outdated")],
   [
     "does not ask after a restore",
-    (settings, found, past) => nextStep(settings, { ...found, isRestored: false }, past),
+    (settings, directory, attempts) => nextStep(settings, { ...directory, isRestored: false }, attempts),
   ],
 ])("breaks an invariant if it %s", (_, plan) => {
   expect(() => checkPlan(plan)).toThrow("never votes without its log");
@@ -219,9 +229,9 @@ it("retires a removed member only if it certainly has no successor", () => {
 
 type Row = Readonly<{
   settings?: Partial<StartSettings>;
-  found?: Partial<Findings>;
+  found?: Partial<DirectoryState>;
   log?: Partial<LogContents>;
-  answer?: Answer;
+  answer?: PeerVerdict;
   /** The first step of each of these kinds ends so. All others succeed. */
   fails?: Partial<Record<Step["kind"], Outcome>>;
 }>;
@@ -230,19 +240,31 @@ type Row = Readonly<{
 function stepsOf(row: Row): string {
   const usual = { migratesFromEtcd: false, forcesNewCluster: false, repairsAutomatically: true, canReachPeers: true };
   const settings: StartSettings = { ...usual, clusterState: "new", join: "unset", ...row.settings };
-  const intact = { etcd: "none", migration: "none", log: "present", database: "present", note: "none" } as const;
-  let found: Findings = { ...intact, isRestored: false, hasReceivedCopy: false, isAtRepairLimit: false, ...row.found };
+  const intact = {
+    etcd: "none",
+    migration: "none",
+    log: "present",
+    database: "present",
+    corruptionMarker: "none",
+  } as const;
+  let found: DirectoryState = {
+    ...intact,
+    isRestored: false,
+    hasReceivedCopy: false,
+    isAtRepairLimit: false,
+    ...row.found,
+  };
   const log: LogContents = { entries: "recent", hasPeers: true, ...row.log };
-  const past: Attempt[] = [];
+  const past: CompletedStep[] = [];
   const names: string[] = [];
   for (;;) {
     const step = nextStep(settings, found, past);
-    if (!isOneOf(step, "lock", "resume")) names.push(step.kind === "refuse" ? `refuse ${step.refusal}` : step.kind);
+    if (!isOneOf(step, "lock", "resume")) names.push(step.kind === "refuse" ? `refuse ${step.rejection}` : step.kind);
     const isFirst = past.every((attempt) => attempt.step.kind !== step.kind);
     const outcome = (isFirst && row.fails?.[step.kind]) || "done";
     if (step.kind === "refuse" || (opens(step) && outcome === "done")) return names.join(", ");
     if (outcome === "done") found = { ...found, ...effectsOf(step)[0]?.changes };
-    past.push({ step, outcome, log, answer: row.answer });
+    past.push({ step, outcome, log, verdict: row.answer });
   }
 }
 
@@ -274,22 +296,22 @@ describe("a member", () => {
     ["was found to have voted with another log", { found: { log: "outdated" } }, "ask, refuse log-outdated"],
     [
       "was asked to repair itself, and has a whole log",
-      { found: { note: "request" }, log: { entries: "all" } },
+      { found: { corruptionMarker: "request" }, log: { entries: "all" } },
       "read-log, repair, install, open",
     ],
     [
       "cannot open a fresh copy either",
-      { found: { note: "restart" }, fails: { open: "database-corrupt" } },
+      { found: { corruptionMarker: "restart" }, fails: { open: "database-corrupt" } },
       "read-log, repair, install, open, refuse failure",
     ],
     [
       "has the same corrupt record as all others",
-      { found: { note: "restart" }, fails: { repair: "no-source", check: "records-corrupt" } },
+      { found: { corruptionMarker: "restart" }, fails: { repair: "no-source", check: "records-corrupt" } },
       "read-log, repair, check, open",
     ],
     [
       "needs a fourth repair",
-      { found: { note: "restart", isAtRepairLimit: true } },
+      { found: { corruptionMarker: "restart", isAtRepairLimit: true } },
       "read-log, refuse repeated-repairs",
     ],
     // `tests/sim/test/{starts,joins}.test.ts` and `processes.test.ts` show what the steps of the following rows do.
@@ -303,22 +325,22 @@ describe("a member", () => {
     ["replaces the only member with --max-data-format=1", { ...joins, found: empty }, "join, open"],
     [
       "is the sole voter, has an unstarted learner and a corrupt record",
-      { found: { note: "suspect" }, fails: { check: "records-corrupt", repair: "no-source" } },
+      { found: { corruptionMarker: "suspect" }, fails: { check: "records-corrupt", repair: "no-source" } },
       "check, read-log, repair, open",
     ],
     [
       "is alone, and has a corrupt record that was overwritten",
-      { found: { note: "suspect" }, log: { hasPeers: false }, fails: { check: "records-corrupt" } },
+      { found: { corruptionMarker: "suspect" }, log: { hasPeers: false }, fails: { check: "records-corrupt" } },
       "check, read-log, open",
     ],
     [
       "got SIGTERM instead of restarting for a repair",
-      { found: { note: "restart" } },
+      { found: { corruptionMarker: "restart" } },
       "read-log, repair, install, open",
     ],
     [
       "has found corruption on a full disk, and left an empty note",
-      { found: { note: "suspect" }, fails: { check: "records-corrupt" } },
+      { found: { corruptionMarker: "suspect" }, fails: { check: "records-corrupt" } },
       "check, read-log, repair, install, open",
     ],
     ["has a corrupt byte 18 or 47", { found: { database: "corrupt" } }, "read-log, repair, install, open"],

@@ -7,7 +7,7 @@ import { eventually, findFreePort, MemberProcess, memberBinary, until } from "@q
 import { expect, onTestFinished } from "vitest";
 import { scratchDirectory } from "../process/scratch.js";
 
-export type Refusal = Readonly<{ error: string; advice: string }>;
+export type Rejection = Readonly<{ error: string; advice: string }>;
 
 export async function runTool(name: "quoratectl" | "quorateutl", ...words: string[]): Promise<string> {
   return (await promisify(execFile)(join(import.meta.dirname, "../../../../../bin", name), words)).stdout;
@@ -85,7 +85,7 @@ export class Host {
   }
 
   /** Waits until the process has failed. @returns its last line with advice. */
-  async failure(): Promise<Refusal> {
+  async failure(): Promise<Rejection> {
     const process = this.process as MemberProcess;
     await until(
       () => `${this.name} to exit:\n${process.log.slice(-1500)}`,
@@ -98,7 +98,7 @@ export class Host {
     );
   }
 
-  async refusal(...flags: string[]): Promise<Refusal> {
+  async rejection(...flags: string[]): Promise<Rejection> {
     await this.start(...flags);
     return this.failure();
   }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { createClient, prefix } from "@quorate/client";
 import { CodedError } from "@quorate/common";
 import { describe, expect, it } from "vitest";
-import { explainFailure, type FatalFault } from "../../../src/lifecycle/start/explain-failure.js";
+import { explainFailure, type FatalErrorDetail } from "../../../src/lifecycle/start/explain-failure.js";
 import { serve } from "../../support/serving-member.js";
 import { scratchDirectory } from "../process/scratch.js";
 
@@ -11,7 +11,7 @@ describe("explainFailure", () => {
   const member = { name: "m7", dataDir: "/data", walDir: "/fast", bootstrap: { advertisedPeerUrls: [] } };
   const [file, path, reason] = ["/fast/1.wal", "/data/member/snap/db", "why"];
 
-  it.each<[FatalFault, string, string]>([
+  it.each<[FatalErrorDetail, string, string]>([
     [{ code: "wal/corrupt", file, offset: 9, reason }, file, `snapshot restore ${path}`],
     [{ code: "wal/missing-segment", file, sequence: 3 }, file, "put it back"],
     [{ code: "wal/foreign", file }, file, "quorateutl import /data"],
@@ -26,8 +26,8 @@ describe("explainFailure", () => {
     [{ code: "mvcc/locked", path, reason }, path, "Stop that program"],
     [{ code: "recover/database-damaged", path, reason }, path, "move the contents of /data and /fast away"],
     [{ code: "recover/database-behind-log", applied: 0, firstKept: 9, snapshot: "", reason }, path, "is mounted"],
-  ])("keeps the code of %j, and adds the cause and the next step", (fault, subject, step) => {
-    const thrown = new CodedError(fault);
+  ])("keeps the code of %j, and adds the cause and the next step", (errorDetail, subject, step) => {
+    const thrown = new CodedError(errorDetail);
     const { error, advice } = explainFailure(thrown, member);
     expect(error.slice(0, thrown.message.length)).toBe(thrown.message);
     expect(error.slice(thrown.message.length)).toContain(subject);
@@ -36,8 +36,14 @@ describe("explainFailure", () => {
   });
 
   it("has etcd's text for a database that is older than the log's snapshot", () => {
-    const fault = { code: "recover/database-behind-log", applied: 3, firstKept: 9, snapshot: "", reason } as const;
-    const { error } = explainFailure(new CodedError(fault), member);
+    const errorDetail = {
+      code: "recover/database-behind-log",
+      applied: 3,
+      firstKept: 9,
+      snapshot: "",
+      reason,
+    } as const;
+    const { error } = explainFailure(new CodedError(errorDetail), member);
     expect(error).toContain("is an older copy");
     expect(error).toContain("failed to find database snapshot file (snap: snapshot file doesn't exist)");
   });

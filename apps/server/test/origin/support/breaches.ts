@@ -29,7 +29,7 @@ export const breaches: Readonly<Record<string, Breach>> = {
     { beginning: "restore", actions: ["wipe"] },
     {
       claimOf: (state, position, members) =>
-        machine.claimOf(position.log.lastIndex === 0 ? { ...state, openedCommit: 0 } : state, position, members),
+        machine.statementOf(position.log.lastIndex === 0 ? { ...state, openedCommit: 0 } : state, position, members),
     },
   ),
   "the generation is derived only when it is needed": breach(
@@ -68,24 +68,24 @@ export const breaches: Readonly<Record<string, Breach>> = {
   "a restored member does not take a peer's generation": breach(
     joined,
     { beginning: "restore", hasRun: "two", hasShortLog: true, actions: ["restore", "restore"] },
-    everyStep((state, event) => machine.step({ ...state, heard: undefined }, event)),
+    everyStep((state, event) => machine.step({ ...state, peerGeneration: undefined }, event)),
   ),
   "a stop between the first election and the first request records a snapshot": breach(
     refused,
     { beginning: "bootstrap", restarts: 1 },
-    { mayRecordAtStop: (state, at) => machine.mayRecordSnapshot({ ...state, searched: 0 }, at) },
+    { mayRecordAtStop: (state, at) => machine.mayRecordSnapshot({ ...state, searchedIndex: 0 }, at) },
   ),
   "a migrating member states no origin": breach(
     joined,
     { beginning: "bootstrap", hasRun: "all", actions: ["restore with etcd's tool", "restore with etcd's tool"] },
-    { claimOf: (state, ...rest) => machine.claimOf({ ...state, record: undefined }, ...rest) },
+    { claimOf: (state, ...rest) => machine.statementOf({ ...state, record: undefined }, ...rest) },
   ),
   "a member that has run without a generation is not recognized": breach(
     joined,
     { beginning: "old restore", hasRun: "all", actions: ["restore", "restore"] },
     {
       claimOf: (...given) => {
-        const claim = machine.claimOf(...given);
+        const claim = machine.statementOf(...given);
         return claim.isFresh === true ? claim : { ...claim, isFresh: undefined };
       },
     },
@@ -103,6 +103,6 @@ export const breaches: Readonly<Record<string, Breach>> = {
   "the log gets a snapshot record before the generation is on disk": breach(
     refused,
     { beginning: "bootstrap", recordsEachEntry: true, restarts: 1 },
-    { mayRecordWhileRunning: (state, at) => machine.mayRecordSnapshot({ ...state, unsaved: 0 }, at) },
+    { mayRecordWhileRunning: (state, at) => machine.mayRecordSnapshot({ ...state, pendingSaves: 0 }, at) },
   ),
 };

@@ -1,7 +1,7 @@
 // What three members do together. Raft is reduced to what matters here: a quorum of members without a leader's entry
 // begins a history, a quorum with the longest log of a history extends it, and entries pass where a call is admitted.
-import { isConflict } from "../../../src/origin/claim.js";
-import { beforeInstall, claimDuringRepair, isVerified } from "../../../src/origin/machine.js";
+import { isConflict } from "../../../src/origin/statement.js";
+import { beforeInstall, statementDuringRepair, isVerified } from "../../../src/origin/machine.js";
 import {
   appliedOf,
   blankMember,
@@ -204,7 +204,7 @@ export class Cluster {
   readonly mayRepair = memoized((from: Member, to: Member) => {
     if (!isCurrent(from) || !needsRepair(to) || to.isRetired || from.applied < to.snapshot) return false;
     const isListed = membersAfter(to.log).listed.includes(from.id);
-    const claim = claimDuringRepair(directoryOf(to));
+    const claim = statementDuringRepair(directoryOf(to));
     if (isListed && called(from, { from: to.id, to: from.id, claim }, this.#settings).verdict === "admit") return true;
     const isCalled = peersOf(from).includes(to.id) && (isListed || to.markers.recovered === undefined);
     return isCalled && !isConflict(claim, stating(from, this.#settings).claim);

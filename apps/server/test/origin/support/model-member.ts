@@ -1,15 +1,15 @@
 // One member of the model: its disk, and what it does by itself. Every decision comes from `src/origin`.
 import type { LogIndex, Term } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
-import type { OriginClaim } from "../../../src/origin/claim.js";
+import type { OriginStatement } from "../../../src/origin/statement.js";
 import { isCopy } from "../../../src/origin/copy.js";
 import * as machine from "../../../src/origin/machine.js";
-import { believesRemoval, judgeCall, type Verdict } from "../../../src/origin/verdict.js";
+import { believesRemoval, decideCall, type Verdict } from "../../../src/origin/verdict.js";
 
 /** The decisions that a test can replace, to see whether the search notices. */
 export type Rules = Readonly<{
   step: typeof machine.step;
-  claimOf: typeof machine.claimOf;
+  claimOf: typeof machine.statementOf;
   /** The step that follows the apply of an entry. */
   afterApply: typeof machine.step;
   mayRecordAtStop: typeof machine.mayRecordSnapshot;
@@ -20,7 +20,7 @@ export type Rules = Readonly<{
 
 export const realRules: Rules = {
   step: machine.step,
-  claimOf: machine.claimOf,
+  claimOf: machine.statementOf,
   afterApply: machine.step,
   mayRecordAtStop: machine.mayRecordSnapshot,
   mayRecordWhileRunning: machine.mayRecordSnapshot,
@@ -48,7 +48,7 @@ type Process = Readonly<{
   /** The log in memory begins after this index. */
   dropped: number;
   /** The writes of each transition that have yet to reach the disk. */
-  pending: readonly (readonly machine.Write[])[];
+  pending: readonly (readonly machine.MarkerWrite[])[];
   /** A peer has stated a generation that this member lacks and has no reason to doubt. Only the model knows this. */
   wasTold?: boolean | undefined;
 }>;
@@ -102,7 +102,7 @@ export const needsRepair = (member: Member): boolean => !member.hasDatabase && m
 const termAt = ({ log }: Member, index: number): Term =>
   (index === 0 ? 0 : hasLeader(log.slice(0, index)) ? 2 : 1) as Term;
 
-export function membersAfter(log: readonly LogEntry[]): Omit<machine.Members, "self"> {
+export function membersAfter(log: readonly LogEntry[]): Omit<machine.MemberIds, "self"> {
   let listed: string[] = [];
   const [ever, published] = [new Set<string>(), new Set<string>()];
   for (const entry of log) {
@@ -129,7 +129,7 @@ function expelledOf({ log, id, markers }: Member): readonly string[] {
   return markers.recovered === undefined ? [] : membersAfter(log.slice(0, log.lastIndexOf(`force ${id}`) + 1)).removed;
 }
 
-function positionOf(member: Member): machine.Position {
+function positionOf(member: Member): machine.LogPosition {
   const { log, applied } = member;
   const { dropped } = member.process as Process;
   // The first request differs from history to history.
@@ -146,7 +146,7 @@ function positionOf(member: Member): machine.Position {
   };
 }
 
-export function directoryOf({ markers, hasDatabase, data, applied, snapshot }: Member): machine.Directory {
+export function directoryOf({ markers, hasDatabase, data, applied, snapshot }: Member): machine.DataDirectoryView {
   return {
     markers: { has: (file) => markers[file] !== undefined, read: (file) => markers[file] },
     hasDatabase,
@@ -157,7 +157,7 @@ export function directoryOf({ markers, hasDatabase, data, applied, snapshot }: M
 const hasGeneration = ({ generation, logOrigin }: Member["markers"]): boolean =>
   generation !== undefined || logOrigin?.includes("generation") === true;
 
-export function written(member: Member, { file, text }: machine.Write): Member {
+export function written(member: Member, { file, text }: machine.MarkerWrite): Member {
   const changed: Member["markers"] = { ...member.markers, [file]: text };
   // A fixed order of the keys makes equal markers look alike.
   const { generation, logOrigin, migration, origin, recovered } = changed;
@@ -182,7 +182,7 @@ export function acceptsCopy(id: string, source: Member, { isCopy }: Rules): bool
 export function startOf(before: Member, { isForced } = { isForced: false }): readonly Member[] {
   const stages = [before];
   const now = (): Member => stages.at(-1) as Member;
-  const write = (writes: readonly machine.Write[]): void => {
+  const write = (writes: readonly machine.MarkerWrite[]): void => {
     for (const one of writes) stages.push(written(now(), one));
   };
   const { log, snapshot: index, id } = before;
@@ -218,10 +218,11 @@ export function stepped(member: Member, event: machine.OriginEvent, step: Rules[
   const { state: before, pending } = member.process as Process;
   const { state: exact, writes } = step(before, event);
   // What no longer matters is forgotten, so that the search has fewer states.
-  const search = (exact.record?.generation ?? exact.generation) === undefined ? {} : { heard: undefined, searched: 0 };
+  const search =
+    (exact.record?.generation ?? exact.generation) === undefined ? {} : { peerGeneration: undefined, searchedIndex: 0 };
   const replay = member.applied >= exact.openedCommit ? { openedCommit: Math.min(exact.openedCommit, 1) } : {};
   const state = { ...exact, ...search, ...replay };
-  const told = "heard" in search ? { wasTold: undefined } : {};
+  const told = "peerGeneration" in search ? { wasTold: undefined } : {};
   const next = withProcess(member, { ...told, state, pending: writes.length === 0 ? pending : [...pending, writes] });
   return writes.filter(({ isBlocking }) => isBlocking).reduce(written, next);
 }
@@ -258,7 +259,7 @@ export function withCopy(member: Member, source: Member): Member {
   return member.process === undefined ? copy : withProcess(copy, { dropped: applied });
 }
 
-export function stating(before: Member, { rules }: Settings): Readonly<{ member: Member; claim: OriginClaim }> {
+export function stating(before: Member, { rules }: Settings): Readonly<{ member: Member; claim: OriginStatement }> {
   const position = positionOf(before);
   const member = stepped(before, { kind: "applied", position }, rules.step);
   const members = { self: member.id, ...membersAfter(appliedOf(member)) };
@@ -268,7 +269,7 @@ export function stating(before: Member, { rules }: Settings): Readonly<{ member:
 /** What a running member does about a call. */
 export function called(
   before: Member,
-  call: Readonly<{ from: string; to: string; claim: OriginClaim }>,
+  call: Readonly<{ from: string; to: string; claim: OriginStatement }>,
   settings: Settings,
 ): Readonly<{ member: Member; verdict: Verdict; endsCaller?: boolean }> {
   const { member, claim: own } = stating(before, settings);
@@ -278,9 +279,9 @@ export function called(
   const removed = [...membersAfter(appliedOf(member)).removed, ...expelledOf(member)];
   const added = members.length === 1 ? membersAfter(member.log).listed : listed;
   const isSoleVoter = members.length === 1 && added.length <= 1;
-  const callee = { id: BigInt(`0x${member.id}`), claim: own, members, added, removed, isSoleVoter };
+  const callee = { id: BigInt(`0x${member.id}`), originStatement: own, members, added, removed, isSoleVoter };
   const ids = { from: BigInt(`0x${call.from}`), to: BigInt(`0x${call.to}`), isSameCluster: true };
-  const verdict = judgeCall({ ...callee, isRecovered, isFromEtcd }, { ...ids, claim: call.claim });
+  const verdict = decideCall({ ...callee, isRecovered, isFromEtcd }, { ...ids, claim: call.claim });
   if (verdict.startsWith("stop")) return { member: { ...crashed(member), isRetired: true }, verdict };
   if (verdict === "refuse-ids" && removed.includes(call.from)) {
     return { member, verdict, endsCaller: settings.rules.believesRemoval(ids.from, call.claim, callee.id) };

@@ -1,12 +1,12 @@
 import type { ConfirmMove } from "../../member/member-options.js";
-import { type AskUrl, fetchCluster } from "./remote-cluster.js";
+import { type HttpGet, fetchCluster } from "./remote-cluster.js";
 
 /** Asks the other members whether their member list has this member at its new peer URLs. */
-export function confirmMoveWith(ask: AskUrl): ConfirmMove {
+export function confirmMoveWith(httpGet: HttpGet): ConfirmMove {
   return async ({ member, cluster, peerURLs, others }) => {
-    const answers = await Promise.all(others.map((other) => fetchCluster(other.peerURLs, ask, [])));
-    return answers
-      .flatMap((answer) => (answer?.cluster === cluster ? answer.members : []))
+    const responses = await Promise.all(others.map((other) => fetchCluster(other.peerURLs, httpGet, [])));
+    return responses
+      .flatMap((response) => (response?.cluster === cluster ? response.members : []))
       .some((listed) => listed.id === member && listed.peerURLs.some((url) => peerURLs.includes(url)));
   };
 }

@@ -1,9 +1,9 @@
 import type { MigrationRecord } from "@quorate/datadir";
 import type { Config } from "../../../config/config.js";
-import type { AskUrl, RemoteVersion } from "./remote-cluster.js";
+import type { HttpGet, RemoteVersion } from "./remote-cluster.js";
 
 /** Why a member cannot start, and what the operator should do. */
-export type Refusal = Readonly<{ error: string; advice: string }>;
+export type ExplainedError = Readonly<{ error: string; advice: string }>;
 
 /** The setting as messages name it. */
 export const migrationSetting = "--migrate-from-etcd (ETCD_MIGRATE_FROM_ETCD=true)";
@@ -12,15 +12,15 @@ export const migrationSetting = "--migrate-from-etcd (ETCD_MIGRATE_FROM_ETCD=tru
  * Decides from the members' versions whether a new member may join, and whether it takes part in a migration from etcd.
  * @returns the record to start with if the cluster is etcd's or is being migrated; undefined for a Quorate cluster.
  */
-export async function judgeCluster(
+export async function checkMigrationOnJoin(
   config: Config,
   versions: readonly RemoteVersion[],
-  ask: AskUrl,
-): Promise<MigrationRecord | Refusal | undefined> {
+  httpGet: HttpGet,
+): Promise<MigrationRecord | ExplainedError | undefined> {
   const etcds = versions.filter(({ isQuorate }) => !isQuorate);
-  const witness = etcds[0] ?? versions.find(({ isMigrating }) => isMigrating);
-  if (witness === undefined) return undefined;
-  const found = `the member at ${witness.url} ${witness.isMigrating ? "is migrating from etcd" : `runs etcd ${witness.server}`}`;
+  const example = etcds[0] ?? versions.find(({ isMigrating }) => isMigrating);
+  if (example === undefined) return undefined;
+  const found = `the member at ${example.url} ${example.isMigrating ? "is migrating from etcd" : `runs etcd ${example.server}`}`;
   if (config.bootstrap.isNewCluster) {
     return {
       error: `${found}, and a new cluster cannot be bootstrapped with it`,
@@ -40,7 +40,7 @@ export async function judgeCluster(
       advice: "Upgrade all etcd members first.",
     };
   }
-  if ((await Promise.all(etcds.map(({ url }) => isDowngrading(url, ask)))).includes(true)) {
+  if ((await Promise.all(etcds.map(({ url }) => isDowngrading(url, httpGet)))).includes(true)) {
     return {
       error: "a downgrade of the etcd cluster is in progress",
       advice: 'Complete the downgrade, or end it with "etcdctl downgrade cancel".',
@@ -50,8 +50,8 @@ export async function judgeCluster(
 }
 
 /** etcd 3.4 has neither downgrades nor the route. */
-function isDowngrading(url: string, ask: AskUrl): Promise<boolean> {
-  return ask(`${url}/downgrade/enabled`).then(
+function isDowngrading(url: string, httpGet: HttpGet): Promise<boolean> {
+  return httpGet(`${url}/downgrade/enabled`).then(
     ({ body }) => body.trim() === "true",
     () => false,
   );

@@ -57,15 +57,12 @@ export async function probePeerPaths(
 }
 
 /** The stream stays open, because a proxy that buffers requests cannot carry the peer protocol either. */
-async function isEchoed(
-  { socketAddress: place, tls, route }: ReturnType<typeof peerTarget>,
-  clock: Clock,
-): Promise<boolean> {
+async function isEchoed({ socketAddress, tls, route }: ReturnType<typeof peerTarget>, clock: Clock): Promise<boolean> {
   const channel = createCallChannel(
     {
       scheme: tls === undefined ? "http" : "https",
-      authority: authorityOf(place),
-      connect: (signal) => openSocket(place, tls, signal, route),
+      authority: authorityOf(socketAddress),
+      connect: (signal) => openSocket(socketAddress, tls, signal, route),
       connectTimeoutMs: timeoutMs,
       answerBytesMax: 1024,
     },

@@ -1,13 +1,13 @@
 import { type Client, ClientError, createClient, prefix as below } from "@quorate/client";
 import { StatusCode } from "@quorate/client/internal";
 import type { RegistrySettings } from "../../../config/config.js";
-import { type Registry, RegistryRefusal } from "./registry-discovery.js";
+import { type Registry, PermanentDiscoveryError } from "./registry-discovery.js";
 
 /** A server may treat more frequent pings as abuse and close the connection. Go's client has the same minimum. */
 const pingMinMs = 10_000;
 
 /** The status codes that are worth a retry. */
-const passing: ReadonlySet<number | undefined> = new Set([
+const transientCodes: ReadonlySet<number | undefined> = new Set([
   StatusCode.Unavailable,
   StatusCode.DeadlineExceeded,
   StatusCode.ResourceExhausted,
@@ -33,15 +33,16 @@ export function openRegistry(settings: RegistrySettings): Registry {
 
 function registryOf(client: Client): Registry {
   return {
-    read: (key) => answered(async () => (await client.text.get(key))?.value),
+    read: (key) => withRegistryErrors(async () => (await client.text.get(key))?.value),
     list: (prefix) =>
-      answered(async () => {
+      withRegistryErrors(async () => {
         const { entries, header } = await client.text.read(below(prefix));
         return { entries, revision: header.revision };
       }),
-    write: (key, value) => answered(async () => void (await client.text.put(key, value, { retryWrites: "always" }))),
+    write: (key, value) =>
+      withRegistryErrors(async () => void (await client.text.put(key, value, { retryWrites: "always" }))),
     changed: (prefix, fromRevision) =>
-      answered(async () => {
+      withRegistryErrors(async () => {
         await using watch = client.text.watch(below(prefix), { startRevision: fromRevision });
         try {
           for await (const _ of watch) return;
@@ -54,11 +55,11 @@ function registryOf(client: Client): Registry {
   };
 }
 
-async function answered<Result>(ask: () => Promise<Result>): Promise<Result> {
+async function withRegistryErrors<Result>(call: () => Promise<Result>): Promise<Result> {
   try {
-    return await ask();
+    return await call();
   } catch (error) {
-    const isFinal = error instanceof ClientError && !passing.has(error.status);
-    throw isFinal ? new RegistryRefusal(error.message, { cause: error }) : error;
+    const isFinal = error instanceof ClientError && !transientCodes.has(error.status);
+    throw isFinal ? new PermanentDiscoveryError(error.message, { cause: error }) : error;
   }
 }

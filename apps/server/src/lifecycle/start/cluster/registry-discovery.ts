@@ -21,12 +21,12 @@ export interface Registry {
 }
 
 /** A failure of discovery that is not retried. */
-export class RegistryRefusal extends Error {
+export class PermanentDiscoveryError extends Error {
   override readonly name = "RegistryRefusal";
 }
 
 /** The member that registers itself. */
-export type Founder = Readonly<{ id: MemberId; name: string; advertised: readonly MemberUrl[] }>;
+export type InitialMember = Readonly<{ id: MemberId; name: string; advertised: readonly MemberUrl[] }>;
 
 export type RegistryPorts = Readonly<{ registry: Registry; clock: Clock; logger: Logger }>;
 
@@ -43,45 +43,49 @@ const pauseMaxMs = 256_000;
  * @throws RegistryRefusal if the token has no cluster, or its cluster is full.
  * @see etcd 3.7.1, v3discovery.JoinCluster.
  */
-export async function joinByRegistry(token: string, self: Founder, ports: RegistryPorts): Promise<string> {
+export async function joinByRegistry(token: string, self: InitialMember, ports: RegistryPorts): Promise<string> {
   const { registry, logger } = ports;
   const root = posix.join("/_etcd/registry", token);
   const prefix = `${posix.join(root, "members")}/`;
   const ownKey = `${prefix}${self.id.toString(16)}`;
   const ownValue = singleMemberCluster(self.name, self.advertised);
-  const look = async (): Promise<State> => {
+  const readState = async (): Promise<State> => {
     const text = await registry.read(posix.join(root, "_config/size"));
     const { entries, revision } = await registry.list(prefix);
-    return { size: sizeOf(text), members: entries.filter((entry) => isMember(entry, logger)).sort(byAge), revision };
+    return {
+      size: sizeOf(text),
+      members: entries.filter((entry) => isMember(entry, logger)).sort(byCreateRevision),
+      revision,
+    };
   };
-  for (let known = -1; ; ) {
-    const { size, members, revision } = await insist("cluster status check", look, ports);
-    const place = members.findIndex(({ key }) => key === ownKey);
-    const founders = members.slice(0, size);
-    if (founders.length === size && (place === -1 || place >= size)) {
-      throw new RegistryRefusal("discovery: cluster is full");
+  for (let loggedCount = -1; ; ) {
+    const { size, members, revision } = await withRetries("cluster status check", readState, ports);
+    const position = members.findIndex(({ key }) => key === ownKey);
+    const initialMembers = members.slice(0, size);
+    if (initialMembers.length === size && (position === -1 || position >= size)) {
+      throw new PermanentDiscoveryError("discovery: cluster is full");
     }
-    refuseSharedName(founders, { key: ownKey, value: ownValue });
-    if (members[place]?.value !== ownValue) {
-      await insist("register member itself", () => registry.write(ownKey, ownValue), ports);
+    rejectDuplicateName(initialMembers, { key: ownKey, value: ownValue });
+    if (members[position]?.value !== ownValue) {
+      await withRetries("register member itself", () => registry.write(ownKey, ownValue), ports);
       logger.info("register member itself successfully", { memberKey: ownKey, memberInfo: ownValue });
       continue;
     }
     const counts = { clusterSize: size, "found-peers": members.length };
-    if (founders.length === size) {
+    if (initialMembers.length === size) {
       logger.info("found all needed peers from discovery service", counts);
-      return clusterOf(founders);
+      return clusterOf(initialMembers);
     }
-    if (members.length !== known) logger.info("waiting for peers from discovery service", counts);
-    known = members.length;
-    await insist("wait for peers", () => registry.changed(prefix, revision + 1n), ports);
+    if (members.length !== loggedCount) logger.info("waiting for peers from discovery service", counts);
+    loggedCount = members.length;
+    await withRetries("wait for peers", () => registry.changed(prefix, revision + 1n), ports);
   }
 }
 
 function sizeOf(text: string | undefined): number {
-  if (text === undefined) throw new RegistryRefusal("discovery: size key not found");
+  if (text === undefined) throw new PermanentDiscoveryError("discovery: size key not found");
   const size = /^\+?\d+$/.test(text) ? Number(text) : 0;
-  if (size === 0 || !Number.isSafeInteger(size)) throw new RegistryRefusal("discovery: size key is bad");
+  if (size === 0 || !Number.isSafeInteger(size)) throw new PermanentDiscoveryError("discovery: size key is bad");
   return size;
 }
 
@@ -91,34 +95,39 @@ function isMember({ key, value }: RegistryEntry, logger: Logger): boolean {
   return false;
 }
 
-function byAge(a: RegistryEntry, b: RegistryEntry): number {
+function byCreateRevision(a: RegistryEntry, b: RegistryEntry): number {
   return a.createRevision < b.createRevision ? -1 : 1;
 }
 
 /**
  * Two members with one name would be parsed as one member with two URLs, and their cluster would never get a quorum.
  */
-function refuseSharedName(founders: readonly RegistryEntry[], own: Readonly<{ key: string; value: string }>): void {
+function rejectDuplicateName(
+  initialMembers: readonly RegistryEntry[],
+  own: Readonly<{ key: string; value: string }>,
+): void {
   const keys = new Map<string, string>();
-  for (const { key, value } of [own, ...founders.filter((founder) => founder.key !== own.key)]) {
+  for (const { key, value } of [own, ...initialMembers.filter((initialMember) => initialMember.key !== own.key)]) {
     const name = value.slice(0, value.indexOf("="));
     const other = keys.get(name);
     if (other !== undefined) {
-      throw new RegistryRefusal(`discovery: two members have the name ${JSON.stringify(name)}: ${other} and ${key}`);
+      throw new PermanentDiscoveryError(
+        `discovery: two members have the name ${JSON.stringify(name)}: ${other} and ${key}`,
+      );
     }
     keys.set(name, key);
   }
 }
 
-function clusterOf(founders: readonly RegistryEntry[]): string {
-  const cluster = founders.map(({ value }) => value.trim()).join(",");
+function clusterOf(initialMembers: readonly RegistryEntry[]): string {
+  const cluster = initialMembers.map(({ value }) => value.trim()).join(",");
   const parsed = parseInitialCluster(cluster);
-  if (typeof parsed === "string") throw new RegistryRefusal(`discovery: invalid peer URL: ${parsed}`);
+  if (typeof parsed === "string") throw new PermanentDiscoveryError(`discovery: invalid peer URL: ${parsed}`);
   return cluster;
 }
 
 /** Retries a step with exponential backoff while the discovery service is unreachable. */
-async function insist<Result>(
+async function withRetries<Result>(
   reason: string,
   step: () => Promise<Result>,
   { clock, logger }: RegistryPorts,
@@ -127,9 +136,10 @@ async function insist<Result>(
     try {
       return await step();
     } catch (error) {
-      if (error instanceof RegistryRefusal) throw error;
+      if (error instanceof PermanentDiscoveryError) throw error;
       const cause = messageOf(error);
-      if (retries === retriesMax) throw new RegistryRefusal(`discovery: too many retries: ${cause}`, { cause: error });
+      if (retries === retriesMax)
+        throw new PermanentDiscoveryError(`discovery: too many retries: ${cause}`, { cause: error });
       const pauseMs = Math.min(firstPauseMs * 2 ** retries, pauseMaxMs);
       const fields = { reason, backoff: formatGoDuration(pauseMs), error: cause };
       logger.warn("retry connecting to discovery service", fields);

@@ -2,7 +2,7 @@ import type { ClusterId, MemberId } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import type { MemberRecord } from "@quorate/datadir";
 import type { LogLine } from "../../../config/log-line.js";
-import type { PeerAnswer } from "./ask-peer.js";
+import type { PeerResponse } from "./peer-get.js";
 
 /** A running cluster as the member at `url` describes it. */
 export type RemoteCluster = Readonly<{ cluster: ClusterId; members: readonly MemberRecord[]; url: string }>;
@@ -19,7 +19,7 @@ export type RemoteVersion = Readonly<{
 }>;
 
 /** Sends a GET for a path below a peer URL. @throws if there is no successful response. */
-export type AskUrl = (url: string) => Promise<PeerAnswer>;
+export type HttpGet = (url: string) => Promise<PeerResponse>;
 
 /** The oldest and newest cluster versions that this server supports, as 1000 * major + minor. */
 const versions = { min: 3000, max: 3007 };
@@ -31,24 +31,24 @@ const versions = { min: 3000, max: 3007 };
  */
 export async function fetchCluster(
   urls: readonly string[],
-  ask: AskUrl,
+  httpGet: HttpGet,
   lines: LogLine[],
 ): Promise<RemoteCluster | undefined> {
   for (const url of urls) {
     const address = `${url}/members`;
     try {
-      const answer = await ask(address);
-      if (!isJson(answer.body)) {
+      const response = await httpGet(address);
+      if (!isJson(response.body)) {
         const fields = { address, error: "the response is not JSON" };
         lines.push({ level: "warn", message: "failed to unmarshal cluster response", fields });
       }
-      const id = answer.header("x-etcd-cluster-id") ?? "";
+      const id = response.header("x-etcd-cluster-id") ?? "";
       if (!/^[0-9a-f]{1,16}$/.test(id)) {
         const fields = { address, header: id };
         lines.push({ level: "warn", message: "failed to parse cluster ID", fields });
         continue;
       }
-      const members = readMembers(answer.body);
+      const members = readMembers(response.body);
       // A member that does not know the configuration yet returns an empty list.
       if (members.length > 0) return { cluster: BigInt(`0x${id}`) as ClusterId, members, url };
     } catch (error) {
@@ -72,14 +72,14 @@ export function isTimeout(error: unknown): boolean {
 
 /** Repeats a round of requests that had no result because a peer timed out. Other failures are final. */
 export async function retryTimeouts<T>(
-  ask: AskUrl,
-  round: (ask: AskUrl) => Promise<T>,
+  httpGet: HttpGet,
+  round: (httpGet: HttpGet) => Promise<T>,
   hasResult: (found: T) => boolean,
 ): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     let hasTimedOut = false;
     const found = await round((url) =>
-      ask(url).catch((error: unknown) => {
+      httpGet(url).catch((error: unknown) => {
         hasTimedOut ||= isTimeout(error);
         throw error;
       }),
@@ -91,43 +91,43 @@ export async function retryTimeouts<T>(
 /** Fetches the versions of all members in parallel. A warning for each failure is appended to `lines`. */
 export async function fetchVersions(
   members: readonly Pick<MemberRecord, "id" | "peerURLs">[],
-  ask: AskUrl,
+  httpGet: HttpGet,
   lines: LogLine[],
 ): Promise<readonly RemoteVersion[]> {
-  const told = await Promise.all(members.map((member) => fetchVersion(member, ask, lines)));
-  return told.filter((version) => version !== undefined);
+  const remoteVersions = await Promise.all(members.map((member) => fetchVersion(member, httpGet, lines)));
+  return remoteVersions.filter((version) => version !== undefined);
 }
 
-export const isDecided = ({ cluster }: RemoteVersion): boolean => rankOf(cluster) !== undefined;
+export const hasClusterVersion = ({ cluster }: RemoteVersion): boolean => versionNumberOf(cluster) !== undefined;
 
 /** Whether this server may join: at least one member must report a cluster version, and all reported ones must be supported. */
-export function isCompatible(told: readonly RemoteVersion[], lines: LogLine[]): boolean {
-  for (const { member, cluster } of told) {
-    const rank = rankOf(cluster);
+export function isCompatible(remoteVersions: readonly RemoteVersion[], lines: LogLine[]): boolean {
+  for (const { member, cluster } of remoteVersions) {
+    const versionNumber = versionNumberOf(cluster);
     const fields = { "remote-member-id": member.toString(16), "remote-member-cluster-version": cluster };
-    if (rank === undefined)
+    if (versionNumber === undefined)
       lines.push({ level: "warn", message: "failed to parse cluster version of remote member", fields });
-    if (rank === undefined || (rank >= versions.min && rank <= versions.max)) continue;
-    const message = `cluster version of remote member is not compatible; too ${rank < versions.min ? "low" : "high"}`;
+    if (versionNumber === undefined || (versionNumber >= versions.min && versionNumber <= versions.max)) continue;
+    const message = `cluster version of remote member is not compatible; too ${versionNumber < versions.min ? "low" : "high"}`;
     lines.push({ level: "warn", message, fields });
     return false;
   }
-  return told.some(isDecided);
+  return remoteVersions.some(hasClusterVersion);
 }
 
 async function fetchVersion(
   member: Pick<MemberRecord, "id" | "peerURLs">,
-  ask: AskUrl,
+  httpGet: HttpGet,
   lines: LogLine[],
 ): Promise<RemoteVersion | undefined> {
   for (const url of member.peerURLs) {
     const address = `${url}/version`;
     try {
-      const answer = await ask(address);
-      const read = JSON.parse(answer.body) as { etcdserver?: string; etcdcluster?: string; migrating?: boolean };
-      const isMigrating = read.migrating === true;
-      const isQuorate = isMigrating || answer.header("x-quorate-server") !== undefined;
-      const versions = { server: read.etcdserver, cluster: read.etcdcluster };
+      const response = await httpGet(address);
+      const parsed = JSON.parse(response.body) as { etcdserver?: string; etcdcluster?: string; migrating?: boolean };
+      const isMigrating = parsed.migrating === true;
+      const isQuorate = isMigrating || response.header("x-quorate-server") !== undefined;
+      const versions = { server: parsed.etcdserver, cluster: parsed.etcdcluster };
       return { member: member.id, url, ...versions, isQuorate, isMigrating };
     } catch (error) {
       const fields = { address, "remote-member-id": member.id.toString(16), error: messageOf(error) };
@@ -147,7 +147,7 @@ function isJson(text: string): boolean {
   }
 }
 
-function rankOf(version: string | undefined): number | undefined {
+function versionNumberOf(version: string | undefined): number | undefined {
   const found = /^(\d{1,3})\.(\d{1,3})\./.exec(version ?? "");
   return found === null ? undefined : Number(found[1]) * 1000 + Number(found[2]);
 }
@@ -155,8 +155,8 @@ function rankOf(version: string | undefined): number | undefined {
 /** Reads the list of members of a peer. Ids are numbers of 64 bits, which JSON.parse would round. */
 function readMembers(body: string): readonly MemberRecord[] {
   const quoted = body.replaceAll(/"id":\s*(\d+)/g, '"id":"$1"');
-  const read = JSON.parse(quoted) as readonly Partial<Omit<MemberRecord, "id"> & { id: string }>[];
-  return read.map(({ id = "0", name = "", peerURLs, clientURLs, isLearner = false }) => {
+  const parsed = JSON.parse(quoted) as readonly Partial<Omit<MemberRecord, "id"> & { id: string }>[];
+  return parsed.map(({ id = "0", name = "", peerURLs, clientURLs, isLearner = false }) => {
     return { id: BigInt(id) as MemberId, name, peerURLs: peerURLs ?? [], clientURLs: clientURLs ?? [], isLearner };
   });
 }

@@ -1,18 +1,18 @@
 import type { Logger } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
 import type { ConfirmForce } from "../../member/member-options.js";
-import { type AskUrl, fetchCluster } from "./remote-cluster.js";
+import { type HttpGet, fetchCluster } from "./remote-cluster.js";
 
 /**
  * Guards against a --force-new-cluster that was left in the settings after a recovery. At the next
  * restart it would remove the members that were added since, and drop the writes that only they
  * have. So a repeated flag is ignored while one of those members is running.
  */
-export function guardRepeatedForce(files: MemberFiles, ports: { logger: Logger; ask: AskUrl }): ConfirmForce {
+export function guardRepeatedForce(files: MemberFiles, ports: { logger: Logger; httpGet: HttpGet }): ConfirmForce {
   return async ({ cluster, others }) => {
     const asked = files.has("forced") ? others : [];
-    const answers = await Promise.all(asked.map(({ peerURLs }) => fetchCluster(peerURLs, ports.ask, [])));
-    const running = asked.filter((_, at) => answers[at]?.cluster === cluster);
+    const responses = await Promise.all(asked.map(({ peerURLs }) => fetchCluster(peerURLs, ports.httpGet, [])));
+    const running = asked.filter((_, at) => responses[at]?.cluster === cluster);
     if (running.length > 0) {
       ports.logger.warn(
         "ignoring --force-new-cluster: it was used at the last start, and members added since are running",

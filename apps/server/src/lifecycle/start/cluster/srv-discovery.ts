@@ -24,7 +24,7 @@ export type Discovered = Readonly<{ lines: readonly LogLine[] }> &
  * because member IDs depend only on URLs.
  * @see etcd 3.7.1, embed.Config.GetDNSClusterNames.
  */
-export async function discoverByService(
+export async function discoverBySrv(
   { domain, suffix }: ServiceDomain,
   self: Readonly<{ name: string; advertised: readonly MemberUrl[] }>,
   ports: Readonly<{ resolve: Resolve; resolveService: ResolveService }>,
@@ -32,24 +32,25 @@ export async function discoverByService(
   const lines: LogLine[] = [];
   const members: string[] = [];
   const problems: string[] = [];
-  const own = new Map<string, MemberUrl>();
+  const ownUrlsByAddress = new Map<string, MemberUrl>();
   for (const url of self.advertised) {
-    for (const address of await addressesOf(url.host, Number(url.port), ports.resolve)) own.set(address, url);
+    for (const address of await addressesOf(url.host, Number(url.port), ports.resolve))
+      ownUrlsByAddress.set(address, url);
   }
   for (const scheme of ["https", "http"] as const) {
     const service = `etcd-server${scheme === "https" ? "-ssl" : ""}${suffix === "" ? "" : `-${suffix}`}`;
     try {
       const records = await ports.resolveService(`_${service}._tcp.${domain}`);
-      let number = 0;
+      let nextName = 0;
       for (const record of [...records].sort(byPriority)) {
         const host = record.name.replace(/\.$/, "");
         const addresses = await addressesOf(host, record.port, ports.resolve);
-        const found = addresses.map((address) => own.get(address)).find((url) => url !== undefined);
+        const found = addresses.map((address) => ownUrlsByAddress.get(address)).find((url) => url !== undefined);
         if (found !== undefined && found.scheme !== scheme) {
           problems.push(`${scheme}://${host}:${record.port} is ${found.text} here, which has another scheme`);
           continue;
         }
-        members.push(`${found === undefined ? `${number++}` : self.name}=${scheme}://${host}:${record.port}`);
+        members.push(`${found === undefined ? `${nextName++}` : self.name}=${scheme}://${host}:${record.port}`);
       }
     } catch (error) {
       problems.push(`error querying DNS SRV records for _${service}: ${reasonOf(error)}`);

@@ -1,16 +1,16 @@
 import type { Clock, Logger, MemberId, PeerNetwork, Timer } from "@quorate/common";
 import type { MemberState } from "@quorate/state-machine";
-import type { PeerAnswer } from "./ask-peer.js";
+import type { PeerResponse } from "./peer-get.js";
 
 const everyMs = 5000;
 /** A peer that has just started responds a moment before it is dialed again, so a single check proves nothing. */
-const looks = { beforeWarning: 2, betweenWarnings: 6 };
+const checks = { beforeWarning: 2, betweenWarnings: 6 };
 
 type Parts = Readonly<{
   state: Pick<MemberState, "membership">;
   network: Pick<PeerNetwork, "status">;
   /** Makes an HTTP/1.1 request. It rejects unless the status is 200. */
-  ask(url: string): Promise<PeerAnswer>;
+  httpGet(url: string): Promise<PeerResponse>;
   /** Called with the hexadecimal ID of a peer that runs etcd. */
   foundEtcd(peer: string): void;
 }>;
@@ -20,14 +20,14 @@ type Parts = Readonly<{
  * Both would otherwise show only as HTTP/2 errors or timeouts.
  */
 export function watchUnreachablePeers(
-  { state, network, ask, foundEtcd }: Parts,
+  { state, network, httpGet, foundEtcd }: Parts,
   { clock, logger }: Readonly<{ clock: Clock; logger: Logger }>,
 ): Timer {
   let timer: Timer | undefined;
   /** For each peer, the number of consecutive checks in which it responded only to HTTP/1.1. */
   let streaks = new Map<MemberId, number>();
   // A failed request means that the peer is down, which the peer network reports.
-  const get = (url: string): Promise<PeerAnswer | undefined> => ask(url).catch(() => undefined);
+  const get = (url: string): Promise<PeerResponse | undefined> => httpGet(url).catch(() => undefined);
 
   const examine = async (id: MemberId, url: string, streak: number): Promise<void> => {
     const probed = await get(`${url}/raft/probing`);
@@ -38,7 +38,7 @@ export function watchUnreachablePeers(
     const status = network.status(id);
     if (timer === undefined || !isRunning || status?.isConnected !== false || status.isTurnedAway === true) return;
     streaks.set(id, streak);
-    if (streak % looks.betweenWarnings !== looks.beforeWarning) return;
+    if (streak % checks.betweenWarnings !== checks.beforeWarning) return;
     logger.warn("peer URL responds to HTTP/1.1 but not to HTTP/2; an HTTP proxy may be in between", {
       "remote-peer-id": id.toString(16),
       "remote-peer-url": url,
@@ -47,15 +47,15 @@ export function watchUnreachablePeers(
     });
   };
 
-  const look = (): void => {
-    timer = clock.after(everyMs, look);
+  const check = (): void => {
+    timer = clock.after(everyMs, check);
     const before = streaks;
     streaks = new Map();
     for (const { id, peerURLs } of state.membership.known()) {
       if (network.status(id)?.isConnected === false) void examine(id, peerURLs[0] ?? "", (before.get(id) ?? 0) + 1);
     }
   };
-  timer = clock.after(everyMs, look);
+  timer = clock.after(everyMs, check);
   return {
     cancel: () => {
       timer?.cancel();

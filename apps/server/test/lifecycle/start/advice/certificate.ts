@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type CertificateWish, makeCertificate } from "../../../../src/certificates/make-certificate.js";
+import { type CertificateSpec, makeCertificate } from "../../../../src/certificates/make-certificate.js";
 
 /** Writes `cert.pem` and `key.pem`: a self-signed certificate for a year, of which `daysLeft` remain. */
-export async function issue(directory: string, daysLeft: number, wish: Partial<CertificateWish> = {}) {
+export async function issue(directory: string, daysLeft: number, wish: Partial<CertificateSpec> = {}) {
   const after = (days: number): number => Date.now() + days * 86_400_000;
   const made = await makeCertificate({
     commonName: "member",

@@ -20,19 +20,19 @@ export function row(error: string, words: string | readonly string[], run: Row["
 
 export async function runRow({ error, words, run }: Row, hosts: Hosts): Promise<void> {
   const [other, host] = hosts;
-  let refusals = 0;
+  let rejections = 0;
   const refused = async (...flags: string[]): Promise<string> => {
-    const refusal = await host.refusal(...flags);
-    expect(JSON.stringify(refusal)).toContain(error);
-    for (const part of words) expect(refusal.advice).toContain(part);
-    refusals++;
-    return refusal.advice;
+    const rejection = await host.rejection(...flags);
+    expect(JSON.stringify(rejection)).toContain(error);
+    for (const part of words) expect(rejection.advice).toContain(part);
+    rejections++;
+    return rejection.advice;
   };
   try {
     await host.stop();
     host.binary = undefined;
     await run({ host, other, hasQuorum: hosts.length > 2, refused });
-    expect(refusals).toBeGreaterThan(0);
+    expect(rejections).toBeGreaterThan(0);
     await expectHealthy(hosts);
   } catch (cause) {
     throw new Error(`the row "${error}" (${words[0]}) has failed`, { cause });

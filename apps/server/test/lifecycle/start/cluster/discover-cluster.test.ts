@@ -17,7 +17,7 @@ async function discover(zone: Zone, flags: readonly string[]) {
   const result = readConfig({ argv, environment: {}, readFile: () => new Uint8Array(), runtime });
   if (result.kind === "exit") throw new Error(JSON.stringify(result));
   const askedAs = new Set<string | undefined>();
-  const { founding, peerServerName } = await discoverCluster(
+  const { clusterIdentity: bootstrap, peerServerName } = await discoverCluster(
     result.config,
     { isInitialised: false },
     {
@@ -26,14 +26,14 @@ async function discover(zone: Zone, flags: readonly string[]) {
       resolve: async (host) => (/^[\d.]+$/.test(host) ? host : ((await server.resolver.resolve4(host))[0] ?? "")),
       resolveService: (service) => server.resolver.resolveSrv(service),
       openRegistry: () => Promise.reject(new Error("nobody asks for one")),
-      askAs: (name) => {
+      peerGetterFor: (name) => {
         askedAs.add(name);
         return () => Promise.reject(new Error("connection refused"));
       },
     },
   );
-  expect([...askedAs]).toEqual(founding.kind === "founding" ? [peerServerName] : []);
-  return { founding, peerServerName };
+  expect([...askedAs]).toEqual(bootstrap.kind === "founding" ? [peerServerName] : []);
+  return { founding: bootstrap, peerServerName };
 }
 
 const advertise = (scheme: string, host: string) => `--initial-advertise-peer-urls=${scheme}://${host}:2380`;
@@ -44,10 +44,10 @@ describe("discoverCluster, by a name server", () => {
     const found = await Promise.all(
       Object.keys(hosts).map((host) => discover(zone, [`--name=${host}`, advertise("http", host)])),
     );
-    const identities = found.map(({ founding, peerServerName }) => {
+    const identities = found.map(({ founding: bootstrap, peerServerName }) => {
       expect(peerServerName).toBeUndefined();
-      if (founding.kind === "failure") throw new Error(JSON.stringify(founding.lines));
-      return founding.identity;
+      if (bootstrap.kind === "failure") throw new Error(JSON.stringify(bootstrap.lines));
+      return bootstrap.identity;
     });
     expect(new Set(identities.map(({ cluster }) => cluster)).size).toBe(1);
     const ids = identities.map(({ member }) => member);
@@ -65,8 +65,8 @@ describe("discoverCluster, by a name server", () => {
 
   it("says that the domain names nobody, or others", async () => {
     const errorOf = async (zone: Zone) => {
-      const { founding } = await discover(zone, [advertise("http", "10.0.0.9")]);
-      return founding.kind === "failure" ? founding.lines.at(-1)?.fields?.error : undefined;
+      const { founding: bootstrap } = await discover(zone, [advertise("http", "10.0.0.9")]);
+      return bootstrap.kind === "failure" ? bootstrap.lines.at(-1)?.fields?.error : undefined;
     };
     const none = "error querying DNS SRV records for";
     expect(await errorOf({})).toBe(

@@ -8,7 +8,7 @@ import {
   joinByRegistry,
   type Registry,
   type RegistryEntry,
-  RegistryRefusal,
+  PermanentDiscoveryError,
 } from "../../../../src/lifecycle/start/cluster/registry-discovery.js";
 
 const size = "/_etcd/registry/t/_config/size";
@@ -62,15 +62,15 @@ class FakeRegistry implements Registry {
   }
 }
 
-function founder(name: string, url: string) {
+function initialMember(name: string, url: string) {
   const parsed = parseUrls([url]);
   if (parsed.kind === "invalid") throw new Error(parsed.reason);
   return { id: memberIdOf([url], "t"), name, advertised: parsed.urls };
 }
 
-const a = founder("a", "http://10.0.0.1:2380");
-const b = founder("b", "http://10.0.0.2:2380");
-const c = founder("c", "http://10.0.0.3:2380");
+const a = initialMember("a", "http://10.0.0.1:2380");
+const b = initialMember("b", "http://10.0.0.2:2380");
+const c = initialMember("c", "http://10.0.0.3:2380");
 
 function join(registry: Registry, self = a, { clock = new SimulatedClock(), logger = silentLogger as Logger } = {}) {
   return joinByRegistry("t", self, { registry, clock, logger });
@@ -150,7 +150,7 @@ describe("joinByRegistry", () => {
 
   it("does not ask again after a refusal", async () => {
     const registry = new FakeRegistry({ [size]: "1" });
-    registry.failures.push(new RegistryRefusal("etcdserver: permission denied"));
+    registry.failures.push(new PermanentDiscoveryError("etcdserver: permission denied"));
     await expect(join(registry)).rejects.toThrow("permission denied");
   });
 });

@@ -2,21 +2,21 @@ import { join } from "node:path";
 import { type ClusterId, type MemberId, silentLogger } from "@quorate/common";
 import { memberFilesOf } from "@quorate/datadir/internal";
 import { describe, expect, it } from "vitest";
-import type { AskUrl } from "../../../../src/lifecycle/start/cluster/remote-cluster.js";
+import type { HttpGet } from "../../../../src/lifecycle/start/cluster/remote-cluster.js";
 import { guardRepeatedForce } from "../../../../src/lifecycle/start/cluster/repeated-force.js";
 import { scratchDirectory } from "../../process/scratch.js";
 
 const other = { id: 2n as MemberId, name: "b", peerURLs: ["http://b:2380"], clientURLs: [], isLearner: false };
 const found = { cluster: 0xc1n as ClusterId, others: [other] };
 const runningIn =
-  (cluster: string): AskUrl =>
+  (cluster: string): HttpGet =>
   async () => ({ body: '[{"id":2}]', header: () => cluster });
-const down: AskUrl = () => Promise.reject(new Error("connection refused"));
+const down: HttpGet = () => Promise.reject(new Error("connection refused"));
 
 function build() {
   const files = memberFilesOf(join(scratchDirectory(), "db"));
   return {
-    force: (ask: AskUrl) => guardRepeatedForce(files, { logger: silentLogger, ask })(found),
+    force: (httpGet: HttpGet) => guardRepeatedForce(files, { logger: silentLogger, httpGet })(found),
     startAsUsual: () => files.write("forced", undefined),
   };
 }

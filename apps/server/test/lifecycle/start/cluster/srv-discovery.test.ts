@@ -1,6 +1,6 @@
 import { parseInitialCluster, parseUrls } from "@quorate/datadir/internal";
 import { describe, expect, it } from "vitest";
-import { discoverByService, type ServiceRecord } from "../../../../src/lifecycle/start/cluster/srv-discovery.js";
+import { discoverBySrv, type ServiceRecord } from "../../../../src/lifecycle/start/cluster/srv-discovery.js";
 
 const addresses: Readonly<Record<string, string>> = { "a.example.com": "10.0.0.1", "b.example.com": "10.0.0.2" };
 
@@ -19,7 +19,7 @@ async function discover(advertised: string, services: Readonly<Record<string, re
       return found;
     },
   };
-  const { lines, ...found } = await discoverByService(
+  const { lines, ...found } = await discoverBySrv(
     { domain: "example.com", suffix },
     { name: "one", advertised: urls.urls },
     ports,

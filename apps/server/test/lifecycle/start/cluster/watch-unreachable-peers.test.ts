@@ -22,7 +22,7 @@ async function watch(looks: readonly Pages[], status: Partial<PeerStatus> = {}):
     {
       state: { membership: { known } } as unknown as MemberState,
       network: { status: () => ({ isConnected: false, ...status }) as PeerStatus },
-      ask: async (url) => {
+      httpGet: async (url) => {
         const headers = looks[at]?.[new URL(url).pathname];
         if (headers === undefined) throw new Error("unexpected status 404");
         return { body: "", header: (name) => headers[name] };

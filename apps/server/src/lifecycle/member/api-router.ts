@@ -1,0 +1,34 @@
+import type { FromCore } from "../../core/contract/core-link.js";
+import type { RequestIds } from "../../core/wire/request-ids.js";
+
+type Receive = (message: FromCore) => void;
+
+/**
+ * Routes each response of the core to the thread whose API layer sent the request, and state updates to all threads.
+ */
+export class ApiRouter {
+  readonly #ids: RequestIds;
+  readonly #receivers: (Receive | undefined)[] = [];
+  #state: FromCore | undefined;
+
+  constructor(ids: RequestIds) {
+    this.#ids = ids;
+  }
+
+  /** @param front 0 for the main thread, or the number of an API thread. Each request ID encodes it. */
+  attach(threadIndex: number, receive: Receive): void {
+    this.#receivers[threadIndex] = receive;
+    if (this.#state !== undefined) receive(this.#state);
+  }
+
+  receive(message: FromCore): void {
+    if (message.kind === "state") {
+      this.#state = message;
+      for (const receive of this.#receivers) receive?.(message);
+      return;
+    }
+    if (this.#receivers.length === 1) return this.#receivers[0]?.(message);
+    const id = message.kind === "watch" ? message.stream : message.serial;
+    this.#receivers[this.#ids.threadIndexOf(id)]?.(message);
+  }
+}

@@ -1,0 +1,63 @@
+import type { Clock, Logger } from "@quorate/common";
+import type { GrpcServices } from "@quorate/transport";
+import { featureRpcs } from "../../features/feature-rpcs.js";
+import { registerUnimplemented } from "../../api/grpc/unimplemented-methods.js";
+import { registerAuth } from "../../api/grpc/auth-service.js";
+import { registerCluster } from "../../api/grpc/cluster-service.js";
+import { registerElection } from "../../api/grpc/concurrency/election-service.js";
+import { registerLock } from "../../api/grpc/concurrency/lock-service.js";
+import { ConcurrencyCalls } from "../../api/grpc/concurrency/concurrency-calls.js";
+import { rejectableRoutes } from "../../api/grpc/failover/rejectable-routes.js";
+import type { ApiLayer } from "../../api/grpc/api-layer.js";
+import { HealthService, type Readiness } from "../../api/grpc/health-service.js";
+import { registerKv } from "../../api/grpc/kv-service.js";
+import { registerLease } from "../../api/grpc/lease-service.js";
+import { registerMaintenance } from "../../api/grpc/maintenance-service.js";
+import { registerRpcs } from "../../api/grpc/register-rpcs.js";
+import { registerWatch } from "../../api/grpc/watch-service.js";
+
+/** Registers all gRPC services for clients on one API layer. */
+export class ApiServices {
+  readonly #api: ApiLayer;
+  readonly #ports: { clock: Clock; logger: Logger };
+  readonly #health = new HealthService();
+  #readiness: Readiness = "ready";
+
+  constructor(api: ApiLayer, ports: { clock: Clock; logger: Logger }) {
+    this.#api = api;
+    this.#ports = ports;
+    api.onStateChanged = () => this.reportReadiness(this.#readiness);
+    api.onStateChanged();
+  }
+
+  register(services: GrpcServices): void {
+    const api = this.#api;
+    const rejectableServices = rejectableRoutes(services, api.failover, api.limits.txnOperationsMax);
+    registerKv(rejectableServices, api);
+    registerWatch(rejectableServices, api);
+    registerLease(rejectableServices, api);
+    registerMaintenance(services, api);
+    registerCluster(rejectableServices, api);
+    registerAuth(rejectableServices, api);
+    const concurrencyCalls = new ConcurrencyCalls(api, this.#ports);
+    registerLock(rejectableServices, concurrencyCalls);
+    registerElection(rejectableServices, concurrencyCalls);
+    this.#health.register(services);
+    registerRpcs(services, api, featureRpcs);
+    registerUnimplemented(services);
+  }
+
+  reportReadiness(readiness: Readiness): void {
+    this.#readiness = readiness;
+    // These are the checks of /readyz. An ordinary election does not fail them, because a read waits for its end.
+    const { failover, state } = this.#api;
+    const canRead = failover.canServe && !state.service.endsLeaderStreams && !state.isImpaired;
+    this.#health.report(readiness === "ready" && canRead && !state.isLearner && state.hasFreeSpace);
+  }
+
+  /** Ends all streams, and makes the health service report NOT_SERVING. Unary calls continue. */
+  endStreams(): void {
+    this.#health.stop();
+    this.#api.endStreams();
+  }
+}

@@ -36,7 +36,7 @@ export default sharedConfig({
     "test/features/diagnosis/link-faults.test.ts",
     "test/cluster/{migrating,catch-up,insight,change-times,masking-latency}.test.ts",
     // These measure the memory of their own process, so they cannot share it with other files.
-    "test/ports/resident-file.test.ts",
+    "test/ports/memory-locked-file.test.ts",
     "test/lifecycle/process/real-runtime.test.ts",
   ],
 });

@@ -45,7 +45,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     needsWitness: true,
   },
   "vote-with-new-log": {
-    file: "/apps/server/dist/origin/claim.js",
+    file: "/apps/server/dist/origin/statement.js",
     from: "its.isFresh === true",
     to: "false",
     why: "a member that was wiped or restored again votes under its old ID",

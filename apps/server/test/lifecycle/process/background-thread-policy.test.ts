@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
 
 const script = `
-  const { batchBackgroundThreads } = require("../../../dist/lifecycle/process/batch-threads.js");
+  const { batchBackgroundThreads } = require("../../../dist/lifecycle/process/background-thread-policy.js");
   const start = (name) => events.once(new worker_threads.Worker("setInterval(() => {}, 1000)", { eval: true, name }), "online");
   (async () => {
     await Promise.all([start("wal"), start("mvcc-store")]);

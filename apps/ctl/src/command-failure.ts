@@ -3,15 +3,15 @@ export class CommandFailure extends Error {
   override readonly name = "CommandFailure";
   readonly exitCode: number;
   /** "text" prints `Error: <message>`, "usage" adds the command's usage, and "silent" prints nothing. */
-  readonly shown: "text" | "usage" | "silent";
+  readonly display: "text" | "usage" | "silent";
 
   constructor(
     exitCode: number,
     message: string,
-    options: { shown?: "text" | "usage" | "silent"; cause?: unknown } = {},
+    options: { display?: "text" | "usage" | "silent"; cause?: unknown } = {},
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.exitCode = exitCode;
-    this.shown = options.shown ?? "text";
+    this.display = options.display ?? "text";
   }
 }

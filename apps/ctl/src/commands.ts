@@ -34,7 +34,7 @@ import { user } from "./commands/user/user.js";
 import { version } from "./commands/version.js";
 import { watch } from "./commands/watch.js";
 import { witness } from "./commands/witness.js";
-import type { Command } from "./frame/command.js";
+import type { Command } from "./cli/command.js";
 
 /** Builds the command tree of `quoratectl`. Suggestions for a misspelled command follow the order of this list. */
 export function rootCommand(programName: string): Command {

@@ -77,7 +77,7 @@ export interface World {
   /** The wall-clock time, for display. */
   now(): Date;
   /** The memory that is still available if this process shares a container with a member. */
-  spareBytes?(): number;
+  availableMemoryBytes?(): number;
   /** Adapts the runtime to the next phase of a command that reads a backup archive. */
   tuneForArchive?(phase: "listing" | "replaying"): void;
   /** @throws Error as node:fs does. */
@@ -94,12 +94,12 @@ export interface World {
   resolveService(name: string): Promise<readonly { readonly host: string; readonly port: number }[]>;
   openTransport(endpoint: Endpoint, options: TransportOptions): Transport;
   /** Sends an HTTP GET to a member, for a path such as /metrics. Returns `undefined` on any failure or timeout. */
-  fetchPage(
+  httpGetFromMember(
     endpoint: string,
     tls: TlsSettings | undefined,
     path: string,
     timeoutMs?: number,
-  ): Promise<HttpPage | undefined>;
+  ): Promise<HttpResponse | undefined>;
   /** The certificates that the server at a URL presents. They are not verified. @throws Error if the handshake fails. */
   fetchCertificates(url: string, tls: TlsSettings | undefined, timeoutMs: number): Promise<readonly X509Certificate[]>;
   /** Sends bytes on a new connection. @returns the first bytes of the response. Both are in ISO 8859-1. */
@@ -120,7 +120,7 @@ export interface World {
    */
   onInterrupt(run: (signal?: EndingSignal) => void, signals?: readonly EndingSignal[]): () => void;
   /** Prints a prompt and reads one line of standard input. On a terminal, a secret is not echoed. */
-  ask(question: string, options: { readonly isSecret: boolean }): Promise<string>;
+  prompt(promptText: string, options: { readonly isSecret: boolean }): Promise<string>;
 }
 
 /** Thrown by a write to a pipe whose reader has closed it (EPIPE). */
@@ -129,4 +129,4 @@ export class ClosedPipe extends Error {
 }
 
 /** A response with status 200. The names of the headers are in lower case. */
-export type HttpPage = Readonly<{ body: string; headers: Readonly<Record<string, string | string[] | undefined>> }>;
+export type HttpResponse = Readonly<{ body: string; headers: Readonly<Record<string, string | string[] | undefined>> }>;

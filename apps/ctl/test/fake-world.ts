@@ -10,18 +10,18 @@ import type {
 } from "@quorate/client/internal";
 import type { TransportOptions } from "../src/connection/transport-options.js";
 import { rootCommand } from "../src/commands.js";
-import { runCommandLine } from "../src/frame/run.js";
+import { runCommandLine } from "../src/cli/run.js";
 import type { ChildEnd, OutputFile, World } from "../src/world.js";
 
 /** What a member answers: a message, or how the call fails. */
-export type FakeAnswer = Uint8Array | CallFailure | "silent";
+export type FakeResponse = Uint8Array | CallFailure | "silent";
 
 /** A stream as the scripted member sees it. */
 export type FakeStream = {
   readonly path: string;
   /** Messages that were sent so far. */
   readonly sent: readonly Uint8Array[];
-  answer(message: Uint8Array): void;
+  respond(message: Uint8Array): void;
   end(failure?: CallFailure): void;
 };
 
@@ -37,7 +37,7 @@ export type FakeSettings = {
   /** Reads files in the place of `files`. */
   readonly readFile?: (path: string) => Uint8Array;
   /** By path: "/etcdserverpb.KV/Put". */
-  readonly answers?: Record<string, (request: Uint8Array, endpoint: Endpoint) => FakeAnswer | Promise<FakeAnswer>>;
+  readonly answers?: Record<string, (request: Uint8Array, endpoint: Endpoint) => FakeResponse | Promise<FakeResponse>>;
   /** No member answers anything: each call fails like this, or waits until its time is up. */
   readonly unanswered?: CallFailure | "silent" | undefined;
   /** Called when a stream is opened, and with each message that is sent on it. */
@@ -90,7 +90,7 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
     stderr: { ...into(err), isTerminal: settings.isShown ?? false },
     clock: settings.clock ?? realClock,
     now: () => new Date(0),
-    spareBytes: settings.spareBytes ?? (() => Number.POSITIVE_INFINITY),
+    availableMemoryBytes: settings.spareBytes ?? (() => Number.POSITIVE_INFINITY),
     readFile: settings.readFile ?? ((path) => settings.files?.[path] ?? missingFile(path)),
     createFile: (path) => fakeFile(path, written),
     renameFile(from, to) {
@@ -105,7 +105,7 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
       connections.push({ endpoint, options });
       return fakeTransport(endpoint, settings, requests);
     },
-    fetchPage: async (endpoint, _tls, path) => {
+    httpGetFromMember: async (endpoint, _tls, path) => {
       const body = settings.page?.(endpoint, path) ?? settings.metrics;
       return body === undefined ? undefined : { body, headers: settings.pageHeaders ?? {} };
     },
@@ -114,7 +114,7 @@ export async function runFake(argv: readonly string[], settings: FakeSettings = 
       settings.runProgram?.(program, options.env) ?? { kind: "failed", message: "no programs here" },
     startJob: () => Promise.reject(new Error("no jobs here")),
     onInterrupt: () => () => {},
-    ask: async () => settings.passwords?.shift() ?? "",
+    prompt: async () => settings.passwords?.shift() ?? "",
   };
   const exitCode = await runCommandLine(rootCommand(world.programName), argv, world);
   const lines = Buffer.concat(err)
@@ -183,7 +183,7 @@ function fakeTransport(
     const stream: FakeStream = {
       path,
       sent,
-      answer: (message) => queueMicrotask(() => !isOver && handlers.onMessage(message)),
+      respond: (message) => queueMicrotask(() => !isOver && handlers.onMessage(message)),
       end: (failure) =>
         queueMicrotask(() => {
           if (isOver) return;
@@ -214,10 +214,10 @@ function fakeTransport(
         const { unanswered } = settings;
         return { kind: "failed", failure: unanswered === "silent" ? await silence(call, clock) : unanswered };
       }
-      const answer = await settings.answers?.[path]?.(message, endpoint);
-      if (answer === "silent") return { kind: "failed", failure: await silence(call, clock) };
-      if (answer instanceof Uint8Array) return { kind: "answer", message: answer };
-      return { kind: "failed", failure: answer ?? { status: 12, message: `nothing answers ${path}`, wasSent: true } };
+      const response = await settings.answers?.[path]?.(message, endpoint);
+      if (response === "silent") return { kind: "failed", failure: await silence(call, clock) };
+      if (response instanceof Uint8Array) return { kind: "answer", message: response };
+      return { kind: "failed", failure: response ?? { status: 12, message: `nothing answers ${path}`, wasSent: true } };
     },
     serverStream(path, message, call, handlers) {
       const stream = open(path, handlers, call);

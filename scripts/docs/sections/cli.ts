@@ -1,8 +1,8 @@
 import { rootCommand } from "../../../apps/ctl/dist/commands.js";
 import { ExitCode } from "../../../apps/ctl/dist/exit-codes.js";
-import type { Command } from "../../../apps/ctl/dist/frame/command.js";
-import { defaultOf, type FlagTable } from "../../../apps/ctl/dist/frame/flag-table.js";
-import { globalsOf } from "../../../apps/ctl/dist/frame/global-flags.js";
+import type { Command } from "../../../apps/ctl/dist/cli/command.js";
+import { defaultOf, type FlagTable } from "../../../apps/ctl/dist/cli/flag-table.js";
+import { globalsOf } from "../../../apps/ctl/dist/cli/global-flags.js";
 import { offlineProgram } from "../../../apps/ctl/dist/offline/program.js";
 import { formatGoDuration } from "../../../packages/common/dist/internal.js";
 import { code, codeList, paragraphs, plain, type Sections, sortedEntries, table } from "../markdown.ts";
@@ -52,7 +52,10 @@ function runnableBelow(parent: Command, parentName: string): [string, Command][]
   });
 }
 
-function commandSection(name: string, { usage, short, long, flags = {}, variables = [] }: Command): string {
+function commandSection(
+  name: string,
+  { usage, short, long, flags = {}, environmentVariables: variables = [] }: Command,
+): string {
   const synopsis = [name, usage].filter(Boolean).join(" ");
   return paragraphs([
     `### ${name}`,

@@ -1,6 +1,6 @@
 import { rpcs } from "@quorate/client";
 import { type AlarmMember, AlarmRequest_AlarmAction, AlarmResponse, AlarmType } from "@quorate/proto";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import type { Forms } from "../output/forms.js";
 import { badArguments, fieldsBelowHeader, messageForms } from "./message-forms.js";
 
@@ -23,18 +23,18 @@ const alarmDisarm = defineCommand({
     const { timeoutMs } = context;
     if (context.args.length > 0) throw badArguments("alarm disarm command accepts no arguments");
     const session = await context.connect();
-    const untilMs = context.world.clock.nowMs() + timeoutMs;
+    const deadlineMs = context.world.clock.nowMs() + timeoutMs;
     const request = { action: AlarmRequest_AlarmAction.GET };
     const { alarms } = await session.call(rpcs.alarmList, request, { timeoutMs });
-    const ended: AlarmMember[] = [];
+    const deactivated: AlarmMember[] = [];
     for (const { memberID, alarm } of alarms) {
-      const leftMs = untilMs - context.world.clock.nowMs();
-      const one = { action: AlarmRequest_AlarmAction.DEACTIVATE, memberID, alarm };
+      const remainingMs = deadlineMs - context.world.clock.nowMs();
+      const deactivation = { action: AlarmRequest_AlarmAction.DEACTIVATE, memberID, alarm };
       // Deactivating an alarm is idempotent, so it is safe to retry.
-      const answer = await session.call(rpcs.alarm, one, { timeoutMs: leftMs, retryWrites: "always" });
-      ended.push(...answer.alarms);
+      const response = await session.call(rpcs.alarm, deactivation, { timeoutMs: remainingMs, retryWrites: "always" });
+      deactivated.push(...response.alarms);
     }
-    return formsOf(AlarmResponse.create({ alarms: ended }));
+    return formsOf(AlarmResponse.create({ alarms: deactivated }));
   },
 });
 
@@ -45,25 +45,25 @@ export const alarm = defineCommand({
   commands: [alarmDisarm, alarmList],
 });
 
-function formsOf(answer: AlarmResponse): Forms {
+function formsOf(response: AlarmResponse): Forms {
   return {
     simple(page) {
-      for (const one of answer.alarms) page.line(textForm(one));
+      for (const deactivation of response.alarms) page.line(protobufText(deactivation));
     },
-    fields: fieldsBelowHeader(answer.header, (page, { isHex }) => {
-      for (const { memberID, alarm: kind } of answer.alarms) {
+    fields: fieldsBelowHeader(response.header, (page, { isHex }) => {
+      for (const { memberID, alarm: kind } of response.alarms) {
         page
           .field("MemberID", isHex ? memberID.toString(16) : memberID)
           .field("AlarmType", alarmName(kind))
           .line();
       }
     }),
-    ...messageForms(AlarmResponse, answer),
+    ...messageForms(AlarmResponse, response),
   };
 }
 
 /** Protobuf's text form: defaults are left out. */
-function textForm({ memberID, alarm: kind }: AlarmMember): string {
+function protobufText({ memberID, alarm: kind }: AlarmMember): string {
   const parts = [];
   if (memberID !== 0n) parts.push(`memberID:${memberID}`);
   if (kind !== AlarmType.NONE) parts.push(`alarm:${alarmName(kind)}`);

@@ -4,12 +4,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import { rpcs } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common/internal";
 import { type BackupCondition, BackupResponse, type MemberCondition } from "@quorate/proto";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
-import { harmless } from "../output/terminal-text.js";
+import { sanitizeForTerminal } from "../output/terminal-text.js";
 
 const pollMs = 200;
 
@@ -19,12 +19,12 @@ const status = defineCommand({
   long: `Shows the uploading member, the last archived revision, the lag, the newest base snapshot, the last verification and any error.
 It fails if no member uploads, if a member reports an error, if the archive has no base snapshot yet, or if the lag exceeds --backup-max-lag.`,
   async run(context) {
-    refuseArguments(context.args);
+    requireNoArguments(context.args);
     const session = await context.connect();
-    const answer = await session.call(rpcs.backupStatus, {}, { timeoutMs: context.timeoutMs });
-    const problem = problemOf(answer);
-    if (problem === undefined) return formsOf(answer);
-    context.print(formsOf(answer));
+    const response = await session.call(rpcs.backupStatus, {}, { timeoutMs: context.timeoutMs });
+    const problem = problemOf(response);
+    if (problem === undefined) return formsOf(response);
+    context.print(formsOf(response));
     throw new CommandFailure(ExitCode.Error, problem);
   },
 });
@@ -33,13 +33,13 @@ const now = defineCommand({
   name: "now",
   short: "Uploads a base snapshot and waits until it is in the archive",
   async run(context) {
-    refuseArguments(context.args);
+    requireNoArguments(context.args);
     const options = { timeoutMs: context.timeoutMs };
     const session = await context.connect();
-    let answer = await session.call(rpcs.backupNow, {}, options);
-    const first = uploaderOf(answer);
+    let response = await session.call(rpcs.backupNow, {}, options);
+    const first = uploaderOf(response);
     for (;;) {
-      const uploader = uploaderOf(answer);
+      const uploader = uploaderOf(response);
       if (
         uploader?.backup === undefined ||
         uploader.memberId !== first?.memberId ||
@@ -51,11 +51,11 @@ const now = defineCommand({
         );
       }
       const { basePending, error, uploadsDespiteError } = uploader.backup;
-      if (!basePending) return formsOf(answer);
+      if (!basePending) return formsOf(response);
       if (error !== "" && !uploadsDespiteError)
-        throw new CommandFailure(ExitCode.Error, `the backup fails: ${harmless(error)}`);
+        throw new CommandFailure(ExitCode.Error, `the backup fails: ${sanitizeForTerminal(error)}`);
       await delay(pollMs);
-      answer = await session.call(rpcs.backupStatus, {}, options);
+      response = await session.call(rpcs.backupStatus, {}, options);
     }
   },
 });
@@ -67,7 +67,7 @@ export const backup = defineCommand({
   commands: [status, now],
 });
 
-function refuseArguments(args: readonly string[]): void {
+function requireNoArguments(args: readonly string[]): void {
   if (args.length > 0) throw new CommandFailure(ExitCode.BadArguments, "the command takes no arguments");
 }
 
@@ -76,25 +76,25 @@ function uploaderOf({ members }: BackupResponse): MemberCondition | undefined {
   return uploaders.find(({ leader }) => leader) ?? uploaders[0];
 }
 
-function problemOf(answer: BackupResponse): string | undefined {
-  const failing = answer.members.find(({ backup }) => (backup?.error ?? "") !== "");
-  if (failing !== undefined) return `the backup fails at member ${harmless(failing.memberName)}`;
-  const backup = uploaderOf(answer)?.backup;
+function problemOf(response: BackupResponse): string | undefined {
+  const failing = response.members.find(({ backup }) => (backup?.error ?? "") !== "");
+  if (failing !== undefined) return `the backup fails at member ${sanitizeForTerminal(failing.memberName)}`;
+  const backup = uploaderOf(response)?.backup;
   if (backup === undefined) return "no member uploads: there is no leader, or it has no --backup-url";
-  const without = answer.members.find((member) => !member.silent && member.backup === undefined);
-  if (without !== undefined)
-    return `member ${harmless(without.memberName)} has no --backup-url, so nothing is backed up while it leads`;
+  const unconfigured = response.members.find((member) => !member.silent && member.backup === undefined);
+  if (unconfigured !== undefined)
+    return `member ${sanitizeForTerminal(unconfigured.memberName)} has no --backup-url, so nothing is backed up while it leads`;
   if (backup.baseRevision === 0n) return "no base snapshot is confirmed yet, so nothing is known to be restorable";
   return backup.lagUs > backup.maxLagUs ? "the backup lags by more than --backup-max-lag" : undefined;
 }
 
 const timeOf = (us: bigint): string => new Date(Number(us / 1000n)).toISOString();
-const spanOf = (us: bigint): string => formatGoDuration(Number(us / 1000n));
+const durationOf = (us: bigint): string => formatGoDuration(Number(us / 1000n));
 
-function factsOf(name: string, backup: BackupCondition): [string, string][] {
+function statusRowsOf(name: string, backup: BackupCondition): [string, string][] {
   const { archivedRevision, baseRevision, gapAfterRevision, gapBeforeRevision } = backup;
   const base = `revision ${baseRevision} at ${timeOf(backup.baseTimeUs)}, ${backup.baseBytes} bytes`;
-  const facts: [string, string][] = [
+  const statusRows: [string, string][] = [
     ["URL", backup.url],
     ["Encrypted", backup.encrypted ? "yes" : "no"],
     ["Uploader", name],
@@ -103,17 +103,17 @@ function factsOf(name: string, backup: BackupCondition): [string, string][] {
       "Archived",
       archivedRevision === 0n ? "unknown" : `revision ${archivedRevision} at ${timeOf(backup.archivedTimeUs)}`,
     ],
-    ["Lag", `${spanOf(backup.lagUs)} (limit ${spanOf(backup.maxLagUs)})`],
+    ["Lag", `${durationOf(backup.lagUs)} (limit ${durationOf(backup.maxLagUs)})`],
     ["Base", `${baseRevision === 0n ? "none" : base}${backup.basePending ? "; a new one is pending" : ""}`],
   ];
   if (backup.oldestRevision !== 0n) {
-    facts.push(["Oldest", `revision ${backup.oldestRevision} at ${timeOf(backup.oldestTimeUs)}`]);
+    statusRows.push(["Oldest", `revision ${backup.oldestRevision} at ${timeOf(backup.oldestTimeUs)}`]);
   }
   const end = gapBeforeRevision === 0n ? "the next base" : `revision ${gapBeforeRevision}`;
-  if (gapAfterRevision !== 0n) facts.push(["Gap", `between revision ${gapAfterRevision} and ${end}`]);
+  if (gapAfterRevision !== 0n) statusRows.push(["Gap", `between revision ${gapAfterRevision} and ${end}`]);
   const result = backup.verificationFailure === "" ? "passed" : `failed: ${backup.verificationFailure}`;
-  facts.push(["Verified", backup.verifiedTimeUs === 0n ? "never" : `${timeOf(backup.verifiedTimeUs)}, ${result}`]);
-  return facts;
+  statusRows.push(["Verified", backup.verifiedTimeUs === 0n ? "never" : `${timeOf(backup.verifiedTimeUs)}, ${result}`]);
+  return statusRows;
 }
 
 function stateOf({ silent, backup }: MemberCondition): string {
@@ -122,18 +122,18 @@ function stateOf({ silent, backup }: MemberCondition): string {
   return `${backup.uploader ? "uploading" : "standby"}${backup.error === "" ? "" : `, failing: ${backup.error}`}`;
 }
 
-function formsOf(answer: BackupResponse): Forms {
-  const uploader = uploaderOf(answer);
+function formsOf(response: BackupResponse): Forms {
+  const uploader = uploaderOf(response);
   const rows = [
-    ...(uploader?.backup === undefined ? [] : factsOf(uploader.memberName, uploader.backup)),
-    ...answer.members.map((member) => [`Member ${member.memberName}`, stateOf(member)]),
-  ].map((row) => row.map(harmless));
+    ...(uploader?.backup === undefined ? [] : statusRowsOf(uploader.memberName, uploader.backup)),
+    ...response.members.map((member) => [`Member ${member.memberName}`, stateOf(member)]),
+  ].map((row) => row.map(sanitizeForTerminal));
   return {
     simple: (page) => {
       for (const [name, value] of rows) page.line(`${`${name}:`.padEnd(11)} ${value}`);
     },
-    json: () => messageJson(BackupResponse.name, answer),
-    protobuf: () => BackupResponse.encode(answer),
+    json: () => messageJson(BackupResponse.name, response),
+    protobuf: () => BackupResponse.encode(response),
     table: () => ({ header: ["name", "value"], rows }),
   };
 }

@@ -1,8 +1,8 @@
 import { rpcs } from "@quorate/client";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
-import { parseInt64, ValueError } from "../frame/go-values.js";
+import { defineCommand } from "../cli/command.js";
+import { parseInt64, ValueError } from "../cli/go-values.js";
 
 export const compaction = defineCommand({
   name: "compaction",

@@ -1,7 +1,7 @@
 import { Compare, Compare_CompareResult as Result, Compare_CompareTarget as Target } from "@quorate/proto";
-import { argumentBytes } from "../frame/argument-bytes.js";
-import { parseInt64, quoteText, ValueError } from "../frame/go-values.js";
-import { unquote } from "./words.js";
+import { argumentBytes } from "../cli/argument-bytes.js";
+import { parseInt64, quoteText, ValueError } from "../cli/go-values.js";
+import { unquote } from "./split-words.js";
 
 /** A malformed comparison in the input of `txn`. The message shows how far it was parsed. */
 export class ComparisonError extends Error {
@@ -19,25 +19,25 @@ export function parseComparison(line: string): Compare {
   const paren = line.indexOf("(");
   if (paren < 0) throw new ComparisonError(`malformed comparison: ${line}`);
   const target = line.slice(0, paren);
-  const { key, operator, value, isWhole } = readParts(line.slice(paren + 1));
-  if (!isWhole) {
+  const { key, operator, value, isComplete } = readParts(line.slice(paren + 1));
+  if (!isComplete) {
     const got = `${target}(${quoteText(key)}) ${operator} ${quoteText(value)}`;
     throw new ComparisonError(`malformed comparison: ${line}; got ${got}`);
   }
-  const what = targets.get(target);
-  if (what === undefined) throw new ComparisonError(`malformed comparison: ${line} (unknown target ${target})`);
-  const targetUnion = what.read(value);
+  const parser = targets.get(target);
+  if (parser === undefined) throw new ComparisonError(`malformed comparison: ${line} (unknown target ${target})`);
+  const targetUnion = parser.read(value);
   if (targetUnion === undefined) throw new ComparisonError(`invalid txn compare request: ${line}`);
   const result = results.get(operator);
   if (result === undefined) {
     throw new ComparisonError(`malformed comparison: ${line} (unknown operator ${operator}, expecting =, !=, < or >)`);
   }
-  return Compare.create({ result, target: what.target, key: argumentBytes(key), targetUnion });
+  return Compare.create({ result, target: parser.target, key: argumentBytes(key), targetUnion });
 }
 
 /** Parses key, operator and value in that order, and stops at the first one that is malformed. */
-function readParts(text: string): { key: string; operator: string; value: string; isWhole: boolean } {
-  const parts = { key: "", operator: "", value: "", isWhole: false };
+function readParts(text: string): { key: string; operator: string; value: string; isComplete: boolean } {
+  const parts = { key: "", operator: "", value: "", isComplete: false };
   const first = quoted.exec(text);
   const key = unquote(first?.[1] ?? "\\");
   if (first === null || key === undefined) return parts;
@@ -48,7 +48,7 @@ function readParts(text: string): { key: string; operator: string; value: string
   const last = quoted.exec(text.slice(first[0].length + middle[0].length));
   const value = unquote(last?.[1] ?? "\\");
   if (last === null || value === undefined) return parts;
-  return { ...parts, value, isWhole: true };
+  return { ...parts, value, isComplete: true };
 }
 
 const results = new Map<string, number>([
@@ -59,19 +59,19 @@ const results = new Map<string, number>([
 ]);
 
 type Union = Compare["targetUnion"];
-type TargetWord = { readonly target: number; readonly read: (text: string) => Union };
+type TargetParser = { readonly target: number; readonly read: (text: string) => Union };
 
-const version: TargetWord = { target: Target.VERSION, read: (text) => number("version", text, 10) };
-const create: TargetWord = { target: Target.CREATE, read: (text) => number("createRevision", text, 10) };
-const mod: TargetWord = { target: Target.MOD, read: (text) => number("modRevision", text, 10) };
-const value: TargetWord = {
+const version: TargetParser = { target: Target.VERSION, read: (text) => number("version", text, 10) };
+const create: TargetParser = { target: Target.CREATE, read: (text) => number("createRevision", text, 10) };
+const mod: TargetParser = { target: Target.MOD, read: (text) => number("modRevision", text, 10) };
+const value: TargetParser = {
   target: Target.VALUE,
   read: (text) => ({ kind: "value", value: argumentBytes(text) }),
 };
 /** etcdctl crashes on this target. The lease ID is hexadecimal, as in other commands. */
-const lease: TargetWord = { target: Target.LEASE, read: (text) => number("lease", text, 16) };
+const lease: TargetParser = { target: Target.LEASE, read: (text) => number("lease", text, 16) };
 
-const targets = new Map<string, TargetWord>([
+const targets = new Map<string, TargetParser>([
   ["ver", version],
   ["version", version],
   ["c", create],

@@ -1,12 +1,12 @@
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { type Command, defineCommand } from "../frame/command.js";
-import type { FlagTable } from "../frame/flag-table.js";
-import { globalsOf } from "../frame/global-flags.js";
-import { quoteText } from "../frame/go-values.js";
+import { type Command, defineCommand } from "../cli/command.js";
+import type { FlagTable } from "../cli/flag-table.js";
+import { globalsOf } from "../cli/global-flags.js";
+import { quoteText } from "../cli/go-values.js";
 
 /** Maps a command path, such as "etcdctl lease", to the subcommands and flags that may follow it. */
-type Words = ReadonlyMap<string, readonly { readonly word: string; readonly help: string }[]>;
+type Completions = ReadonlyMap<string, readonly { readonly word: string; readonly help: string }[]>;
 
 /** @param root returns the root command, which is still being built when this function is called. */
 export function completionCommand(programName: string, root: () => Command): Command {
@@ -36,10 +36,10 @@ powershell:  ${programName} completion powershell | Out-String | Invoke-Expressi
 }
 
 function usage(message: string): CommandFailure {
-  return new CommandFailure(ExitCode.Error, message, { shown: "usage" });
+  return new CommandFailure(ExitCode.Error, message, { display: "usage" });
 }
 
-type Writer = (program: string, words: Words) => string;
+type Writer = (program: string, words: Completions) => string;
 
 const shells: Readonly<Record<string, Writer>> = { bash, zsh, fish, powershell };
 
@@ -54,7 +54,7 @@ function* wordsBelow(path: readonly Command[]): Generator<[string, { word: strin
 }
 
 /** One line of a shell's case statement for each command. */
-function cases(words: Words): string {
+function cases(words: Completions): string {
   return [...words]
     .map(([path, list]) => `    "${path}") choices="${list.map((one) => one.word).join(" ")}" ;;`)
     .join("\n");
@@ -64,7 +64,11 @@ function cases(words: Words): string {
  * Generates shell code that finds the current command from the typed words, and sets `choices` to its completions. As
  * in etcdctl, flags are offered only after a dash, so the shell offers files where no subcommand can follow.
  */
-function findChoices(program: string, words: Words, { typed, current }: { typed: string; current: string }): string {
+function findChoices(
+  program: string,
+  words: Completions,
+  { typed, current }: { typed: string; current: string },
+): string {
   const known = [...words.keys()].map((path) => `"${path}"`).join("|");
   return `  local at="${program}" word choices=""
   for word in ${typed}; do
@@ -78,7 +82,7 @@ ${cases(words)}
   [[ "${current}" == -* ]] || choices="\${choices%%--*}"`;
 }
 
-function bash(program: string, words: Words): string {
+function bash(program: string, words: Completions): string {
   return `# bash completion for ${program}
 __${program}_complete() {
 ${findChoices(program, words, { typed: `"\${COMP_WORDS[@]:1:COMP_CWORD-1}"`, current: `\${COMP_WORDS[COMP_CWORD]}` })}
@@ -88,7 +92,7 @@ complete -o default -F __${program}_complete ${program}
 `;
 }
 
-function zsh(program: string, words: Words): string {
+function zsh(program: string, words: Completions): string {
   return `#compdef ${program}
 _${program}() {
 ${findChoices(program, words, { typed: `"\${(@)words[2,CURRENT-1]}"`, current: `\${words[CURRENT]}` })}
@@ -98,14 +102,14 @@ compdef _${program} ${program}
 `;
 }
 
-function fish(program: string, words: Words): string {
+function fish(program: string, words: Completions): string {
   const paths = [...words.keys()];
   const known = paths.map((path) => `'${path}'`).join(" ");
   const lines = [...words].flatMap(([path, list]) =>
     list.map(({ word, help }) => {
-      const what = word.startsWith("--") ? `-l ${word.slice(2)}` : `-f -a ${word}`;
-      const shown = help.replaceAll(/['\\]/g, "\\$&");
-      return `complete -c ${program} -n 'test (__${program}_at) = "${path}"' ${what} -d '${shown}'`;
+      const optionText = word.startsWith("--") ? `-l ${word.slice(2)}` : `-f -a ${word}`;
+      const escapedHelp = help.replaceAll(/['\\]/g, "\\$&");
+      return `complete -c ${program} -n 'test (__${program}_at) = "${path}"' ${optionText} -d '${escapedHelp}'`;
     }),
   );
   return `# fish completion for ${program}
@@ -120,7 +124,7 @@ ${lines.join("\n")}
 `;
 }
 
-function powershell(program: string, words: Words): string {
+function powershell(program: string, words: Completions): string {
   const quoted = (text: string) => `'${text.replaceAll("'", "''")}'`;
   const table = [...words].map(([path, list]) => {
     const entries = list.map(({ word, help }) => `${quoted(word)} = ${quoted(help)}`);

@@ -2,10 +2,10 @@ import { ClientError, rpcs } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common/internal";
 import { errorText, isLoginFailure } from "../connection/go-error.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { Progress } from "../output/progress.js";
-import { clusterFlags, connectToChosen } from "./endpoint/chosen-endpoints.js";
-import { runOffline } from "./offline-forms.js";
+import { clusterFlags, connectToSelectedEndpoints } from "./endpoint/chosen-endpoints.js";
+import { runOffline } from "./offline-commands.js";
 
 export const defrag = defineCommand({
   name: "defrag",
@@ -16,8 +16,8 @@ export const defrag = defineCommand({
     "data-dir": { kind: "string", help: "defragment the data directory of a stopped member instead" },
   },
   async run(context) {
-    if (context.flags["data-dir"] !== "") return runOffline(context, { words: ["defrag"], flags: ["data-dir"] });
-    const session = await connectToChosen(context);
+    if (context.flags["data-dir"] !== "") return runOffline(context, { commandPath: ["defrag"], flags: ["data-dir"] });
+    const session = await connectToSelectedEndpoints(context);
     const { clock } = context.world;
     let failures = 0;
     for (const endpoint of session.endpoints) {
@@ -25,7 +25,9 @@ export const defrag = defineCommand({
       const progress = new Progress(context.world);
       const took = () => formatGoDuration(clock.nowMs() - startMs);
       try {
-        progress.watch(() => `defragmenting ${endpoint}, ${Math.floor((clock.nowMs() - startMs) / 1_000)} s`);
+        progress.showPeriodically(
+          () => `defragmenting ${endpoint}, ${Math.floor((clock.nowMs() - startMs) / 1_000)} s`,
+        );
         await session
           .call(rpcs.defragment, {}, { endpoint, timeoutMs: context.timeoutMs })
           .finally(() => progress.end());

@@ -2,14 +2,14 @@ import { rpcs } from "@quorate/client";
 import { type DeleteRangeRequest, DeleteRangeResponse } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
-import type { FlagTable, FlagValues } from "../frame/flag-table.js";
-import { quoteText } from "../frame/go-values.js";
+import { defineCommand } from "../cli/command.js";
+import type { FlagTable, FlagValues } from "../cli/flag-table.js";
+import { quoteText } from "../cli/go-values.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
-import { printHeaderFields, printPair, printPairFields } from "../output/pairs.js";
+import { printHeaderFields, printPair, printPairFields } from "../output/key-values.js";
 import type { World } from "../world.js";
-import { checkRangeWords, readRange } from "./key-range.js";
+import { checkRangeFlags, readRange } from "./key-range.js";
 
 /** Flags of del, also inside a transaction. */
 export const delFlags = {
@@ -29,7 +29,7 @@ export const del = defineCommand({
   flags: delFlags,
   async run(context) {
     const { timeoutMs } = context;
-    const request = await readDel(context.args, context.flags, context.world);
+    const request = await buildDeleteRequest(context.args, context.flags, context.world);
     const session = await context.connect();
     return delForms(await session.call(rpcs.deleteRange, request, { timeoutMs }));
   },
@@ -39,7 +39,7 @@ export const del = defineCommand({
  * Builds the request. For a range end without --range, it warns and waits two seconds so that the user can interrupt.
  * @throws CommandFailure, exit code 128
  */
-export async function readDel(
+export async function buildDeleteRequest(
   args: readonly string[],
   flags: FlagValues<typeof delFlags>,
   world: World,
@@ -48,9 +48,9 @@ export async function readDel(
     const message = "del command needs one argument as key and an optional argument as range_end";
     throw new CommandFailure(ExitCode.BadArguments, message);
   }
-  const words = { prefix: flags.prefix, fromKey: flags["from-key"] };
-  checkRangeWords(words);
-  const range = readRange(args, words);
+  const rangeFlags = { prefix: flags.prefix, fromKey: flags["from-key"] };
+  checkRangeFlags(rangeFlags);
+  const range = readRange(args, rangeFlags);
   const [key = "", end] = args;
   if (end !== undefined && !flags.range) {
     world.stderr.write(
@@ -63,18 +63,18 @@ export async function readDel(
 }
 
 /** The output formats of a DeleteRange response. */
-export function delForms(answer: DeleteRangeResponse): Forms {
+export function delForms(response: DeleteRangeResponse): Forms {
   return {
     simple(page, options) {
-      page.line(`${answer.deleted}`);
-      for (const pair of answer.prevKvs) printPair(page, pair, options);
+      page.line(`${response.deleted}`);
+      for (const pair of response.prevKvs) printPair(page, pair, options);
     },
     fields(page, options) {
-      printHeaderFields(page, answer.header, options);
-      page.field("Deleted", answer.deleted);
-      for (const pair of answer.prevKvs) printPairFields(page, pair, "Prev", options);
+      printHeaderFields(page, response.header, options);
+      page.field("Deleted", response.deleted);
+      for (const pair of response.prevKvs) printPairFields(page, pair, "Prev", options);
     },
-    json: () => messageJson(DeleteRangeResponse.name, answer),
-    protobuf: () => DeleteRangeResponse.encode(answer),
+    json: () => messageJson(DeleteRangeResponse.name, response),
+    protobuf: () => DeleteRangeResponse.encode(response),
   };
 }

@@ -1,6 +1,6 @@
 import { CauseAnalysis, type DiagnoseResponse, type Finding, Finding_Severity as Severity } from "@quorate/proto";
-import type { Page } from "../output/page.js";
-import { harmless } from "../output/terminal-text.js";
+import type { OutputWriter } from "../output/output-writer.js";
+import { sanitizeForTerminal } from "../output/terminal-text.js";
 
 /** A root cause, the findings that follow from it, and the cluster's automatic reactions to it. */
 type Cause = { finding: Finding; symptoms: Finding[]; reactions: string[] };
@@ -12,7 +12,7 @@ const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [v
 
 /** A diagnosis that the client has made itself, because no member responds, has no analysis. */
 export function causesOf({ analysis, findings }: DiagnoseResponse): Cause[] {
-  if (analysis === undefined) return findings.map(alone);
+  if (analysis === undefined) return findings.map(standaloneCause);
   return analysis.causes.filter((cause): cause is Cause => cause.finding !== undefined);
 }
 
@@ -22,10 +22,10 @@ export function causesOf({ analysis, findings }: DiagnoseResponse): Cause[] {
  */
 export function withFindings(
   response: DiagnoseResponse,
-  first: readonly Finding[],
+  clusterFindings: readonly Finding[],
   endpoints: readonly EndpointFinding[],
 ): DiagnoseResponse {
-  const findings = [...first, ...response.findings, ...endpoints.map(({ finding }) => finding)];
+  const findings = [...clusterFindings, ...response.findings, ...endpoints.map(({ finding }) => finding)];
   findings.sort((a, b) => b.severity - a.severity);
   const known = causesOf(response);
   const causeOf = ({ member }: EndpointFinding): Cause | undefined =>
@@ -36,19 +36,19 @@ export function withFindings(
   const explainedBy = (cause: Cause | undefined): Finding[] =>
     endpoints.filter((one) => causeOf(one) === cause).map(({ finding }) => finding);
   const causes = [
-    ...first.map(alone),
+    ...clusterFindings.map(standaloneCause),
     ...known.map((cause) => ({ ...cause, symptoms: [...cause.symptoms, ...explainedBy(cause)] })),
-    ...explainedBy(undefined).map(alone),
+    ...explainedBy(undefined).map(standaloneCause),
   ];
   causes.sort((a, b) => b.finding.severity - a.finding.severity);
   return { ...response, findings, analysis: CauseAnalysis.create({ ...response.analysis, causes }) };
 }
 
-export function printCauses(page: Page, causes: readonly Cause[]): void {
+export function printCauses(page: OutputWriter, causes: readonly Cause[]): void {
   const detail = (label: string, text: string): void =>
-    void page.line(`          ${label.padEnd(10)}${harmless(text)}`);
+    void page.line(`          ${label.padEnd(10)}${sanitizeForTerminal(text)}`);
   for (const { finding, symptoms, reactions } of causes) {
-    page.line(`${severityOf(finding)}  ${harmless(finding.sentence)}`);
+    page.line(`${severityOf(finding)}  ${sanitizeForTerminal(finding.sentence)}`);
     for (const { kind, sentence, advice } of symptoms)
       detail("Symptom:", kind === "slow-request" ? `${sentence} ${advice}` : sentence);
     for (const reaction of reactions) detail("Response:", reaction);
@@ -60,6 +60,6 @@ export function severityOf({ severity }: Finding): string {
   return (severityNames.get(severity) ?? "").padEnd(8);
 }
 
-function alone(finding: Finding): Cause {
+function standaloneCause(finding: Finding): Cause {
   return { finding, symptoms: [], reactions: [] };
 }

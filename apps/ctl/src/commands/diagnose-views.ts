@@ -22,7 +22,7 @@ export function groupByStore(views: readonly View[]): View[][] {
  * it lacks none. Otherwise all known states are included, because its next attempt may miss other members.
  */
 export function conditionsToRelay(views: readonly View[]): MemberCondition[] {
-  const known = new Map(views.flatMap(heardBy).map((member) => [member.memberId, member]));
+  const known = new Map(views.flatMap(respondingMembersOf).map((member) => [member.memberId, member]));
   const isLacking = views[0]?.response.members.some(({ silent, memberId }) => silent && known.has(memberId));
   return isLacking === true ? [...known.values()] : [];
 }
@@ -49,7 +49,7 @@ function compare(a: View, b: View): number {
   const termOf = ({ response }: View): number => Number(response.members[0]?.raftTerm ?? 0);
   return (
     Number(hasQuorum(b)) - Number(hasQuorum(a)) ||
-    heardBy(b).length - heardBy(a).length ||
+    respondingMembersOf(b).length - respondingMembersOf(a).length ||
     termOf(b) - termOf(a) ||
     a.endpoint.localeCompare(b.endpoint)
   );
@@ -59,15 +59,17 @@ function isOtherStore(one: View, other: View): boolean {
   if (one.response.header?.clusterId !== other.response.header?.clusterId) return true;
   // Clusters that were bootstrapped with the same flags have the same IDs, so compare their store generations too.
   const [ours = [], theirs = []] = [one, other].map((view) =>
-    heardBy(view).flatMap(({ store }) => store?.generation || []),
+    respondingMembersOf(view).flatMap(({ store }) => store?.generation || []),
   );
   if (ours.length > 0 && theirs.length > 0 && !ours.some((generation) => theirs.includes(generation))) return true;
   // Two quorums of one cluster overlap. After --force-new-cluster beside running members, they do not.
-  const overlaps = heardBy(one).some((a) => heardBy(other).some((b) => a.memberId === b.memberId));
+  const overlaps = respondingMembersOf(one).some((a) =>
+    respondingMembersOf(other).some((b) => a.memberId === b.memberId),
+  );
   return hasQuorum(one) && hasQuorum(other) && !overlaps;
 }
 
-function heardBy({ response }: View): MemberCondition[] {
+function respondingMembersOf({ response }: View): MemberCondition[] {
   return response.members.filter(({ silent }) => !silent);
 }
 

@@ -9,10 +9,10 @@ import {
 import { CommandFailure } from "../command-failure.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
-import { harmless } from "../output/terminal-text.js";
+import { sanitizeForTerminal } from "../output/terminal-text.js";
 import { causesOf, printCauses, severityOf, withFindings } from "./diagnose-causes.js";
 import { findDifferentStores, groupByStore, hasQuorum, conditionsToRelay } from "./diagnose-views.js";
 import { describeLeaderless, findingsOf, findUnusable, isOutage, probeEndpoints } from "./probe-endpoints.js";
@@ -22,7 +22,7 @@ const probeMsMax = 2000;
 /**
  * Once a quorum has responded, the command waits for another endpoint only if it responds to a probe within this time.
  */
-const signOfLifeMs = 1000;
+const livenessTimeoutMs = 1000;
 
 export const diagnose = defineCommand({
   name: "diagnose",
@@ -38,10 +38,10 @@ Otherwise it succeeds whatever it finds, unless --check is given.`,
     const { timeoutMs } = context;
     const session = await context.connect();
     try {
-      const answer = await diagnoseAll(session, timeoutMs);
-      const worst = Math.max(Severity.NOTE, ...answer.findings.map(({ severity }) => severity));
-      if (!context.flags.check || worst === Severity.NOTE) return formsOf(answer);
-      context.print(formsOf(answer));
+      const response = await diagnoseAll(session, timeoutMs);
+      const worst = Math.max(Severity.NOTE, ...response.findings.map(({ severity }) => severity));
+      if (!context.flags.check || worst === Severity.NOTE) return formsOf(response);
+      context.print(formsOf(response));
       throw new CommandFailure(
         ExitCode.Error,
         `the diagnosis has ${worst === Severity.WARNING ? "a warning" : "a critical finding"}`,
@@ -75,7 +75,7 @@ Otherwise it succeeds whatever it finds, unless --check is given.`,
 async function diagnoseAll(session: Session, timeoutMs: number): Promise<DiagnoseResponse> {
   // Retries would delay the result for a stopped member. They can be disabled only for writes, so declare this as one.
   const rpc = session.endpoints.length > 1 ? ({ ...rpcs.diagnose, effect: "write" } as const) : rpcs.diagnose;
-  const ask = (endpoint: string, request: DiagnoseRequest, signal?: AbortSignal) =>
+  const requestDiagnosis = (endpoint: string, request: DiagnoseRequest, signal?: AbortSignal) =>
     session.call(rpc, request, { endpoint, timeoutMs, signal, retryWrites: "never", isQuiet: true }).then(
       (response) => ({ endpoint, response }),
       (error: unknown) => {
@@ -87,17 +87,17 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
   const leaderless = new Set<string>();
   const results = await Promise.all(
     [...new Set(session.endpoints)].sort().map(async (endpoint) => {
-      const over = new AbortController();
-      void quorum.promise.then(() => abortIfSilent(session, endpoint, over));
+      const cancellation = new AbortController();
+      void quorum.promise.then(() => abortIfUnresponsive(session, endpoint, cancellation));
       // A partitioned member blocks a call whose token it has not seen, but checks for a leader first, so a probe
       // returns.
       void quorum.promise.then(async () => {
-        if (over.signal.aborted) return;
-        const [probe] = await probeEndpoints({ client: session.client, endpoints: [endpoint] }, signOfLifeMs);
+        if (cancellation.signal.aborted) return;
+        const [probe] = await probeEndpoints({ client: session.client, endpoints: [endpoint] }, livenessTimeoutMs);
         if (probe?.state === "no-leader") leaderless.add(endpoint);
       });
-      const result = await ask(endpoint, {}, over.signal);
-      over.abort();
+      const result = await requestDiagnosis(endpoint, {}, cancellation.signal);
+      cancellation.abort();
       if ("response" in result && hasQuorum(result)) quorum.resolve();
       return result;
     }),
@@ -108,22 +108,22 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
   const [best] = views;
   if (best === undefined) throw (failures.find(({ error }) => !isOutage(error)) ?? failures[0])?.error;
   const members = conditionsToRelay(views);
-  const merged = members.length === 0 ? best : await ask(best.endpoint, { relayed: { members } });
+  const merged = members.length === 0 ? best : await requestDiagnosis(best.endpoint, { relayed: { members } });
   const { response } = "response" in merged ? merged : best;
-  const owners = failures.length > 0 ? await findOwners(session, best.endpoint) : undefined;
+  const memberIds = failures.length > 0 ? await memberIdsByAddress(session, best.endpoint) : undefined;
   const unusable = failures.flatMap(({ endpoint, error }) => {
     const found = leaderless.has(endpoint)
       ? [describeLeaderless([endpoint], Severity.WARNING)]
       : findUnusable(endpoint, error);
-    return found.map((finding) => ({ finding, member: owners?.get(addressOf(endpoint)) }));
+    return found.map((finding) => ({ finding, member: memberIds?.get(addressOf(endpoint)) }));
   });
   return withFindings(response, findDifferentStores(stores), unusable);
 }
 
 /** Maps advertised client addresses to member IDs. The map is empty if the request fails. */
-async function findOwners({ client }: Session, endpoint: string): Promise<ReadonlyMap<string, bigint>> {
+async function memberIdsByAddress({ client }: Session, endpoint: string): Promise<ReadonlyMap<string, bigint>> {
   try {
-    const { members } = await client.call(rpcs.memberList, {}, { endpoint, timeoutMs: signOfLifeMs });
+    const { members } = await client.call(rpcs.memberList, {}, { endpoint, timeoutMs: livenessTimeoutMs });
     return new Map(members.flatMap(({ ID, clientURLs }) => clientURLs.map((url) => [addressOf(url), ID] as const)));
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
@@ -138,24 +138,28 @@ function addressOf(url: string): string {
 /**
  * Aborts a diagnosis if its endpoint is down. A partitioned member is slow to diagnose, but lists the members at once.
  */
-async function abortIfSilent({ client }: Session, endpoint: string, over: AbortController): Promise<void> {
-  const options = { endpoint, timeoutMs: signOfLifeMs, signal: over.signal };
+async function abortIfUnresponsive(
+  { client }: Session,
+  endpoint: string,
+  cancellation: AbortController,
+): Promise<void> {
+  const options = { endpoint, timeoutMs: livenessTimeoutMs, signal: cancellation.signal };
   await client.call(rpcs.memberList, {}, options).catch((error: unknown) => {
-    if (error instanceof ClientError && error.code === "client/deadline") over.abort();
+    if (error instanceof ClientError && error.code === "client/deadline") cancellation.abort();
   });
 }
 
-function formsOf(answer: DiagnoseResponse): Forms {
-  const { findings, members } = answer;
+function formsOf(response: DiagnoseResponse): Forms {
+  const { findings, members } = response;
   return {
     simple: (page) => {
       if (findings.length === 0) page.line(`No problems found. Members checked: ${members.length}`);
-      printCauses(page, causesOf(answer));
-      if (answer.analysis?.risk) page.line(harmless(answer.analysis.risk));
+      printCauses(page, causesOf(response));
+      if (response.analysis?.risk) page.line(sanitizeForTerminal(response.analysis.risk));
       if (members.some(({ version }) => version !== "")) page.line(`Versions: ${versionsOf(members)}`);
     },
-    json: () => messageJson(DiagnoseResponse.name, answer),
-    protobuf: () => DiagnoseResponse.encode(answer),
+    json: () => messageJson(DiagnoseResponse.name, response),
+    protobuf: () => DiagnoseResponse.encode(response),
     table: () => ({ header: ["severity", "what", "advice"], rows: findings.map(rowOf) }),
   };
 }
@@ -164,9 +168,9 @@ function formsOf(answer: DiagnoseResponse): Forms {
 function versionsOf(members: readonly MemberCondition[]): string {
   const groups = Map.groupBy(members, ({ version }) => version || "unknown");
   const texts = [...groups].map(([version, group]) => `${version} (${group.map((one) => one.memberName).join(", ")})`);
-  return harmless(texts.join(", "));
+  return sanitizeForTerminal(texts.join(", "));
 }
 
 function rowOf(finding: Finding): string[] {
-  return [severityOf(finding), harmless(finding.sentence), harmless(finding.advice)];
+  return [severityOf(finding), sanitizeForTerminal(finding.sentence), sanitizeForTerminal(finding.advice)];
 }

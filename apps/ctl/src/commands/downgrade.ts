@@ -1,8 +1,8 @@
 import { rpcs } from "@quorate/client";
 import { DowngradeRequest_DowngradeAction, DowngradeResponse } from "@quorate/proto";
-import type { CommandContext } from "../frame/command.js";
-import { defineCommand } from "../frame/command.js";
-import type { FlagTable } from "../frame/flag-table.js";
+import type { CommandContext } from "../cli/command.js";
+import { defineCommand } from "../cli/command.js";
+import type { FlagTable } from "../cli/flag-table.js";
 import type { Forms } from "../output/forms.js";
 import { badArguments, messageForms } from "./message-forms.js";
 
@@ -54,9 +54,9 @@ async function request(
 ): Promise<Forms> {
   const { timeoutMs } = context;
   const session = await context.connect();
-  const answer = await session.call(rpcs.downgrade, { action: actions[action], version }, { timeoutMs });
+  const response = await session.call(rpcs.downgrade, { action: actions[action], version }, { timeoutMs });
   return {
-    simple: (page) => page.line(`Downgrade ${action} success, cluster version ${answer.version}`),
-    ...messageForms(DowngradeResponse, answer),
+    simple: (page) => page.line(`Downgrade ${action} success, cluster version ${response.version}`),
+    ...messageForms(DowngradeResponse, response),
   };
 }

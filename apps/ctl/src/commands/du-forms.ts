@@ -1,11 +1,11 @@
 import { formatGoBytes } from "@quorate/common/internal";
 import { DiskUsageReport, type DiskUsageRequest, PrefixUsage } from "@quorate/proto";
-import { argumentBytes } from "../frame/argument-bytes.js";
-import type { FlagTable, FlagValues } from "../frame/flag-table.js";
+import { argumentBytes } from "../cli/argument-bytes.js";
+import type { FlagTable, FlagValues } from "../cli/flag-table.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
-import type { Page } from "../output/page.js";
-import { readable } from "../output/readable.js";
+import type { OutputWriter } from "../output/output-writer.js";
+import { printableText } from "../output/printable-text.js";
 import type { Table } from "../output/table.js";
 import { badArguments } from "./message-forms.js";
 
@@ -39,7 +39,7 @@ export function duForms(report: DiskUsageReport): Forms {
   };
 }
 
-function printReport(page: Page, report: DiskUsageReport): void {
+function printReport(page: OutputWriter, report: DiskUsageReport): void {
   const { revision, more, missedBytesMax, largestKeys, databaseBytes, quotaBytes } = report;
   printColumns(page, prefixTable(report));
   if (more) page.line("The total includes further prefixes: raise --limit, or give a longer prefix.");
@@ -48,7 +48,10 @@ function printReport(page: Page, report: DiskUsageReport): void {
       `There are too many to rank exactly: one that stores up to ${formatGoBytes(missedBytesMax)} may be missing.`,
     );
   }
-  const rows = largestKeys.map((one) => [formatGoBytes(one.liveBytes), readable(one.key) + (one.truncated ? "…" : "")]);
+  const rows = largestKeys.map((one) => [
+    formatGoBytes(one.liveBytes),
+    printableText(one.key) + (one.truncated ? "…" : ""),
+  ]);
   if (rows.length > 0) printColumns(page.line(), { header: ["live", "largest keys"], rows });
   const quota = quotaBytes > 0n ? `, ${shareOf(databaseBytes, report)} of the ${formatGoBytes(quotaBytes)} quota` : "";
   page
@@ -68,7 +71,7 @@ function prefixTable(report: DiskUsageReport): Table {
   const { prefixes, total = PrefixUsage.create({}) } = report;
   return {
     header: ["keys", "live", "history", "stored", "quota", "prefix"],
-    rows: [...prefixes.map((one) => rowOf(one, readable(one.prefix))), rowOf(total, "(total)")],
+    rows: [...prefixes.map((one) => rowOf(one, printableText(one.prefix))), rowOf(total, "(total)")],
   };
 }
 
@@ -77,7 +80,7 @@ function shareOf(bytes: bigint, { quotaBytes }: DiskUsageReport): string {
 }
 
 /** Aligns all columns to the right, except the last one. */
-function printColumns(page: Page, { header, rows }: Table): void {
+function printColumns(page: OutputWriter, { header, rows }: Table): void {
   const lines = [header.map((name) => name.toUpperCase()), ...rows];
   const widths = header.slice(0, -1).map((_, at) => Math.max(...lines.map((line) => line[at]?.length ?? 0)));
   for (const line of lines) page.line(line.map((cell, at) => cell.padStart(widths[at] ?? 0)).join("  "));

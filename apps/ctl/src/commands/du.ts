@@ -3,7 +3,7 @@ import { StatusCode } from "@quorate/client/internal";
 import type { DiskUsageReport } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { Progress } from "../output/progress.js";
 import { duFlags, duForms, duRequest } from "./du-forms.js";
 import { badArguments } from "./message-forms.js";

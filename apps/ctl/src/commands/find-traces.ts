@@ -13,23 +13,25 @@ import {
 import { CommandFailure } from "../command-failure.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
-import { silentLines } from "../output/silent-members.js";
+import { unresponsiveMemberLines } from "../output/unresponsive-members.js";
 import { isOutage } from "./probe-endpoints.js";
 
 /** The member's default and maximum for the number of listed traces. */
 const limitDefault = 100;
 const limitMax = 1000;
 /** A partitioned member waits a second or two for its peers' spans before it responds. */
-const ownTracesMs = 3000;
+const localTracesTimeoutMs = 3000;
 
 /** Fetches one trace from any endpoint that has it. @throws CommandFailure that names the unresponsive members. */
 export async function findTrace(session: Session, request: TraceRequest, timeoutMs: number): Promise<TraceResponse> {
-  const found = await askAny(session, (options) => session.call(rpcs.trace, request, { ...options, timeoutMs }));
+  const found = await callAnyEndpoint(session, (options) =>
+    session.call(rpcs.trace, request, { ...options, timeoutMs }),
+  );
   if (!(found instanceof ClientError)) return found;
   if (found.status !== StatusCode.NotFound) throw found;
   const { silentMembers } = await listTraces(session, { limit: 1n }, timeoutMs);
   if (silentMembers.length === 0) throw found;
-  const silent = (await silentLines(session, silentMembers)).trimEnd();
+  const silent = (await unresponsiveMemberLines(session, silentMembers)).trimEnd();
   throw new CommandFailure(ExitCode.Error, `no member that has responded remembers this request.\n${silent}`);
 }
 
@@ -40,21 +42,22 @@ export async function listTraces(
   timeoutMs: number,
 ): Promise<TracesResponse> {
   const request = TracesRequest.create(given);
-  const list = async (asked: TracesRequest): Promise<TracesResponse | ClientError> =>
-    askAny(session, (options) => session.call(rpcs.traces, asked, { ...options, timeoutMs }));
+  const list = async (listRequest: TracesRequest): Promise<TracesResponse | ClientError> =>
+    callAnyEndpoint(session, (options) => session.call(rpcs.traces, listRequest, { ...options, timeoutMs }));
   const first = await list(request);
-  const mayLack = first instanceof ClientError ? first.status === StatusCode.NotFound : first.silentMembers.length > 0;
-  if (session.endpoints.length < 2 || !mayLack) return orThrow(first);
-  const whole = { ...request, after: "", limit: BigInt(limitMax) };
-  const options = { timeoutMs: Math.min(timeoutMs, ownTracesMs), isQuiet: true };
-  const [base, ...own] = await Promise.all([
-    request.after === "" ? first : list(whole),
+  const mayBeIncomplete =
+    first instanceof ClientError ? first.status === StatusCode.NotFound : first.silentMembers.length > 0;
+  if (session.endpoints.length < 2 || !mayBeIncomplete) return orThrow(first);
+  const fullRequest = { ...request, after: "", limit: BigInt(limitMax) };
+  const options = { timeoutMs: Math.min(timeoutMs, localTracesTimeoutMs), isQuiet: true };
+  const [base, ...localLists] = await Promise.all([
+    request.after === "" ? first : list(fullRequest),
     ...session.endpoints.map((endpoint) =>
-      session.call(rpcs.traces, { ...whole, local: true }, { ...options, endpoint }).catch(asValue),
+      session.call(rpcs.traces, { ...fullRequest, local: true }, { ...options, endpoint }).catch(asClientError),
     ),
   ]);
-  const answers = own.filter((one): one is TracesResponse => !(one instanceof ClientError));
-  return mergeLists(orThrow(base), answers, request) ?? orThrow(first);
+  const responses = localLists.filter((one): one is TracesResponse => !(one instanceof ClientError));
+  return mergeLists(orThrow(base), responses, request) ?? orThrow(first);
 }
 
 /**
@@ -62,11 +65,11 @@ export async function listTraces(
  */
 function mergeLists(
   base: TracesResponse,
-  own: readonly TracesResponse[],
+  localLists: readonly TracesResponse[],
   request: TracesRequest,
 ): TracesResponse | undefined {
   const listOf = (member: bigint): TracesResponse | undefined =>
-    own.find(({ header }) => header?.memberId === member && header.clusterId === base.header?.clusterId);
+    localLists.find(({ header }) => header?.memberId === member && header.clusterId === base.header?.clusterId);
   const lists = [base, ...base.silentMembers.flatMap((member) => listOf(member) ?? [])];
   const keyOf = (one: TraceSummary): bigint => (request.order === Order.NEWEST ? one.startUs : one.durationUs);
   const all = lists
@@ -81,29 +84,31 @@ function mergeLists(
 }
 
 /** Sends a request to all endpoints. Returns the first response, or else the most informative error. */
-async function askAny<Answer>(
+async function callAnyEndpoint<Response>(
   { endpoints }: Session,
-  ask: (options: { endpoint?: string; signal?: AbortSignal; isQuiet?: boolean }) => Promise<Answer>,
-): Promise<Answer | ClientError> {
-  if (endpoints.length < 2) return ask({}).catch(asValue);
-  const over = new AbortController();
+  send: (options: { endpoint?: string; signal?: AbortSignal; isQuiet?: boolean }) => Promise<Response>,
+): Promise<Response | ClientError> {
+  if (endpoints.length < 2) return send({}).catch(asClientError);
+  const cancellation = new AbortController();
   try {
-    return await Promise.any(endpoints.map((endpoint) => ask({ endpoint, signal: over.signal, isQuiet: true })));
+    return await Promise.any(
+      endpoints.map((endpoint) => send({ endpoint, signal: cancellation.signal, isQuiet: true })),
+    );
   } catch (error) {
-    const errors = (error as AggregateError).errors.map(asValue);
+    const errors = (error as AggregateError).errors.map(asClientError);
     const notFound = errors.find(({ status }) => status === StatusCode.NotFound);
     return notFound ?? errors.find((one) => !isOutage(one)) ?? (errors[0] as ClientError);
   } finally {
-    over.abort();
+    cancellation.abort();
   }
 }
 
-function asValue(error: unknown): ClientError {
+function asClientError(error: unknown): ClientError {
   if (error instanceof ClientError) return error;
   throw error;
 }
 
-function orThrow<Answer>(result: Answer | ClientError): Answer {
+function orThrow<Response>(result: Response | ClientError): Response {
   if (result instanceof ClientError) throw result;
   return result;
 }

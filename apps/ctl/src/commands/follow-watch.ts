@@ -3,19 +3,23 @@ import { StatusCode } from "@quorate/client/internal";
 import { quoteGoBytes } from "@quorate/common/internal";
 import type { Event, WatchResponse } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
-import { errorText, failureOf, isLoginFailure, statusText } from "../connection/go-error.js";
+import { errorText, toCommandFailure, isLoginFailure, statusText } from "../connection/go-error.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
-import { argumentBytes } from "../frame/argument-bytes.js";
-import type { CommandContext } from "../frame/command.js";
-import { quoteText } from "../frame/go-values.js";
-import { answerOf, cancelOf, typeName, watchForms } from "./watch-forms.js";
-import type { WatchValues, WatchWords, watchFlags } from "./watch-words.js";
+import { argumentBytes } from "../cli/argument-bytes.js";
+import type { CommandContext } from "../cli/command.js";
+import { quoteText } from "../cli/go-values.js";
+import { toWatchResponse, toCancelResponse, typeName, watchForms } from "./watch-forms.js";
+import type { WatchValues, WatchArguments, watchFlags } from "./watch-arguments.js";
 
 /** Starts a watch. It requires a leader, so the client fails over from a member that has none. */
-export function openWatch(session: Session, words: WatchWords, flags: WatchValues): Watch<Uint8Array, Uint8Array> {
-  const key = argumentBytes(words.key);
-  const end = words.rangeEnd === undefined ? undefined : argumentBytes(words.rangeEnd);
+export function openWatch(
+  session: Session,
+  watchArgs: WatchArguments,
+  flags: WatchValues,
+): Watch<Uint8Array, Uint8Array> {
+  const key = argumentBytes(watchArgs.key);
+  const end = watchArgs.rangeEnd === undefined ? undefined : argumentBytes(watchArgs.rangeEnd);
   const target = flags.prefix ? prefix(key) : end === undefined || end.length === 0 ? key : between(key, end);
   return session.client.bytes.watch(target, {
     startRevision: flags.rev === 0n ? undefined : flags.rev,
@@ -33,22 +37,22 @@ export function openWatch(session: Session, words: WatchWords, flags: WatchValue
 export async function followWatch(
   session: Session,
   opened: Watch<Uint8Array, Uint8Array>,
-  words: WatchWords,
+  watchArgs: WatchArguments,
   context: CommandContext<typeof watchFlags>,
   isProgressWanted: () => boolean,
 ): Promise<void> {
   try {
     for await (const batch of opened.batches()) {
-      if (batch.events.length > 0 || isProgressWanted()) await show(batch, words, context);
+      if (batch.events.length > 0 || isProgressWanted()) await show(batch, watchArgs, context);
     }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     if (error.code === "client/closed") return; // The program is exiting.
-    if (isLoginFailure(error)) throw failureOf(error);
+    if (isLoginFailure(error)) throw toCommandFailure(error);
     // An established watch fails over by itself, so this error means that no member was ever reached.
-    if (error.status === StatusCode.Unavailable) throw session.explained(error);
+    if (error.status === StatusCode.Unavailable) throw session.explainNoResponse(error);
     context.warn(`watch was canceled (${reasonOf(error)})`);
-    context.print(watchForms(cancelOf(error)));
+    context.print(watchForms(toCancelResponse(error)));
   }
 }
 
@@ -59,36 +63,36 @@ function reasonOf(error: ClientError): string {
 
 async function show(
   batch: WatchBatch<Uint8Array, Uint8Array>,
-  words: WatchWords,
+  watchArgs: WatchArguments,
   context: CommandContext<typeof watchFlags>,
 ): Promise<void> {
-  const answer = answerOf(batch);
-  if (answer.events.length === 0) context.printText((page) => page.line(`progress notify: ${batch.header.revision}`));
-  context.print(watchForms(answer));
-  if (words.program.length === 0) return;
-  for (const event of answer.events) await runFor(event, answer, words, context);
+  const response = toWatchResponse(batch);
+  if (response.events.length === 0) context.printText((page) => page.line(`progress notify: ${batch.header.revision}`));
+  context.print(watchForms(response));
+  if (watchArgs.program.length === 0) return;
+  for (const event of response.events) await runProgramForEvent(event, response, watchArgs, context);
 }
 
-async function runFor(
+async function runProgramForEvent(
   event: Event,
-  answer: WatchResponse,
-  words: WatchWords,
+  response: WatchResponse,
+  watchArgs: WatchArguments,
   context: CommandContext<typeof watchFlags>,
 ): Promise<void> {
   const env = {
-    ETCD_WATCH_REVISION: `${answer.header?.revision ?? 0n}`,
+    ETCD_WATCH_REVISION: `${response.header?.revision ?? 0n}`,
     ETCD_WATCH_EVENT_TYPE: quoteText(typeName(event)),
     ETCD_WATCH_KEY: quoteGoBytes(event.kv?.key ?? new Uint8Array()),
     ETCD_WATCH_VALUE: quoteGoBytes(event.kv?.value ?? new Uint8Array()),
   };
-  const end = await context.world.runProgram(words.program, { env, stdin: "none" });
+  const end = await context.world.runProgram(watchArgs.program, { env, stdin: "none" });
   if (end.kind === "exited" && end.code === 0) return;
-  const why =
+  const reason =
     end.kind === "exited"
       ? `exit status ${end.code}`
       : end.kind === "signalled"
         ? `signal: ${end.signal}`
         : end.message;
-  context.warn(`command [${words.program.map(quoteText).join(" ")}] error (${why})`);
-  throw new CommandFailure(ExitCode.Error, why, { shown: "silent" });
+  context.warn(`command [${watchArgs.program.map(quoteText).join(" ")}] error (${reason})`);
+  throw new CommandFailure(ExitCode.Error, reason, { display: "silent" });
 }

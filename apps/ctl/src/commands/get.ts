@@ -8,13 +8,19 @@ import {
 import { CommandFailure } from "../command-failure.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
-import type { FlagTable, FlagValues } from "../frame/flag-table.js";
+import { defineCommand } from "../cli/command.js";
+import type { FlagTable, FlagValues } from "../cli/flag-table.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
-import { printBytes, printHeaderFields, printPair, printPairFields } from "../output/pairs.js";
-import { checkRangeWords, readRange } from "./key-range.js";
-import { encodeListing, joinListings, type Listing, listingChunkCodec, listingCodec } from "./listing.js";
+import { printBytes, printHeaderFields, printPair, printPairFields } from "../output/key-values.js";
+import { checkRangeFlags, readRange } from "./key-range.js";
+import {
+  encodeLazyRange,
+  joinRangeChunks,
+  type LazyRangeResponse,
+  lazyRangeChunkCodec,
+  lazyRangeCodec,
+} from "./lazy-range-response.js";
 
 /** Flags of get, also inside a transaction. */
 export const getFlags = {
@@ -45,15 +51,15 @@ export const get = defineCommand({
   flags: getFlags,
   async run(context) {
     const { timeoutMs, flags } = context;
-    const request = readGet(context.args, flags);
+    const request = buildRangeRequest(context.args, flags);
     const session = await context.connect();
-    const answer = flags.stream
+    const response = flags.stream
       ? await readStream(session, request)
-      : await session.call({ ...rpcs.range, answer: listingCodec }, request, { timeoutMs });
+      : await session.call({ ...rpcs.range, answer: lazyRangeCodec }, request, { timeoutMs });
     const form = context.globals["write-out"];
     if (flags["count-only"] && form !== "fields") throw onlyFor("--count-only", "fields");
     if (flags["print-value-only"] && form !== "simple") throw onlyFor("print-value-only", "simple");
-    return getForms(answer, { valuesOnly: flags["print-value-only"] });
+    return getForms(response, { valuesOnly: flags["print-value-only"] });
   },
 });
 
@@ -62,13 +68,13 @@ function onlyFor(flag: string, form: string): CommandFailure {
 }
 
 /** Builds the Range request. @throws CommandFailure for invalid arguments and flags. */
-export function readGet(args: readonly string[], flags: GetValues): Partial<RangeRequest> {
+export function buildRangeRequest(args: readonly string[], flags: GetValues): Partial<RangeRequest> {
   if (args.length === 0) {
     const message = "get command needs one argument as key and an optional argument as range_end";
     throw new CommandFailure(ExitCode.BadArguments, message);
   }
-  const words = { prefix: flags.prefix, fromKey: flags["from-key"] };
-  checkRangeWords(words);
+  const rangeFlags = { prefix: flags.prefix, fromKey: flags["from-key"] };
+  checkRangeFlags(rangeFlags);
   if (flags["keys-only"] && flags["count-only"]) {
     const message = "`--keys-only` and `--count-only` cannot be set at the same time, choose one";
     throw new CommandFailure(ExitCode.BadArguments, message);
@@ -76,7 +82,7 @@ export function readGet(args: readonly string[], flags: GetValues): Partial<Rang
   if (flags.consistency !== "l" && flags.consistency !== "s") {
     throw new CommandFailure(ExitCode.BadFeature, `unknown consistency flag "${flags.consistency}"`);
   }
-  const range = readRange(args.slice(0, 2), words);
+  const range = readRange(args.slice(0, 2), rangeFlags);
   const sort = readSort(flags);
   checkBounds("CreateRev", flags["min-create-rev"], flags["max-create-rev"]);
   checkBounds("ModRev", flags["min-mod-rev"], flags["max-mod-rev"]);
@@ -117,39 +123,39 @@ function readSort(flags: GetValues): Pick<RangeRequest, "sortOrder" | "sortTarge
     throw new CommandFailure(ExitCode.BadFeature, `bad sort target ${flags["sort-by"]}`);
   }
   // Ascending key order is the default, so spare the member the sort.
-  const isPlain = order === SortOrder.ASCEND && sortTarget === SortTarget.KEY;
-  return { sortOrder: isPlain ? SortOrder.NONE : order, sortTarget };
+  const isDefaultOrder = order === SortOrder.ASCEND && sortTarget === SortTarget.KEY;
+  return { sortOrder: isDefaultOrder ? SortOrder.NONE : order, sortTarget };
 }
 
-function checkBounds(what: string, min: bigint, max: bigint): void {
+function checkBounds(field: string, min: bigint, max: bigint): void {
   if (max <= 0n || min <= max) return;
-  throw new CommandFailure(ExitCode.BadFeature, `getMin${what}(=${min}) > getMax${what}(=${max})`);
+  throw new CommandFailure(ExitCode.BadFeature, `getMin${field}(=${min}) > getMax${field}(=${max})`);
 }
 
 /** Reads a RangeStream, and joins its chunks into one response. */
-async function readStream(session: Session, request: Partial<RangeRequest>): Promise<Listing> {
-  const rpc = { ...streamRpcs.rangeStream, answer: listingChunkCodec };
-  const chunks: Listing[] = [];
+async function readStream(session: Session, request: Partial<RangeRequest>): Promise<LazyRangeResponse> {
+  const rpc = { ...streamRpcs.rangeStream, answer: lazyRangeChunkCodec };
+  const chunks: LazyRangeResponse[] = [];
   for await (const chunk of session.stream((options) => session.client.stream(rpc, request, options)))
     chunks.push(chunk);
-  return joinListings(chunks);
+  return joinRangeChunks(chunks);
 }
 
 /** The output formats of a Range response. */
-export function getForms(answer: Listing, options: { readonly valuesOnly: boolean }): Forms {
+export function getForms(response: LazyRangeResponse, options: { readonly valuesOnly: boolean }): Forms {
   return {
     simple(page, print) {
-      for (const pair of answer.kvs) {
+      for (const pair of response.kvs) {
         if (options.valuesOnly) printBytes(page, pair.value, print);
         else printPair(page, pair, print);
       }
     },
     fields(page, print) {
-      printHeaderFields(page, answer.header, print);
-      for (const pair of answer.kvs) printPairFields(page, pair, "", print);
-      page.field("More", answer.more).field("Count", answer.count);
+      printHeaderFields(page, response.header, print);
+      for (const pair of response.kvs) printPairFields(page, pair, "", print);
+      page.field("More", response.more).field("Count", response.count);
     },
-    json: () => messageJson(RangeResponse.name, answer),
-    protobuf: () => encodeListing(answer),
+    json: () => messageJson(RangeResponse.name, response),
+    protobuf: () => encodeLazyRange(response),
   };
 }

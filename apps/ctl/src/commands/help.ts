@@ -1,7 +1,7 @@
 import { ExitCode } from "../exit-codes.js";
-import { childNamed } from "../frame/find-command.js";
-import { type Command, defineCommand } from "../frame/command.js";
-import { helpText, usageText } from "../frame/help.js";
+import { childNamed } from "../cli/find-command.js";
+import { type Command, defineCommand } from "../cli/command.js";
+import { helpText, usageText } from "../cli/help.js";
 import { styled } from "../output/terminal-text.js";
 
 /** @param root returns the root command, which is still being built when this function is called. */

@@ -5,16 +5,16 @@ import type { RequestOp } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { noTimeout, type Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
-import { argumentBytes } from "../frame/argument-bytes.js";
-import { type CommandContext, defineCommand } from "../frame/command.js";
-import type { FlagTable, FlagValues } from "../frame/flag-table.js";
-import type { GlobalValues } from "../frame/global-flags.js";
+import { argumentBytes } from "../cli/argument-bytes.js";
+import { type CommandContext, defineCommand } from "../cli/command.js";
+import type { FlagTable, FlagValues } from "../cli/flag-table.js";
+import type { GlobalValues } from "../cli/global-flags.js";
 import { Progress } from "../output/progress.js";
 import type { World } from "../world.js";
 import { badArguments } from "./message-forms.js";
 
 const pageKeys = 1_000n;
-const tellEveryMs = 30_000;
+const reportEveryMs = 30_000;
 
 const mirrorFlags = {
   prefix: { kind: "string", help: "mirror only keys with this prefix" },
@@ -51,9 +51,9 @@ export const makeMirror = defineCommand({
       throw badArguments("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
     }
     const mirror = new Mirror(from, to, flags);
-    tellCount(mirror, context);
+    reportCountPeriodically(mirror, context);
     const progress = new Progress(context.world);
-    progress.watch(() => `${mirror.copied} keys copied`);
+    progress.showPeriodically(() => `${mirror.copied} keys copied`);
     await mirror.run().finally(() => progress.end());
     return undefined;
   },
@@ -77,13 +77,13 @@ async function readDestinationLogin(
 ): Promise<Pick<GlobalValues, "user" | "password">> {
   const { "dest-user": user, "dest-password": password } = flags;
   if (user === "" || password !== "" || user.includes(":")) return { user, password };
-  return { user: `${user}:${await world.ask("Destination Password: ", { isSecret: true })}`, password };
+  return { user: `${user}:${await world.prompt("Destination Password: ", { isSecret: true })}`, password };
 }
 
-function tellCount(mirror: Mirror, context: CommandContext<FlagTable>): void {
-  context.world.clock.after(tellEveryMs, () => {
+function reportCountPeriodically(mirror: Mirror, context: CommandContext<FlagTable>): void {
+  context.world.clock.after(reportEveryMs, () => {
     context.printText((page) => page.line(String(mirror.copied)));
-    tellCount(mirror, context);
+    reportCountPeriodically(mirror, context);
   });
 }
 
@@ -96,7 +96,7 @@ class Mirror {
   readonly #operationsMax: number;
   readonly #startRevision: bigint;
   /** The sessions whose cluster has responded at least once. Later requests to them have no timeout. */
-  readonly #known = new Set<Session>();
+  readonly #respondedSessions = new Set<Session>();
   #copied = 0;
 
   constructor(from: Session, to: Session, flags: MirrorValues) {
@@ -121,7 +121,7 @@ class Mirror {
     try {
       for await (const batch of watch.batches()) await this.#copyChanges(batch.events);
     } catch (error) {
-      if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw this.#from.explained(error);
+      if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw this.#from.explainNoResponse(error);
       throw new CommandFailure(ExitCode.Error, "etcdserver: mvcc: required revision has been compacted");
     }
   }
@@ -134,15 +134,15 @@ class Mirror {
     let revision = 0n;
     for (;;) {
       const request = { key, rangeEnd, revision, limit: pageKeys };
-      const answer = await this.#call(this.#from, rpcs.range, request);
-      if (revision === 0n) revision = answer.header?.revision ?? 0n;
-      for (const one of answer.kvs) {
+      const response = await this.#call(this.#from, rpcs.range, request);
+      if (revision === 0n) revision = response.header?.revision ?? 0n;
+      for (const one of response.kvs) {
         const put = { key: this.#renamed(one.key), value: one.value };
         await this.#call(this.#to, rpcs.put, put);
         this.#copied += 1;
       }
-      const last = answer.kvs.at(-1);
-      if (!answer.more || last === undefined) return revision;
+      const last = response.kvs.at(-1);
+      if (!response.more || last === undefined) return revision;
       key = Buffer.concat([last.key, Buffer.of(0)]);
     }
   }
@@ -168,16 +168,16 @@ class Mirror {
     return [];
   }
 
-  async #call<Request, Answer>(
+  async #call<Request, Response>(
     session: Session,
-    rpc: Rpc<Request, Answer>,
+    rpc: Rpc<Request, Response>,
     request: Partial<Request>,
-  ): Promise<Answer> {
-    const timeoutMs = this.#known.has(session) ? noTimeout : undefined;
+  ): Promise<Response> {
+    const timeoutMs = this.#respondedSessions.has(session) ? noTimeout : undefined;
     // Retrying a write is safe, assuming that the mirror is the only writer at the destination.
-    const answer = await session.call(rpc, request, { timeoutMs, retryWrites: "always" });
-    this.#known.add(session);
-    return answer;
+    const response = await session.call(rpc, request, { timeoutMs, retryWrites: "always" });
+    this.#respondedSessions.add(session);
+    return response;
   }
 
   #operationOf(event: WatchEvent<Uint8Array, Uint8Array>): RequestOp {

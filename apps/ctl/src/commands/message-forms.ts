@@ -1,14 +1,14 @@
 import type { MessageCodec, ResponseHeader } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { parseUint64, ValueError } from "../frame/go-values.js";
+import { parseUint64, ValueError } from "../cli/go-values.js";
 import type { Forms, PrintOptions } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
-import type { Page } from "../output/page.js";
-import { printHeaderFields } from "../output/pairs.js";
+import type { OutputWriter } from "../output/output-writer.js";
+import { printHeaderFields } from "../output/key-values.js";
 
 /** Any response message that has a header. */
-export type Answer = { readonly header: ResponseHeader | undefined };
+export type ResponseWithHeader = { readonly header: ResponseHeader | undefined };
 
 /**
  * The JSON and protobuf output formats of a response, which print the message unchanged.
@@ -16,28 +16,28 @@ export type Answer = { readonly header: ResponseHeader | undefined };
  */
 export function messageForms<M extends object>(
   codec: MessageCodec<M>,
-  answer: M,
+  response: M,
   ids: "decimal" | "as wanted" = "decimal",
 ): Required<Pick<Forms, "json" | "protobuf">> {
   return {
-    json: ({ isHex }) => messageJson(codec.name, answer, { isHex: isHex && ids === "as wanted" }),
-    protobuf: () => codec.encode(answer),
+    json: ({ isHex }) => messageJson(codec.name, response, { isHex: isHex && ids === "as wanted" }),
+    protobuf: () => codec.encode(response),
   };
 }
 
 /** The output formats of a response that has only a header. `line` is the message in the simple format. */
-export function doneForms<M extends Answer>(codec: MessageCodec<M>, answer: M, line: string): Forms {
+export function doneForms<M extends ResponseWithHeader>(codec: MessageCodec<M>, response: M, line: string): Forms {
   return {
     simple: (page) => page.line(line),
-    fields: (page, options) => printHeaderFields(page, answer.header, options),
-    ...messageForms(codec, answer),
+    fields: (page, options) => printHeaderFields(page, response.header, options),
+    ...messageForms(codec, response),
   };
 }
 
 /** Builds the printer for `-w fields`, which prints the header and then calls `print`. */
 export function fieldsBelowHeader(
   header: ResponseHeader | undefined,
-  print: (page: Page, options: PrintOptions) => void,
+  print: (page: OutputWriter, options: PrintOptions) => void,
 ): NonNullable<Forms["fields"]> {
   return (page, options) => {
     printHeaderFields(page, header, options);
@@ -57,12 +57,12 @@ export function badArguments(message: string): CommandFailure {
  */
 export function parseMemberId(
   text: string,
-  words = (why: string) => `bad member ID arg (${why}), expecting ID in Hex`,
+  formatError = (reason: string) => `bad member ID arg (${reason}), expecting ID in Hex`,
 ): bigint {
   try {
     return parseUint64(text, 16);
   } catch (error) {
     if (!(error instanceof ValueError)) throw error;
-    throw badArguments(words(error.message));
+    throw badArguments(formatError(error.message));
   }
 }

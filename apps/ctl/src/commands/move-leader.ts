@@ -1,6 +1,6 @@
 import { rpcs } from "@quorate/client";
 import { MoveLeaderResponse } from "@quorate/proto";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { badArguments, messageForms, parseMemberId } from "./message-forms.js";
 
 export const moveLeader = defineCommand({
@@ -11,18 +11,25 @@ export const moveLeader = defineCommand({
   async run(context) {
     const [text = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("move-leader command needs 1 argument");
-    const target = parseMemberId(text, (why) => why);
+    const target = parseMemberId(text, (reason) => reason);
     const session = await context.connect();
     const { clock } = context.world;
-    const untilMs = clock.nowMs() + context.timeoutMs;
+    const deadlineMs = clock.nowMs() + context.timeoutMs;
     for (const endpoint of session.endpoints) {
-      const { header, leader } = await session.call(rpcs.status, {}, { endpoint, timeoutMs: untilMs - clock.nowMs() });
+      const { header, leader } = await session.call(
+        rpcs.status,
+        {},
+        { endpoint, timeoutMs: deadlineMs - clock.nowMs() },
+      );
       if (header?.memberId !== leader) continue;
       const request = { targetID: target };
-      const answer = await session.call(rpcs.moveLeader, request, { endpoint, timeoutMs: untilMs - clock.nowMs() });
+      const response = await session.call(rpcs.moveLeader, request, {
+        endpoint,
+        timeoutMs: deadlineMs - clock.nowMs(),
+      });
       return {
         simple: (page) => page.line(`Leadership transferred from ${leader.toString(16)} to ${target.toString(16)}`),
-        ...messageForms(MoveLeaderResponse, answer),
+        ...messageForms(MoveLeaderResponse, response),
       };
     }
     throw badArguments(`no leader endpoint given at [${session.endpoints.join(" ")}]`);

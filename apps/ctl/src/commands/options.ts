@@ -1,6 +1,6 @@
-import { defineCommand } from "../frame/command.js";
-import { globalFlags } from "../frame/global-flags.js";
-import { flagLines } from "../frame/help.js";
+import { defineCommand } from "../cli/command.js";
+import { globalFlags } from "../cli/global-flags.js";
+import { flagLines } from "../cli/help.js";
 
 export const options = defineCommand({
   name: "options",

@@ -2,12 +2,12 @@ import { rpcs } from "@quorate/client";
 import { type PutRequest, PutResponse } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { argumentBytes } from "../frame/argument-bytes.js";
-import { defineCommand } from "../frame/command.js";
-import type { FlagTable, FlagValues } from "../frame/flag-table.js";
+import { argumentBytes } from "../cli/argument-bytes.js";
+import { defineCommand } from "../cli/command.js";
+import type { FlagTable, FlagValues } from "../cli/flag-table.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
-import { printHeaderFields, printPair, printPairFields } from "../output/pairs.js";
+import { printHeaderFields, printPair, printPairFields } from "../output/key-values.js";
 import type { InputStream } from "../world.js";
 import { parseLeaseId } from "./lease-id.js";
 
@@ -37,7 +37,7 @@ $ cat file | put <key>`,
   flags: putFlags,
   async run(context) {
     const { timeoutMs } = context;
-    const request = await readPut(context.args, context.flags, context.world.stdin);
+    const request = await buildPutRequest(context.args, context.flags, context.world.stdin);
     const session = await context.connect();
     return putForms(await session.call(rpcs.put, request, { timeoutMs }));
   },
@@ -47,7 +47,7 @@ $ cat file | put <key>`,
  * Builds the Put request. @param stdin supplies the value if there is no argument for it. @throws CommandFailure, exit
  * code 128
  */
-export async function readPut(
+export async function buildPutRequest(
   args: readonly string[],
   flags: FlagValues<typeof putFlags>,
   stdin: InputStream | undefined,
@@ -74,17 +74,17 @@ export async function readPut(
 }
 
 /** The output formats of a Put response. */
-export function putForms(answer: PutResponse): Forms {
+export function putForms(response: PutResponse): Forms {
   return {
     simple(page, options) {
       page.line("OK");
-      if (answer.prevKv !== undefined) printPair(page, answer.prevKv, options);
+      if (response.prevKv !== undefined) printPair(page, response.prevKv, options);
     },
     fields(page, options) {
-      printHeaderFields(page, answer.header, options);
-      if (answer.prevKv !== undefined) printPairFields(page, answer.prevKv, "Prev", options);
+      printHeaderFields(page, response.header, options);
+      if (response.prevKv !== undefined) printPairFields(page, response.prevKv, "Prev", options);
     },
-    json: () => messageJson(PutResponse.name, answer),
-    protobuf: () => PutResponse.encode(answer),
+    json: () => messageJson(PutResponse.name, response),
+    protobuf: () => PutResponse.encode(response),
   };
 }

@@ -1,8 +1,8 @@
 import { readTlsSettings } from "../connection/tls-settings.js";
-import type { CommandContext } from "../frame/command.js";
-import type { FlagTable } from "../frame/flag-table.js";
+import type { CommandContext } from "../cli/command.js";
+import type { FlagTable } from "../cli/flag-table.js";
 
-const pageMs = 1000;
+const metricsTimeoutMs = 1000;
 
 /** The endpoints whose members are repairing their databases. They accept no gRPC, but serve their metrics. */
 export function repairingEndpoints(
@@ -29,6 +29,8 @@ async function withMetric(
 ): Promise<readonly string[]> {
   const { world } = context;
   const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), world);
-  const pages = await Promise.all(endpoints.map((one) => world.fetchPage(one, tls, "/metrics?quorate", pageMs)));
+  const pages = await Promise.all(
+    endpoints.map((one) => world.httpGetFromMember(one, tls, "/metrics?quorate", metricsTimeoutMs)),
+  );
   return endpoints.filter((_, at) => line.test(pages[at]?.body ?? ""));
 }

@@ -5,12 +5,12 @@ import { type IntegrityCondition, IntegrityResponse, type MemberCondition } from
 import { errorText, isLoginFailure } from "../connection/go-error.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { Progress } from "../output/progress.js";
-import { harmless } from "../output/terminal-text.js";
-import { clusterFlags, connectToChosen } from "./endpoint/chosen-endpoints.js";
+import { sanitizeForTerminal } from "../output/terminal-text.js";
+import { clusterFlags, connectToSelectedEndpoints } from "./endpoint/chosen-endpoints.js";
 import { badArguments } from "./message-forms.js";
 
 const pollMs = 200;
@@ -30,7 +30,7 @@ The command fails if a scrub cannot finish, or finds corruption that is not repa
   },
   async run(context) {
     if (context.args.length > 0) throw badArguments("scrub command accepts no arguments");
-    const session = await connectToChosen(context);
+    const session = await connectToSelectedEndpoints(context);
     const { timeoutMs, world } = context;
     if (context.flags.status) return statusForms(await session.call(rpcs.integrityStatus, {}, { timeoutMs }));
     let failures = 0;
@@ -43,7 +43,7 @@ The command fails if a scrub cannot finish, or finds corruption that is not repa
           return { isGood: false, text: errorText(error) };
         })
         .finally(() => progress.end());
-      const facts = `member[${endpoint}]. took ${formatGoDuration(world.clock.nowMs() - startMs)}. (${harmless(text)})`;
+      const facts = `member[${endpoint}]. took ${formatGoDuration(world.clock.nowMs() - startMs)}. (${sanitizeForTerminal(text)})`;
       if (isGood) context.printText((page) => page.line(`Finished scrubbing ${facts}`));
       else context.warn(`Failed to scrub ${facts}`);
       if (!isGood) failures += 1;
@@ -85,12 +85,12 @@ function stateOf({ silent, integrity }: MemberCondition): string {
   return scrubError === "" ? "ok" : `scrub failed: ${scrubError}`;
 }
 
-function statusForms(answer: IntegrityResponse): Forms {
+function statusForms(response: IntegrityResponse): Forms {
   const timeOf = (us = 0n): string => (us === 0n ? "never" : new Date(Number(us / 1000n)).toISOString());
-  const rows = answer.members.map((member) => {
+  const rows = response.members.map((member) => {
     const { scrubTimeUs, repairs = 0n, repairTimeUs } = member.integrity ?? {};
     const facts = [stateOf(member), timeOf(scrubTimeUs), String(repairs), timeOf(repairTimeUs)];
-    return [member.memberId.toString(16), member.memberName, ...facts].map(harmless);
+    return [member.memberId.toString(16), member.memberName, ...facts].map(sanitizeForTerminal);
   });
   return {
     simple: (page) => {
@@ -98,8 +98,8 @@ function statusForms(answer: IntegrityResponse): Forms {
         page.line(`${id}, ${name}, ${state}, last scrub: ${scrubbed}, repairs: ${repairs}`);
       }
     },
-    json: () => messageJson(IntegrityResponse.name, answer),
-    protobuf: () => IntegrityResponse.encode(answer),
+    json: () => messageJson(IntegrityResponse.name, response),
+    protobuf: () => IntegrityResponse.encode(response),
     table: () => ({ header: ["id", "name", "state", "last scrub", "repairs", "last repair"], rows }),
   };
 }

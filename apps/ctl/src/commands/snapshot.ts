@@ -4,17 +4,17 @@ import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { deadlineText, errorText, isLoginFailure, statusText } from "../connection/go-error.js";
 import type { Session } from "../connection/session.js";
-import { systemText } from "../connection/tls-settings.js";
+import { systemErrorText } from "../connection/tls-settings.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
-import { quoteText } from "../frame/go-values.js";
-import { requireMemory } from "../frame/shared-container.js";
+import { defineCommand } from "../cli/command.js";
+import { quoteText } from "../cli/go-values.js";
+import { requireMemory } from "../cli/shared-container.js";
 import { logLine } from "../output/log-line.js";
 import { Progress } from "../output/progress.js";
 import type { OutputFile, World } from "../world.js";
-import { untilInterrupted } from "./concurrency/held.js";
+import { untilInterrupted } from "./concurrency/interrupts.js";
 import { badArguments } from "./message-forms.js";
-import { restoreSpec, runOffline, statusSpec } from "./offline-forms.js";
+import { restoreSpec, runOffline, statusSpec } from "./offline-commands.js";
 
 /**
  * A snapshot is a multiple of `pageBytes` followed by a SHA-256 digest, so its size shows whether the digest is there.
@@ -66,12 +66,13 @@ etcd's tools can restore the snapshot. It is for etcd 3.7, or during a migration
 
 const snapshotRestore = defineCommand({
   ...restoreSpec,
-  run: (context) => runOffline(context, { words: ["snapshot", "restore"], flags: Object.keys(restoreSpec.flags) }),
+  run: (context) =>
+    runOffline(context, { commandPath: ["snapshot", "restore"], flags: Object.keys(restoreSpec.flags) }),
 });
 
 const snapshotStatus = defineCommand({
   ...statusSpec,
-  run: (context) => runOffline(context, { words: ["snapshot", "status"], flags: [] }),
+  run: (context) => runOffline(context, { commandPath: ["snapshot", "status"], flags: [] }),
 });
 
 export const snapshot = defineCommand({
@@ -82,7 +83,7 @@ export const snapshot = defineCommand({
 });
 
 /** The options of a snapshot download. If `timeoutMs` is undefined, the transfer has no time limit. */
-type Fetch = {
+type DownloadOptions = {
   readonly session: Session;
   readonly format: "etcd" | "sqlite";
   readonly timeoutMs: number | undefined;
@@ -92,32 +93,38 @@ type Fetch = {
 type Info = (message: string, fields: Readonly<Record<string, string>>) => void;
 
 /** @returns the storage version that the member reported, or "" if it reported none. */
-async function save(path: string, fetch: Fetch, world: World): Promise<string> {
-  const part = `${path}.part`;
-  const file = attempt(() => world.createFile(part), `could not open ${part} (open ${part}`);
+async function save(path: string, fetch: DownloadOptions, world: World): Promise<string> {
+  const partialPath = `${path}.part`;
+  const file = tryFileOperation(
+    () => world.createFile(partialPath),
+    `could not open ${partialPath} (open ${partialPath}`,
+  );
   const info: Info = (message, fields) => world.stderr.write(logLine(world, { level: "info", message, fields }));
   try {
-    info("created temporary db file", { path: part });
+    info("created temporary db file", { path: partialPath });
     const startMs = world.clock.nowMs();
-    const { version, size } = await fetchInto(file, part, fetch, info, world);
+    const { version, size } = await fetchInto(file, partialPath, fetch, info, world);
     info("fetched snapshot", {
       endpoint: fetch.session.endpoints[0] ?? "",
       size: formatGoBytes(size),
       took: formatGoDuration(world.clock.nowMs() - startMs),
       "etcd-version": version,
     });
-    attempt(() => world.renameFile(part, path), `could not rename ${part} to ${path} (rename ${part} ${path}`);
+    tryFileOperation(
+      () => world.renameFile(partialPath, path),
+      `could not rename ${partialPath} to ${path} (rename ${partialPath} ${path}`,
+    );
     info("saved", { path });
     return version;
   } finally {
-    world.removeFile(part);
+    world.removeFile(partialPath);
   }
 }
 
 async function fetchInto(
   file: OutputFile,
-  part: string,
-  fetch: Fetch,
+  partialPath: string,
+  fetch: DownloadOptions,
   info: Info,
   world: World,
 ): Promise<{ version: string; size: number }> {
@@ -132,7 +139,7 @@ async function fetchInto(
     const chunks = fetch.session.stream((options) => maintenance.snapshot({ ...options, ...metadata }), {
       timeoutMs: fetch.timeoutMs,
       signal: fetch.signal,
-      mayBeSilent: true,
+      allowsSlowStart: true,
     });
     for await (const chunk of chunks) {
       if (size === 0) info("fetching snapshot", { endpoint: fetch.session.endpoints[0] ?? "" });
@@ -142,12 +149,14 @@ async function fetchInto(
         collectGarbage("young");
         requireMemory(world, 0);
       }
-      const whole = size + Number(chunk.remainingBytes);
-      progress.show(() => `${formatGoBytes(size)} of ${formatGoBytes(whole)}, ${Math.floor((size * 100) / whole)}%`);
-      attempt(() => file.write(chunk.bytes), `could not write ${part} (write ${part}`);
+      const totalBytes = size + Number(chunk.remainingBytes);
+      progress.show(
+        () => `${formatGoBytes(size)} of ${formatGoBytes(totalBytes)}, ${Math.floor((size * 100) / totalBytes)}%`,
+      );
+      tryFileOperation(() => file.write(chunk.bytes), `could not write ${partialPath} (write ${partialPath}`);
     }
     if (size % pageBytes !== digestBytes) throw interrupted(`sha256 checksum not found [bytes: ${size}]`);
-    attempt(() => file.sync(), `could not sync ${part} (sync ${part}`);
+    tryFileOperation(() => file.sync(), `could not sync ${partialPath} (sync ${partialPath}`);
   } catch (error) {
     if (fetch.signal.aborted) throw interrupted("interrupted: nothing was saved", error);
     if (!(error instanceof ClientError) || isLoginFailure(error)) throw error;
@@ -163,11 +172,11 @@ async function fetchInto(
 /**
  * Runs a file operation. @param words the error message up to the system's reason. @throws CommandFailure, exit code 5
  */
-function attempt<T>(run: () => T, words: string): T {
+function tryFileOperation<T>(run: () => T, messagePrefix: string): T {
   try {
     return run();
   } catch (error) {
-    throw interrupted(`${words}: ${systemText(error)})`, error);
+    throw interrupted(`${messagePrefix}: ${systemErrorText(error)})`, error);
   }
 }
 

@@ -2,9 +2,9 @@ import { formatGoBytes } from "@quorate/common/internal";
 import { type ClientLoad, Load, type MemberLoad, TopResponse } from "@quorate/proto";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
-import { readable } from "../output/readable.js";
+import { printableText } from "../output/printable-text.js";
 
-const figureNames = ["time", "req/s", "in/s", "out/s", "watchers"];
+const metricColumns = ["time", "req/s", "in/s", "out/s", "watchers"];
 const bars = "▁▂▃▄▅▆▇█";
 const stepsPerBar = 3;
 const columnsDefault = 80;
@@ -18,7 +18,7 @@ export function topForms(report: TopResponse, columns?: number): Forms {
     json: () => messageJson(TopResponse.name, report),
     protobuf: () => TopResponse.encode(report),
     table: () => ({
-      header: ["kind", ...figureNames, "member", "what"],
+      header: ["kind", ...metricColumns, "member", "what"],
       rows: sectionsOf(report).flatMap(({ kind, rows }) => rows.map((row) => [kind, ...row])),
     }),
   };
@@ -27,16 +27,16 @@ export function topForms(report: TopResponse, columns?: number): Forms {
 /** @param linesMax the clients and prefixes with the least load are omitted to stay within this many lines. */
 export function topLines(report: TopResponse, linesMax = Number.POSITIVE_INFINITY, columns?: number): string[] {
   const width = Math.max(2 * indent.length, columns || columnsDefault);
-  for (let room = Math.max(2, Math.min(linesMax, report.clients.length + report.prefixes.length)); ; room--) {
-    const clients = report.clients.slice(0, Math.max(Math.ceil(room / 2), room - report.prefixes.length));
-    const lines = layOut({ ...report, clients, prefixes: report.prefixes.slice(0, room - clients.length) }, width);
-    if (lines.length <= linesMax || room === 2) return lines;
+  for (let rowBudget = Math.max(2, Math.min(linesMax, report.clients.length + report.prefixes.length)); ; rowBudget--) {
+    const clients = report.clients.slice(0, Math.max(Math.ceil(rowBudget / 2), rowBudget - report.prefixes.length));
+    const lines = layOut({ ...report, clients, prefixes: report.prefixes.slice(0, rowBudget - clients.length) }, width);
+    if (lines.length <= linesMax || rowBudget === 2) return lines;
   }
 }
 
 function layOut(report: TopResponse, columns: number): string[] {
   const sections = sectionsOf(report);
-  const names = [...figureNames, "member"];
+  const names = [...metricColumns, "member"];
   const lines = sections.flatMap(({ title, rows }) => [
     [],
     [...names, title].map((name) => name.toUpperCase()),
@@ -44,7 +44,7 @@ function layOut(report: TopResponse, columns: number): string[] {
   ]);
   const widths = names.map((_, at) => Math.max(...lines.map((line) => line[at]?.length ?? 0)));
   const padded = (cell: string, at: number): string =>
-    at < figureNames.length ? cell.padStart(widths[at] ?? 0) : cell.padEnd(widths[at] ?? 0);
+    at < metricColumns.length ? cell.padStart(widths[at] ?? 0) : cell.padEnd(widths[at] ?? 0);
   const end = new Date(Number(report.endUs / 1000n)).toISOString().replace(/\.\d+/, "");
   return [
     `The ${report.windowUs / 1_000_000n} s until ${end}`,
@@ -54,14 +54,14 @@ function layOut(report: TopResponse, columns: number): string[] {
 
 /** Cells that do not fit continue on indented lines, so nothing is cut off. */
 function wrap(cells: readonly string[], columns: number): string[] {
-  const whole = cells.join("  ");
-  if (widthOf(whole) <= columns) return [whole];
-  const pieces = [indent];
+  const joined = cells.join("  ");
+  if (widthOf(joined) <= columns) return [joined];
+  const chunks = [indent];
   for (const character of cells.at(-1) ?? "") {
-    if (widthOf(pieces.at(-1) + character) > columns) pieces.push(indent);
-    pieces.push(pieces.pop() + character);
+    if (widthOf(chunks.at(-1) + character) > columns) chunks.push(indent);
+    chunks.push(chunks.pop() + character);
   }
-  const rest = pieces.map((piece) => piece.trimEnd()).filter((line) => line !== "");
+  const rest = chunks.map((chunk) => chunk.trimEnd()).filter((line) => line !== "");
   return [...wrap(cells.slice(0, -1), columns).map((line) => line.trimEnd()), ...rest];
 }
 
@@ -80,8 +80,11 @@ function sectionsOf({ windowUs, members, clients, prefixes }: TopResponse): Sect
   const memberRow = ({ memberName, notReporting, load, timelinePpm }: MemberLoad): string[] =>
     notReporting === ""
       ? [...cellsOf(load), sparkline(timelinePpm)]
-      : [...figureNames.map(() => "-"), escaped(memberName), `not reporting: ${escaped(notReporting)}`];
-  const prefixRows = prefixes.map(({ load, prefix }) => [...cellsOf(load), readable(prefix) || "(no common prefix)"]);
+      : [...metricColumns.map(() => "-"), escaped(memberName), `not reporting: ${escaped(notReporting)}`];
+  const prefixRows = prefixes.map(({ load, prefix }) => [
+    ...cellsOf(load),
+    printableText(prefix) || "(no common prefix)",
+  ]);
   return [
     { kind: "member", title: "last 15 minutes", rows: members.map(memberRow) },
     { kind: "client", title: "client", rows: clients.map((one) => [...cellsOf(one.load), clientText(one)]) },
@@ -90,8 +93,8 @@ function sectionsOf({ windowUs, members, clients, prefixes }: TopResponse): Sect
 }
 
 function clientText({ name, address, userAgent, prefix }: ClientLoad): string {
-  const who = escaped(`${name && `${name}@`}${address || "unix"}${userAgent && ` (${userAgent})`}`);
-  return prefix.length === 0 ? who : `${who} on ${readable(prefix)}`;
+  const identity = escaped(`${name && `${name}@`}${address || "unix"}${userAgent && ` (${userAgent})`}`);
+  return prefix.length === 0 ? identity : `${identity} on ${printableText(prefix)}`;
 }
 
 function sparkline(timelinePpm: readonly number[]): string {
@@ -102,5 +105,5 @@ function sparkline(timelinePpm: readonly number[]): string {
 }
 
 function escaped(text: string): string {
-  return readable(Buffer.from(text));
+  return printableText(Buffer.from(text));
 }

@@ -3,8 +3,8 @@ import { StatusCode } from "@quorate/client/internal";
 import type { TopResponse } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
-import { harmless, isLively } from "../output/terminal-text.js";
+import { defineCommand } from "../cli/command.js";
+import { sanitizeForTerminal, isAnsiTerminal } from "../output/terminal-text.js";
 import type { World } from "../world.js";
 import { badArguments } from "./message-forms.js";
 import { isOutage } from "./probe-endpoints.js";
@@ -44,7 +44,7 @@ TIME is the share of a member's time, at the MEMBER where it is largest. The oth
     }
     const session = await context.connect();
     const isOnce = flags.once || context.isGiven("ago") || context.globals["write-out"] !== "simple";
-    const isLive = !isOnce && isLively(world.stdout, world);
+    const isLive = !isOnce && isAnsiTerminal(world.stdout, world);
     if (isLive && !context.isGiven("window")) request.windowSeconds = liveWindowSeconds;
     const read = (): Promise<TopResponse> =>
       session.call(rpcs.top, request, { timeoutMs: context.timeoutMs }).catch((error: unknown) => {
@@ -69,7 +69,7 @@ async function showLive(world: World, read: () => Promise<TopResponse>): Promise
       problem = "";
     } catch (error) {
       if (!(error instanceof ClientError) || !isOutage(error)) throw error;
-      problem = `Not up to date: ${harmless(error.message)}`;
+      problem = `Not up to date: ${sanitizeForTerminal(error.message)}`;
     }
   }
 }

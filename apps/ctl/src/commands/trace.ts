@@ -1,10 +1,10 @@
 import { TraceResponse, type TraceSummary, TracesRequest_Order as Order, TracesResponse } from "@quorate/proto";
-import { defineCommand } from "../frame/command.js";
-import type { FlagTable } from "../frame/flag-table.js";
+import { defineCommand } from "../cli/command.js";
+import type { FlagTable } from "../cli/flag-table.js";
 import { messageJson } from "../output/json.js";
-import { silentLines } from "../output/silent-members.js";
-import { harmless } from "../output/terminal-text.js";
-import { drawWaterfall, shownTime } from "../output/waterfall.js";
+import { unresponsiveMemberLines } from "../output/unresponsive-members.js";
+import { sanitizeForTerminal } from "../output/terminal-text.js";
+import { drawWaterfall, formatDurationUs } from "../output/waterfall.js";
 import { findTrace, listTraces } from "./find-traces.js";
 import { badArguments } from "./message-forms.js";
 
@@ -38,31 +38,31 @@ To trace a request of your own: put --trace <key> <value>`,
     if (id !== undefined) {
       // Machine-readable formats keep the span names of a verbose trace, for compatibility with earlier releases.
       const exportedNames = context.globals["write-out"] === "simple";
-      const answer = await findTrace(session, { id, exportedNames }, timeoutMs);
-      const silent = await silentLines(session, answer.silentMembers);
+      const response = await findTrace(session, { id, exportedNames }, timeoutMs);
+      const silent = await unresponsiveMemberLines(session, response.silentMembers);
       return {
         simple: (page) => {
-          page.text(drawWaterfall(answer) + silent);
-          if (answer.related.length > 0) page.line("Other requests of this trace:");
-          for (const one of answer.related)
+          page.text(drawWaterfall(response) + silent);
+          if (response.related.length > 0) page.line("Other requests of this trace:");
+          for (const one of response.related)
             page.line(rowOf({ ...one, explanation: `${one.method}  ${one.explanation}`.trim() }).join("  "));
         },
-        json: () => messageJson(TraceResponse.name, answer),
-        protobuf: () => TraceResponse.encode(answer),
+        json: () => messageJson(TraceResponse.name, response),
+        protobuf: () => TraceResponse.encode(response),
       };
     }
     const order = newest ? Order.NEWEST : Order.SLOWEST;
     const request = { after, failed, limit, method, order, minDurationUs: BigInt(Math.round(minMs * 1000)) };
-    const answer = await listTraces(session, request, timeoutMs);
-    const silent = await silentLines(session, answer.silentMembers);
+    const response = await listTraces(session, request, timeoutMs);
+    const silent = await unresponsiveMemberLines(session, response.silentMembers);
     return {
       simple: (page) => {
-        for (const one of answer.traces) page.line(rowOf(one).join("  "));
+        for (const one of response.traces) page.line(rowOf(one).join("  "));
         page.text(silent);
       },
-      json: () => messageJson(TracesResponse.name, answer),
-      protobuf: () => TracesResponse.encode(answer),
-      table: () => ({ header: ["time", "took", "member", "id", "what"], rows: answer.traces.map(rowOf) }),
+      json: () => messageJson(TracesResponse.name, response),
+      protobuf: () => TracesResponse.encode(response),
+      table: () => ({ header: ["time", "took", "member", "id", "what"], rows: response.traces.map(rowOf) }),
     };
   },
 });
@@ -71,5 +71,11 @@ function rowOf({ id, startUs, durationUs, memberName, method, explanation, code 
   const time = new Date(Number(startUs) / 1000).toISOString();
   const what =
     explanation || `${method.slice(method.lastIndexOf("/") + 1)}${code === 0 ? "" : ` failed: code ${code}`}`;
-  return [time, shownTime(Number(durationUs)).padStart(7), harmless(memberName), id, harmless(what)];
+  return [
+    time,
+    formatDurationUs(Number(durationUs)).padStart(7),
+    sanitizeForTerminal(memberName),
+    id,
+    sanitizeForTerminal(what),
+  ];
 }

@@ -2,16 +2,16 @@ import { RangeRequest, RequestOp } from "@quorate/proto";
 import { DeleteRangeRequest, PutRequest } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { type Command, defineCommand } from "../frame/command.js";
-import { findCommand } from "../frame/find-command.js";
-import type { FlagTable, FlagValue, FlagValues } from "../frame/flag-table.js";
-import { helpFlag, usageText } from "../frame/help.js";
-import { parseArguments } from "../frame/parse-flags.js";
+import { type Command, defineCommand } from "../cli/command.js";
+import { findCommand } from "../cli/find-command.js";
+import type { FlagTable, FlagValue, FlagValues } from "../cli/flag-table.js";
+import { helpFlag, usageText } from "../cli/help.js";
+import { parseArguments } from "../cli/parse-flags.js";
 import type { World } from "../world.js";
-import { delFlags, readDel } from "./del.js";
-import { getFlags, readGet } from "./get.js";
-import { putFlags, readPut } from "./put.js";
-import { splitWords } from "./words.js";
+import { delFlags, buildDeleteRequest } from "./del.js";
+import { getFlags, buildRangeRequest } from "./get.js";
+import { putFlags, buildPutRequest } from "./put.js";
+import { splitWords } from "./split-words.js";
 
 /**
  * Reads one line of a transaction: put, get or del with their arguments and flags.
@@ -33,15 +33,15 @@ export async function parseOperation(line: string, world: World): Promise<Reques
   if (parsed.values.get("help") === true) throw invalid(`invalid txn request: ${line}`);
   switch (command) {
     case putLine: {
-      const value = await readPut(parsed.args, valuesOf(putFlags, parsed.values), undefined);
+      const value = await buildPutRequest(parsed.args, valuesOf(putFlags, parsed.values), undefined);
       return RequestOp.create({ request: { kind: "requestPut", value: PutRequest.create(value) } });
     }
     case getLine: {
-      const value = readGet(parsed.args, valuesOf(getFlags, parsed.values));
+      const value = buildRangeRequest(parsed.args, valuesOf(getFlags, parsed.values));
       return RequestOp.create({ request: { kind: "requestRange", value: RangeRequest.create(value) } });
     }
     default: {
-      const value = await readDel(parsed.args, valuesOf(delFlags, parsed.values), world);
+      const value = await buildDeleteRequest(parsed.args, valuesOf(delFlags, parsed.values), world);
       return RequestOp.create({ request: { kind: "requestDeleteRange", value: DeleteRangeRequest.create(value) } });
     }
   }
@@ -52,25 +52,25 @@ const putLine = defineCommand({
   usage: "[options] <key> <value>",
   short: "",
   flags: putFlags,
-  run: nothing,
+  run: noOp,
 });
 const getLine = defineCommand({
   name: "get",
   usage: "[options] <key> [range_end]",
   short: "",
   flags: getFlags,
-  run: nothing,
+  run: noOp,
 });
 const delLine = defineCommand({
   name: "del",
   usage: "[options] <key> [range_end]",
   short: "",
   flags: delFlags,
-  run: nothing,
+  run: noOp,
 });
 const program: Command = { name: "txn", short: "", commands: [putLine, getLine, delLine] };
 
-async function nothing(): Promise<undefined> {}
+async function noOp(): Promise<undefined> {}
 
 function find(words: readonly string[], line: string) {
   try {

@@ -2,12 +2,12 @@ import { rpcs } from "@quorate/client";
 import { type Compare, type RequestOp, type ResponseOp, TxnResponse } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { type CommandContext, defineCommand } from "../frame/command.js";
-import type { FlagTable } from "../frame/flag-table.js";
+import { type CommandContext, defineCommand } from "../cli/command.js";
+import type { FlagTable } from "../cli/flag-table.js";
 import type { Forms } from "../output/forms.js";
 import { logLine } from "../output/log-line.js";
 import { messageJson } from "../output/json.js";
-import { printHeaderFields } from "../output/pairs.js";
+import { printHeaderFields } from "../output/key-values.js";
 import type { World } from "../world.js";
 import { ComparisonError, parseComparison } from "./comparison.js";
 import { delForms } from "./del.js";
@@ -104,23 +104,23 @@ function readOperation(line: string, context: CommandContext<typeof txnFlags>): 
   return parseOperation(line, context.world);
 }
 
-function txnForms(answer: TxnResponse): Forms {
-  const forms = answer.responses.map(operationForms);
+function txnForms(response: TxnResponse): Forms {
+  const forms = response.responses.map(operationForms);
   return {
     simple(page, options) {
-      page.line(answer.succeeded ? "SUCCESS" : "FAILURE");
+      page.line(response.succeeded ? "SUCCESS" : "FAILURE");
       for (const one of forms) {
         page.line();
         one?.simple(page, options);
       }
     },
     fields(page, options) {
-      printHeaderFields(page, answer.header, options);
-      page.field("Succeeded", answer.succeeded);
+      printHeaderFields(page, response.header, options);
+      page.field("Succeeded", response.succeeded);
       for (const one of forms) one?.fields?.(page, options);
     },
-    json: () => messageJson(TxnResponse.name, answer),
-    protobuf: () => TxnResponse.encode(answer),
+    json: () => messageJson(TxnResponse.name, response),
+    protobuf: () => TxnResponse.encode(response),
   };
 }
 

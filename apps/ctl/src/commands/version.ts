@@ -1,5 +1,5 @@
 import { productVersion } from "@quorate/common/internal";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 
 /** The version of etcdctl and etcdutl with which these tools are compatible. */
 export const etcdVersion = "3.7.1";

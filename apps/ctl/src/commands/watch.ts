@@ -1,9 +1,9 @@
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { followWatch, openWatch } from "./follow-watch.js";
 import { watchInteractively } from "./watch-interactive.js";
-import { readWatchVariables, readWatchWords, watchFlags, watchVariables } from "./watch-words.js";
+import { readWatchVariables, parseWatchArguments, watchFlags, watchVariables } from "./watch-arguments.js";
 
 export const watch = defineCommand({
   name: "watch",
@@ -15,16 +15,16 @@ A command after '--' is run for each event, with ETCD_WATCH_REVISION, ETCD_WATCH
 ETCD_WATCH_VALUE in its environment. The key can also come from ${watchVariables.join(" and ")}.`,
   group: "Key-value commands",
   flags: watchFlags,
-  variables: watchVariables,
+  environmentVariables: watchVariables,
   async run(context) {
-    const given = readWatchVariables(context.world);
-    if (context.flags.interactive) return watchInteractively(context, given);
-    const words = readWatchWords(context, given, context.flags.prefix);
+    const envKeys = readWatchVariables(context.world);
+    if (context.flags.interactive) return watchInteractively(context, envKeys);
+    const watchArgs = parseWatchArguments(context, envKeys, context.flags.prefix);
     const session = await context.connect();
     await followWatch(
       session,
-      openWatch(session, words, context.flags),
-      words,
+      openWatch(session, watchArgs, context.flags),
+      watchArgs,
       context,
       () => context.flags["progress-notify"],
     );

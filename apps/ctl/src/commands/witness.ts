@@ -7,11 +7,11 @@ import { type MemberCondition, WitnessAddResponse, WitnessRemoveResponse, Witnes
 import { CommandFailure } from "../command-failure.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
-import { type CommandContext, defineCommand } from "../frame/command.js";
-import type { FlagTable } from "../frame/flag-table.js";
+import { type CommandContext, defineCommand } from "../cli/command.js";
+import type { FlagTable } from "../cli/flag-table.js";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
-import { harmless } from "../output/terminal-text.js";
+import { sanitizeForTerminal } from "../output/terminal-text.js";
 import { printCauses } from "./diagnose-causes.js";
 
 /**
@@ -33,10 +33,10 @@ The witness must not be on either machine. It holds no keys or values.`,
     if (url === "" || more.length > 0) {
       throw new CommandFailure(ExitCode.BadArguments, "expected one URL: s3://bucket/prefix or file:///absolute/path");
     }
-    const answer = await change(context, rpcs.witnessAdd, { url });
+    const response = await changeWitness(context, rpcs.witnessAdd, { url });
     return {
-      simple: (page) => page.line(`Witness ${harmless(url)} added.`),
-      json: () => messageJson(WitnessAddResponse.name, answer),
+      simple: (page) => page.line(`Witness ${sanitizeForTerminal(url)} added.`),
+      json: () => messageJson(WitnessAddResponse.name, response),
     };
   },
 });
@@ -46,12 +46,12 @@ const remove = defineCommand({
   short: "Removes the witness; a quorum then needs both voters",
   long: "All voters must be running. It also works if the witness is lost, and then prints a warning.",
   async run(context) {
-    refuseArguments(context.args);
-    const answer = await change(context, rpcs.witnessRemove, {});
-    if (answer.warning !== "") context.warn(`Warning: ${harmless(answer.warning)}`);
+    requireNoArguments(context.args);
+    const response = await changeWitness(context, rpcs.witnessRemove, {});
+    if (response.warning !== "") context.warn(`Warning: ${sanitizeForTerminal(response.warning)}`);
     return {
       simple: (page) => page.line("Witness removed."),
-      json: () => messageJson(WitnessRemoveResponse.name, answer),
+      json: () => messageJson(WitnessRemoveResponse.name, response),
     };
   },
 });
@@ -62,11 +62,11 @@ const status = defineCommand({
   long: "Each member stores something new at the witness, and the other reads it back. It needs no quorum. Without --check, it succeeds whatever the state is.",
   flags: { check: { kind: "bool", help: "fail unless the cluster would survive the loss of either member" } },
   async run(context) {
-    refuseArguments(context.args);
-    const answer = await readStatus(await context.connect(), context.timeoutMs);
-    if (answer.redundant || !context.flags.check) return formsOf(answer);
-    context.print(formsOf(answer));
-    const reason = answer.url === "" ? "has no witness" : "is not redundant";
+    requireNoArguments(context.args);
+    const response = await readStatus(await context.connect(), context.timeoutMs);
+    if (response.redundant || !context.flags.check) return formsOf(response);
+    context.print(formsOf(response));
+    const reason = response.url === "" ? "has no witness" : "is not redundant";
     throw new CommandFailure(ExitCode.Error, `the cluster ${reason}`);
   },
 });
@@ -78,7 +78,7 @@ export const witness = defineCommand({
   commands: [add, status, remove],
 });
 
-function refuseArguments(args: readonly string[]): void {
+function requireNoArguments(args: readonly string[]): void {
   if (args.length > 0) throw new CommandFailure(ExitCode.BadArguments, "the command takes no arguments");
 }
 
@@ -88,11 +88,11 @@ function explainFailure(error: unknown): never {
   throw new CommandFailure(ExitCode.Error, message, { cause: error });
 }
 
-async function change<Request, Answer>(
+async function changeWitness<Request, Response>(
   context: CommandContext<FlagTable>,
-  rpc: Rpc<Request, Answer>,
+  rpc: Rpc<Request, Response>,
   request: Partial<Request>,
-): Promise<Answer> {
+): Promise<Response> {
   const session = await context.connect();
   const timeoutMs = context.isGiven("command-timeout")
     ? context.timeoutMs
@@ -109,9 +109,9 @@ async function readStatus(session: Session, timeoutMs: number): Promise<WitnessS
   if (session.endpoints.length < 2 || !first.findings.some(({ kind }) => kind === "witness-waiting")) return first;
   // Retries would wait for a stopped member. They can be disabled only for writes, so declare this as one.
   const once = { ...rpcs.witnessStatus, effect: "write" } as const;
-  const ask = (endpoint: string) =>
+  const queryEndpoint = (endpoint: string) =>
     session.call(once, {}, { endpoint, timeoutMs, retryWrites: "never", isQuiet: true }).catch(() => undefined);
-  const others = await Promise.all(session.endpoints.map(ask));
+  const others = await Promise.all(session.endpoints.map(queryEndpoint));
   const isServing = (one: WitnessStatusResponse | undefined): boolean =>
     one?.header?.clusterId === first.header?.clusterId && one?.members[0]?.witness?.alone === true;
   return others.find(isServing) ?? first;
@@ -131,8 +131,8 @@ function stateOf({ silent, memberId, witness }: MemberCondition, { record }: Wit
   return `${state}, ${witness.problem === "" ? "reaches" : "cannot use"} the witness`;
 }
 
-function formsOf(answer: WitnessStatusResponse): Forms {
-  const { url, redundant, record, members, findings } = answer;
+function formsOf(response: WitnessStatusResponse): Forms {
+  const { url, redundant, record, members, findings } = response;
   const time = new Date(Number(record?.timeUs ?? 0) / 1000).toISOString();
   const rows = [
     ["Witness", url],
@@ -141,8 +141,8 @@ function formsOf(answer: WitnessStatusResponse): Forms {
     ...members
       .filter(({ learner }) => !learner)
       .toSorted((a, b) => a.memberName.localeCompare(b.memberName))
-      .map((member) => [`Member ${member.memberName}`, stateOf(member, answer)]),
-  ].map((row) => row.map(harmless));
+      .map((member) => [`Member ${member.memberName}`, stateOf(member, response)]),
+  ].map((row) => row.map(sanitizeForTerminal));
   return {
     simple: (page) => {
       if (url === "") return void page.line("The cluster has no witness.");
@@ -153,7 +153,7 @@ function formsOf(answer: WitnessStatusResponse): Forms {
         findings.map((finding) => ({ finding, symptoms: [], reactions: [] })),
       );
     },
-    json: () => messageJson(WitnessStatusResponse.name, answer),
-    protobuf: () => WitnessStatusResponse.encode(answer),
+    json: () => messageJson(WitnessStatusResponse.name, response),
+    protobuf: () => WitnessStatusResponse.encode(response),
   };
 }

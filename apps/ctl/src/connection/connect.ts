@@ -2,20 +2,20 @@ import { ClientError, createClient, type Credentials } from "@quorate/client";
 import { reloading } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import type { GlobalValues } from "../frame/global-flags.js";
+import type { GlobalValues } from "../cli/global-flags.js";
 import type { World } from "../world.js";
 import type { TransportOptions } from "./transport-options.js";
 import { checkAuthText } from "./auth-text.js";
 import { findEndpoints } from "./endpoints.js";
 import { responseGuard } from "./response-guard.js";
 import { Session } from "./session.js";
-import { responseBytesMax } from "../frame/shared-container.js";
+import { responseBytesMax } from "../cli/shared-container.js";
 import { readTlsSettings } from "./tls-settings.js";
 
 const requestBytesMaxDefault = 2 * 1024 * 1024;
-const answerBytesMaxDefault = 2 ** 31 - 1;
+const responseBytesMaxDefault = 2 ** 31 - 1;
 /** The shortest timeout for requests that have none in etcdctl. Members time out a request themselves after 7 s. */
-const patienceMsMin = 10_000;
+const fallbackTimeoutMsMin = 10_000;
 /** Members treat more frequent keepalive pings as abuse. */
 const pingEveryMsMin = 10_000;
 
@@ -44,19 +44,19 @@ export async function openSession(
       timeoutMs: Math.max(1, globals["keepalive-timeout"]),
     },
     requestBytesMax: bytesMax(globals["max-request-bytes"], requestBytesMaxDefault),
-    answerBytesMax: bytesMax(globals["max-recv-bytes"], Math.min(answerBytesMaxDefault, responseBytesMax(world))),
+    responseBytesMax: bytesMax(globals["max-recv-bytes"], Math.min(responseBytesMaxDefault, responseBytesMax(world))),
     isLimitedByMemory: guard !== undefined && globals["max-recv-bytes"] <= 0n,
     guard,
   };
   const credentials = await readCredentials(globals, world);
   checkAuthText(credentials ?? {});
-  const patienceMs = Math.max(patienceMsMin, globals["command-timeout"]);
+  const fallbackTimeoutMs = Math.max(fallbackTimeoutMsMin, globals["command-timeout"]);
   try {
     const client = createClient(
-      { endpoints, credentials, attemptsMax: Number.MAX_SAFE_INTEGER, timeoutMs: patienceMs },
+      { endpoints, credentials, attemptsMax: Number.MAX_SAFE_INTEGER, timeoutMs: fallbackTimeoutMs },
       { clock: world.clock, transport: (endpoint) => world.openTransport(endpoint, options) },
     );
-    return new Session(client, endpoints, { patienceMs, isTraced: globals.trace, credentials }, world);
+    return new Session(client, endpoints, { fallbackTimeoutMs, isTraced: globals.trace, credentials }, world);
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     throw new CommandFailure(ExitCode.BadArguments, error.message, { cause: error });
@@ -77,7 +77,7 @@ async function readCredentials(globals: GlobalValues, world: World): Promise<Cre
   const colon = user.indexOf(":");
   const login =
     colon < 0
-      ? { user, password: await world.ask("Password: ", { isSecret: true }) }
+      ? { user, password: await world.prompt("Password: ", { isSecret: true }) }
       : { user: user.slice(0, colon), password: user.slice(colon + 1) };
   return login.user === "" || login.password === "" ? undefined : login;
 }

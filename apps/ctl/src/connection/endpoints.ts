@@ -3,7 +3,7 @@ import { parseEndpoint, redactUserinfo } from "@quorate/client/internal";
 import { messageOf } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import type { GlobalValues } from "../frame/global-flags.js";
+import type { GlobalValues } from "../cli/global-flags.js";
 import { logLine } from "../output/log-line.js";
 import type { World } from "../world.js";
 import { deadlineText } from "./go-error.js";
@@ -16,12 +16,12 @@ import { deadlineText } from "./go-error.js";
  */
 export async function findEndpoints(globals: GlobalValues, world: World): Promise<string[]> {
   const domain = globals["discovery-srv"];
-  const named = domain === "" ? globals.endpoints : await discover(domain, globals, world);
-  const urls = named.filter((url) => url !== "");
+  const configured = domain === "" ? globals.endpoints : await discover(domain, globals, world);
+  const urls = configured.filter((url) => url !== "");
   if (urls.length === 0) throw new CommandFailure(ExitCode.BadConnection, "etcdclient: no available endpoints");
-  const good = urls.filter((url) => isUsable(url, world));
-  if (good.length === 0) throw new CommandFailure(ExitCode.Error, deadlineText);
-  return good.map(redactUserinfo);
+  const usable = urls.filter((url) => isUsable(url, world));
+  if (usable.length === 0) throw new CommandFailure(ExitCode.Error, deadlineText);
+  return usable.map(redactUserinfo);
 }
 
 function isUsable(url: string, world: World): boolean {
@@ -39,9 +39,9 @@ function isUsable(url: string, world: World): boolean {
 /** Looks up the endpoints in DNS, using the same SRV record names as etcd. */
 async function discover(domain: string, globals: GlobalValues, world: World): Promise<string[]> {
   const suffix = globals["discovery-srv-name"];
-  const end = suffix === "" ? "" : `-${suffix}`;
+  const serviceSuffix = suffix === "" ? "" : `-${suffix}`;
   const lookUp = async (service: string, scheme: string) => {
-    const name = `_${service}${end}._tcp.${domain}`;
+    const name = `_${service}${serviceSuffix}._tcp.${domain}`;
     try {
       const targets = await world.resolveService(name);
       return { urls: targets.map(({ host, port }) => `${scheme}://${host}:${port}`), problem: undefined };

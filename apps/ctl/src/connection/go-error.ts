@@ -13,7 +13,7 @@ export function errorText(error: ClientError): string {
   if (code.startsWith("client/") || status === undefined) return message;
   // etcd's client prints the errors that it recognizes without the gRPC status. They have this prefix and a specific
   // code.
-  return message.startsWith("etcdserver: ") && !statusOnly.has(code) ? message : statusText(error);
+  return message.startsWith("etcdserver: ") && !genericStatusCodes.has(code) ? message : statusText(error);
 }
 
 /** A status as Go prints it. */
@@ -22,7 +22,7 @@ export function statusText(error: ClientError): string {
 }
 
 /** Error codes that only repeat the gRPC status, and do not identify a specific etcd error. */
-const statusOnly: ReadonlySet<string> = new Set([
+const genericStatusCodes: ReadonlySet<string> = new Set([
   "etcd/canceled",
   "etcd/unknown",
   "etcd/invalid-argument",
@@ -46,7 +46,7 @@ export function isLoginFailure(error: ClientError): boolean {
 }
 
 /** Converts a request error that the command did not handle into an exit code and a message. */
-export function failureOf(error: ClientError): CommandFailure {
+export function toCommandFailure(error: ClientError): CommandFailure {
   const exitCode = isLoginFailure(error) ? ExitCode.BadConnection : ExitCode.Error;
   return new CommandFailure(exitCode, errorText(error), { cause: error });
 }

@@ -13,15 +13,15 @@ import {
 import { authorityOf, formatGoDuration, productVersion } from "@quorate/common/internal";
 import { type CallChannel, createCallChannel } from "@quorate/transport";
 import { openSocket } from "@quorate/transport/internal";
-import { responseRefusal } from "../frame/shared-container.js";
-import { closedTooSoon, explainFailure, type SocketOptions } from "./connection-words.js";
-import { connectionClock } from "./machine-clock.js";
+import { responseTooLargeMessage } from "../cli/shared-container.js";
+import { earlyCloseMessage, explainFailure, type SocketOptions } from "./connection-messages.js";
+import { connectionClock } from "./system-clock.js";
 import { MemberCall } from "./member-call.js";
 import { memberTarget } from "./member-target.js";
 import type { TransportOptions } from "./transport-options.js";
 
 /** The HTTP/2 flow-control window: the response bytes that a member may send ahead of a slow command. */
-const answerWindow = 4 * 1024 * 1024;
+const responseWindow = 4 * 1024 * 1024;
 
 /**
  * Creates a gRPC transport for one endpoint, which connects on the first call. It uses our own small HTTP/2 client,
@@ -34,28 +34,28 @@ export function openHttp2Transport(endpoint: Endpoint, options: TransportOptions
 class Http2Transport implements Transport {
   readonly #options: TransportOptions;
   readonly #channel: CallChannel;
-  readonly #open = new Set<MemberCall>();
+  readonly #activeCalls = new Set<MemberCall>();
 
   constructor(endpoint: Endpoint, options: TransportOptions) {
     this.#options = options;
     this.#channel = openChannel(endpoint, options, (bytes) => {
-      if (options.guard?.received(bytes) === false) for (const call of [...this.#open]) call.refuse();
+      if (options.guard?.received(bytes) === false) for (const call of [...this.#activeCalls]) call.failTooLarge();
     });
   }
 
   unary(path: string, message: Uint8Array, settings: CallSettings): Promise<UnaryOutcome> {
     return new Promise((resolve) => {
-      let answer: Uint8Array | undefined;
+      let response: Uint8Array | undefined;
       this.serverStream(path, message, settings, {
         onMessage(bytes) {
-          answer = bytes;
+          response = bytes;
         },
         onEnd(failure) {
           if (failure !== undefined) resolve({ kind: "failed", failure });
-          else if (answer !== undefined) resolve({ kind: "answer", message: answer });
+          else if (response !== undefined) resolve({ kind: "answer", message: response });
           else {
-            const why = "the response has no message";
-            resolve({ kind: "failed", failure: { status: StatusCode.Internal, message: why, wasSent: true } });
+            const reason = "the response has no message";
+            resolve({ kind: "failed", failure: { status: StatusCode.Internal, message: reason, wasSent: true } });
           }
         },
       });
@@ -72,21 +72,25 @@ class Http2Transport implements Transport {
   bidi(path: string, settings: CallSettings, handlers: StreamHandlers): DuplexStream {
     const { requestBytesMax, guard, isLimitedByMemory } = this.#options;
     const guarded: StreamHandlers = {
-      onMessage: (message) => (guard?.fits(path, message) === false ? call.refuse() : handlers.onMessage(message)),
+      onMessage: (message) =>
+        guard?.fits(path, message) === false ? call.failTooLarge() : handlers.onMessage(message),
       onEnd(failure) {
-        const isRefused = isLimitedByMemory === true && failure?.message.includes("received message larger than max (");
-        handlers.onEnd(failure && isRefused ? { ...failure, message: responseRefusal(failure.message) } : failure);
+        const isTooLarge =
+          isLimitedByMemory === true && failure?.message.includes("received message larger than max (");
+        handlers.onEnd(
+          failure && isTooLarge ? { ...failure, message: responseTooLargeMessage(failure.message) } : failure,
+        );
       },
     };
     const call: MemberCall = new MemberCall(this.#channel, { path, settings, requestBytesMax }, guarded, () => {
-      this.#open.delete(call);
+      this.#activeCalls.delete(call);
     });
-    this.#open.add(call);
+    this.#activeCalls.add(call);
     return call;
   }
 
   close(): void {
-    for (const call of [...this.#open]) call.cancel();
+    for (const call of [...this.#activeCalls]) call.cancel();
     this.#channel.close();
   }
 }
@@ -95,30 +99,30 @@ function openChannel({ url }: Endpoint, options: TransportOptions, onRead: (byte
   // The client library parsed the endpoint without the TLS flags, so it is parsed again here.
   const endpoint = parseEndpoint(url, options.tls !== undefined);
   const { isTls } = endpoint;
-  let how: SocketOptions = { isTls, tls: options.tls };
+  let socketOptions: SocketOptions = { isTls, tls: options.tls };
   return createCallChannel(
     {
       scheme: isTls ? "https" : "http",
       authority: authorityOf(socketAddressOf(endpoint)),
       userAgent: `quoratectl/${productVersion}`,
       connect: async (signal) => {
-        how = { isTls, tls: options.currentTls?.() ?? options.tls };
-        const { socketAddress: place, tls, route } = memberTarget(endpoint, how.tls);
-        const socket = await openSocket(place, tls, signal, route);
+        socketOptions = { isTls, tls: options.currentTls?.() ?? options.tls };
+        const { socketAddress: address, tls, route } = memberTarget(endpoint, socketOptions.tls);
+        const socket = await openSocket(address, tls, signal, route);
         // Unlike `on`, this does not start reading before the channel listens.
         return socket.prependListener("data", (chunk: Buffer) => onRead(chunk.length));
       },
       connectTimeoutMs: options.connectTimeoutMs,
-      answerBytesMax: options.answerBytesMax,
-      answerWindow,
+      answerBytesMax: options.responseBytesMax,
+      answerWindow: responseWindow,
       pings: options.pings,
       describe(lost) {
         switch (lost.kind) {
           case "failed":
             // The TLS settings are right if the member has spoken HTTP/2.
-            return lost.hasBegun === true ? lost.error.message : explainFailure(lost.error, how);
+            return lost.hasBegun === true ? lost.error.message : explainFailure(lost.error, socketOptions);
           case "closed":
-            return lost.hasBegun ? "the member closed the connection" : closedTooSoon(how);
+            return lost.hasBegun ? "the member closed the connection" : earlyCloseMessage(socketOptions);
           case "late":
             return `no connection within ${formatGoDuration(lost.afterMs)}`;
           case "silent":

@@ -7,8 +7,8 @@ import {
 } from "@quorate/client/internal";
 import type { CallChannel } from "@quorate/transport";
 import type { CallStream } from "@quorate/transport/internal";
-import { responseRefusal } from "../frame/shared-container.js";
-import { machineClock } from "./machine-clock.js";
+import { responseTooLargeMessage } from "../cli/shared-container.js";
+import { systemClock } from "./system-clock.js";
 
 /** The gRPC method path, settings and request size limit of a call. */
 export type CallTarget = Readonly<{ path: string; settings: CallSettings; requestBytesMax: number }>;
@@ -20,30 +20,30 @@ export type CallTarget = Readonly<{ path: string; settings: CallSettings; reques
 export class MemberCall implements DuplexStream {
   readonly #handlers: StreamHandlers;
   readonly #requestBytesMax: number;
-  readonly #forget: () => void;
+  readonly #unregister: () => void;
   readonly #signal: AbortSignal | undefined;
   readonly #timer: { cancel(): void } | undefined;
   readonly #abort = () => this.cancel();
   /** Undefined if the call was already aborted or past its deadline when it was created. */
   readonly #stream: CallStream | undefined;
   #hasSent = false;
-  #isOver = false;
+  #hasEnded = false;
 
-  constructor(channel: CallChannel, target: CallTarget, handlers: StreamHandlers, forget: () => void) {
+  constructor(channel: CallChannel, target: CallTarget, handlers: StreamHandlers, unregister: () => void) {
     const { path, settings, requestBytesMax } = target;
     const { timeoutMs, signal } = settings;
     this.#handlers = handlers;
     this.#requestBytesMax = requestBytesMax;
-    this.#forget = forget;
+    this.#unregister = unregister;
     this.#signal = signal;
-    const late = () => this.#fail(StatusCode.DeadlineExceeded, "no response in time");
-    const isLate = timeoutMs !== undefined && timeoutMs <= 0;
-    if (signal?.aborted === true || isLate) {
-      queueMicrotask(isLate ? late : this.#abort);
+    const onDeadline = () => this.#fail(StatusCode.DeadlineExceeded, "no response in time");
+    const isExpired = timeoutMs !== undefined && timeoutMs <= 0;
+    if (signal?.aborted === true || isExpired) {
+      queueMicrotask(isExpired ? onDeadline : this.#abort);
       return;
     }
     signal?.addEventListener("abort", this.#abort, { once: true });
-    if (timeoutMs !== undefined) this.#timer = machineClock.after(timeoutMs, late);
+    if (timeoutMs !== undefined) this.#timer = systemClock.after(timeoutMs, onDeadline);
     const stream: CallStream = channel.stream(
       { path, metadata: settings.metadata, timeoutMs },
       {
@@ -57,10 +57,10 @@ export class MemberCall implements DuplexStream {
   }
 
   send(message: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     if (message.length > this.#requestBytesMax) {
-      const why = `trying to send message larger than max (${message.length} vs. ${this.#requestBytesMax})`;
-      return queueMicrotask(() => this.#fail(StatusCode.ResourceExhausted, why));
+      const reason = `trying to send message larger than max (${message.length} vs. ${this.#requestBytesMax})`;
+      return queueMicrotask(() => this.#fail(StatusCode.ResourceExhausted, reason));
     }
     this.#hasSent = true;
     this.#stream?.write(message);
@@ -83,10 +83,10 @@ export class MemberCall implements DuplexStream {
   }
 
   /** Fails the call because its response would exceed the container's memory limit. */
-  refuse(): void {
+  failTooLarge(): void {
     this.#fail(
       StatusCode.ResourceExhausted,
-      responseRefusal("grpc: received message larger than max: too little memory is left"),
+      responseTooLargeMessage("grpc: received message larger than max: too little memory is left"),
     );
   }
 
@@ -98,11 +98,11 @@ export class MemberCall implements DuplexStream {
   }
 
   #end(failure: CallFailure | undefined): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#timer?.cancel();
     this.#signal?.removeEventListener("abort", this.#abort);
-    this.#forget();
+    this.#unregister();
     this.#handlers.onEnd(failure);
   }
 }

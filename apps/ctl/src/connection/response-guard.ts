@@ -2,7 +2,7 @@
 // member killed. The guard estimates the memory that a response will need, before it is decoded.
 import { rpcs, streamRpcs } from "@quorate/client";
 import { messages, services } from "@quorate/proto";
-import { memoryCheck, spareBytes } from "../frame/shared-container.js";
+import { memoryCheck, availableMemoryBytes } from "../cli/shared-container.js";
 import type { World } from "../world.js";
 import type { ResponseGuard } from "./transport-options.js";
 import { wireFields } from "./wire-fields.js";
@@ -17,7 +17,7 @@ const uncheckedBytesMax = 32 * 1024;
 
 /** @returns undefined unless this process shares a memory limit with a member. */
 export function responseGuard(world: World): ResponseGuard | undefined {
-  if (!Number.isFinite(spareBytes(world))) return undefined;
+  if (!Number.isFinite(availableMemoryBytes(world))) return undefined;
   return {
     received: memoryCheck(world),
     fits(path, message) {
@@ -27,7 +27,7 @@ export function responseGuard(world: World): ResponseGuard | undefined {
       const method = services.get(path.split("/")[1] ?? "")?.methods.find((one) => one.path === path);
       const fields = countFields(method?.response ?? "", message) * (method?.name === "Watch" ? watchCopies : 1);
       const copies = method?.name === "Snapshot" ? 0 : encodedCopies;
-      return fields * fieldBytes + copies * message.length <= spareBytes(world);
+      return fields * fieldBytes + copies * message.length <= availableMemoryBytes(world);
     },
   };
 }

@@ -5,7 +5,7 @@ import { StatusCode } from "@quorate/client/internal";
 import { formatGoDuration } from "@quorate/common/internal";
 import { logLine } from "../output/log-line.js";
 import type { World } from "../world.js";
-import { type OpenStream, patientStream, type StreamPatience } from "./patient-stream.js";
+import { type OpenStream, retryingStream, type StreamTimeouts } from "./retrying-stream.js";
 import { deadlineText, errorText, statusText } from "./go-error.js";
 
 /** The `timeoutMs` of a request that has no deadline. */
@@ -18,18 +18,18 @@ export class Session {
   /**
    * The timeout for requests to which --command-timeout does not apply. etcdctl has none, which can hang a script.
    */
-  readonly patienceMs: number;
+  readonly fallbackTimeoutMs: number;
   readonly credentials: Credentials | undefined;
   readonly #endpoints: readonly string[];
   readonly #world: World;
   readonly #isTraced: boolean;
-  readonly #traces: string[] = [];
+  readonly #traceIds: string[] = [];
 
   constructor(
     client: Client,
     endpoints: readonly string[],
     options: {
-      readonly patienceMs: number;
+      readonly fallbackTimeoutMs: number;
       readonly isTraced?: boolean;
       readonly credentials?: Credentials | undefined;
     },
@@ -38,14 +38,14 @@ export class Session {
     this.#isTraced = options.isTraced ?? false;
     this.client = client;
     this.credentials = options.credentials;
-    this.patienceMs = options.patienceMs;
+    this.fallbackTimeoutMs = options.fallbackTimeoutMs;
     this.#endpoints = endpoints;
     this.#world = world;
   }
 
   /** The W3C trace IDs of the requests sent so far. Empty without --trace. */
-  get traces(): readonly string[] {
-    return this.#traces;
+  get traceIds(): readonly string[] {
+    return this.#traceIds;
   }
 
   /** The endpoints as they were given. */
@@ -60,12 +60,12 @@ export class Session {
    * respond.
    * @throws ClientError. If the command does not catch it, `runCommandLine` prints it with `errorText`.
    */
-  async call<Request, Answer>(
-    rpc: Rpc<Request, Answer>,
+  async call<Request, Response>(
+    rpc: Rpc<Request, Response>,
     request: Partial<Request>,
     { isQuiet = false, ...options }: CallOptions & { readonly isQuiet?: boolean } = {},
-  ): Promise<Answer> {
-    const { timeoutMs = this.patienceMs } = options;
+  ): Promise<Response> {
+    const { timeoutMs = this.fallbackTimeoutMs } = options;
     if (rpc.path.startsWith("/etcdserverpb.Auth/")) checkAuthText(request);
     try {
       if (timeoutMs <= 0) {
@@ -79,13 +79,13 @@ export class Session {
       return await this.client.call(rpc, request, { ...options, ...this.#newTrace(), timeoutMs });
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      const isLost = error.mayHaveRun && error.code === "etcd/unavailable";
-      if (options.timeoutMs === undefined && isUnanswered(error) && !isLost) {
-        const explained = this.explained(error) as ClientError;
-        throw error.mayHaveRun ? withUnknownOutcome(explained) : explained;
+      const isOutcomeUnknown = error.mayHaveRun && error.code === "etcd/unavailable";
+      if (options.timeoutMs === undefined && isNoResponse(error) && !isOutcomeUnknown) {
+        const explainNoResponse = this.explainNoResponse(error) as ClientError;
+        throw error.mayHaveRun ? withUnknownOutcome(explainNoResponse) : explainNoResponse;
       }
       if (!isQuiet) this.#logFailure(error, options.endpoint);
-      throw isLost ? withUnknownOutcome(error) : error;
+      throw isOutcomeUnknown ? withUnknownOutcome(error) : error;
     }
   }
 
@@ -96,14 +96,14 @@ export class Session {
    */
   async *stream<T>(
     open: OpenStream<T>,
-    options: Partial<Omit<StreamPatience, "patienceMs">> = {},
+    options: Partial<Omit<StreamTimeouts, "fallbackTimeoutMs">> = {},
   ): AsyncGenerator<T, void> {
-    const { timeoutMs, signal, mayBeSilent = false } = options;
-    const patience = { timeoutMs, signal, mayBeSilent, patienceMs: this.patienceMs };
+    const { timeoutMs, signal, allowsSlowStart = false } = options;
+    const timeouts = { timeoutMs, signal, allowsSlowStart, fallbackTimeoutMs: this.fallbackTimeoutMs };
     try {
-      yield* patientStream(open, patience, this.#world.clock);
+      yield* retryingStream(open, timeouts, this.#world.clock);
     } catch (error) {
-      throw timeoutMs === undefined ? this.explained(error) : error;
+      throw timeoutMs === undefined ? this.explainNoResponse(error) : error;
     }
   }
 
@@ -111,13 +111,13 @@ export class Session {
    * Replaces a timeout or connection error with one that says that no member has responded. If the last attempt was
    * rejected by a member, returns that error instead. Other errors are returned unchanged.
    */
-  explained(error: unknown): unknown {
-    if (!(error instanceof ClientError) || !isUnanswered(error)) return error;
+  explainNoResponse(error: unknown): unknown {
+    if (!(error instanceof ClientError) || !isNoResponse(error)) return error;
     const { method, endpoint } = error;
     const last = error.cause instanceof ClientError ? error.cause : error;
-    if (!isUnanswered(last)) return last;
-    const why = last.code === "client/deadline" ? `${this.#endpoints.join(", ")} is silent` : last.message;
-    const message = `no member has answered within ${formatGoDuration(this.patienceMs)}: ${why}`;
+    if (!isNoResponse(last)) return last;
+    const reason = last.code === "client/deadline" ? `${this.#endpoints.join(", ")} is silent` : last.message;
+    const message = `no member has answered within ${formatGoDuration(this.fallbackTimeoutMs)}: ${reason}`;
     return new ClientError({ code: "client/unreachable", message, method, endpoint, cause: error });
   }
 
@@ -129,18 +129,18 @@ export class Session {
   #newTrace(): Pick<CallOptions, "metadata"> {
     if (!this.#isTraced) return {};
     const id = randomBytes(16).toString("hex");
-    this.#traces.push(id);
+    this.#traceIds.push(id);
     return { metadata: { "quorate-trace": "1", traceparent: `00-${id}-${randomBytes(8).toString("hex")}-01` } };
   }
 
   #logFailure(error: ClientError, target = this.#endpoints[0] ?? ""): void {
-    const why =
+    const reason =
       errorText(error) === deadlineText
         ? `rpc error: code = DeadlineExceeded desc = ${error.message}`
         : statusText(error);
     const outcome =
       error.mayHaveRun &&
-      (isUnanswered(error) || error.status === StatusCode.Unavailable || error.code === "etcd/deadline-exceeded")
+      (isNoResponse(error) || error.status === StatusCode.Unavailable || error.code === "etcd/deadline-exceeded")
         ? { outcome: "unknown" }
         : {};
     const fields = {
@@ -148,7 +148,7 @@ export class Session {
       peer: error.endpoint ?? "",
       method: error.method ?? "",
       attempt: 0,
-      error: why,
+      error: reason,
       ...outcome,
     };
     const message = "retrying of unary invoker failed";
@@ -164,6 +164,6 @@ function withUnknownOutcome(error: ClientError): ClientError {
 }
 
 /** Whether a request failed because no member was available or none responded in time. */
-function isUnanswered({ code }: ClientError): boolean {
+function isNoResponse({ code }: ClientError): boolean {
   return code === "client/deadline" || code === "client/unreachable" || code === "etcd/unavailable";
 }

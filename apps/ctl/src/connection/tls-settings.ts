@@ -2,7 +2,7 @@ import { readTlsFiles } from "@quorate/common";
 import { type TlsFile, TlsFileError } from "@quorate/common/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import type { GlobalValues } from "../frame/global-flags.js";
+import type { GlobalValues } from "../cli/global-flags.js";
 import { logLine } from "../output/log-line.js";
 import type { World } from "../world.js";
 import type { TlsSettings } from "./transport-options.js";
@@ -27,13 +27,13 @@ export function readTlsSettings(
     throw badArgument(`KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`);
   }
   return {
-    ...(cert === "" ? {} : readPair(cert, key, world)),
-    ...(cacert === "" ? {} : { ca: readAuthorities(cacert, world) }),
+    ...(cert === "" ? {} : readKeyPair(cert, key, world)),
+    ...(cacert === "" ? {} : { ca: readCaBundle(cacert, world) }),
     ...(skipVerify ? { insecureSkipVerify: true } : {}),
   };
 }
 
-function readPair(cert: string, key: string, world: World): { cert: Uint8Array; key: Uint8Array } {
+function readKeyPair(cert: string, key: string, world: World): { cert: Uint8Array; key: Uint8Array } {
   const files = { certificate: readFile(cert, world), key: readFile(key, world) };
   try {
     const material = readTlsFiles(files);
@@ -44,13 +44,13 @@ function readPair(cert: string, key: string, world: World): { cert: Uint8Array; 
   }
 }
 
-function readAuthorities(path: string, world: World): Uint8Array {
+function readCaBundle(path: string, world: World): Uint8Array {
   const authorities = readFile(path, world);
   try {
     return Buffer.from(readTlsFiles({ authorities }).ca ?? "");
   } catch (error) {
     if (!(error instanceof TlsFileError)) throw error;
-    if (!isMalformed(authorities.bytes))
+    if (!containsPemBlock(authorities.bytes))
       throw new CommandFailure(ExitCode.BadArguments, error.message, { cause: error });
     // etcdctl parses every PEM block, even a key, as a certificate. Its message is kept, and the reason is logged.
     const fields = { file: path, error: error.fault.reason };
@@ -60,7 +60,7 @@ function readAuthorities(path: string, world: World): Uint8Array {
   }
 }
 
-function isMalformed(bytes: Uint8Array): boolean {
+function containsPemBlock(bytes: Uint8Array): boolean {
   return new TextDecoder().decode(bytes).includes("-----BEGIN ");
 }
 
@@ -68,11 +68,11 @@ function readFile(path: string, world: World): TlsFile {
   try {
     return { name: path, bytes: world.readFile(path) };
   } catch (error) {
-    throw new CommandFailure(ExitCode.BadArguments, `open ${path}: ${systemText(error)}`, { cause: error });
+    throw new CommandFailure(ExitCode.BadArguments, `open ${path}: ${systemErrorText(error)}`, { cause: error });
   }
 }
 
-const systemTexts: Readonly<Record<string, string>> = {
+const systemErrorTexts: Readonly<Record<string, string>> = {
   ENOENT: "no such file or directory",
   EACCES: "permission denied",
   EISDIR: "is a directory",
@@ -84,10 +84,10 @@ const systemTexts: Readonly<Record<string, string>> = {
 };
 
 /** Formats a system error as Go does. */
-export function systemText(error: unknown): string {
+export function systemErrorText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const code = "code" in error ? String(error.code) : "";
-  return systemTexts[code] ?? error.message;
+  return systemErrorTexts[code] ?? error.message;
 }
 
 function badArgument(message: string): CommandFailure {

@@ -25,7 +25,7 @@ export type TransportOptions = {
   readonly connectTimeoutMs: number;
   readonly pings: KeepAlivePings;
   readonly requestBytesMax: number;
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   /** True if `answerBytesMax` was derived from the container's memory limit. */
   readonly isLimitedByMemory?: boolean;
   readonly guard?: ResponseGuard | undefined;

@@ -9,13 +9,13 @@ import { MvccError, openMvcc } from "@quorate/mvcc";
 import { RealDisk } from "@quorate/wal/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import type { World } from "../world.js";
 import { clockOf, consoleLog } from "./console-log.js";
 import { withFileFailures } from "./file-failure.js";
-import { requireFlags, waitMs } from "./offline-flags.js";
-import { findMember, hasDatabase } from "./own-directory.js";
-import { whenFree } from "./wait-for-file.js";
+import { requireFlags, lockTimeoutMs } from "./offline-flags.js";
+import { inspectDataDir, hasDatabase } from "./inspect-data-dir.js";
+import { withDatabaseLock } from "./database-lock.js";
 
 /** Bytes of a database file, and those of them that hold data. */
 type Size = Readonly<{ totalBytes: number; inUseBytes: number }>;
@@ -36,16 +36,22 @@ export const defrag = defineCommand({
     }
     const log = consoleLog(world);
     await withFileFailures(() =>
-      whenFree(database, { world, timeoutMs: waitMs(context), etcdPanic: "logged", isExclusive: true }, async () => {
-        const { kind } = findMember(dataDir, "");
-        await (kind === "quorate" ? shrinkOwn(database, world, log) : shrinkEtcds(realpathSync(database), world, log));
-      }),
+      withDatabaseLock(
+        database,
+        { world, timeoutMs: lockTimeoutMs(context), etcdPanic: "logged", isExclusive: true },
+        async () => {
+          const { kind } = inspectDataDir(dataDir, "");
+          await (kind === "quorate"
+            ? defragmentSqlite(database, world, log)
+            : defragmentBbolt(realpathSync(database), world, log));
+        },
+      ),
     );
     return undefined;
   },
 });
 
-async function shrinkOwn(path: string, world: World, log: Logger): Promise<void> {
+async function defragmentSqlite(path: string, world: World, log: Logger): Promise<void> {
   let failure: Error | undefined;
   const fatal = (error: Error): void => {
     failure ??= error;
@@ -55,7 +61,7 @@ async function shrinkOwn(path: string, world: World, log: Logger): Promise<void>
     { clock: clockOf(world), logger: log, meter: silentMeter, fatal },
   );
   try {
-    await told(
+    await withSizeLog(
       { path, world, log },
       () => store.size(),
       () => store.defragment(),
@@ -72,33 +78,33 @@ async function shrinkOwn(path: string, world: World, log: Logger): Promise<void>
 /**
  * Defragments an etcd (bbolt) database: writes a compact copy, and renames it over the original once it is complete.
  */
-async function shrinkEtcds(path: string, world: World, log: Logger): Promise<void> {
-  const part = `${path}.tmp.defrag`;
+async function defragmentBbolt(path: string, world: World, log: Logger): Promise<void> {
+  const temporaryPath = `${path}.tmp.defrag`;
   const size = (): Size => ({ totalBytes: statSync(path).size, inUseBytes: statSync(path).size });
   try {
-    await told({ path, world, log }, size, async () => {
-      writeFileSync(part, "", { mode: 0o600 });
+    await withSizeLog({ path, world, log }, size, async () => {
+      writeFileSync(temporaryPath, "", { mode: 0o600 });
       const database = openDatabaseFile(path);
       try {
-        writeEtcdFile(database, part);
+        writeEtcdFile(database, temporaryPath);
       } finally {
         database.close();
       }
-      copyOwnerAndMode(part, path);
+      copyOwnerAndMode(temporaryPath, path);
       const { uid } = statSync(path);
-      if (process.geteuid?.() === 0 && statSync(part).uid !== uid) {
+      if (process.geteuid?.() === 0 && statSync(temporaryPath).uid !== uid) {
         const message = `the new file cannot be given to user ${uid}, so ${path} is unchanged: run the command as that user`;
         throw new CommandFailure(ExitCode.Error, message);
       }
-      renameSync(part, path);
+      renameSync(temporaryPath, path);
       new RealDisk().syncDirectory(dirname(path));
     });
   } finally {
-    rmSync(part, { force: true });
+    rmSync(temporaryPath, { force: true });
   }
 }
 
-async function told(
+async function withSizeLog(
   { path, world, log }: { path: string; world: World; log: Logger },
   size: () => Size,
   work: () => Promise<void>,

@@ -3,13 +3,13 @@ import { usageOf } from "@quorate/datadir";
 import { memberPaths, usageMessageOf } from "@quorate/datadir/internal";
 import { duFlags, duForms, duRequest } from "../commands/du-forms.js";
 import { badArguments } from "../commands/message-forms.js";
-import { defineCommand } from "../frame/command.js";
-import { formNamed } from "../output/forms.js";
+import { defineCommand } from "../cli/command.js";
+import { checkOutputFormat } from "../output/forms.js";
 import { Progress } from "../output/progress.js";
 import { withFileFailures } from "./file-failure.js";
-import { waitMs } from "./offline-flags.js";
+import { lockTimeoutMs } from "./offline-flags.js";
 import { readDatabase } from "./readable-file.js";
-import { whenFree } from "./wait-for-file.js";
+import { withDatabaseLock } from "./database-lock.js";
 
 const quotaBytesDefault = 2n ** 31n;
 
@@ -35,16 +35,16 @@ Nothing is modified. Changes that are only in the WAL are not counted.`,
       throw badArguments("du command needs a data directory or a snapshot, and at most one prefix");
     }
     const query = duRequest(prefix, flags);
-    formNamed(context.globals["write-out"]);
+    checkOutputFormat(context.globals["write-out"]);
     const quotaBytes = Math.max(0, Number(flags["quota-backend-bytes"] || quotaBytesDefault));
     const progress = new Progress(world);
     const onProgress = (fraction: number): void => progress.show(() => `scanning, ${Math.floor(100 * fraction)}%`);
     const report = await withFileFailures(() => {
       const isDirectory = statSync(given, { throwIfNoEntry: false })?.isDirectory() === true;
       const path = isDirectory ? memberPaths(given, undefined).database : given;
-      return whenFree(path, { world, timeoutMs: waitMs(context) }, () =>
-        readDatabase(path, ({ dataBytes }, at) =>
-          usageMessageOf(usageOf(at, query, onProgress), { databaseBytes: dataBytes, quotaBytes }),
+      return withDatabaseLock(path, { world, timeoutMs: lockTimeoutMs(context) }, () =>
+        readDatabase(path, ({ dataBytes }, openedPath) =>
+          usageMessageOf(usageOf(openedPath, query, onProgress), { databaseBytes: dataBytes, quotaBytes }),
         ),
       );
     }).finally(() => progress.end());

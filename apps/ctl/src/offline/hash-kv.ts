@@ -1,14 +1,14 @@
 import { hashKvOf } from "@quorate/datadir";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
-import { formNamed } from "../output/forms.js";
+import { defineCommand } from "../cli/command.js";
+import { checkOutputFormat } from "../output/forms.js";
 import { withFileFailures } from "./file-failure.js";
-import { requireArguments, waitMs } from "./offline-flags.js";
+import { requireArguments, lockTimeoutMs } from "./offline-flags.js";
 import { readDatabase } from "./readable-file.js";
-import { whenFree } from "./wait-for-file.js";
+import { withDatabaseLock } from "./database-lock.js";
 
-const refusals = {
+const rejections = {
   compacted: "mvcc: required revision has been compacted",
   future: "mvcc: required revision is a future revision",
 } as const;
@@ -24,14 +24,14 @@ The file may be a snapshot, or the database of a stopped member (member/snap/db)
   async run(context) {
     requireArguments(context, 1);
     const [path = ""] = context.args;
-    formNamed(context.globals["write-out"]);
+    checkOutputFormat(context.globals["write-out"]);
     const revision = context.flags.rev === 0n ? undefined : Number(context.flags.rev);
     const result = await withFileFailures(() =>
-      whenFree(path, { world: context.world, timeoutMs: waitMs(context), etcdPanic: "bare" }, () =>
+      withDatabaseLock(path, { world: context.world, timeoutMs: lockTimeoutMs(context), etcdPanic: "bare" }, () =>
         readDatabase(path, (database) => hashKvOf(database, revision)),
       ),
     );
-    if ("refusal" in result) throw new CommandFailure(ExitCode.Error, refusals[result.refusal]);
+    if ("refusal" in result) throw new CommandFailure(ExitCode.Error, rejections[result.refusal]);
     const { hash, revision: hashRevision, compactRevision } = result;
     return {
       simple: (page) => page.line(`${hash}, ${hashRevision}, ${compactRevision}`),

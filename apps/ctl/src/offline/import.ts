@@ -1,7 +1,7 @@
 import { DatadirError, importEtcd } from "@quorate/datadir";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { Progress } from "../output/progress.js";
 import { clockOf, consoleLog } from "./console-log.js";
 import { failureText, withFileFailures } from "./file-failure.js";

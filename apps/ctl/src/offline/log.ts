@@ -9,17 +9,17 @@ import {
 import { InternalRaftRequest, RaftpbConfChange, RaftpbEntryType } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { type JsonValue, jsonText, messageJson } from "../output/json.js";
-import { formNamed } from "../output/forms.js";
-import type { Page } from "../output/page.js";
+import { checkOutputFormat } from "../output/forms.js";
+import type { OutputWriter } from "../output/output-writer.js";
 import { withFileFailures } from "./file-failure.js";
 import { replaceCredentials } from "./log-credentials.js";
-import { offlineValues, requireFlags, waitMs } from "./offline-flags.js";
-import { whenFree } from "./wait-for-file.js";
+import { offlineValues, requireFlags, lockTimeoutMs } from "./offline-flags.js";
+import { withDatabaseLock } from "./database-lock.js";
 
 /** The number of lines that are printed in one batch. */
-const linesAtOnce = 1000;
+const linesPerBatch = 1000;
 /** In the text format, a request is truncated to this many characters. */
 const textMax = 200;
 
@@ -39,27 +39,31 @@ With --as-etcd the entries are written as WAL files in etcd's format, for tools 
   async run(context) {
     requireFlags(context, "data-dir");
     const { flags, world } = context;
-    const form = formNamed(offlineValues(context)["write-out"]);
+    const form = checkOutputFormat(offlineValues(context)["write-out"]);
     if (form !== "json" && form !== "simple") {
       throw new CommandFailure(ExitCode.BadFeature, `${form} not supported as output format`);
     }
     const paths = memberPaths(flags["data-dir"], flags["wal-dir"] === "" ? undefined : flags["wal-dir"]);
-    const waiting = { world, timeoutMs: waitMs(context) };
-    const found = await withFileFailures(() => whenFree(paths.database, waiting, () => readMemberLog(paths.log)));
+    const lockOptions = { world, timeoutMs: lockTimeoutMs(context) };
+    const found = await withFileFailures(() =>
+      withDatabaseLock(paths.database, lockOptions, () => readMemberLog(paths.log)),
+    );
     const { decodeLeniently } = await import("@quorate/state-machine/replay");
     const decode: Decode = (data) => decodeLeniently(InternalRaftRequest, data);
     const target = flags["as-etcd"];
     if (target !== "") {
       const entries = found.entries.map((entry) => withRandomSecrets(entry, decode));
       const files = await withFileFailures(() => writeEtcdLog(target, { ...found, entries }));
-      return { simple: (page: Page) => page.line(`${found.entries.length} entries in ${files} files in ${target}`) };
+      return {
+        simple: (page: OutputWriter) => page.line(`${found.entries.length} entries in ${files} files in ${target}`),
+      };
     }
     const { from, to } = flags;
     const wanted = found.entries.filter(({ Index = 0n }) => Index >= from && (to === 0n || Index <= to));
     const isJson = form === "json";
-    for (let at = 0; at < wanted.length; at += linesAtOnce) {
+    for (let at = 0; at < wanted.length; at += linesPerBatch) {
       context.printText((page) => {
-        for (const entry of wanted.slice(at, at + linesAtOnce).map((one) => describe(one, decode))) {
+        for (const entry of wanted.slice(at, at + linesPerBatch).map((one) => describe(one, decode))) {
           page.line(isJson ? jsonText(jsonOf(entry)) : textOf(entry));
         }
       });
@@ -70,24 +74,27 @@ With --as-etcd the entries are written as WAL files in etcd's format, for tools 
 
 type Entry = MemberLog["entries"][number];
 type Decode = (data: Uint8Array) => InternalRaftRequest;
-type Described = Readonly<{ index: bigint; term: bigint; kind: string; content: JsonValue | undefined }>;
+type EntrySummary = Readonly<{ index: bigint; term: bigint; kind: string; content: JsonValue | undefined }>;
 
-function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: Entry, decode: Decode): Described {
-  const place = { index: Index, term: Term };
+function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: Entry, decode: Decode): EntrySummary {
+  const position = { index: Index, term: Term };
   if (Type === RaftpbEntryType.EntryConfChange) {
     const change = RaftpbConfChange.decode(Data);
     const context = Buffer.from(change.context ?? []).toString();
     const kind = ["add", "remove", "update", "add-learner"][change.type ?? 0] ?? "change";
-    return { ...place, kind: `member-${kind}`, content: { id: (change.nodeId ?? 0n).toString(16), context } };
+    return { ...position, kind: `member-${kind}`, content: { id: (change.nodeId ?? 0n).toString(16), context } };
   }
   // A leader's first entry is empty.
-  if (Data.length === 0) return { ...place, kind: "empty", content: undefined };
-  const former = translateV2Request(Data);
-  if (former === "nothing") return { ...place, kind: "former-api", content: undefined };
-  const shown = replaceCredentials(former ?? decodeRequest(Data, decode), { secret: () => "***", hash: () => "***" });
-  const request = messageJson("etcdserverpb.InternalRaftRequest", shown);
+  if (Data.length === 0) return { ...position, kind: "empty", content: undefined };
+  const v2Request = translateV2Request(Data);
+  if (v2Request === "nothing") return { ...position, kind: "former-api", content: undefined };
+  const redacted = replaceCredentials(v2Request ?? decodeRequest(Data, decode), {
+    secret: () => "***",
+    hash: () => "***",
+  });
+  const request = messageJson("etcdserverpb.InternalRaftRequest", redacted);
   const [kind = "unknown", content] = Object.entries(request).find(([name]) => name !== "header") ?? [];
-  return { ...place, kind, content };
+  return { ...position, kind, content };
 }
 
 /**
@@ -119,14 +126,14 @@ function decodeRequest(data: Uint8Array, decode: Decode): InternalRaftRequest {
 }
 
 /** Names and values as etcd's messages have them. */
-function jsonOf({ content, ...rest }: Described): JsonValue {
+function jsonOf({ content, ...rest }: EntrySummary): JsonValue {
   return content === undefined ? rest : { ...rest, content };
 }
 
-function textOf({ index, term, kind, content }: Described): string {
-  return `${index} term=${term} ${kind}${content === undefined ? "" : ` ${cut(jsonText(content))}`}`;
+function textOf({ index, term, kind, content }: EntrySummary): string {
+  return `${index} term=${term} ${kind}${content === undefined ? "" : ` ${truncate(jsonText(content))}`}`;
 }
 
-function cut(text: string): string {
+function truncate(text: string): string {
   return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
 }

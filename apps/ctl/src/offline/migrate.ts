@@ -5,13 +5,13 @@ import { readDatabase } from "./readable-file.js";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { consoleLog } from "./console-log.js";
 import { withFileFailures } from "./file-failure.js";
-import { requireFlags, waitMs } from "./offline-flags.js";
-import { whenFree } from "./wait-for-file.js";
+import { requireFlags, lockTimeoutMs } from "./offline-flags.js";
+import { withDatabaseLock } from "./database-lock.js";
 
-const known = ["3.4", "3.5", "3.6", "3.7"];
+const supportedVersions = ["3.4", "3.5", "3.6", "3.7"];
 
 export const migrate = defineCommand({
   name: "migrate",
@@ -31,16 +31,16 @@ An etcd data directory is not modified: migrate it with etcd's etcdutl. "import"
     if (!/^\d+\.\d+$/.test(target)) {
       throw badArguments(`wrong target version format, expected "X.Y", got ${JSON.stringify(target)}`);
     }
-    if (!known.includes(target)) {
+    if (!supportedVersions.includes(target)) {
       const bound = Number(target.split(".")[1]) > 7 || Number(target.split(".")[0]) > 3 ? "Maximal" : "Minimal";
-      const limit = bound === "Maximal" ? known.at(-1) : known[0];
+      const limit = bound === "Maximal" ? supportedVersions.at(-1) : supportedVersions[0];
       throw badArguments(`target version ${JSON.stringify(target)} not supported. ${bound} "${limit}"`);
     }
     const { database } = memberPaths(context.flags["data-dir"]);
-    const waiting = { world: context.world, timeoutMs: waitMs(context), etcdPanic: "logged" } as const;
+    const lockOptions = { world: context.world, timeoutMs: lockTimeoutMs(context), etcdPanic: "logged" } as const;
     const log = consoleLog(context.world);
     const change = await withFileFailures(() =>
-      whenFree(database, waiting, () => setVersion(database, `${target}.0`, log)),
+      withDatabaseLock(database, lockOptions, () => setVersion(database, `${target}.0`, log)),
     );
     if (change === "none") log.info("storage version up-to-date", { "storage-version": target });
     else log.info("updated storage version", { "new-storage-version": `${target}.0` });
@@ -49,9 +49,12 @@ An etcd data directory is not modified: migrate it with etcd's etcdutl. "import"
 });
 
 function setVersion(path: string, version: string, log: Logger): "none" | "changed" {
-  const [kind, present = "3.5.0"] = readDatabase(path, (file) => [file.kind, readMeta(file).storageVersion] as const);
+  const [kind, currentVersion = "3.5.0"] = readDatabase(
+    path,
+    (file) => [file.kind, readMeta(file).storageVersion] as const,
+  );
   if (kind === "etcd") throw new CommandFailure(ExitCode.Error, `${path} is etcd's own: use the etcdutl of that etcd`);
-  if (present === version) return "none";
+  if (currentVersion === version) return "none";
   setForeignLogAside(path, log);
   changeBuckets(path, [{ bucket: "meta", key: "storageVersion", value: Buffer.from(version) }]);
   return "changed";

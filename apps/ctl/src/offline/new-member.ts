@@ -12,9 +12,9 @@ import {
 } from "@quorate/datadir/internal";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
-import type { restoreSpec } from "../commands/offline-forms.js";
+import type { restoreSpec } from "../commands/offline-commands.js";
 import { ExitCode } from "../exit-codes.js";
-import type { FlagValues } from "../frame/flag-table.js";
+import type { FlagValues } from "../cli/flag-table.js";
 
 export type MemberFlags = FlagValues<typeof restoreSpec.flags>;
 
@@ -22,7 +22,7 @@ export type MemberFlags = FlagValues<typeof restoreSpec.flags>;
 const bumpMax = 2 ** 52;
 
 /** @throws CommandFailure */
-export function bumpOf(flags: MemberFlags): number {
+export function revisionBumpOf(flags: MemberFlags): number {
   const bump = Number(flags["bump-revision"]);
   if (bump > 0 !== flags["mark-compacted"]) {
     throw badArguments("--mark-compacted required if --revision-bump > 0");
@@ -31,12 +31,12 @@ export function bumpOf(flags: MemberFlags): number {
   return bump;
 }
 
-export const targetOf = (flags: MemberFlags) => ({
+export const targetDirectoriesOf = (flags: MemberFlags) => ({
   dataDir: flags["data-dir"] === "" ? `${flags.name}.etcd` : flags["data-dir"],
   walDir: flags["wal-dir"] === "" ? undefined : flags["wal-dir"],
 });
 
-export const recordOf = ({ id, name, peerUrls }: Identity["members"][number]): MemberRecord => ({
+export const memberRecordOf = ({ id, name, peerUrls }: Identity["members"][number]): MemberRecord => ({
   id: id as MemberId,
   name,
   peerURLs: peerUrls,
@@ -45,7 +45,7 @@ export const recordOf = ({ id, name, peerUrls }: Identity["members"][number]): M
 });
 
 /** Derives the member and cluster IDs from the flags, as a bootstrap would. @throws CommandFailure */
-export async function identify(
+export async function deriveIdentity(
   flags: Readonly<Record<"name" | "initial-cluster" | "initial-cluster-token" | "initial-advertise-peer-urls", string>>,
   log: Logger,
 ): Promise<Identity> {
@@ -65,8 +65,8 @@ export async function identify(
     log.info("resolved URL Host", { url, host, "resolved-addr": addresses[0] });
     return addresses;
   });
-  const wrong =
+  const problem =
     describeMismatch({ name, listed, advertised: advertised.urls }, difference) ?? findDuplicateUrlError(cluster);
-  if (wrong !== undefined) throw new CommandFailure(ExitCode.Error, wrong);
+  if (problem !== undefined) throw new CommandFailure(ExitCode.Error, problem);
   return identityOf(cluster, flags["initial-cluster-token"], name) as Identity;
 }

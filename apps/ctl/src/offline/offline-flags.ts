@@ -1,6 +1,6 @@
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import type { FlagTable, FlagValues } from "../frame/flag-table.js";
+import type { FlagTable, FlagValues } from "../cli/flag-table.js";
 
 /** The global flags of `quorateutl`. */
 export const offlineFlags = {
@@ -19,7 +19,7 @@ export function offlineValues(context: { globals: object }): FlagValues<typeof o
 }
 
 /** The time to wait for a file lock, in milliseconds, or undefined for no limit. */
-export function waitMs(context: { globals: object }): number | undefined {
+export function lockTimeoutMs(context: { globals: object }): number | undefined {
   const { timeout } = offlineValues(context);
   return timeout === 0 ? undefined : timeout;
 }
@@ -30,12 +30,12 @@ export function waitMs(context: { globals: object }): number | undefined {
 export function requireFlags(context: { isGiven(flag: string): boolean }, ...names: readonly string[]): void {
   const missing = names.filter((name) => !context.isGiven(name)).map((name) => `"${name}"`);
   if (missing.length === 0) return;
-  throw new CommandFailure(ExitCode.Error, `required flag(s) ${missing.join(", ")} not set`, { shown: "usage" });
+  throw new CommandFailure(ExitCode.Error, `required flag(s) ${missing.join(", ")} not set`, { display: "usage" });
 }
 
 /** @throws CommandFailure with the usage when there are more or fewer arguments. */
 export function requireArguments(context: { args: readonly string[] }, count: number): void {
   const { length } = context.args;
   if (length === count) return;
-  throw new CommandFailure(ExitCode.Error, `accepts ${count} arg(s), received ${length}`, { shown: "usage" });
+  throw new CommandFailure(ExitCode.Error, `accepts ${count} arg(s), received ${length}`, { display: "usage" });
 }

@@ -1,6 +1,6 @@
 import { completionCommand } from "../commands/completion.js";
 import { helpCommand } from "../commands/help.js";
-import type { Command } from "../frame/command.js";
+import type { Command } from "../cli/command.js";
 import { backup } from "./backup/backup.js";
 import { defrag } from "./defrag.js";
 import { du } from "./du.js";

@@ -8,16 +8,16 @@ import { readablePath } from "@quorate/datadir/internal";
  * Reads a database or a snapshot, even from a read-only directory.
  * @param read also gets the path at which the file was opened.
  */
-export function readDatabase<T>(path: string, read: (database: DatabaseFile, at: string) => T): T {
+export function readDatabase<T>(path: string, read: (database: DatabaseFile, openedPath: string) => T): T {
   let scratch: string | undefined;
   let database: DatabaseFile | undefined;
   try {
-    const at = readablePath(path, () => {
+    const openedPath = readablePath(path, () => {
       scratch = mkdtempSync(join(tmpdir(), "quorateutl-"));
       return scratch;
     });
-    database = openDatabaseFile(at);
-    return read(database, at);
+    database = openDatabaseFile(openedPath);
+    return read(database, openedPath);
   } finally {
     database?.close();
     if (scratch !== undefined) rmSync(scratch, { recursive: true, force: true });

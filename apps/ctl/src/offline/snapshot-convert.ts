@@ -1,6 +1,6 @@
 import { checkIntegrity } from "@quorate/datadir/internal";
 import { badArguments } from "../commands/message-forms.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { writeSnapshotFile } from "./backup/snapshot-file.js";
 import { clockOf } from "./console-log.js";
 import { parseEtcdVersion } from "./etcd-version-flag.js";
@@ -27,7 +27,7 @@ stay the same. The original is only read, and nothing is overwritten.`,
     await withFileFailures(() => {
       // Check the source first, because the copy gets a new digest that would hide corruption.
       checkIntegrity(path, path);
-      const work = { build: async () => path, confirm: async () => {}, etcdMinor };
+      const work = { build: async () => path, throwIfInterrupted: async () => {}, etcdMinor };
       return writeSnapshotFile(flags.output, work, { world, clock: clockOf(world) });
     });
     return {

@@ -4,28 +4,28 @@ import { restoreSnapshot, statusOf } from "@quorate/datadir";
 import { checkIntegrity, checkTarget } from "@quorate/datadir/internal";
 import { CommandFailure } from "../command-failure.js";
 import { badArguments } from "../commands/message-forms.js";
-import { restoreSpec, statusSpec } from "../commands/offline-forms.js";
+import { restoreSpec, statusSpec } from "../commands/offline-commands.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
-import { formNamed } from "../output/forms.js";
+import { defineCommand } from "../cli/command.js";
+import { checkOutputFormat } from "../output/forms.js";
 import { Progress } from "../output/progress.js";
 import { clockOf, consoleLog } from "./console-log.js";
 import { withFileFailures } from "./file-failure.js";
-import { bumpOf, identify, recordOf, targetOf } from "./new-member.js";
+import { revisionBumpOf, deriveIdentity, memberRecordOf, targetDirectoriesOf } from "./new-member.js";
 import { offlineValues } from "./offline-flags.js";
 import { readDatabase } from "./readable-file.js";
 import { snapshotConvert } from "./snapshot-convert.js";
-import { whenFree } from "./wait-for-file.js";
+import { withDatabaseLock } from "./database-lock.js";
 
 const status = defineCommand({
   ...statusSpec,
   async run(context) {
     const [path = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("snapshot status requires exactly one argument");
-    formNamed(offlineValues(context)["write-out"]);
+    checkOutputFormat(offlineValues(context)["write-out"]);
     const found = await withFileFailures(() => {
       checkFile(path);
-      return whenFree(path, { world: context.world, timeoutMs: undefined }, () => read(path));
+      return withDatabaseLock(path, { world: context.world, timeoutMs: undefined }, () => read(path));
     });
     const { hash, revision, totalKeys, bytes } = found;
     const version = found.storageVersion ?? "";
@@ -49,8 +49,8 @@ const status = defineCommand({
 });
 
 function read(path: string) {
-  return readDatabase(path, (database, at) => {
-    checkIntegrity(path, at);
+  return readDatabase(path, (database, openedPath) => {
+    checkIntegrity(path, openedPath);
     return { ...statusOf(database), bytes: database.dataBytes };
   });
 }
@@ -60,11 +60,11 @@ function checkFile(path: string): void {
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat === undefined) throw new CommandFailure(ExitCode.Error, `stat ${path}: no such file or directory`);
   if (stat.isFile() && stat.size === 0) throw new CommandFailure(ExitCode.Error, `write ${path}: bad file descriptor`);
-  if (!stat.isFile() || stat.size < smallestDatabase) throw new CommandFailure(ExitCode.Error, "invalid database");
+  if (!stat.isFile() || stat.size < databaseBytesMin) throw new CommandFailure(ExitCode.Error, "invalid database");
 }
 
 /** Both SQLite and bbolt files have several pages of at least this many bytes. */
-const smallestDatabase = 512;
+const databaseBytesMin = 512;
 
 const restore = defineCommand({
   ...restoreSpec,
@@ -72,28 +72,28 @@ const restore = defineCommand({
     const [path = ""] = context.args;
     const { flags, world } = context;
     if (context.args.length !== 1) throw badArguments("snapshot restore requires exactly one argument");
-    const bump = bumpOf(flags);
-    const target = targetOf(flags);
+    const bump = revisionBumpOf(flags);
+    const target = targetDirectoriesOf(flags);
     const log = consoleLog(world);
     const progress = new Progress(world);
-    const identity = await identify(flags, log);
+    const identity = await deriveIdentity(flags, log);
     await withFileFailures(async () => {
       checkTarget(target);
-      const places = {
+      const logFields = {
         path,
         "wal-dir": target.walDir ?? `${target.dataDir}/member/wal`,
         "data-dir": target.dataDir,
         "snap-dir": `${target.dataDir}/member/snap`,
         "initial-memory-map-size": Number(flags["initial-memory-map-size"]),
       };
-      log.info("restoring snapshot", places);
+      log.info("restoring snapshot", logFields);
       const restored = await restoreSnapshot(
         {
           ...target,
           snapshot: path,
           member: identity.member,
           cluster: identity.cluster,
-          members: identity.members.map(recordOf),
+          members: identity.members.map(memberRecordOf),
           skipsDigest: flags["skip-hash-check"],
           bumpRevision: bump > 0 ? bump : undefined,
           onProgress: (changes) => progress.show(() => `${changes} changes restored`),
@@ -119,7 +119,7 @@ const restore = defineCommand({
         });
         log.info("marking revision compacted", { revision: restored.revision });
       }
-      log.info("restored snapshot", places);
+      log.info("restored snapshot", logFields);
     });
     return undefined;
   },

@@ -1,10 +1,10 @@
 import { memberPaths, verifyMember } from "@quorate/datadir/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { failureText, withFileFailures } from "./file-failure.js";
-import { requireFlags, waitMs } from "./offline-flags.js";
-import { whenFree } from "./wait-for-file.js";
+import { requireFlags, lockTimeoutMs } from "./offline-flags.js";
+import { withDatabaseLock } from "./database-lock.js";
 
 export const verify = defineCommand({
   name: "verify",
@@ -20,18 +20,19 @@ The exit code is 1 when something is wrong.`,
     requireFlags(context, "data-dir");
     const { flags, world } = context;
     const paths = memberPaths(flags["data-dir"], flags["wal-dir"] === "" ? undefined : flags["wal-dir"]);
-    const waiting = { world, timeoutMs: waitMs(context) };
+    const lockOptions = { world, timeoutMs: lockTimeoutMs(context) };
     const findings = await withFileFailures(() =>
-      whenFree(paths.database, waiting, () => verifyMember(paths, failureText)),
+      withDatabaseLock(paths.database, lockOptions, () => verifyMember(paths, failureText)),
     );
     context.print({
       simple: (page) => {
         for (const { text } of findings) page.line(text);
       },
-      json: () => ({ findings: findings.map(({ isOk: isSound, text }) => ({ sound: isSound, text })) }),
+      json: () => ({ findings: findings.map(({ isOk, text }) => ({ sound: isOk, text })) }),
     });
-    const wrong = findings.filter(({ isOk: isSound }) => !isSound).length;
-    if (wrong > 0) throw new CommandFailure(ExitCode.Error, `${flags["data-dir"] || "this directory"} is not sound`);
+    const problemCount = findings.filter(({ isOk }) => !isOk).length;
+    if (problemCount > 0)
+      throw new CommandFailure(ExitCode.Error, `${flags["data-dir"] || "this directory"} is not sound`);
     return undefined;
   },
 });

@@ -1,5 +1,5 @@
 import { productVersion } from "@quorate/common/internal";
-import { defineCommand } from "../frame/command.js";
+import { defineCommand } from "../cli/command.js";
 import { apiVersion, etcdVersion } from "../commands/version.js";
 
 export const version = defineCommand({

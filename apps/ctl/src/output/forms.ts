@@ -1,7 +1,7 @@
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { type JsonValue, printJson } from "./json.js";
-import type { Page } from "./page.js";
+import type { OutputWriter } from "./output-writer.js";
 import { drawTable, type Table } from "./table.js";
 
 /** Options for the printers. `isHex` is the --hex flag. */
@@ -12,8 +12,8 @@ export type PrintOptions = { readonly isHex: boolean };
  * which is raised only after the request has been executed.
  */
 export type Forms = {
-  readonly simple: (page: Page, options: PrintOptions) => void;
-  readonly fields?: (page: Page, options: PrintOptions) => void;
+  readonly simple: (page: OutputWriter, options: PrintOptions) => void;
+  readonly fields?: (page: OutputWriter, options: PrintOptions) => void;
   readonly json?: (options: PrintOptions) => JsonValue;
   /** The message, or its consecutive parts. */
   readonly protobuf?: () => Uint8Array | Iterable<Uint8Array>;
@@ -21,18 +21,18 @@ export type Forms = {
 };
 
 /** The name of an output format, as given to --write-out. */
-export type FormName = keyof Forms;
+export type OutputFormat = keyof Forms;
 
-const names: ReadonlySet<string> = new Set(["simple", "fields", "json", "protobuf", "table"] satisfies FormName[]);
+const names: ReadonlySet<string> = new Set(["simple", "fields", "json", "protobuf", "table"] satisfies OutputFormat[]);
 
 /** @throws CommandFailure if `name` is not an output format. */
-export function formNamed(name: string): FormName {
+export function checkOutputFormat(name: string): OutputFormat {
   if (!names.has(name)) throw new CommandFailure(ExitCode.BadFeature, "unsupported output format");
-  return name as FormName;
+  return name as OutputFormat;
 }
 
 /** Prints a result in one output format. @throws CommandFailure if the result does not support it. */
-export function printForm(page: Page, forms: Forms, name: FormName, options: PrintOptions): void {
+export function printInFormat(page: OutputWriter, forms: Forms, name: OutputFormat, options: PrintOptions): void {
   switch (name) {
     case "simple":
       forms.simple(page, options);
@@ -55,6 +55,6 @@ export function printForm(page: Page, forms: Forms, name: FormName, options: Pri
   }
 }
 
-function unsupported(name: FormName): never {
+function unsupported(name: OutputFormat): never {
   throw new CommandFailure(ExitCode.BadFeature, `${name} not supported as output format`);
 }

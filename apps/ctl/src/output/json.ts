@@ -1,5 +1,5 @@
 import { type FieldDescriptor, messages } from "@quorate/proto";
-import { Page } from "./page.js";
+import { OutputWriter } from "./output-writer.js";
 
 /** A value that can be printed as JSON. A `bigint` is written as an exact number. */
 export type JsonValue =
@@ -13,7 +13,7 @@ export type JsonValue =
   | { readonly [name: string]: JsonValue };
 
 /** Prints JSON as Go does: no whitespace, 64-bit integers as numbers, bytes in base64, and HTML characters escaped. */
-export function printJson(page: Page, value: JsonValue): void {
+export function printJson(page: OutputWriter, value: JsonValue): void {
   if (typeof value === "bigint") page.text(value.toString());
   else if (typeof value === "string") page.text(jsonString(value));
   else if (value === null || typeof value !== "object") page.text(JSON.stringify(value));
@@ -42,7 +42,7 @@ export function printJson(page: Page, value: JsonValue): void {
 }
 
 export function jsonText(value: JsonValue): string {
-  const page = new Page();
+  const page = new OutputWriter();
   printJson(page, value);
   return new TextDecoder().decode(page.toBytes());
 }
@@ -64,7 +64,7 @@ function jsonString(text: string): string {
   );
 }
 
-type Chosen = Readonly<{ kind: string; value: object }>;
+type OneofValue = Readonly<{ kind: string; value: object }>;
 
 /**
  * A message as Go's encoding/json shows it: names as in the .proto file, fields with their default left out, bytes in base64,
@@ -80,9 +80,9 @@ export function messageJson(
   const json: { [name: string]: JsonValue } = {};
   for (const field of messages.get(name)?.fields ?? []) {
     if (field.oneof !== undefined) {
-      const chosen = Reflect.get(message, camelCase(field.oneof)) as Chosen | undefined;
+      const chosen = Reflect.get(message, camelCase(field.oneof)) as OneofValue | undefined;
       if (chosen?.kind !== field.jsonName) continue;
-      json[capital(field.oneof)] = { [field.name]: fieldJson(field, chosen.value, options) };
+      json[pascalCase(field.oneof)] = { [field.name]: fieldJson(field, chosen.value, options) };
       continue;
     }
     const value: unknown = Reflect.get(message, field.jsonName);
@@ -112,7 +112,7 @@ function camelCase(name: string): string {
   return name.replace(/_([a-z])/g, (_all, letter: string) => letter.toUpperCase());
 }
 
-function capital(name: string): string {
+function pascalCase(name: string): string {
   const camel = camelCase(name);
   return camel.slice(0, 1).toUpperCase() + camel.slice(1);
 }

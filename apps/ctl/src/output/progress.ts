@@ -1,5 +1,5 @@
 import type { World } from "../world.js";
-import { isLively } from "./terminal-text.js";
+import { isAnsiTerminal } from "./terminal-text.js";
 
 /** More frequent updates would be unreadable, and would slow down the work. */
 const showEveryMs = 200;
@@ -14,7 +14,7 @@ export class Progress {
 
   constructor(world: World) {
     this.#world = world;
-    this.#isShown = isLively(world.stderr, world);
+    this.#isShown = isAnsiTerminal(world.stderr, world);
   }
 
   /** @param text is called only if the line is actually updated. */
@@ -26,10 +26,10 @@ export class Progress {
   }
 
   /** Refreshes the line on a timer until `end`, for work that does not report its own progress. */
-  watch(text: () => string): void {
+  showPeriodically(text: () => string): void {
     if (!this.#isShown) return;
     this.show(text);
-    this.#timer = this.#world.clock.after(showEveryMs, () => this.watch(text));
+    this.#timer = this.#world.clock.after(showEveryMs, () => this.showPeriodically(text));
   }
 
   /** Clears the line, so that the next output begins in the first column. */

@@ -1,13 +1,13 @@
 import type { OutputStream, World } from "../world.js";
 
 /** Replaces the control characters in untrusted text, so that it cannot send escape sequences to the terminal. */
-export function harmless(text: string): string {
+export function sanitizeForTerminal(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is looked for
   return text.replace(/[\u0000-\u001f\u007f-\u009f]/g, "\ufffd");
 }
 
 /** Whether a stream is a terminal that supports ANSI escape sequences. */
-export function isLively(stream: OutputStream, { env }: Pick<World, "env">): boolean {
+export function isAnsiTerminal(stream: OutputStream, { env }: Pick<World, "env">): boolean {
   return stream.isTerminal === true && !["", "dumb"].includes(env.TERM ?? "");
 }
 
@@ -20,6 +20,6 @@ export function styled(
   stream: OutputStream,
   world: Pick<World, "env">,
 ): string {
-  const isWanted = (world.env.NO_COLOR ?? "") === "" && isLively(stream, world);
+  const isWanted = (world.env.NO_COLOR ?? "") === "" && isAnsiTerminal(stream, world);
   return isWanted ? `\x1b[${styles[style]}m${text}\x1b[0m` : text;
 }

@@ -1,5 +1,5 @@
 import type { ChildProcess } from "node:child_process";
-import { systemText } from "../connection/tls-settings.js";
+import { systemErrorText } from "../connection/tls-settings.js";
 import type { ChildEnd, ProgramOptions } from "../world.js";
 
 /** Runs a program with this program's output streams. */
@@ -27,7 +27,10 @@ export async function startProgram(
       if (child.pid !== undefined) return;
       const code = "code" in error ? error.code : undefined;
       const isMissing = code === "ENOENT";
-      resolve({ kind: "failed", message: isMissing ? missing(program) : `fork/exec ${program}: ${systemText(error)}` });
+      resolve({
+        kind: "failed",
+        message: isMissing ? missing(program) : `fork/exec ${program}: ${systemErrorText(error)}`,
+      });
     });
     child.on("close", (code, signal) => {
       if (signal !== null) resolve({ kind: "signalled", signal });

@@ -8,7 +8,7 @@ import { dirname } from "node:path";
 export const programParameters = ["exports", "require", "module", "__filename", "__dirname"];
 
 /** Identifies the code cache from the build: the Node version and architecture that it is for, and its CRC-32. */
-export type BuiltCode = Readonly<{ node: string; checksum: number }>;
+export type PrebuiltCodeCache = Readonly<{ node: string; checksum: number }>;
 
 /**
  * Loads a program, and has Node cache its compiled code. That cache depends on the files alone, and never on arguments or variables.
@@ -16,10 +16,10 @@ export type BuiltCode = Readonly<{ node: string; checksum: number }>;
  * @param file as `require` finds it.
  * @returns its exports.
  */
-export function loadProgram(file: string, require: NodeJS.Require, cache: string, built: BuiltCode): unknown {
+export function loadProgram(file: string, require: NodeJS.Require, cache: string, built: PrebuiltCodeCache): unknown {
   if (enableCompileCache(cache).status !== constants.compileCacheStatus.FAILED) return require(file);
   const path = require.resolve(file);
-  const cachedData = readBuiltCode(`${path}.code`, built);
+  const cachedData = readPrebuiltCache(`${path}.code`, built);
   if (cachedData === undefined) return require(file);
   const vm = process.getBuiltinModule("node:vm");
   const run = vm.compileFunction(readFileSync(path, "latin1"), programParameters, {
@@ -33,7 +33,7 @@ export function loadProgram(file: string, require: NodeJS.Require, cache: string
   return module.exports;
 }
 
-function readBuiltCode(path: string, { node, checksum }: BuiltCode): Buffer | undefined {
+function readPrebuiltCache(path: string, { node, checksum }: PrebuiltCodeCache): Buffer | undefined {
   if (node !== `${process.version}-${process.arch}`) return undefined;
   try {
     const code = readFileSync(path);

@@ -16,12 +16,12 @@ export const exchangeBytes: NonNullable<World["exchangeBytes"]> = async (
 ) => {
   const isTls = /^(?:https|unixs):/i.test(url);
   const {
-    socketAddress: place,
+    socketAddress: address,
     tls,
     route,
   } = memberTarget(parseEndpoint(url, isTls), isTls ? { ...settings, insecureSkipVerify: true } : undefined);
   const signal = AbortSignal.timeout(timerDelayMs(timeoutMs));
-  const socket = addAbortSignal(signal, await openSocket(place, tls && { ...tls, protocol }, signal, route));
+  const socket = addAbortSignal(signal, await openSocket(address, tls && { ...tls, protocol }, signal, route));
   socket.write(text, "latin1");
   // Leaving the loop closes the socket.
   for await (const chunk of socket) return (chunk as Buffer).toString("latin1");

@@ -17,12 +17,12 @@ export async function fetchCertificates(
   timeoutMs: number,
 ): Promise<readonly X509Certificate[]> {
   const {
-    socketAddress: place,
+    socketAddress: address,
     tls,
     route,
   } = memberTarget(parseEndpoint(url, true), { ...settings, insecureSkipVerify: true });
   const socket = await openSocket(
-    place,
+    address,
     tls && { ...tls, protocol: "http/1.1" },
     AbortSignal.timeout(timerDelayMs(timeoutMs)),
     route,

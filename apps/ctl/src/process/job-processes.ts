@@ -10,18 +10,18 @@ export interface JobProcesses {
   /** Whether the command must be started in a new session (`setsid`). */
   readonly isDetached: boolean;
   /** Whether any process of the job still exists. It also reaps those that have ended. */
-  remain(command: Command): boolean;
-  signalAll(command: Command, signal: JobSignal): void;
-  isInForeground(command: Command): boolean;
+  anyRemain(command: RootProcess): boolean;
+  signalAll(command: RootProcess, signal: JobSignal): void;
+  isInForeground(command: RootProcess): boolean;
 }
 
 /** The first process of a job. After its end, its ID may be given to another process. */
-export type Command = Readonly<{ pid: number; hasEnded: boolean }>;
+export type RootProcess = Readonly<{ pid: number; hasEnded: boolean }>;
 
-type Listed = Readonly<{ pid: number; parent: number; isZombie: boolean; isInForeground: boolean }>;
+type ProcessInfo = Readonly<{ pid: number; parent: number; isZombie: boolean; isInForeground: boolean }>;
 
 /** Bounds the search for new processes. Those of another user cannot be stopped, and may keep forking. */
-const freezeRoundsMax = 20;
+const stopRoundsMax = 20;
 
 /**
  * Tracks a job as all descendants of this process, which must be a subreaper. No process can escape, and the job keeps
@@ -31,7 +31,7 @@ export function descendants(reap: (pid: number) => void): JobProcesses {
   // Children from before the shell's `exec`, such as the `tee` of `> >(tee log)`, are not part of the job.
   const inherited = new Set(listProcesses().flatMap(({ pid, parent }) => (parent === process.pid ? [pid] : [])));
   /** Parents come before their children. */
-  const list = (): Listed[] => {
+  const list = (): ProcessInfo[] => {
     const children = Map.groupBy(listProcesses(), ({ parent }) => parent);
     const found = new Set(children.get(process.pid)?.filter(({ pid }) => !inherited.has(pid)));
     for (const { pid } of found) for (const child of children.get(pid) ?? []) found.add(child);
@@ -39,7 +39,7 @@ export function descendants(reap: (pid: number) => void): JobProcesses {
   };
   return {
     isDetached: false,
-    remain(command) {
+    anyRemain(command) {
       // A scan of /proc can miss a new process, but not its ancestor among our children, which stays until it is
       // reaped.
       const found = list();
@@ -52,20 +52,20 @@ export function descendants(reap: (pid: number) => void): JobProcesses {
     },
     signalAll(_command, signal) {
       // Stop all processes first, so that none can fork a child that would miss the signal.
-      const frozen = new Set<number>();
-      for (let round = 0; round < freezeRoundsMax; round++) {
-        const running = list().filter(({ pid }) => !frozen.has(pid));
+      const stopped = new Set<number>();
+      for (let round = 0; round < stopRoundsMax; round++) {
+        const running = list().filter(({ pid }) => !stopped.has(pid));
         if (running.length === 0) break;
         for (const { pid } of running) {
-          frozen.add(pid);
-          send(pid, "SIGSTOP");
+          stopped.add(pid);
+          sendSignal(pid, "SIGSTOP");
         }
       }
-      for (const pid of frozen) send(pid, signal);
+      for (const pid of stopped) sendSignal(pid, signal);
       // Resume children first, so that no parent sees them stopped.
-      for (const pid of [...frozen].reverse()) send(pid, "SIGCONT");
+      for (const pid of [...stopped].reverse()) sendSignal(pid, "SIGCONT");
     },
-    isInForeground: ({ pid }) => describe(`${pid}`)?.isInForeground === true,
+    isInForeground: ({ pid }) => readProcessInfo(`${pid}`)?.isInForeground === true,
   };
 }
 
@@ -74,16 +74,16 @@ export function descendants(reap: (pid: number) => void): JobProcesses {
  */
 export const processGroup: JobProcesses = {
   isDetached: true,
-  remain: ({ pid }) => send(-pid, 0),
+  anyRemain: ({ pid }) => sendSignal(-pid, 0),
   signalAll({ pid }, signal) {
-    send(-pid, signal);
-    send(-pid, "SIGCONT");
+    sendSignal(-pid, signal);
+    sendSignal(-pid, "SIGCONT");
   },
   isInForeground: () => false,
 };
 
 /** @returns whether the process or group exists, even if it belongs to another user and so gets no signal. */
-function send(target: number, signal: NodeJS.Signals | 0): boolean {
+function sendSignal(target: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(target, signal);
   } catch (error) {
@@ -91,12 +91,12 @@ function send(target: number, signal: NodeJS.Signals | 0): boolean {
   }
 }
 
-function listProcesses(): Listed[] {
-  return readdirSync("/proc").flatMap((name) => (/^\d+$/.test(name) && describe(name)) || []);
+function listProcesses(): ProcessInfo[] {
+  return readdirSync("/proc").flatMap((name) => (/^\d+$/.test(name) && readProcessInfo(name)) || []);
 }
 
 /** @returns undefined if the process has gone. */
-function describe(pid: string): Listed | undefined {
+function readProcessInfo(pid: string): ProcessInfo | undefined {
   const stat = readText(`/proc/${pid}/stat`);
   if (stat === undefined) return undefined;
   // The name before these fields is in parentheses, and can contain any character.

@@ -24,9 +24,9 @@ export async function startJob(
     return { commandEnded: ended, ended, isInForeground: () => false, signalCommand: ignore, signalAll: ignore };
   }
   const command = { pid: child.pid, hasEnded: false };
-  const emptied = Promise.withResolvers<void>();
+  const allEnded = Promise.withResolvers<void>();
   const check = (): void => {
-    if (!processes.remain(command) && command.hasEnded) emptied.resolve();
+    if (!processes.anyRemain(command) && command.hasEnded) allEnded.resolve();
   };
   // Kill the job if this process exits first, because nothing would renew the lock or stop the job afterwards.
   const kill = (): void => processes.signalAll(command, "SIGKILL");
@@ -37,7 +37,7 @@ export async function startJob(
       command.hasEnded = true;
       const timer = setInterval(check, pollMs);
       check();
-      await emptied.promise;
+      await allEnded.promise;
       clearInterval(timer);
       process.off("SIGCHLD", check).off("exit", kill);
       return end;

@@ -6,7 +6,7 @@ import { join } from "node:path";
  * other commands start without SQLite.
  * @returns undefined if that bundle is missing, as in the single-file `quoratectl`, which runs in Bun.
  */
-export function continueOffline(programName: string, argv: readonly string[]): Promise<never> | undefined {
+export function handOverToOfflineTool(programName: string, argv: readonly string[]): Promise<never> | undefined {
   if (process.versions.bun !== undefined) return undefined;
   const entry = join(import.meta.dirname, "start-offline.cjs");
   const require = createRequire(entry);

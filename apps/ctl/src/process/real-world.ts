@@ -2,25 +2,25 @@ import { readFileSync, rmSync, statSync } from "node:fs";
 import type { Endpoint, Transport } from "@quorate/client/internal";
 import { lookUpService, readRereadable } from "@quorate/common/internal";
 import { openHttp2Transport } from "../connection/http2-transport.js";
-import { machineClock } from "../connection/machine-clock.js";
+import { systemClock } from "../connection/system-clock.js";
 import type { TransportOptions } from "../connection/transport-options.js";
-import { argumentText } from "../frame/argument-bytes.js";
+import { argumentText } from "../cli/argument-bytes.js";
 import type { World } from "../world.js";
 import { runProgram } from "./child.js";
 import { startJob } from "./job.js";
-import { continueOffline } from "./offline-entry.js";
+import { handOverToOfflineTool } from "./offline-entry.js";
 import { createFile, renameFile } from "./output-file.js";
 import { readSmallFile } from "./input-file.js";
 import { exchangeBytes } from "./exchange-bytes.js";
 import { fetchCertificates } from "./fetch-certificates.js";
-import { fetchPage } from "./fetch-page.js";
+import { httpGetFromMember } from "./fetch-page.js";
 import { standardInput } from "./standard-input.js";
 import { standardOutput } from "./standard-output.js";
-import { ask } from "./terminal.js";
+import { prompt } from "./terminal.js";
 
 /** Returns the name under which the program was invoked, which the launcher script passes first, and the arguments. */
-export function commandLine(usualName: string): { programName: string; argv: string[] } {
-  const [, , programName = usualName, ...argv] = process.argv;
+export function commandLine(defaultName: string): { programName: string; argv: string[] } {
+  const [, , programName = defaultName, ...argv] = process.argv;
   return { programName, argv: argv.some((word) => word.includes("\ufffd")) ? rawArguments(argv) : argv };
 }
 
@@ -37,7 +37,7 @@ function rawArguments(argv: string[]): string[] {
 }
 
 /** Whether the launcher script found SIGHUP ignored, as under `nohup`. Node resets that disposition at startup. */
-export function outlivesTerminal(): boolean {
+export function ignoresSighup(): boolean {
   return process.env.QUORATE_OUTLIVES_TERMINAL === "true";
 }
 
@@ -50,7 +50,7 @@ export function realWorld(programName: string): World {
     stdin,
     stdout: standardOutput(1),
     stderr: standardOutput(2),
-    clock: machineClock,
+    clock: systemClock,
     now: () => new Date(),
     readFile: (path) => readRereadable(path, readSmallFile),
     createFile,
@@ -63,19 +63,19 @@ export function realWorld(programName: string): World {
       return records.map((record) => ({ host: record.name, port: record.port }));
     },
     openTransport: (endpoint: Endpoint, options: TransportOptions): Transport => openHttp2Transport(endpoint, options),
-    fetchPage,
+    httpGetFromMember,
     fetchCertificates,
     exchangeBytes,
     runProgram,
     startJob,
-    runOffline: async (argv) => continueOffline(programName, argv),
+    runOffline: async (argv) => handOverToOfflineTool(programName, argv),
     onInterrupt(run, signals = ["SIGINT", "SIGTERM"]) {
-      const heard = signals.filter((signal) => signal !== "SIGHUP" || !outlivesTerminal());
-      for (const signal of heard) process.on(signal, run);
+      const handled = signals.filter((signal) => signal !== "SIGHUP" || !ignoresSighup());
+      for (const signal of handled) process.on(signal, run);
       return () => {
-        for (const signal of heard) process.off(signal, run);
+        for (const signal of handled) process.off(signal, run);
       };
     },
-    ask: (question, options) => ask(question, options, stdin),
+    prompt: (promptText, options) => prompt(promptText, options, stdin),
   };
 }

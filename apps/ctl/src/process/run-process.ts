@@ -1,10 +1,10 @@
 import { exitDespiteLookups } from "@quorate/common/internal";
 import { ExitCode } from "../exit-codes.js";
-import type { Command } from "../frame/command.js";
-import { runCommandLine, unexpectedText } from "../frame/run.js";
+import type { Command } from "../cli/command.js";
+import { runCommandLine, unexpectedErrorText } from "../cli/run.js";
 import type { World } from "../world.js";
-import { commandLine, outlivesTerminal, realWorld } from "./real-world.js";
-import { spareBytesBesideMember } from "./spare-memory.js";
+import { commandLine, ignoresSighup, realWorld } from "./real-world.js";
+import { availableMemoryBesideMember } from "./available-memory.js";
 
 /**
  * Runs a program with the arguments of this process, and then exits the process.
@@ -13,23 +13,23 @@ import { spareBytesBesideMember } from "./spare-memory.js";
  */
 export function runProcess(
   program: (name: string, argv: readonly string[]) => Command,
-  usualName: string,
+  defaultName: string,
   offlinePorts: Pick<World, "tuneForArchive"> = {},
 ): void {
-  const { programName, argv } = commandLine(usualName);
-  const world = { ...realWorld(programName), spareBytes: spareBytesBesideMember, ...offlinePorts };
+  const { programName, argv } = commandLine(defaultName);
+  const world = { ...realWorld(programName), availableMemoryBytes: availableMemoryBesideMember, ...offlinePorts };
   // An error outside the command, for example in a socket callback, gets the same one-line message as any other.
-  const end = (error: unknown): void => {
+  const exitWithError = (error: unknown): void => {
     try {
-      world.stderr.write(unexpectedText(error, argv));
+      world.stderr.write(unexpectedErrorText(error, argv));
     } catch {
       // Standard error cannot be written. The exit code still reports the failure.
     }
     process.exit(ExitCode.Error);
   };
-  if (outlivesTerminal()) process.on("SIGHUP", () => {});
-  process.on("uncaughtException", end);
-  process.on("unhandledRejection", end);
+  if (ignoresSighup()) process.on("SIGHUP", () => {});
+  process.on("uncaughtException", exitWithError);
+  process.on("unhandledRejection", exitWithError);
   void runCommandLine(program(programName, argv), argv, world).then((code) =>
     exitDespiteLookups(code, import.meta.url),
   );

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { readSync } from "node:fs";
 import { isatty } from "node:tty";
-import { argumentText } from "../frame/argument-bytes.js";
+import { argumentText } from "../cli/argument-bytes.js";
 import type { InputStream } from "../world.js";
 
 /** The polling interval for a non-blocking input that has no data. */
@@ -15,10 +15,10 @@ export function standardInput(): InputStream {
     },
     async all() {
       const chunks: Buffer[] = [];
-      for await (const chunk of pieces()) chunks.push(chunk);
+      for await (const chunk of readChunks()) chunks.push(chunk);
       return Buffer.concat(chunks);
     },
-    lines: (options) => linesOf(options?.isUnbuffered === true ? singleBytes() : pieces()),
+    lines: (options) => linesOf(options?.isUnbuffered === true ? singleBytes() : readChunks()),
   };
 }
 
@@ -62,7 +62,7 @@ export async function* singleBytes(): AsyncGenerator<Buffer, void> {
 }
 
 /** Treats a directory on standard input as empty, as Node and Go do. Bun would throw. */
-async function* pieces(): AsyncGenerator<Buffer, void> {
+async function* readChunks(): AsyncGenerator<Buffer, void> {
   try {
     for await (const chunk of process.stdin) yield chunk as Buffer;
   } catch (error) {

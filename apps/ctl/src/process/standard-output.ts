@@ -33,8 +33,8 @@ function writeSome(descriptor: number, bytes: Uint8Array): number {
     const code = error instanceof Error && "code" in error ? error.code : undefined;
     if (code === "EPIPE") throw new ClosedPipe("nobody reads the output any more", { cause: error });
     if (code !== "EAGAIN") {
-      const why = messageOf(error);
-      throw new CommandFailure(ExitCode.Error, `cannot write the output: ${why}`, { cause: error });
+      const reason = messageOf(error);
+      throw new CommandFailure(ExitCode.Error, `cannot write the output: ${reason}`, { cause: error });
     }
     // The pipe is full, and another process has made it non-blocking. Sleep, and let the caller retry.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, waitMs);

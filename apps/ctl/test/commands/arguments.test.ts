@@ -1,6 +1,6 @@
 import { MemberAddRequest } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { answers } from "../fake-answers.js";
+import { responses } from "../fake-responses.js";
 import { runFake } from "../fake-world.js";
 
 const notHex = (what: string, parser: string) =>
@@ -72,7 +72,7 @@ describe("arguments of commands about the cluster", () => {
   });
 
   it("takes peer URLs with the blanks and quotes that variables leave", async () => {
-    const run = await runFake(["member", "add", "m", "--peer-urls='http://a:1', http://b:2,"], { answers });
+    const run = await runFake(["member", "add", "m", "--peer-urls='http://a:1', http://b:2,"], { answers: responses });
     expect(MemberAddRequest.decode(run.requests[0]?.message ?? new Uint8Array()).peerURLs).toEqual([
       "http://a:1",
       "http://b:2",

@@ -31,8 +31,8 @@ async function diagnose(...members: (Member | undefined)[]): Promise<string> {
   const outputs = new Set<string>();
   for (const first of members.keys()) {
     const endpoints = members.map((_, at) => `127.0.0.1:${((first + at) % members.length) + 1}`);
-    const answers = { "/quoratepb.Insight/Diagnose": respond };
-    const run = await runFake(["diagnose", `--endpoints=${endpoints}`], { answers });
+    const responses = { "/quoratepb.Insight/Diagnose": respond };
+    const run = await runFake(["diagnose", `--endpoints=${endpoints}`], { answers: responses });
     expect([run.exitCode, run.log]).toEqual([0, []]);
     outputs.add(run.stdout);
   }
@@ -48,11 +48,11 @@ describe("diagnose --check", () => {
     [[2, 1], 1, "Error: the diagnosis has a critical finding\n"],
   ])("prints findings of the severities %j as usual, and exits with %i", async (severities, exitCode, stderr) => {
     const findings = severities.map((severity) => Finding.create({ severity, sentence: "Found." }));
-    const answers = { "/quoratepb.Insight/Diagnose": () => DiagnoseResponse.encode({ findings }) };
+    const responses = { "/quoratepb.Insight/Diagnose": () => DiagnoseResponse.encode({ findings }) };
     for (const format of ["simple", "json"]) {
-      const plain = await runFake(["diagnose", "-w", format], { answers });
+      const plain = await runFake(["diagnose", "-w", format], { answers: responses });
       expect(plain.exitCode).toBe(0);
-      const checked = await runFake(["diagnose", "-w", format, "--check"], { answers });
+      const checked = await runFake(["diagnose", "-w", format, "--check"], { answers: responses });
       expect(checked).toMatchObject({ exitCode, stdout: plain.stdout, stderr });
     }
   });

@@ -15,8 +15,8 @@ const report = DiskUsageReport.create({
 const member: FakeSettings = {
   onStream(stream, message) {
     if (message === undefined) return;
-    stream.answer(DiskUsageResponse.encode({ percent: 40 }));
-    stream.answer(DiskUsageResponse.encode({ percent: 100, report }));
+    stream.respond(DiskUsageResponse.encode({ percent: 40 }));
+    stream.respond(DiskUsageResponse.encode({ percent: 100, report }));
     stream.end();
   },
 };

@@ -1,5 +1,5 @@
 import { rootCommand } from "../../src/commands.js";
-import type { Command } from "../../src/frame/command.js";
+import type { Command } from "../../src/cli/command.js";
 
 /** A command that can be run, by its words. */
 export type Runnable = { readonly name: string; readonly words: readonly string[]; readonly command: Command };

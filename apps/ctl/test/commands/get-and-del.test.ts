@@ -94,8 +94,8 @@ describe("get", () => {
     const kvs = [
       { key: bytes("k"), value: Uint8Array.of(0, 255), lease: 0n, version: 1n, createRevision: 1n, modRevision: 1n },
     ];
-    const answers = { "/etcdserverpb.KV/Range": () => RangeResponse.encode({ header, kvs }) };
-    expect((await runFake(["get", "k", "--hex"], { answers })).stdout).toBe("\\x6b\n\\x00\\xff\n");
+    const responses = { "/etcdserverpb.KV/Range": () => RangeResponse.encode({ header, kvs }) };
+    expect((await runFake(["get", "k", "--hex"], { answers: responses })).stdout).toBe("\\x6b\n\\x00\\xff\n");
   });
 });
 
@@ -132,8 +132,8 @@ describe("refusals", () => {
       message: "connect ECONNREFUSED: nothing is listening at that address",
       wasSent: false,
     };
-    const answers = { "/etcdserverpb.KV/Range": () => failure };
-    const run = await runFake(["get", "a", "--command-timeout=200ms"], { answers });
+    const responses = { "/etcdserverpb.KV/Range": () => failure };
+    const run = await runFake(["get", "a", "--command-timeout=200ms"], { answers: responses });
     expect(run).toMatchObject({ exitCode: 1, stderr: "Error: context deadline exceeded\n" });
     expect(run.log).toMatchObject([{ error: expect.stringContaining("nothing is listening at that address") }]);
     expect(run.requests.length).toBeGreaterThan(1);

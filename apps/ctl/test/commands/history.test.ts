@@ -43,7 +43,7 @@ function txn(message: Uint8Array): Uint8Array {
   return TxnResponse.encode({ succeeded: true, responses });
 }
 
-const answers = {
+const responses = {
   "/etcdserverpb.KV/Range": range,
   "/etcdserverpb.KV/Txn": txn,
   "/etcdserverpb.Lease/LeaseTimeToLive": () => LeaseTimeToLiveResponse.encode({ ID: 77n, TTL: -1n }),
@@ -58,7 +58,7 @@ function writesOf({ requests }: FakeRun): TxnRequest[] {
 
 describe("restore", () => {
   it("guards each key by its last change, and names what it leaves alone", async () => {
-    const run = await runFake(["restore", "--prefix", "", "--rev=5"], { answers });
+    const run = await runFake(["restore", "--prefix", "", "--rev=5"], { answers: responses });
     expect(run.stdout.split("\n")).toEqual([
       "left      c: its lease has ended",
       "restored  a",
@@ -75,19 +75,19 @@ describe("restore", () => {
   });
 
   it("takes as many transactions as --max-txn-ops asks for", async () => {
-    const run = await runFake(["restore", "--prefix", "", "--rev=5", "--max-txn-ops=2"], { answers });
+    const run = await runFake(["restore", "--prefix", "", "--rev=5", "--max-txn-ops=2"], { answers: responses });
     expect(writesOf(run)).toHaveLength(3);
     expect(run.stdout).toContain("1 restored, 1 deleted, 2 left as they are, in 3 transactions\n");
   });
 
   it("changes nothing with --dry-run", async () => {
-    const run = await runFake(["restore", "--prefix", "", "--rev=5", "--dry-run"], { answers });
+    const run = await runFake(["restore", "--prefix", "", "--rev=5", "--dry-run"], { answers: responses });
     expect(writesOf(run)).toEqual([]);
     expect(run.stdout).toContain("Nothing was changed. It would be: 2 restored, 1 deleted, 1 left as they are\n");
   });
 
   it("refuses a form that it does not have before it changes anything", async () => {
-    const run = await runFake(["restore", "a", "--rev=5", "-w=table"], { answers });
+    const run = await runFake(["restore", "a", "--rev=5", "-w=table"], { answers: responses });
     expect([run.exitCode, run.requests]).toEqual([4, []]);
   });
 });
@@ -105,7 +105,7 @@ describe("times", () => {
         asked = ChangesRequest.decode(message).atUs;
         return ChangesResponse.encode({ revisionAt: 5n });
       };
-      const all = { ...answers, "/quoratepb.Insight/Changes": changes };
+      const all = { ...responses, "/quoratepb.Insight/Changes": changes };
       const run = await runFake(["diff", "--from", text, "a"], { answers: all });
       expect(asked).toBe(atUs);
       expect(run.stdout).toContain("--- a  revision 5\n");
@@ -115,7 +115,7 @@ describe("times", () => {
   it("are refused when the member's clock is another one", async () => {
     const changes = () => ChangesResponse.encode({ revisionAt: 5n, nowUs: 600_000_000n });
     const run = await runFake(["restore", "--rev=5m ago", "a"], {
-      answers: { ...answers, "/quoratepb.Insight/Changes": changes },
+      answers: { ...responses, "/quoratepb.Insight/Changes": changes },
     });
     expect(run.stderr).toBe("Error: the clocks of this machine and of the member differ by 600s: give a revision\n");
     expect(writesOf(run)).toEqual([]);
@@ -124,13 +124,13 @@ describe("times", () => {
   it("may have no change between them", async () => {
     const changes = () => ChangesResponse.encode({ revisionAt: 5n });
     const run = await runFake(["log", "--rev=2h ago..1h ago", "a"], {
-      answers: { ...answers, "/quoratepb.Insight/Changes": changes },
+      answers: { ...responses, "/quoratepb.Insight/Changes": changes },
     });
     expect(run).toMatchObject({ exitCode: 0, stdout: "", stderr: "" });
   });
 
   it("are unknown to other servers", async () => {
-    const run = await runFake(["diff", "--from=2h ago", "a"], { answers });
+    const run = await runFake(["diff", "--from=2h ago", "a"], { answers: responses });
     expect(run.stderr).toBe("Error: this server does not know when revisions were made: give a revision\n");
   });
 
@@ -143,7 +143,7 @@ describe("times", () => {
 
 describe("diff", () => {
   it("compares the keys of two revisions, and reads values only where they can differ", async () => {
-    const run = await runFake(["diff", "--prefix", "", "--from=5"], { answers });
+    const run = await runFake(["diff", "--prefix", "", "--from=5"], { answers: responses });
     expect(run.stdout.match(/^(---|\+\+\+) .*/gm)).toEqual([
       ...["--- a  revision 5", "+++ a  revision 9", "--- b  revision 5", "+++ b  revision 9"],
       ...["--- c  revision 5", "+++ (no key)  revision 9", "--- d  revision 5", "+++ d  revision 9"],

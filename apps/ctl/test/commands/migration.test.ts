@@ -43,7 +43,7 @@ type Cluster = {
   certificates?: FakeSettings["certificates"];
 };
 
-const refusal = (status: number, message: string) => () => ({ status, message, wasSent: true });
+const rejection = (status: number, message: string) => () => ({ status, message, wasSent: true });
 
 const listOf = (name = "root") => Uint8Array.of(0x12, name.length, ...Buffer.from(name, "latin1"));
 
@@ -70,12 +70,14 @@ function run(
       "/etcdserverpb.Cluster/MemberList": () => MemberListResponse.encode({ members }),
       "/etcdserverpb.KV/Range": (request, { url }) =>
         at(url).isCompacted && RangeRequest.decode(request).revision > 0n
-          ? refusal(11, "etcdserver: mvcc: required revision has been compacted")()
+          ? rejection(11, "etcdserver: mvcc: required revision has been compacted")()
           : RangeResponse.encode({ header: header(url) }),
       "/etcdserverpb.Maintenance/HashKV": (request, { url }) => {
         hashed?.push(`m${idAt(url)} at ${HashKVRequest.decode(request).revision}`);
         const { hash = 1, hashStatus } = at(url);
-        return hashStatus ? refusal(hashStatus, "no response")() : HashKVResponse.encode({ header: header(url), hash });
+        return hashStatus
+          ? rejection(hashStatus, "no response")()
+          : HashKVResponse.encode({ header: header(url), hash });
       },
       "/etcdserverpb.Maintenance/Status": (_, { url }) =>
         StatusResponse.encode({
@@ -87,12 +89,12 @@ function run(
         }),
       "/etcdserverpb.Auth/Authenticate":
         token === undefined
-          ? refusal(9, "etcdserver: authentication is not enabled")
+          ? rejection(9, "etcdserver: authentication is not enabled")
           : () => AuthenticateResponse.encode({ token }),
       "/etcdserverpb.Auth/UserList": () => listOf(names?.user),
       "/etcdserverpb.Auth/RoleList": () => listOf(names?.role),
-      "/quoratepb.Migration/Status": refusal(12, "unknown service"),
-      "/quoratepb.Migration/Finish": refusal(12, "unknown service"),
+      "/quoratepb.Migration/Status": rejection(12, "unknown service"),
+      "/quoratepb.Migration/Finish": rejection(12, "unknown service"),
     },
     ...(certificates && { certificates }),
     pageHeaders: { "x-etcd-index": String(v2Writes) },

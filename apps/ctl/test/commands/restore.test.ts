@@ -16,7 +16,7 @@ const pair = (key: string, modRevision: bigint, lease = 0n, value = `at ${modRev
   KeyValue.create({ key: Buffer.from(key), value: Buffer.from(value), modRevision, lease });
 const many = (count: number, make: (key: string, index: number) => KeyValue) =>
   Array.from({ length: count }, (_one, index) => make(`k${String(index).padStart(5, "0")}`, index));
-const refusal = (status: number, message: string): CallFailure => ({ status, message, wasSent: true });
+const rejection = (status: number, message: string): CallFailure => ({ status, message, wasSent: true });
 
 type Scene = {
   /** The keys at revision 5, and now, at 9; sorted. */
@@ -125,7 +125,7 @@ describe("restore and leases", () => {
       refuse({ isWrite }) {
         if (!isWrite || hasEnded) return false;
         hasEnded = true;
-        return refusal(5, "etcdserver: requested lease not found");
+        return rejection(5, "etcdserver: requested lease not found");
       },
     });
     expect([run.written, run.totals]).toEqual([["b"], "1 restored, 0 deleted, 1 left as they are"]);
@@ -152,8 +152,8 @@ describe("many keys", () => {
     const run = await runOn({
       past: [pair("huge", 3n, 0n, "v".repeat(5_000)), ...many(300, (key) => pair(key, 3n, 0n, "v".repeat(600)))],
       refuse: ({ operations, bytes }) =>
-        (operations > 10 && refusal(3, "etcdserver: too many operations in txn request")) ||
-        (bytes > 4_000 && refusal(3, "etcdserver: request is too large")),
+        (operations > 10 && rejection(3, "etcdserver: too many operations in txn request")) ||
+        (bytes > 4_000 && rejection(3, "etcdserver: request is too large")),
     });
     expect(new Set(run.written).size).toBe(300);
     expect(run.stdout).toContain(
@@ -168,26 +168,26 @@ describe("a restore that fails", () => {
   const cases: [string, NonNullable<Scene["refuse"]>, string, string][] = [
     [
       "at once",
-      ({ isWrite }) => isWrite && refusal(7, "etcdserver: permission denied"),
+      ({ isWrite }) => isWrite && rejection(7, "etcdserver: permission denied"),
       "0 restored, 0 deleted, 0 left as they are",
       "etcdserver: permission denied; nothing was changed",
     ],
     [
       "for a permission",
-      ({ isWrite, applied }) => isWrite && applied === 1 && refusal(7, "etcdserver: permission denied"),
+      ({ isWrite, applied }) => isWrite && applied === 1 && rejection(7, "etcdserver: permission denied"),
       "127 restored, 0 deleted, 0 left as they are",
       `etcdserver: permission denied; ${again}`,
     ],
     [
       "without a response",
-      ({ isWrite, applied }) => isWrite && applied === 1 && refusal(14, "etcdserver: request timed out"),
+      ({ isWrite, applied }) => isWrite && applied === 1 && rejection(14, "etcdserver: request timed out"),
       "127 restored, 0 deleted, 0 left as they are, 127 unknown",
       `etcdserver: request timed out; ${again}`,
     ],
     [
       "for a compaction",
       ({ isWrite, applied }) =>
-        !isWrite && applied > 0 && refusal(11, "etcdserver: mvcc: required revision has been compacted"),
+        !isWrite && applied > 0 && rejection(11, "etcdserver: mvcc: required revision has been compacted"),
       "127 restored, 0 deleted, 0 left as they are",
       "revision 5 was compacted during the restore; the restore is incomplete",
     ],

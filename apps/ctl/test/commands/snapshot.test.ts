@@ -12,7 +12,7 @@ const chunk = (blob: Uint8Array, remainingBytes: number) =>
 const streaming = (...messages: Uint8Array[]) => ({
   onStream(stream: FakeStream, message: Uint8Array | undefined) {
     if (message === undefined) return;
-    for (const one of messages) stream.answer(one);
+    for (const one of messages) stream.respond(one);
     stream.end();
   },
 });

@@ -1,7 +1,7 @@
 import { Load, MemberLoad, TopRequest, TopResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { topLines } from "../../src/commands/top-forms.js";
-import { type FakeAnswer, type FakeSettings, runFake } from "../fake-world.js";
+import { type FakeResponse, type FakeSettings, runFake } from "../fake-world.js";
 
 const prefix = Buffer.from("/a\x1b[2J\xff/", "latin1");
 const load = Load.create({ requests: 1200n, sentBytes: 180_000n, watchers: 3n, memberName: "a", sharePpm: 425_000 });
@@ -16,9 +16,9 @@ const report = TopResponse.create({
   prefixes: [{ prefix, load }],
 });
 const encoded = TopResponse.encode(report);
-const refusal = (status: number, message: string): FakeAnswer => ({ status, message, wasSent: true });
-const answering = (answer: () => FakeAnswer): FakeSettings => ({ answers: { "/quoratepb.Insight/Top": answer } });
-const member = answering(() => encoded);
+const rejection = (status: number, message: string): FakeResponse => ({ status, message, wasSent: true });
+const responding = (respond: () => FakeResponse): FakeSettings => ({ answers: { "/quoratepb.Insight/Top": respond } });
+const member = responding(() => encoded);
 const terminal = { isShown: true, env: { TERM: "xterm" } };
 
 describe("top", () => {
@@ -53,7 +53,7 @@ describe("top", () => {
   });
 
   it("redraws on a terminal, also through an outage, until it is refused", async () => {
-    const answers = [encoded, refusal(4, "context deadline exceeded"), encoded];
+    const responses = [encoded, rejection(4, "context deadline exceeded"), encoded];
     let at = 0;
     const after = (delayMs: number, run: () => void) => {
       const isRefresh = delayMs === 2000;
@@ -62,7 +62,7 @@ describe("top", () => {
       return { cancel: () => clearTimeout(timer) };
     };
     const { stdout, stderr } = await runFake(["top", "--dial-timeout=9s"], {
-      ...answering(() => answers[at] ?? refusal(7, "etcdserver: permission denied")),
+      ...responding(() => responses[at] ?? rejection(7, "etcdserver: permission denied")),
       ...terminal,
       clock: { nowMs: () => performance.now(), after },
     });
@@ -97,7 +97,7 @@ describe("top", () => {
   });
 
   it("says what to do about etcd or an older member", async () => {
-    const etcd = answering(() => refusal(12, "unknown service"));
+    const etcd = responding(() => rejection(12, "unknown service"));
     expect(await runFake(["top"], etcd)).toMatchObject({
       exitCode: 1,
       stderr: expect.stringContaining("another endpoint"),

@@ -105,19 +105,19 @@ describe("trace", () => {
 
   it("calls silent members by their names, where they have one", async () => {
     const members = [{ ID: 255n, name: "two", peerURLs: [], clientURLs: [], isLearner: false }];
-    const answers = {
+    const responses = {
       ...member.answers,
       "/etcdserverpb.Cluster/MemberList": () => MemberListResponse.encode({ members }),
     };
     for (const words of [["trace"], ["trace", id]]) {
-      expect((await runFake(words, { answers })).stdout).toMatch(/\nNo response from member two\.\n$/);
+      expect((await runFake(words, { answers: responses })).stdout).toMatch(/\nNo response from member two\.\n$/);
     }
   });
 
   it("lists the other requests of an application's trace", async () => {
     const related = [{ ...summary, id: "other", method: "etcdserverpb.KV/Range", explanation: "" }];
-    const answers = { "/quoratepb.Insight/Trace": () => TraceResponse.encode({ trace: summary, related }) };
-    const { stdout } = await runFake(["trace", id], { answers });
+    const responses = { "/quoratepb.Insight/Trace": () => TraceResponse.encode({ trace: summary, related }) };
+    const { stdout } = await runFake(["trace", id], { answers: responses });
     expect(stdout).toMatch(/\nOther requests of this trace:\n.* other {2}etcdserverpb.KV\/Range\n$/);
   });
 
@@ -132,7 +132,7 @@ describe("trace", () => {
     };
     const notFound = { status: 5, message: "quorate: no member remembers this request", wasSent: true };
     /** Member 3 is down. */
-    const answers: FakeSettings["answers"] = {
+    const responses: FakeSettings["answers"] = {
       "/quoratepb.Insight/Trace": (request, { port }) =>
         port === 2 && TraceRequest.decode(request).id === failed.id
           ? TraceResponse.encode({ trace: failed })
@@ -146,7 +146,7 @@ describe("trace", () => {
         return TracesResponse.encode({ header, traces: after === "" ? [own] : [], count: 1n, silentMembers });
       },
     };
-    const run = (...words: string[]) => runFake(["trace", "--endpoints=a:1,b:2", ...words], { answers });
+    const run = (...words: string[]) => runFake(["trace", "--endpoints=a:1,b:2", ...words], { answers: responses });
     const idsIn = (text: string) => text.match(/[0-9a-f]{32}/g);
 
     it("lists its requests too, in pages, and names only the member that nobody reaches", async () => {
@@ -170,13 +170,15 @@ describe("trace", () => {
   });
 
   it("reports a refusal rather than the endpoint that is down", async () => {
-    const answers: FakeSettings["answers"] = {
+    const responses: FakeSettings["answers"] = {
       "/quoratepb.Insight/Traces": (_, { port }) =>
         port === 1
           ? { status: 14, message: "connection refused", wasSent: false }
           : { status: 7, message: "etcdserver: permission denied", wasSent: true },
     };
-    const { stderr } = await runFake(["trace", "--endpoints=a:1,b:2", "--command-timeout=200ms"], { answers });
+    const { stderr } = await runFake(["trace", "--endpoints=a:1,b:2", "--command-timeout=200ms"], {
+      answers: responses,
+    });
     expect(stderr).toContain("Error: etcdserver: permission denied");
   });
 
@@ -195,11 +197,11 @@ describe("--trace", () => {
   });
 
   it("says so when the server remembers nothing", async () => {
-    const answers = {
+    const responses = {
       ...member.answers,
       "/quoratepb.Insight/Trace": () => ({ status: 12, message: "?", wasSent: true }),
     };
-    const run = await runFake(["--trace", "put", "k", "v"], { answers });
+    const run = await runFake(["--trace", "put", "k", "v"], { answers: responses });
     expect([run.exitCode, run.stdout, run.stderr]).toEqual([0, "OK\n", "No trace: the server is not Quorate\n"]);
   });
 });
@@ -211,11 +213,13 @@ describe("diagnose", () => {
   });
 
   it("says that nothing is", async () => {
-    const answers = {
+    const responses = {
       "/quoratepb.Insight/Diagnose": () =>
         DiagnoseResponse.encode({ members: [MemberCondition.create({}), MemberCondition.create({})] }),
     };
-    expect((await runFake(["diagnose"], { answers })).stdout).toBe("No problems found. Members checked: 2\n");
+    expect((await runFake(["diagnose"], { answers: responses })).stdout).toBe(
+      "No problems found. Members checked: 2\n",
+    );
   });
 
   it("lists the members of each version", async () => {
@@ -224,29 +228,29 @@ describe("diagnose", () => {
       MemberCondition.create({ memberName: "b" }),
       MemberCondition.create({ memberName: "c", version: "0.2.0+0a1b2c3d" }),
     ];
-    const answers = { "/quoratepb.Insight/Diagnose": () => DiagnoseResponse.encode({ members }) };
-    expect((await runFake(["diagnose"], { answers })).stdout).toBe(
+    const responses = { "/quoratepb.Insight/Diagnose": () => DiagnoseResponse.encode({ members }) };
+    expect((await runFake(["diagnose"], { answers: responses })).stdout).toBe(
       "No problems found. Members checked: 3\nVersions: 0.2.0+0a1b2c3d (a, c), unknown (b)\n",
     );
   });
 
-  const refusal = (status: number, message: string) => ({ status, message, wasSent: true });
+  const rejection = (status: number, message: string) => ({ status, message, wasSent: true });
   const quick = ["diagnose", "--command-timeout=300ms"];
 
   it("reports a missing leader when authentication times out", async () => {
-    const answers = {
-      "/etcdserverpb.Auth/Authenticate": () => refusal(14, "etcdserver: request timed out"),
-      "/etcdserverpb.Maintenance/Status": () => refusal(14, "etcdserver: no leader"),
+    const responses = {
+      "/etcdserverpb.Auth/Authenticate": () => rejection(14, "etcdserver: request timed out"),
+      "/etcdserverpb.Maintenance/Status": () => rejection(14, "etcdserver: no leader"),
     };
-    const run = await runFake([...quick, "--user=root:secret"], { answers });
+    const run = await runFake([...quick, "--user=root:secret"], { answers: responses });
     expect(run.stdout).toMatch(/^CRITICAL {2}There is no leader at 127.0.0.1:2379.*\n.*endpoints of all members/);
     expect(run.exitCode).not.toBe(0);
   });
 
   it("adds nothing to a refused password", async () => {
     const message = "etcdserver: authentication failed, invalid user ID or password";
-    const answers = { "/etcdserverpb.Auth/Authenticate": () => refusal(3, message) };
-    const run = await runFake([...quick, "--user=root:wrong"], { answers });
+    const responses = { "/etcdserverpb.Auth/Authenticate": () => rejection(3, message) };
+    const run = await runFake([...quick, "--user=root:wrong"], { answers: responses });
     expect([run.stdout, run.stderr]).toEqual(["", `Error: ${message}\n`]);
   });
 

@@ -5,10 +5,10 @@ import { type FakeRun, runFake } from "../fake-world.js";
 const header = { clusterId: 1n, memberId: 2n, revision: 3n, raftTerm: 4n };
 const bytes = (text: string) => new TextEncoder().encode(text);
 
-const answers = { "/etcdserverpb.KV/Txn": () => TxnResponse.encode({ header, succeeded: true }) };
+const responses = { "/etcdserverpb.KV/Txn": () => TxnResponse.encode({ header, succeeded: true }) };
 
 function txn(stdin: string, ...flags: string[]): Promise<FakeRun> {
-  return runFake(["txn", ...flags], { stdin, answers });
+  return runFake(["txn", ...flags], { stdin, answers: responses });
 }
 
 function sent(run: FakeRun): TxnRequest {
@@ -104,7 +104,7 @@ describe("input", () => {
   });
 
   it("that is typed goes on after a wrong line", async () => {
-    const run = await runFake(["txn", "-i"], { answers, isTerminal: true, stdin: "bogus\n\nput\n\n\n" });
+    const run = await runFake(["txn", "-i"], { answers: responses, isTerminal: true, stdin: "bogus\n\nput\n\n\n" });
     expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("SUCCESS") });
     expect(run.stderr).toBe(
       "Error: malformed comparison: bogus; this line is left out, type it again\n" +

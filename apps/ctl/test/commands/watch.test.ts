@@ -21,16 +21,16 @@ function member(ends: boolean, creates: WatchRequest[] = []): FakeSettings {
       if (message === undefined) return;
       const request = WatchRequest.decode(message);
       if (request.requestUnion?.kind === "progressRequest") {
-        stream.answer(WatchResponse.encode({ header, watchId: -1n }));
+        stream.respond(WatchResponse.encode({ header, watchId: -1n }));
         return;
       }
       if (request.requestUnion?.kind !== "createRequest") return;
       const watchId = BigInt(creates.length);
       creates.push(request);
-      stream.answer(WatchResponse.encode({ header: { ...header, revision: 4n }, watchId, created: true }));
-      stream.answer(WatchResponse.encode({ header, watchId, events: [put("a", 5n)] }));
+      stream.respond(WatchResponse.encode({ header: { ...header, revision: 4n }, watchId, created: true }));
+      stream.respond(WatchResponse.encode({ header, watchId, events: [put("a", 5n)] }));
       const cancelReason = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
-      if (ends) stream.answer(WatchResponse.encode({ header, watchId, canceled: true, cancelReason }));
+      if (ends) stream.respond(WatchResponse.encode({ header, watchId, canceled: true, cancelReason }));
     },
   };
 }

@@ -8,11 +8,11 @@ import {
   WitnessStatusResponse,
 } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeAnswer, runFake } from "../fake-world.js";
+import { type FakeResponse, runFake } from "../fake-world.js";
 import { hastyClock } from "../hasty-clock.js";
 
-const answering = (method: string, answer: FakeAnswer) => ({
-  answers: { [`/quoratepb.Witness/${method}`]: () => answer },
+const responding = (method: string, response: FakeResponse) => ({
+  answers: { [`/quoratepb.Witness/${method}`]: () => response },
 });
 const member = (id: bigint, witness?: Partial<WitnessCondition>) =>
   MemberCondition.create({
@@ -34,7 +34,7 @@ const waiting = statusOf([1n], [member(2n, {}), member(1n)], "witness-waiting");
 
 describe("witness status", () => {
   it("shows a redundant cluster, without control characters", async () => {
-    const { stdout, exitCode } = await runFake(["witness", "status", "--check"], answering("Status", redundant));
+    const { stdout, exitCode } = await runFake(["witness", "status", "--check"], responding("Status", redundant));
     expect(exitCode).toBe(0);
     expect(stdout).toBe(`Witness:    s3://bucket/\ufffdprefix
 Redundant:  yes, either member may fail
@@ -48,21 +48,21 @@ Member m2:  current, reaches the witness
     [alone, "serves alone, cannot use the witness\nMember m2:  does not respond\n\nWARNING   Sentence.\n"],
     [waiting, "Member m2:  not current, reaches the witness\n"],
     [new Uint8Array(0), "The cluster has no witness.\n"],
-  ])("fails only with --check if the cluster is not redundant (%#)", async (answer, text) => {
-    const run = (...flags: string[]) => runFake(["witness", "status", ...flags], answering("Status", answer));
+  ])("fails only with --check if the cluster is not redundant (%#)", async (response, text) => {
+    const run = (...flags: string[]) => runFake(["witness", "status", ...flags], responding("Status", response));
     expect(await run()).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(text) });
     expect(await run("--check")).toMatchObject({ exitCode: 1, stdout: expect.stringContaining(text) });
   });
 
   it("prints JSON", async () => {
-    const { stdout } = await runFake(["witness", "status", "-w", "json"], answering("Status", redundant));
+    const { stdout } = await runFake(["witness", "status", "-w", "json"], responding("Status", redundant));
     expect(JSON.parse(stdout)).toMatchObject({ redundant: true, record: { number: 3, member_ids: [1, 2] } });
   });
 
   it("prefers the member that serves alone to the one that waits for it", async () => {
-    const answers = [waiting, waiting, alone];
+    const responses = [waiting, waiting, alone];
     const { stdout } = await runFake(["witness", "status", "--endpoints=127.0.0.1:1,127.0.0.1:2"], {
-      answers: { "/quoratepb.Witness/Status": () => answers.shift() ?? "silent" },
+      answers: { "/quoratepb.Witness/Status": () => responses.shift() ?? "silent" },
     });
     expect(stdout).toContain("serves alone");
   });
@@ -70,7 +70,7 @@ Member m2:  current, reaches the witness
 
 describe("witness add and remove", () => {
   it("sends the URL", async () => {
-    const { requests, stdout } = await runFake(["witness", "add", "s3://b/p"], answering("Add", new Uint8Array(0)));
+    const { requests, stdout } = await runFake(["witness", "add", "s3://b/p"], responding("Add", new Uint8Array(0)));
     expect(requests.map(({ message }) => WitnessAddRequest.decode(message))).toEqual([{ url: "s3://b/p" }]);
     expect(stdout).toBe("Witness s3://b/p added.\n");
   });
@@ -83,8 +83,8 @@ describe("witness add and remove", () => {
   });
 
   it("succeeds with a warning if the witness is lost", async () => {
-    const answer = WitnessRemoveResponse.encode({ warning: "it is lost" });
-    expect(await runFake(["witness", "remove"], answering("Remove", answer))).toMatchObject({
+    const response = WitnessRemoveResponse.encode({ warning: "it is lost" });
+    expect(await runFake(["witness", "remove"], responding("Remove", response))).toMatchObject({
       exitCode: 0,
       stdout: "Witness removed.\n",
       stderr: "Warning: it is lost\n",

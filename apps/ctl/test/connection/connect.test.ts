@@ -5,7 +5,7 @@ import { pem } from "../fake-server.js";
 
 const authenticate = "/etcdserverpb.Auth/Authenticate";
 const range = "/etcdserverpb.KV/Range";
-const answers: NonNullable<FakeSettings["answers"]> = {
+const responses: NonNullable<FakeSettings["answers"]> = {
   [range]: () => RangeResponse.encode({}),
   [authenticate]: () => AuthenticateResponse.encode({ token: "t" }),
 };
@@ -16,7 +16,7 @@ const files = {
   "odd.pem": new TextEncoder().encode("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"),
   empty: new Uint8Array(),
 };
-const get = (...flags: string[]): Promise<FakeRun> => runFake(["get", "a", ...flags], { answers, files });
+const get = (...flags: string[]): Promise<FakeRun> => runFake(["get", "a", ...flags], { answers: responses, files });
 const paths = (run: FakeRun) => run.requests.map((request) => request.path);
 
 describe("TLS flags", () => {
@@ -67,10 +67,10 @@ describe("a login", () => {
       expect(paths(await get(...flags))).toEqual([authenticate, range]);
     }
     for (const env of [{ ETCDCTL_USER: "ann:p:w" }, { ETCDCTL_USER: "ann", ETCDCTL_PASSWORD: "p:w" }]) {
-      const run = await runFake(["get", "a"], { answers, env: env as Record<string, string> });
+      const run = await runFake(["get", "a"], { answers: responses, env: env as Record<string, string> });
       expect(Buffer.from(run.requests[0]?.message ?? []).toString()).toBe("\n\u0003ann\u0012\u0003p:w");
     }
-    const asked = await runFake(["get", "a", "--user=ann"], { answers, passwords: ["p:w"] });
+    const asked = await runFake(["get", "a", "--user=ann"], { answers: responses, passwords: ["p:w"] });
     expect(Buffer.from(asked.requests[0]?.message ?? []).toString()).toBe("\n\u0003ann\u0012\u0003p:w");
   });
 
@@ -86,17 +86,17 @@ describe("a login", () => {
 
   it("that is refused, or not answered, ends with exit code 2", async () => {
     const message = "etcdserver: authentication failed, invalid user ID or password";
-    const wrong = { ...answers, [authenticate]: () => ({ status: 3, message, wasSent: true }) };
+    const wrong = { ...responses, [authenticate]: () => ({ status: 3, message, wasSent: true }) };
     const run = await runFake(["get", "a", "--user=ann:pw"], { answers: wrong });
     expect(run).toMatchObject({ exitCode: 2, stderr: `Error: ${message}\n` });
-    const away = { ...answers, [authenticate]: () => ({ status: 14, message: "nobody there", wasSent: false }) };
+    const away = { ...responses, [authenticate]: () => ({ status: 14, message: "nobody there", wasSent: false }) };
     const late = await runFake(["get", "a", "--user=ann:pw", "--command-timeout=100ms"], { answers: away });
     expect(late).toMatchObject({ exitCode: 2, stderr: "Error: context deadline exceeded\n" });
   });
 
   it("is not needed where members do without", async () => {
     const off = { status: 9, message: "etcdserver: authentication is not enabled", wasSent: true };
-    const run = await runFake(["get", "a", "--user=ann:pw"], { answers: { ...answers, [authenticate]: () => off } });
+    const run = await runFake(["get", "a", "--user=ann:pw"], { answers: { ...responses, [authenticate]: () => off } });
     expect(run).toMatchObject({ exitCode: 0, stderr: "" });
   });
 });
@@ -106,7 +106,7 @@ describe("limits", () => {
     const run = await get("--max-request-bytes=7", "--max-recv-bytes=8", "--dial-timeout=9s", "--keepalive-time=20s");
     expect(run.connections[0]?.options).toMatchObject({
       requestBytesMax: 7,
-      answerBytesMax: 8,
+      responseBytesMax: 8,
       connectTimeoutMs: 9_000,
       pings: { everyMs: 20_000, timeoutMs: 6_000 },
     });
@@ -116,7 +116,7 @@ describe("limits", () => {
     const run = await get("--max-recv-bytes=-1", "--dial-timeout=-1s", "--keepalive-time=1s");
     expect(run.connections[0]?.options).toMatchObject({
       requestBytesMax: 2_097_152,
-      answerBytesMax: 2_147_483_647,
+      responseBytesMax: 2_147_483_647,
       connectTimeoutMs: 20_000,
       pings: { everyMs: 10_000, timeoutMs: 6_000 },
     });
@@ -141,7 +141,7 @@ describe("endpoints", () => {
     const urls = (run: FakeRun) => run.connections.map(({ endpoint }) => endpoint.url);
     expect(urls(await get("--endpoints=http://a:1, http://b:2"))).toEqual(["http://a:1", "http://b:2"]);
     const env = { ETCDCTL_ENDPOINTS: '" http://a:1,b:2,"' };
-    expect(urls(await runFake(["get", "a"], { answers, env }))).toEqual(["http://a:1", "b:2"]);
+    expect(urls(await runFake(["get", "a"], { answers: responses, env }))).toEqual(["http://a:1", "b:2"]);
   });
 
   it("are needed", async () => {
@@ -159,11 +159,11 @@ describe("endpoints", () => {
       "_etcd-client-x._tcp.example.com": [{ host: "b", port: 2 }],
     };
     const find = (...flags: string[]) =>
-      runFake(["get", "a", "-d", "example.com", "--discovery-srv-name=x", ...flags], { answers, services });
+      runFake(["get", "a", "-d", "example.com", "--discovery-srv-name=x", ...flags], { answers: responses, services });
     const urls = (run: FakeRun) => run.connections.map(({ endpoint }) => endpoint.url);
     expect(urls(await find())).toEqual(["https://a:1", "http://b:2"]);
     expect(urls(await find("--insecure-discovery=false"))).toEqual(["https://a:1"]);
-    const run = await runFake(["get", "a", "-d", "example.com"], { answers });
+    const run = await runFake(["get", "a", "-d", "example.com"], { answers: responses });
     expect(run.exitCode).toBe(1);
     expect(run.stderr).toContain("error querying DNS SRV records for _etcd-client._tcp.example.com");
   });

@@ -19,7 +19,7 @@ function open(url: string, options: Partial<TransportOptions> = {}): Transport &
     connectTimeoutMs: 20_000,
     pings: { everyMs: 20_000, timeoutMs: 20_000 },
     requestBytesMax: 2 ** 21,
-    answerBytesMax: 2 ** 31 - 1,
+    responseBytesMax: 2 ** 31 - 1,
     ...options,
   });
   return Object.assign(transport, { [Symbol.dispose]: () => transport.close() });
@@ -103,7 +103,7 @@ describe("unary", () => {
 
   it("takes no answer that is too large", async () => {
     await using server = await FakeServer.start(echo);
-    using transport = open(server.address, { answerBytesMax: 10 });
+    using transport = open(server.address, { responseBytesMax: 10 });
     const message = "grpc: received message larger than max (11 vs. 10)";
     expect(await ask(transport, bytes("x".repeat(7)))).toMatchObject({ status: 8, message });
   });

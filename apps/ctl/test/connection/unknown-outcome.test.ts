@@ -49,10 +49,10 @@ it("says that a write to a silent member may have been applied", async () => {
 });
 
 it("says that the end of a migration may have been applied", async () => {
-  const answers = {
+  const responses = {
     "/quoratepb.Migration/Status": () => new Uint8Array(0),
     "/quoratepb.Migration/Finish": () => ({ status: 14, message: "the connection was lost", wasSent: true }),
   };
-  const { stderr } = await runFake(["migration", "finish"], { answers });
+  const { stderr } = await runFake(["migration", "finish"], { answers: responses });
   expect(stderr).toContain("the connection was lost; the request may have been applied");
 });

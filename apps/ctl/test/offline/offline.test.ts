@@ -98,9 +98,9 @@ describe("snapshot convert", () => {
 
   it("refuses an unknown version, a damaged snapshot and an existing file", async () => {
     expect((await convert(snapshot, "3.3")).stderr).toContain("must be 3.4, 3.5, 3.6 or 3.7");
-    const damaged = readFileSync(snapshot);
-    damaged.writeUInt8(damaged.readUInt8(20_000) ^ 1, 20_000);
-    writeFileSync(`${directory}/damaged.db`, damaged);
+    const corrupt = readFileSync(snapshot);
+    corrupt.writeUInt8(corrupt.readUInt8(20_000) ^ 1, 20_000);
+    writeFileSync(`${directory}/damaged.db`, corrupt);
     expect((await convert(`${directory}/damaged.db`, "3.5")).stderr).toContain("expected sha256");
     expect(existsSync(`${directory}/out.db`)).toBe(false);
     await convert(snapshot, "3.5");

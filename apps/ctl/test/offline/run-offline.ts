@@ -1,4 +1,4 @@
-import { runCommandLine } from "../../src/frame/run.js";
+import { runCommandLine } from "../../src/cli/run.js";
 import { offlineProgram } from "../../src/offline/program.js";
 import { realWorld } from "../../src/process/real-world.js";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { formNamed, printForm } from "../../src/output/forms.js";
+import { checkOutputFormat, printInFormat } from "../../src/output/forms.js";
 import { jsonText } from "../../src/output/json.js";
-import { Page } from "../../src/output/page.js";
+import { OutputWriter } from "../../src/output/output-writer.js";
 import { drawTable } from "../../src/output/table.js";
 
 describe("jsonText", () => {
@@ -39,7 +39,7 @@ describe("drawTable", () => {
 describe("forms", () => {
   it("that a command does not have are refused with exit code 4", () => {
     for (const name of ["fields", "json", "protobuf", "table"] as const) {
-      expect(() => printForm(new Page(), { simple: () => {} }, name, { isHex: false })).toThrow(
+      expect(() => printInFormat(new OutputWriter(), { simple: () => {} }, name, { isHex: false })).toThrow(
         expect.objectContaining({ exitCode: 4, message: `${name} not supported as output format` }),
       );
     }
@@ -47,7 +47,7 @@ describe("forms", () => {
 
   it("that nobody has are refused, too", () => {
     for (const name of ["", "xml", "toString", "Simple"]) {
-      expect(() => formNamed(name)).toThrow(
+      expect(() => checkOutputFormat(name)).toThrow(
         expect.objectContaining({ exitCode: 4, message: "unsupported output format" }),
       );
     }

@@ -4,9 +4,9 @@ import { quoteGoBytes } from "@quorate/common/internal";
 import { KeyValue, RangeResponse, RangeStreamResponse, ResponseHeader } from "@quorate/proto";
 import { expect, it } from "vitest";
 import { getForms } from "../../src/commands/get.js";
-import { listingCodec } from "../../src/commands/listing.js";
-import { type FormName, printForm } from "../../src/output/forms.js";
-import { Page } from "../../src/output/page.js";
+import { lazyRangeCodec } from "../../src/commands/lazy-range-response.js";
+import { type OutputFormat, printInFormat } from "../../src/output/forms.js";
+import { OutputWriter } from "../../src/output/output-writer.js";
 import { runFake } from "../fake-world.js";
 
 const noise = (outputLength: number): Buffer => createHash("shake128", { outputLength }).update("seed").digest();
@@ -23,7 +23,7 @@ const fields = ({ key, value }: KeyValue) =>
   `"Key" : ${quoteGoBytes(key)}\n"CreateRevision" : 0\n"ModRevision" : 0\n"Version" : 1\n"Value" : ${quoteGoBytes(value)}\n"Lease" : 0\n`;
 const pairs = kvs.map(({ key, value }) => ({ key: base64(key), version: 1, value: base64(value) }));
 
-it.each<[FormName, boolean, string | Uint8Array]>([
+it.each<[OutputFormat, boolean, string | Uint8Array]>([
   ["simple", false, Buffer.concat(kvs.flatMap(({ key, value }) => [key, Buffer.of(10), value, Buffer.of(10)]))],
   ["simple", true, kvs.map(({ key, value }) => `${hex(key)}\n${hex(value)}\n`).join("")],
   ["json", false, `${JSON.stringify({ header: { revision: 3 }, kvs: pairs, more: true, count: 5000 })}\n`],
@@ -35,8 +35,8 @@ it.each<[FormName, boolean, string | Uint8Array]>([
   ],
 ])("prints a long listing in short writes: %s, hex %s", (form, isHex, expected) => {
   const writes: Uint8Array[] = [];
-  const page = new Page((bytes) => writes.push(bytes));
-  printForm(page, getForms(listingCodec.decode(encoded), { valuesOnly: false }), form, { isHex });
+  const page = new OutputWriter((bytes) => writes.push(bytes));
+  printInFormat(page, getForms(lazyRangeCodec.decode(encoded), { valuesOnly: false }), form, { isHex });
   page.flush();
   expect(Buffer.concat(writes).equals(Buffer.from(expected))).toBe(true);
   expect(Math.max(...writes.map(({ length }) => length))).toBeLessThan(140_000);
@@ -47,7 +47,7 @@ it("prints the chunks of a stream as one response", async () => {
     onStream(stream, message) {
       if (message === undefined) return;
       for (const chunk of [{ kvs: kvs.slice(0, 2) }, { kvs: kvs.slice(2) }, summary])
-        stream.answer(RangeStreamResponse.encode({ rangeResponse: RangeResponse.create(chunk) }));
+        stream.respond(RangeStreamResponse.encode({ rangeResponse: RangeResponse.create(chunk) }));
       stream.end();
     },
   });

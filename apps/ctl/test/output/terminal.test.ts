@@ -18,14 +18,14 @@ describe("colours", () => {
 });
 
 describe("progress", () => {
-  const pieces = [Buffer.alloc(512, 1), Buffer.alloc(512, 2)];
-  const digest = createHash("sha256").update(Buffer.concat(pieces)).digest();
+  const chunks = [Buffer.alloc(512, 1), Buffer.alloc(512, 2)];
+  const digest = createHash("sha256").update(Buffer.concat(chunks)).digest();
   const member = {
-    onStream(stream: { answer(message: Uint8Array): void; end(): void }, message: Uint8Array | undefined) {
+    onStream(stream: { respond(message: Uint8Array): void; end(): void }, message: Uint8Array | undefined) {
       if (message === undefined) return;
-      for (const [index, blob] of [...pieces, digest].entries()) {
+      for (const [index, blob] of [...chunks, digest].entries()) {
         const remainingBytes = BigInt(index === 0 ? 512 : 0);
-        stream.answer(SnapshotResponse.encode({ blob, remainingBytes }));
+        stream.respond(SnapshotResponse.encode({ blob, remainingBytes }));
       }
       stream.end();
     },

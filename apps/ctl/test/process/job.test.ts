@@ -14,7 +14,7 @@ describe.each([
     expect(await job.commandEnded).toEqual({ kind: "exited", code: 3 });
     expect(await Promise.race([job.ended, new Promise((resolve) => setImmediate(resolve, "runs"))])).toBe("runs");
     job.signalAll("SIGTERM");
-    await expect.poll(() => orphans.remain({ pid: 0, hasEnded: true }), { timeout: 60_000 }).toBe(false);
+    await expect.poll(() => orphans.anyRemain({ pid: 0, hasEnded: true }), { timeout: 60_000 }).toBe(false);
     expect(await job.ended).toEqual({ kind: "exited", code: 3 });
   });
 

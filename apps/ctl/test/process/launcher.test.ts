@@ -61,7 +61,7 @@ const value = Buffer.alloc(3_000_000, "0123456789abcdef\n");
 const header = { clusterId: 1n, memberId: 2n, revision: 3n, raftTerm: 4n };
 const kv = { key: Buffer.from("k"), value, createRevision: 1n, modRevision: 1n, version: 1n, lease: 0n };
 
-function answer(call: ServerCall): void {
+function respond(call: ServerCall): void {
   if (call.path.endsWith("/Range")) call.send(RangeResponse.encode({ header, kvs: [kv], count: 1n }));
   else call.send(PutResponse.encode({ header }));
   call.end();
@@ -126,9 +126,9 @@ describe("bin/etcdctl and bin/quoratectl", () => {
     writeFileSync(join(directory, "lines"), lines.map(([line]) => `${line}\n`).join(""));
     const env = { POWERSHELL_TELEMETRY_OPTOUT: "1" };
     const { stdout, stderr } = await shell("pwsh -NoProfile -NonInteractive -File ask.ps1 < lines", env);
-    const answers = stdout.toString().split("\n");
-    expect(lines.map(([line], at) => [line, answers[at]])).toEqual(lines);
-    expect(answers.slice(lines.length)).toEqual(["keep the key's lease", ""]);
+    const responses = stdout.toString().split("\n");
+    expect(lines.map(([line], at) => [line, responses[at]])).toEqual(lines);
+    expect(responses.slice(lines.length)).toEqual(["keep the key's lease", ""]);
     expect(stderr).toBe("");
   });
 
@@ -147,7 +147,7 @@ describe("bin/etcdctl and bin/quoratectl", () => {
   it("go on when a signal comes that would open a debugger, and open none", async () => {
     await using server = await FakeServer.start((call) => {
       process.kill(Number(readFileSync(join(directory, "pid"), "utf8")), "SIGUSR1");
-      answer(call);
+      respond(call);
     });
     const ended = await shell(`echo $$ > pid; exec $CTL --endpoints=${server.address} put a b`);
     expect([ended.code, ended.signal, ended.stdout.toString(), ended.stderr]).toEqual([0, null, "OK\n", ""]);
@@ -156,7 +156,7 @@ describe("bin/etcdctl and bin/quoratectl", () => {
   it("outlive their terminal when nohup wants them to, and only then", async () => {
     await using server = await FakeServer.start((call) => {
       process.kill(Number(readFileSync(join(directory, "pid"), "utf8")), "SIGHUP");
-      answer(call);
+      respond(call);
     });
     const put = `echo $$ > pid; exec $CTL --endpoints=${server.address} put a b`;
     const kept = await shell(`trap '' HUP; ${put}`);
@@ -171,7 +171,7 @@ describe("bin/etcdctl and bin/quoratectl", () => {
   });
 
   it("send arguments and input as the bytes they are", async () => {
-    await using server = await FakeServer.start(answer);
+    await using server = await FakeServer.start(respond);
     const { code, stderr } = await shell(
       `export ETCDCTL_ENDPOINTS=${server.address}; $CTL put $'a\\xff\\xc3\\xa9' $'\\x80' && printf '\\xff\\x00' | $CTL put b`,
     );
@@ -188,7 +188,7 @@ describe("bin/etcdctl and bin/quoratectl", () => {
   });
 
   it("wait for a reader who is slow, and lose nothing", async () => {
-    await using server = await FakeServer.start(answer);
+    await using server = await FakeServer.start(respond);
     const { code, stdout } = await shell(`$CTL --endpoints=${server.address} get k | (sleep 0.5; cat)`);
     expect(code).toBe(0);
     expect(stdout.equals(Buffer.concat([Buffer.from("k\n"), value, Buffer.from("\n")]))).toBe(true);
@@ -196,7 +196,7 @@ describe("bin/etcdctl and bin/quoratectl", () => {
 
   // Only a program that may change an open file can make such a pipe.
   it.skipIf(spawnSync("python3", ["-V"]).status !== 0)("wait for a full pipe that does not block, too", async () => {
-    await using server = await FakeServer.start(answer);
+    await using server = await FakeServer.start(respond);
     const nonBlocking =
       "import fcntl, os, sys; fcntl.fcntl(1, fcntl.F_SETFL, os.O_NONBLOCK); os.execv(sys.argv[1], sys.argv[1:])";
     const { code, stdout } = await shell(
@@ -207,7 +207,7 @@ describe("bin/etcdctl and bin/quoratectl", () => {
   });
 
   it("end without a word when nobody reads any more", async () => {
-    await using server = await FakeServer.start(answer);
+    await using server = await FakeServer.start(respond);
     const { stdout, stderr } = await shell(
       `$CTL --endpoints=${server.address} get k | head -n 1; echo \${PIPESTATUS[0]}`,
     );
@@ -247,7 +247,7 @@ describe("a connection from the command line", () => {
 
 describe("trust from the command line", () => {
   it("is Go's: the machine's authorities count without --cacert, and one is enough wherever it stands in the chain", async () => {
-    await using server = await FakeServer.start(answer, { tls: "server" });
+    await using server = await FakeServer.start(respond, { tls: "server" });
     const authority = fileURLToPath(new URL("../fixtures/ca.crt", import.meta.url));
     const certificate = fileURLToPath(new URL("../fixtures/server.crt", import.meta.url));
     const put = `exec $CTL --endpoints=https://${server.address} --command-timeout=2s put a b`;

@@ -1,7 +1,7 @@
 import { ClientError, rpcs } from "@quorate/client";
 import { AuthStatusResponse } from "@quorate/proto";
 import type { Session } from "../../connection/session.js";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { badArguments, messageForms } from "../message-forms.js";
 
 const root = "root";
@@ -12,13 +12,13 @@ const enable = defineCommand({
   long: "Enables authentication. The root user must exist; it is granted the root role if necessary.",
   async run(context) {
     const { timeoutMs } = context;
-    refuseArguments(context.args, "enable");
+    requireNoArguments(context.args, "enable");
     const session = await context.connect();
-    const untilMs = context.world.clock.nowMs() + timeoutMs;
-    const left = () => ({ timeoutMs: untilMs - context.world.clock.nowMs() });
-    while (!(await isEnabled(session, left))) {
-      await session.call(rpcs.roleAdd, { name: root }, left());
-      await session.call(rpcs.userGrantRole, { user: root, role: root }, left());
+    const deadlineMs = context.world.clock.nowMs() + timeoutMs;
+    const remainingTime = () => ({ timeoutMs: deadlineMs - context.world.clock.nowMs() });
+    while (!(await tryEnable(session, remainingTime))) {
+      await session.call(rpcs.roleAdd, { name: root }, remainingTime());
+      await session.call(rpcs.userGrantRole, { user: root, role: root }, remainingTime());
     }
     context.printText((page) => page.line("Authentication Enabled"));
     return undefined;
@@ -26,9 +26,9 @@ const enable = defineCommand({
 });
 
 /** Tries to enable authentication. @returns false if the root user lacks the root role. @throws ClientError */
-async function isEnabled(session: Session, left: () => { timeoutMs: number }): Promise<boolean> {
+async function tryEnable(session: Session, remainingTime: () => { timeoutMs: number }): Promise<boolean> {
   try {
-    await session.call(rpcs.authEnable, {}, left());
+    await session.call(rpcs.authEnable, {}, remainingTime());
     return true;
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== "etcd/root-role-missing") throw error;
@@ -41,7 +41,7 @@ const disable = defineCommand({
   short: "Disables authentication",
   async run(context) {
     const { timeoutMs } = context;
-    refuseArguments(context.args, "disable");
+    requireNoArguments(context.args, "disable");
     const session = await context.connect();
     await session.call(rpcs.authDisable, {}, { timeoutMs });
     context.printText((page) => page.line("Authentication Disabled"));
@@ -54,14 +54,14 @@ const status = defineCommand({
   short: "Returns authentication status",
   async run(context) {
     const { timeoutMs } = context;
-    refuseArguments(context.args, "status");
+    requireNoArguments(context.args, "status");
     const session = await context.connect();
-    const answer = await session.call(rpcs.authStatus, {}, { timeoutMs });
+    const response = await session.call(rpcs.authStatus, {}, { timeoutMs });
     return {
       simple(page) {
-        page.line(`Authentication Status: ${answer.enabled}`).line(`AuthRevision: ${answer.authRevision}`);
+        page.line(`Authentication Status: ${response.enabled}`).line(`AuthRevision: ${response.authRevision}`);
       },
-      ...messageForms(AuthStatusResponse, answer),
+      ...messageForms(AuthStatusResponse, response),
     };
   },
 });
@@ -73,6 +73,6 @@ export const auth = defineCommand({
   commands: [enable, disable, status],
 });
 
-function refuseArguments(args: readonly string[], name: string): void {
+function requireNoArguments(args: readonly string[], name: string): void {
   if (args.length > 0) throw badArguments(`auth ${name} command does not accept any arguments`);
 }

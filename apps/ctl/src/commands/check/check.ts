@@ -1,4 +1,4 @@
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { checkDataScale } from "./data-scale.js";
 import { checkPerf } from "./perf.js";
 

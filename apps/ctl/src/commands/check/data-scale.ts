@@ -3,13 +3,22 @@ import { formatGoFixed } from "@quorate/common/internal";
 import type { Session } from "../../connection/session.js";
 import { readTlsSettings } from "../../connection/tls-settings.js";
 import { ExitCode } from "../../exit-codes.js";
-import { argumentBytes } from "../../frame/argument-bytes.js";
-import { type CommandContext, defineCommand } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import { argumentBytes } from "../../cli/argument-bytes.js";
+import { type CommandContext, defineCommand } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 import { Progress } from "../../output/progress.js";
 import type { World } from "../../world.js";
-import { untilInterrupted } from "../concurrency/held.js";
-import { checkFlags, cleanUp, demandNoKeys, keysUnder, type LoadName, Outcomes, readLoad, writeMs } from "./load.js";
+import { untilInterrupted } from "../concurrency/interrupts.js";
+import {
+  checkFlags,
+  cleanUp,
+  requireNoKeys,
+  keysUnder,
+  type LoadName,
+  RequestStats,
+  readLoad,
+  writeTimeoutMs,
+} from "./load.js";
 
 type Plan = { readonly keys: number; readonly clients: number };
 
@@ -34,7 +43,7 @@ export const checkDataScale = defineCommand({
     const { prefix, load } = context.flags;
     const plan = plans[readLoad(load)];
     const session = await context.connect();
-    await demandNoKeys(
+    await requireNoKeys(
       session,
       prefix,
       `prefix "${prefix}" has keys. Delete with etcdctl del --prefix ${prefix} first`,
@@ -45,14 +54,14 @@ export const checkDataScale = defineCommand({
     print(
       `Start data scale check for work load [${plan.keys} key-value pairs, ${pairBytes} bytes per key-value, ${plan.clients} concurrent clients].`,
     );
-    const { outcomes, after } = await untilInterrupted(context.world, async (interrupted) => {
+    const { stats, after } = await untilInterrupted(context.world, async (interrupted) => {
       const written = await writeAll(session, { plan, prefix }, interrupted, context.world);
-      const result = { outcomes: written, after: await residentBytes(session, context) };
+      const result = { stats: written, after: await residentBytes(session, context) };
       await cleanUp(session, keysUnder(prefix), context);
       return result;
     });
     if (after === undefined) return failed(context, "after");
-    const failures = outcomes.failureLines();
+    const failures = stats.failureLines();
     for (const line of failures) print(line);
     if (failures.length > 0) return ExitCode.Error;
     print(`PASS: Approximate system memory used : ${formatGoFixed((after - before) / bytesPerMegabyte, 2)} MB.`);
@@ -69,7 +78,7 @@ function failed(context: CommandContext<FlagTable>, when: string): number {
 async function residentBytes(session: Session, context: CommandContext<FlagTable>): Promise<number | undefined> {
   const [endpoint = ""] = session.endpoints;
   const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), context.world);
-  const text = (await context.world.fetchPage(endpoint, tls, "/metrics"))?.body;
+  const text = (await context.world.httpGetFromMember(endpoint, tls, "/metrics"))?.body;
   const found = metric.exec(text ?? "")?.[1];
   return found === undefined ? undefined : Number(found);
 }
@@ -80,21 +89,22 @@ async function writeAll(
   { plan, prefix }: { plan: Plan; prefix: string },
   interrupted: AbortSignal,
   world: World,
-): Promise<Outcomes> {
-  const outcomes = new Outcomes();
+): Promise<RequestStats> {
+  const stats = new RequestStats();
   const progress = new Progress(world);
   let next = 0;
   const write = async () => {
     while (next < plan.keys && !interrupted.aborted) {
       const key = numberedKey(prefix, next++);
-      const put = () => session.client.call(rpcs.put, { key, value }, { timeoutMs: writeMs, retryWrites: "always" });
-      await outcomes.measure(put, world);
-      progress.show(() => `${outcomes.count} of ${plan.keys} keys`);
+      const put = () =>
+        session.client.call(rpcs.put, { key, value }, { timeoutMs: writeTimeoutMs, retryWrites: "always" });
+      await stats.measure(put, world);
+      progress.show(() => `${stats.count} of ${plan.keys} keys`);
     }
   };
   await Promise.all(Array.from({ length: plan.clients }, write));
   progress.end();
-  return outcomes;
+  return stats;
 }
 
 /** Keys of one length, all different. */

@@ -4,9 +4,9 @@ import { CommandFailure } from "../../command-failure.js";
 import { errorText } from "../../connection/go-error.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import { argumentBytes } from "../../frame/argument-bytes.js";
-import type { CommandContext } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import { argumentBytes } from "../../cli/argument-bytes.js";
+import type { CommandContext } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 import type { World } from "../../world.js";
 import type { WireRange } from "../key-range.js";
 
@@ -14,9 +14,9 @@ import type { WireRange } from "../key-range.js";
 export type LoadName = "s" | "m" | "l" | "xl";
 
 /** The timeout of one write. It ensures that a check ends even if the cluster has stopped. */
-export const writeMs = 60_000;
+export const writeTimeoutMs = 60_000;
 /** The timeout of each cleanup step. The largest check leaves three million keys to delete. */
-const cleanUpMs = 600_000;
+const cleanUpTimeoutMs = 600_000;
 
 /** The flags of all checks. @param prefix the default of --prefix. */
 export function checkFlags(prefix: string) {
@@ -56,13 +56,13 @@ export function keysUnder(prefix: string): WireRange {
  * Requires the prefix to be empty, because the check ends by deleting all keys under it. @throws CommandFailure, exit
  * code 3
  */
-export async function demandNoKeys(session: Session, prefix: string, hint: string): Promise<void> {
+export async function requireNoKeys(session: Session, prefix: string, hint: string): Promise<void> {
   const { kvs } = await session.call(rpcs.range, { ...keysUnder(prefix), limit: 1n });
   if (kvs.length > 0) throw new CommandFailure(ExitCode.InvalidInput, hint);
 }
 
 /** The latency statistics and error counts of a check's requests. */
-export class Outcomes {
+export class RequestStats {
   readonly #errors = new Map<string, number>();
   #count = 0;
   #sumSeconds = 0;
@@ -117,17 +117,17 @@ export async function cleanUp(
 ): Promise<void> {
   const { flags } = context;
   const print = (line: string) => context.printText((page) => page.line(line));
-  const { header } = await session.call(rpcs.deleteRange, keys, { timeoutMs: cleanUpMs });
+  const { header } = await session.call(rpcs.deleteRange, keys, { timeoutMs: cleanUpTimeoutMs });
   const revision = header?.revision ?? 0n;
   if (flags["auto-compact"]) {
     print(`Compacting with revision ${revision}`);
-    await session.call(rpcs.compact, { revision, physical: true }, { timeoutMs: cleanUpMs });
+    await session.call(rpcs.compact, { revision, physical: true }, { timeoutMs: cleanUpTimeoutMs });
     print(`Compacted with revision ${revision}`);
   }
   if (!flags["auto-defrag"]) return;
   for (const endpoint of session.endpoints) {
     print(`Defragmenting "${endpoint}"`);
-    await session.call(rpcs.defragment, {}, { endpoint, timeoutMs: cleanUpMs });
+    await session.call(rpcs.defragment, {}, { endpoint, timeoutMs: cleanUpTimeoutMs });
     print(`Defragmented "${endpoint}"`);
   }
 }

@@ -2,12 +2,21 @@ import { rpcs } from "@quorate/client";
 import { formatGoFixed } from "@quorate/common/internal";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import { argumentBytes } from "../../frame/argument-bytes.js";
-import { defineCommand } from "../../frame/command.js";
+import { argumentBytes } from "../../cli/argument-bytes.js";
+import { defineCommand } from "../../cli/command.js";
 import { Progress } from "../../output/progress.js";
 import type { World } from "../../world.js";
-import { untilInterrupted } from "../concurrency/held.js";
-import { checkFlags, cleanUp, demandNoKeys, keysUnder, type LoadName, Outcomes, readLoad, writeMs } from "./load.js";
+import { untilInterrupted } from "../concurrency/interrupts.js";
+import {
+  checkFlags,
+  cleanUp,
+  requireNoKeys,
+  keysUnder,
+  type LoadName,
+  RequestStats,
+  readLoad,
+  writeTimeoutMs,
+} from "./load.js";
 
 type Plan = { readonly writesPerSecond: number; readonly clients: number; readonly seconds: number };
 
@@ -21,7 +30,7 @@ const keyBytes = 256;
 const value = new Uint8Array(1_024);
 const tickMs = 10;
 /** The fraction of the target rate that the throughput must exceed. */
-const enoughShare = 0.9;
+const throughputFractionMin = 0.9;
 const slowestMaxSeconds = 0.5;
 const deviationMaxSeconds = 0.1;
 
@@ -35,17 +44,17 @@ export const checkPerf = defineCommand({
     const { prefix, load } = context.flags;
     const plan = plans[readLoad(load)];
     const session = await context.connect();
-    await demandNoKeys(
+    await requireNoKeys(
       session,
       prefix,
       `prefix "${prefix}" has keys. Delete with 'etcdctl del --prefix ${prefix}' first`,
     );
-    const { outcomes, seconds } = await untilInterrupted(context.world, async (interrupted) => {
+    const { stats, seconds } = await untilInterrupted(context.world, async (interrupted) => {
       const result = await writeSteadily(session, { plan, prefix }, interrupted, context.world);
       await cleanUp(session, keysUnder(prefix), context);
       return result;
     });
-    const { lines, isGood } = verdict(outcomes, plan, seconds);
+    const { lines, isGood } = evaluate(stats, plan, seconds);
     context.printText((page) => {
       for (const line of lines) page.line(line);
     });
@@ -59,28 +68,29 @@ async function writeSteadily(
   { plan, prefix }: { plan: Plan; prefix: string },
   interrupted: AbortSignal,
   world: World,
-): Promise<{ outcomes: Outcomes; seconds: number }> {
+): Promise<{ stats: RequestStats; seconds: number }> {
   const { clock } = world;
-  const outcomes = new Outcomes();
+  const stats = new RequestStats();
   const running = new Set<Promise<void>>();
   const startMs = clock.nowMs();
-  const passed = () => (clock.nowMs() - startMs) / 1_000;
+  const elapsedSeconds = () => (clock.nowMs() - startMs) / 1_000;
   const progress = new Progress(world);
   let sent = 0;
-  while (passed() < plan.seconds && !interrupted.aborted) {
-    const due = Math.floor(passed() * plan.writesPerSecond);
+  while (elapsedSeconds() < plan.seconds && !interrupted.aborted) {
+    const due = Math.floor(elapsedSeconds() * plan.writesPerSecond);
     for (; sent < due && running.size < plan.clients; sent += 1) {
       const key = randomKey(prefix);
-      const put = () => session.client.call(rpcs.put, { key, value }, { timeoutMs: writeMs, retryWrites: "always" });
-      const one: Promise<void> = outcomes.measure(put, world).finally(() => running.delete(one));
+      const put = () =>
+        session.client.call(rpcs.put, { key, value }, { timeoutMs: writeTimeoutMs, retryWrites: "always" });
+      const one: Promise<void> = stats.measure(put, world).finally(() => running.delete(one));
       running.add(one);
     }
-    progress.show(() => `${Math.floor(passed())} of ${plan.seconds} s, ${outcomes.count} writes`);
+    progress.show(() => `${Math.floor(elapsedSeconds())} of ${plan.seconds} s, ${stats.count} writes`);
     await new Promise<void>((resolve) => clock.after(tickMs, resolve));
   }
   await Promise.all(running);
   progress.end();
-  return { outcomes, seconds: passed() };
+  return { stats, seconds: elapsedSeconds() };
 }
 
 function randomKey(prefix: string): Uint8Array {
@@ -88,12 +98,12 @@ function randomKey(prefix: string): Uint8Array {
 }
 
 /** Compares the measurements with the thresholds, and returns the PASS and FAIL lines. */
-export function verdict(outcomes: Outcomes, plan: Plan, seconds: number): { lines: string[]; isGood: boolean } {
-  const perSecond = outcomes.count / seconds;
-  const { slowestSeconds, deviationSeconds } = outcomes;
-  const failures = outcomes.failureLines();
+export function evaluate(stats: RequestStats, plan: Plan, seconds: number): { lines: string[]; isGood: boolean } {
+  const perSecond = stats.count / seconds;
+  const { slowestSeconds, deviationSeconds } = stats;
+  const failures = stats.failureLines();
   const checks = [
-    perSecond > plan.writesPerSecond * enoughShare
+    perSecond > plan.writesPerSecond * throughputFractionMin
       ? `PASS: Throughput is ${Math.floor(perSecond) + 1} writes/s`
       : `FAIL: Throughput too low: ${Math.floor(perSecond) + 1} writes/s`,
     slowestSeconds <= slowestMaxSeconds

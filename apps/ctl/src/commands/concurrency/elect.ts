@@ -3,12 +3,12 @@ import { RangeResponse, type ResponseHeader } from "@quorate/proto";
 import { CommandFailure } from "../../command-failure.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import { argumentBytes } from "../../frame/argument-bytes.js";
-import { type CommandContext, defineCommand } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import { argumentBytes } from "../../cli/argument-bytes.js";
+import { type CommandContext, defineCommand } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 import { getForms } from "../get.js";
 import { badArguments } from "../message-forms.js";
-import { interruption, untilInterrupted, whenAborted } from "./held.js";
+import { asCancellation, untilInterrupted, whenAborted } from "./interrupts.js";
 
 const ttlSeconds = 60;
 
@@ -55,7 +55,7 @@ async function observe(
       context.print(getForms(RangeResponse.create({ header: shown, kvs }), { valuesOnly: false }));
     }
   } catch (error) {
-    if (!interrupted.aborted) throw session.explained(error); // An interrupt is the normal way to stop observing.
+    if (!interrupted.aborted) throw session.explainNoResponse(error); // An interrupt is the normal way to stop observing.
   }
   if (!interrupted.aborted) throw new CommandFailure(ExitCode.Error, "elect: observer lost");
 }
@@ -69,7 +69,7 @@ async function campaign(
   const lease = await session.client.leases
     .hold({ ttlSeconds, onLost: () => {}, signal: interrupted })
     .catch((error: unknown) => {
-      throw interruption(session.explained(error), interrupted);
+      throw asCancellation(session.explainNoResponse(error), interrupted);
     });
   try {
     await lead(session, { name, proposal, lease }, interrupted, context);
@@ -88,13 +88,13 @@ async function lead(
   const leadership = await election
     .campaign(lease, argumentBytes(proposal), { signal: interrupted })
     .catch((error: unknown) => {
-      throw interruption(session.explained(error), interrupted);
+      throw asCancellation(session.explainNoResponse(error), interrupted);
     });
   const lost = leadership.signal;
   const key = Buffer.concat([name, Buffer.from(`/${BigInt.asUintN(64, lease.id).toString(16)}`)]);
-  const answer = await session.call(rpcs.range, { key });
-  if (answer.kvs.length > 0) context.print(getForms(answer, { valuesOnly: false }));
-  if (answer.kvs.length > 0) await whenAborted(interrupted, lost);
-  if (answer.kvs.length === 0 || lost.aborted) throw new CommandFailure(ExitCode.Error, "elect: session expired");
+  const response = await session.call(rpcs.range, { key });
+  if (response.kvs.length > 0) context.print(getForms(response, { valuesOnly: false }));
+  if (response.kvs.length > 0) await whenAborted(interrupted, lost);
+  if (response.kvs.length === 0 || lost.aborted) throw new CommandFailure(ExitCode.Error, "elect: session expired");
   await leadership.resign();
 }

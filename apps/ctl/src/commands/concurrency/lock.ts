@@ -2,14 +2,14 @@ import { ClientError, type Lock, rpcs } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import { argumentBytes } from "../../frame/argument-bytes.js";
-import { type CommandContext, defineCommand } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import { argumentBytes } from "../../cli/argument-bytes.js";
+import { type CommandContext, defineCommand } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 import { logLine } from "../../output/log-line.js";
 import type { ChildEnd } from "../../world.js";
 import { getForms } from "../get.js";
 import { badArguments } from "../message-forms.js";
-import { interruption, untilInterrupted, whenAborted } from "./held.js";
+import { asCancellation, untilInterrupted, whenAborted } from "./interrupts.js";
 import { runLockedProgram } from "./locked-program.js";
 
 const ttlDefaultSeconds = 60;
@@ -41,22 +41,22 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command, and the proces
     const ttlSeconds = readTtl(context);
     const session = await context.connect();
     return untilInterrupted(context.world, async (interrupted) => {
-      const held = await session.client
+      const heldLock = await session.client
         .lock(argumentBytes(name), { ttlSeconds, signal: interrupted })
         .catch((error: unknown) => {
-          throw interruption(session.explained(error), interrupted);
+          throw asCancellation(session.explainNoResponse(error), interrupted);
         });
-      const lost = held.signal;
+      const lost = heldLock.signal;
       if (program.length > 0 && interrupted.aborted) {
-        await held.release();
+        await heldLock.release();
         throw new CommandFailure(ExitCode.Error, "context canceled");
       }
-      if (program.length > 0) return runHolding(held, program, { session, context });
-      await printKey(held, session, context);
+      if (program.length > 0) return runUnderLock(heldLock, program, { session, context });
+      await printKey(heldLock, session, context);
       await whenAborted(interrupted, lost);
       if (lost.aborted) throw new CommandFailure(ExitCode.Error, "session expired");
-      await held.release().catch((error: unknown) => {
-        throw session.explained(error);
+      await heldLock.release().catch((error: unknown) => {
+        throw session.explainNoResponse(error);
       });
       return undefined;
     });
@@ -72,25 +72,25 @@ function readTtl(context: CommandContext<typeof lockFlags>): number {
   return ttlDefaultSeconds;
 }
 
-async function runHolding(
-  held: Lock,
+async function runUnderLock(
+  heldLock: Lock,
   program: readonly string[],
   { session, context }: { readonly session: Session; readonly context: CommandContext<FlagTable> },
 ): Promise<number> {
-  const env = { ETCD_LOCK_KEY: Buffer.from(held.key).toString(), ETCD_LOCK_REV: held.revision.toString() };
-  const lost = held.signal;
+  const env = { ETCD_LOCK_KEY: Buffer.from(heldLock.key).toString(), ETCD_LOCK_REV: heldLock.revision.toString() };
+  const lost = heldLock.signal;
   const end = await runLockedProgram(program, { env, lost, warn: (text) => context.warn(text) }, context.world);
   const failure = failureOfProgram(end);
   let isLost = lost.aborted;
   try {
     // Check the key again, because the notification of a very recent loss may not have arrived yet.
-    isLost ||= (await session.call(rpcs.range, { key: held.key })).kvs[0]?.createRevision !== held.revision;
-    await held.release();
+    isLost ||= (await session.call(rpcs.range, { key: heldLock.key })).kvs[0]?.createRevision !== heldLock.revision;
+    await heldLock.release();
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    const why = session.explained(error) as ClientError;
-    if (!isLost && failure === undefined) throw why;
-    context.warn(`The lock was not released, and ends with its lease: ${why.message}`);
+    const releaseError = session.explainNoResponse(error) as ClientError;
+    if (!isLost && failure === undefined) throw releaseError;
+    context.warn(`The lock was not released, and ends with its lease: ${releaseError.message}`);
   }
   if (isLost) throw new CommandFailure(ExitCode.Error, "session expired: the lock was lost while the command ran");
   if (failure !== undefined) throw failure;
@@ -103,8 +103,8 @@ function failureOfProgram(end: ChildEnd): CommandFailure | undefined {
   return end.code === 0 ? undefined : new CommandFailure(end.code, `exit status ${end.code}`);
 }
 
-async function printKey(held: Lock, session: Session, context: CommandContext<FlagTable>): Promise<void> {
-  const answer = await session.call(rpcs.range, { key: held.key });
-  if (answer.kvs.length === 0) throw new CommandFailure(ExitCode.Error, "lock lost on init");
-  context.print(getForms(answer, { valuesOnly: false }));
+async function printKey(heldLock: Lock, session: Session, context: CommandContext<FlagTable>): Promise<void> {
+  const response = await session.call(rpcs.range, { key: heldLock.key });
+  if (response.kvs.length === 0) throw new CommandFailure(ExitCode.Error, "lock lost on init");
+  context.print(getForms(response, { valuesOnly: false }));
 }

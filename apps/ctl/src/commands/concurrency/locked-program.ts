@@ -26,21 +26,21 @@ export async function runLockedProgram(
   let hasCommandEnded = false;
   let isInterrupted = false;
   // The command may shut down its own children gracefully, so they are signalled only after it has ended.
-  const passOn = (job: Job, signal: EndingSignal): void => {
+  const forwardSignal = (job: Job, signal: EndingSignal): void => {
     isInterrupted = true;
     if (hasCommandEnded) return job.signalAll("SIGTERM");
     // The terminal has already sent Ctrl-C or Ctrl-\ to the command, and many programs abort on a second signal.
-    const isFromKey = (signal === "SIGINT" || signal === "SIGQUIT") && job.isInForeground();
-    if (!isFromKey) job.signalCommand(signal);
+    const isFromTerminal = (signal === "SIGINT" || signal === "SIGQUIT") && job.isInForeground();
+    if (!isFromTerminal) job.signalCommand(signal);
   };
-  const undo = [
-    world.onInterrupt((signal = "SIGTERM") => void starting.then((job) => passOn(job, signal)), endingSignals),
+  const cleanups = [
+    world.onInterrupt((signal = "SIGTERM") => void starting.then((job) => forwardSignal(job, signal)), endingSignals),
   ];
   const after = (delayMs: number, run: () => void): void => {
     const timer = world.clock.after(delayMs, run);
-    undo.push(() => timer.cancel());
+    cleanups.push(() => timer.cancel());
   };
-  const tell = (text: string): void => {
+  const tryWarn = (text: string): void => {
     try {
       warn(text);
     } catch {
@@ -52,21 +52,21 @@ export async function runLockedProgram(
     const stop = (): void => {
       job.signalAll("SIGTERM");
       after(graceMs, () => job.signalAll("SIGKILL"));
-      tell(`The lock is lost, stopping the command: ${(lost.reason as Error).message}`);
+      tryWarn(`The lock is lost, stopping the command: ${(lost.reason as Error).message}`);
     };
     if (lost.aborted) stop();
     lost.addEventListener("abort", stop, { once: true });
-    undo.push(() => lost.removeEventListener("abort", stop));
+    cleanups.push(() => lost.removeEventListener("abort", stop));
 
     await job.commandEnded;
     hasCommandEnded = true;
     if (isInterrupted && !lost.aborted) job.signalAll("SIGTERM");
     after(noticeMs, () => {
       if (!lost.aborted)
-        tell("The command has ended. The lock is held until the processes that it started have ended too.");
+        tryWarn("The command has ended. The lock is held until the processes that it started have ended too.");
     });
     return await job.ended;
   } finally {
-    for (const one of undo) one();
+    for (const one of cleanups) one();
   }
 }

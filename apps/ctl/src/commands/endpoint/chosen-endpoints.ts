@@ -3,8 +3,8 @@ import { CommandFailure } from "../../command-failure.js";
 import { errorText, isLoginFailure } from "../../connection/go-error.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import type { CommandContext } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import type { CommandContext } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 
 /** The flag of commands that query each endpoint separately. */
 export const clusterFlags = {
@@ -15,7 +15,7 @@ export const clusterFlags = {
  * Opens a session to --endpoints or, with --cluster, to the client URLs of all members.
  * @throws CommandFailure, exit code 1, if the member list cannot be fetched.
  */
-export async function connectToChosen(context: CommandContext<typeof clusterFlags>): Promise<Session> {
+export async function connectToSelectedEndpoints(context: CommandContext<typeof clusterFlags>): Promise<Session> {
   const session = await context.connect();
   if (!context.flags.cluster) return session;
   const { members } = await session

@@ -1,4 +1,4 @@
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { endpointHashKv } from "./hash-kv.js";
 import { endpointHealth } from "./health.js";
 import { endpointStatus } from "./status.js";

@@ -5,10 +5,10 @@ import { CommandFailure } from "../../command-failure.js";
 import { errorText, isLoginFailure } from "../../connection/go-error.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import type { Forms } from "../../output/forms.js";
 import type { Clock } from "@quorate/client";
-import { clusterFlags, connectToChosen } from "./chosen-endpoints.js";
+import { clusterFlags, connectToSelectedEndpoints } from "./chosen-endpoints.js";
 
 /** The result of one endpoint's health check. */
 type Health = {
@@ -20,7 +20,7 @@ type Health = {
 };
 
 const probedKey = new TextEncoder().encode("health");
-const alarmWords = new Map<number, string>([
+const alarmLabels = new Map<number, string>([
   [AlarmType.NOSPACE, "NOSPACE "],
   [AlarmType.CORRUPT, "CORRUPT "],
 ]);
@@ -31,7 +31,7 @@ export const endpointHealth = defineCommand({
   long: "Sends each endpoint a linearizable read, which requires a leader and a quorum, and checks for alarms.",
   flags: clusterFlags,
   async run(context) {
-    const session = await connectToChosen(context);
+    const session = await connectToSelectedEndpoints(context);
     const { clock } = context.world;
     const results: Health[] = [];
     await Promise.all(
@@ -69,7 +69,7 @@ async function alarmsOf(session: Session, endpoint: string, timeoutMs: number): 
     const request = { action: AlarmRequest_AlarmAction.GET };
     const { alarms } = await session.call(rpcs.alarmList, request, { endpoint, timeoutMs });
     if (alarms.length === 0) return "";
-    return `Active Alarm(s): ${alarms.map(({ alarm }) => alarmWords.get(alarm) ?? "UNKNOWN ").join("")}`;
+    return `Active Alarm(s): ${alarms.map(({ alarm }) => alarmLabels.get(alarm) ?? "UNKNOWN ").join("")}`;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     return "Unable to fetch the alarm list"; // `session.call` has logged the cause.

@@ -3,14 +3,14 @@ import { formatGoBytes } from "@quorate/common/internal";
 import { StatusResponse } from "@quorate/proto";
 import { errorText, isLoginFailure } from "../../connection/go-error.js";
 import { ExitCode } from "../../exit-codes.js";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import type { Forms, PrintOptions } from "../../output/forms.js";
 import { messageJson } from "../../output/json.js";
-import type { Page } from "../../output/page.js";
-import { printHeaderFields } from "../../output/pairs.js";
-import { clusterFlags, connectToChosen } from "./chosen-endpoints.js";
+import type { OutputWriter } from "../../output/output-writer.js";
+import { printHeaderFields } from "../../output/key-values.js";
+import { clusterFlags, connectToSelectedEndpoints } from "./chosen-endpoints.js";
 
-type Found = { readonly endpoint: string; readonly status: StatusResponse };
+type EndpointStatus = { readonly endpoint: string; readonly status: StatusResponse };
 
 export const endpointStatus = defineCommand({
   name: "status",
@@ -20,40 +20,40 @@ The items in it are endpoint, ID, version, storage version, db size, in use, per
 is learner, raft term, raft index, raft applied index, errors, downgrade target version, downgrade enabled.`,
   flags: clusterFlags,
   async run(context) {
-    const session = await connectToChosen(context);
-    const found: Found[] = [];
+    const session = await connectToSelectedEndpoints(context);
+    const results: EndpointStatus[] = [];
     let isComplete = true;
     for (const endpoint of session.endpoints) {
       try {
         const status = await session.call(rpcs.status, {}, { endpoint, timeoutMs: context.timeoutMs });
-        found.push({ endpoint, status });
+        results.push({ endpoint, status });
       } catch (error) {
         if (!(error instanceof ClientError) || isLoginFailure(error)) throw error;
         context.warn(`Failed to get the status of endpoint ${endpoint} (${errorText(error)})`);
         isComplete = false;
       }
     }
-    context.print(formsOf(found));
+    context.print(formsOf(results));
     return isComplete ? ExitCode.Success : ExitCode.Error;
   },
 });
 
-function formsOf(found: readonly Found[]): Forms {
+function formsOf(results: readonly EndpointStatus[]): Forms {
   return {
     simple(page) {
-      for (const one of found) page.line(rowOf(one).join(", "));
+      for (const one of results) page.line(rowOf(one).join(", "));
     },
     fields(page, options) {
-      for (const one of found) printFields(page, one, options);
+      for (const one of results) printFields(page, one, options);
     },
     json: () => {
-      if (found.length === 0) return null;
-      return found.map(({ endpoint, status }) => ({
+      if (results.length === 0) return null;
+      return results.map(({ endpoint, status }) => ({
         Endpoint: endpoint,
         Status: messageJson(StatusResponse.name, status),
       }));
     },
-    table: () => ({ header: columns, rows: found.map(rowOf) }),
+    table: () => ({ header: columns, rows: results.map(rowOf) }),
   };
 }
 
@@ -76,7 +76,7 @@ const columns = [
   "downgrade enabled",
 ];
 
-function rowOf({ endpoint, status }: Found): string[] {
+function rowOf({ endpoint, status }: EndpointStatus): string[] {
   const memberId = status.header?.memberId ?? 0n;
   const { dbSize, dbSizeInUse, downgradeInfo } = status;
   const usedPercent = dbSize === 0n ? 100n : (dbSizeInUse * 100n) / dbSize;
@@ -100,7 +100,7 @@ function rowOf({ endpoint, status }: Found): string[] {
   ];
 }
 
-function printFields(page: Page, { endpoint, status }: Found, options: PrintOptions): void {
+function printFields(page: OutputWriter, { endpoint, status }: EndpointStatus, options: PrintOptions): void {
   printHeaderFields(page, status.header, options);
   page
     .quotedField("Version", status.version)

@@ -1,10 +1,10 @@
 import { ClientError, rpcs } from "@quorate/client";
 import type { ChangeNote } from "@quorate/proto";
 import type { Session } from "../../connection/session.js";
-import { readable } from "../../output/readable.js";
+import { printableText } from "../../output/printable-text.js";
 
 /** The maximum number of revisions in one request. */
-const askedMax = 10_000;
+const revisionsPerRequestMax = 10_000;
 
 /**
  * Fetches the time and user that the members recorded for each revision. Returns nothing if the server is not Quorate
@@ -18,10 +18,10 @@ export async function readAuthors(
   const all = [...new Set(revisions)];
   const known = new Map<bigint, ChangeNote>();
   try {
-    for (let at = 0; at < all.length; at += askedMax) {
-      const request = { revisions: all.slice(at, at + askedMax) };
+    for (let at = 0; at < all.length; at += revisionsPerRequestMax) {
+      const request = { revisions: all.slice(at, at + revisionsPerRequestMax) };
       const { changes } = await session.client.call(rpcs.changes, request, { timeoutMs });
-      for (const note of changes) known.set(note.revision, note);
+      for (const metadata of changes) known.set(metadata.revision, metadata);
     }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
@@ -37,6 +37,6 @@ export function timeText({ timeUs }: ChangeNote): string {
 
 /** Formats the known parts of a revision's author, such as "ann@10.0.0.7 grpc-go/1.80.0". */
 export function authorText({ user, address, program }: ChangeNote): string {
-  const place = user !== "" && address !== "" ? `${user}@${address}` : user + address;
-  return readable(Buffer.from([place, program].filter((part) => part !== "").join(" ")));
+  const client = user !== "" && address !== "" ? `${user}@${address}` : user + address;
+  return printableText(Buffer.from([client, program].filter((part) => part !== "").join(" ")));
 }

@@ -6,7 +6,7 @@ import type { Session } from "../../connection/session.js";
 import type { World } from "../../world.js";
 import { PairReader } from "./pair-reader.js";
 import { isTooLarge } from "./request-size.js";
-import type { Subject } from "./subject.js";
+import type { KeySelection } from "./key-selection.js";
 
 const pageKeys = 1_000n;
 /** The maximum number of buffered events. Further events stay in the member's history until they are read. */
@@ -14,7 +14,7 @@ const waitingEventsMax = 1_000;
 /**
  * The interval between progress requests. They are repeated because members ignore them until the watch has caught up.
  */
-const askEveryMs = 100;
+const progressIntervalMs = 100;
 /** If a member reports progress too early, progress is requested only after this long without events. */
 const quietMs = 1_000;
 
@@ -31,36 +31,36 @@ export type Change = WatchEvent<Uint8Array, Uint8Array>;
  */
 export async function* readChanges(
   session: Session,
-  { target }: Subject,
+  { target }: KeySelection,
   { first, last }: Revisions,
   { clock }: Pick<World, "clock">,
 ): AsyncGenerator<Change, void> {
-  const delayMs = (await saysItTooEarly(session)) ? quietMs : 0;
+  const delayMs = (await reportsProgressEarly(session)) ? quietMs : 0;
   const watch = session.client.bytes.watch(target, {
     startRevision: first,
     progress: true,
     fragment: true,
-    giveUpAfterMs: session.patienceMs,
+    giveUpAfterMs: session.fallbackTimeoutMs,
     bufferedEventsMax: waitingEventsMax,
   });
   let timer: { cancel(): void } | undefined;
-  const ask = () => {
+  const requestProgress = () => {
     watch.requestProgress();
-    timer = clock.after(askEveryMs, ask);
+    timer = clock.after(progressIntervalMs, requestProgress);
   };
-  const askLater = () => {
+  const scheduleProgressRequest = () => {
     timer?.cancel();
-    timer = clock.after(delayMs, ask);
+    timer = clock.after(delayMs, requestProgress);
   };
-  askLater();
+  scheduleProgressRequest();
   try {
     for await (const { events, header } of watch.batches()) {
       for (const event of events) if (event.revision <= last) yield event;
       if ((events.at(-1)?.revision ?? header.revision) >= last) return;
-      if (events.length > 0) askLater();
+      if (events.length > 0) scheduleProgressRequest();
     }
   } catch (error) {
-    throw error instanceof ClientError && error.code === "etcd/compacted" ? error : session.explained(error);
+    throw error instanceof ClientError && error.code === "etcd/compacted" ? error : session.explainNoResponse(error);
   } finally {
     timer?.cancel();
     watch.cancel();
@@ -68,7 +68,7 @@ export async function* readChanges(
 }
 
 /** etcd before 3.4.25 and 3.5.8 can send a progress notification before the events that it covers. */
-async function saysItTooEarly(session: Session): Promise<boolean> {
+async function reportsProgressEarly(session: Session): Promise<boolean> {
   const { version } = await session.call(rpcs.status, {});
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   return major === 3 && (minor < 4 || (minor === 4 && patch < 25) || (minor === 5 && patch < 8));
@@ -82,32 +82,32 @@ export type Difference = {
 };
 
 /** The revisions that are compared. */
-export type Sides = { readonly from: bigint; readonly to: bigint };
+export type RevisionPair = { readonly from: bigint; readonly to: bigint };
 
 /** Yields the keys that differ between two revisions, in key order, with values and leases. @throws ClientError */
 export async function* readDifferences(
   session: Session,
-  subject: Subject,
-  sides: Sides,
+  selection: KeySelection,
+  revisionPair: RevisionPair,
   timeoutMs: number,
 ): AsyncGenerator<Difference, void> {
   const reader = new PairReader(session, timeoutMs);
   const page: Difference[] = [];
-  for await (const difference of readDifferentKeys(session, subject, sides, timeoutMs)) {
-    if (page.push(difference) >= pageKeys) yield* withValues(reader, page.splice(0), sides);
+  for await (const difference of readDifferentKeys(session, selection, revisionPair, timeoutMs)) {
+    if (page.push(difference) >= pageKeys) yield* withValues(reader, page.splice(0), revisionPair);
   }
-  yield* withValues(reader, page, sides);
+  yield* withValues(reader, page, revisionPair);
 }
 
 async function* withValues(
   reader: PairReader,
   differences: readonly Difference[],
-  sides: Sides,
+  revisionPair: RevisionPair,
 ): AsyncGenerator<Difference, void> {
   const pairs = reader.read(
     differences.flatMap(({ key, from, to }) => [
-      ...(from === undefined ? [] : [{ key, revision: sides.from }]),
-      ...(to === undefined ? [] : [{ key, revision: sides.to }]),
+      ...(from === undefined ? [] : [{ key, revision: revisionPair.from }]),
+      ...(to === undefined ? [] : [{ key, revision: revisionPair.to }]),
     ]),
   );
   for (const { key, from, to } of differences) {
@@ -118,12 +118,12 @@ async function* withValues(
 /** Like `readDifferences`, but without values. Some servers also omit the leases. */
 async function* readDifferentKeys(
   session: Session,
-  subject: Subject,
-  sides: Sides,
+  selection: KeySelection,
+  revisionPair: RevisionPair,
   timeoutMs: number,
 ): AsyncGenerator<Difference, void> {
-  const before = keysAt(session, subject, { revision: sides.from, timeoutMs });
-  const after = keysAt(session, subject, { revision: sides.to, timeoutMs });
+  const before = keysAt(session, selection, { revision: revisionPair.from, timeoutMs });
+  const after = keysAt(session, selection, { revision: revisionPair.to, timeoutMs });
   let from = (await before.next()).value;
   let to = (await after.next()).value;
   while (from !== undefined || to !== undefined) {
@@ -139,22 +139,22 @@ async function* readDifferentKeys(
 
 async function* keysAt(
   session: Session,
-  { range }: Subject,
+  { range }: KeySelection,
   { revision, timeoutMs }: { readonly revision: bigint; readonly timeoutMs: number },
 ): AsyncGenerator<KeyValue, undefined> {
   const request = { ...range, revision, limit: pageKeys, keysOnly: true };
   for (;;) {
-    let answer: RangeResponse;
+    let response: RangeResponse;
     try {
-      answer = await session.client.call(rpcs.range, request, { timeoutMs });
+      response = await session.client.call(rpcs.range, request, { timeoutMs });
     } catch (error) {
       if (request.limit === 1n || !isTooLarge(error)) throw error;
       request.limit /= 2n;
       continue;
     }
-    yield* answer.kvs;
-    const last = answer.kvs.at(-1);
-    if (!answer.more || last === undefined) return undefined;
+    yield* response.kvs;
+    const last = response.kvs.at(-1);
+    if (!response.more || last === undefined) return undefined;
     request.key = Buffer.concat([last.key, Buffer.of(0)]);
   }
 }

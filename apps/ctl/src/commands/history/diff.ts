@@ -1,14 +1,14 @@
 import { KeyValue } from "@quorate/proto";
-import { defineCommand } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import { defineCommand } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 import { type JsonValue, messageJson } from "../../output/json.js";
-import { hexId } from "../../output/pairs.js";
-import { readable } from "../../output/readable.js";
+import { hexId } from "../../output/key-values.js";
+import { printableText } from "../../output/printable-text.js";
 import { badArguments } from "../message-forms.js";
 import { readDifferences } from "./changes.js";
-import { parseMoment, revisionOf } from "./moment.js";
+import { parseHistoryPoint, revisionOf } from "./history-point.js";
 import { newestRevision } from "./revisions.js";
-import { readSubject } from "./subject.js";
+import { parseKeySelection } from "./key-selection.js";
 import { diffValues } from "./text-diff.js";
 
 const flags = {
@@ -26,22 +26,22 @@ were created or deleted. With -w json there is one object for each key, with bot
   group: "Key-value commands",
   flags,
   async run(context) {
-    const subject = readSubject("diff", context.args, context.flags);
+    const selection = parseKeySelection("diff", context.args, context.flags);
     if (context.flags.from === "") throw badArguments("diff command needs --from, the revision to begin with");
-    const start = parseMoment("from", context.flags.from, context.world);
-    const end = context.flags.to === "" ? undefined : parseMoment("to", context.flags.to, context.world);
+    const start = parseHistoryPoint("from", context.flags.from, context.world);
+    const end = context.flags.to === "" ? undefined : parseHistoryPoint("to", context.flags.to, context.world);
     const { timeoutMs } = context;
     const session = await context.connect();
     const from = await revisionOf(session, start, context);
     const wanted = end && (await revisionOf(session, end, context));
-    const newest = await newestRevision(session, subject, { revision: from, timeoutMs });
-    if (wanted !== undefined) await newestRevision(session, subject, { revision: wanted, timeoutMs });
+    const newest = await newestRevision(session, selection, { revision: from, timeoutMs });
+    if (wanted !== undefined) await newestRevision(session, selection, { revision: wanted, timeoutMs });
     const to = wanted ?? newest;
-    for await (const { key, from: left, to: right } of readDifferences(session, subject, { from, to }, timeoutMs)) {
+    for await (const { key, from: left, to: right } of readDifferences(session, selection, { from, to }, timeoutMs)) {
       context.print({
         simple(page) {
-          page.line(`--- ${left ? readable(key) : "(no key)"}  revision ${from}`);
-          page.line(`+++ ${right ? readable(key) : "(no key)"}  revision ${to}`);
+          page.line(`--- ${left ? printableText(key) : "(no key)"}  revision ${from}`);
+          page.line(`+++ ${right ? printableText(key) : "(no key)"}  revision ${to}`);
           const lines = diffValues(left?.value, right?.value);
           for (const line of lines) page.line(line);
           if (!left || !right) return;

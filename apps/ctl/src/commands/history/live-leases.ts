@@ -30,9 +30,9 @@ export class LiveLeases {
 
   /** Queries the leases concurrently, even if they are cached. @throws ClientError */
   async refresh(leases: readonly bigint[]): Promise<void> {
-    const asked = [...new Set(leases)].filter((lease) => lease !== 0n);
+    const toQuery = [...new Set(leases)].filter((lease) => lease !== 0n);
     await Promise.all(
-      asked.map(async (ID) => {
+      toQuery.map(async (ID) => {
         const { TTL } = await this.#session.call(rpcs.leaseTimeToLive, { ID }, { timeoutMs: this.#timeoutMs });
         this.#known.set(ID, TTL >= 0n); // 0 is a lease in its last second
       }),

@@ -5,19 +5,19 @@ import {
   RangeRequest_SortTarget as SortTarget,
 } from "@quorate/proto";
 import type { Session } from "../../connection/session.js";
-import { type CommandContext, defineCommand } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import { type CommandContext, defineCommand } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 import type { Forms } from "../../output/forms.js";
 import type { JsonValue } from "../../output/json.js";
-import { readable, shortened } from "../../output/readable.js";
+import { printableText, truncated } from "../../output/printable-text.js";
 import type { World } from "../../world.js";
 import { badArguments } from "../message-forms.js";
 import { readChanges } from "./changes.js";
 import { authorText, readAuthors, timeText } from "./authors.js";
-import { type Moment, parseMoment, revisionOf } from "./moment.js";
+import { type HistoryPoint, parseHistoryPoint, revisionOf } from "./history-point.js";
 import { PairReader } from "./pair-reader.js";
 import { compactedFailure, newestRevision } from "./revisions.js";
-import { readSubject, type Subject } from "./subject.js";
+import { parseKeySelection, type KeySelection } from "./key-selection.js";
 
 const limitMax = 100_000n;
 /** The number of bytes of each value that are kept for printing. */
@@ -41,27 +41,27 @@ The whole value at a revision: get <key> --rev=<revision>`,
   group: "Key-value commands",
   flags,
   async run(context) {
-    const subject = readSubject("log", context.args, context.flags);
-    const moments = readMoments(context.flags.rev, context.world);
+    const selection = parseKeySelection("log", context.args, context.flags);
+    const points = parseHistoryRange(context.flags.rev, context.world);
     const { limit } = context.flags;
     if (limit < 1n || limit > limitMax)
       throw badArguments(`bad --limit ${limit}, expecting a number from 1 to ${limitMax}`);
     const { timeoutMs } = context;
     const session = await context.connect();
-    const wanted = await resolve(session, moments, context);
-    if (isReversed(moments, wanted)) {
+    const wanted = await resolve(session, points, context);
+    if (isReversed(points, wanted)) {
       throw badArguments(`bad --rev ${context.flags.rev}: it ends before it begins`);
     }
     // There may be no revision after a given time, but an explicit future revision is an error.
-    const asked = moments.first?.kind === "time" ? undefined : wanted.first;
-    const newest = await newestRevision(session, subject, { revision: asked, timeoutMs });
+    const explicitFirst = points.first?.kind === "time" ? undefined : wanted.first;
+    const newest = await newestRevision(session, selection, { revision: explicitFirst, timeoutMs });
     const last = wanted.last === undefined || wanted.last > newest ? newest : wanted.last;
-    const history = new Newest(Number(limit));
-    const compacted = await gather(history, { session, subject, first: wanted.first, last, context });
+    const history = new RecentChanges(Number(limit));
+    const compacted = await collectChanges(history, { session, selection, first: wanted.first, last, context });
     if (compacted > last) throw compactedFailure(last, compacted);
     if (compacted > 0n && wanted.first === undefined) {
       const rest = { revision: compacted, limit: Number(limit) - history.count, timeoutMs };
-      history.addOlder(await lastChanges(session, subject, rest));
+      history.addOlder(await lastChanges(session, selection, rest));
     }
     const rows = history.newestFirst();
     const revisions = rows.map(({ revision }) => revision);
@@ -79,7 +79,7 @@ type Row = {
 };
 
 /** A bounded buffer that keeps the newest `max` changes. They are added oldest first. */
-class Newest {
+class RecentChanges {
   readonly #max: number;
   #rows: Row[] = [];
 
@@ -107,16 +107,16 @@ class Newest {
   }
 }
 
-type Wanted = { readonly first: Moment | undefined; readonly last: Moment | undefined };
+type HistoryRange = { readonly first: HistoryPoint | undefined; readonly last: HistoryPoint | undefined };
 
-function readMoments(text: string, world: World): Wanted {
+function parseHistoryRange(text: string, world: World): HistoryRange {
   if (text === "") return { first: undefined, last: undefined };
   const [from = "", to = from, ...more] = text.split("..");
   if (more.length > 0 || (from === "" && to === "")) {
     throw badArguments(`bad --rev ${JSON.stringify(text)}, expecting 5, 5..9, 5.. or ..9`);
   }
-  const first = from === "" ? undefined : parseMoment("rev", from, world);
-  const last = to === "" ? undefined : parseMoment("rev", to, world);
+  const first = from === "" ? undefined : parseHistoryPoint("rev", from, world);
+  const last = to === "" ? undefined : parseHistoryPoint("rev", to, world);
   return { first, last };
 }
 
@@ -124,7 +124,7 @@ function readMoments(text: string, world: World): Wanted {
  * Converts the bounds to revisions. The revision that was current at a start time was written before it, so it is
  * excluded.
  */
-async function resolve(session: Session, { first, last }: Wanted, context: CommandContext<typeof flags>) {
+async function resolve(session: Session, { first, last }: HistoryRange, context: CommandContext<typeof flags>) {
   const from = first && (await revisionOf(session, first, context));
   const to = last && (await revisionOf(session, last, context));
   const isSpan = first?.kind === "time" && (last?.kind !== "time" || last.text !== first.text);
@@ -133,32 +133,32 @@ async function resolve(session: Session, { first, last }: Wanted, context: Comma
 
 /** Whether the range ends before it begins. A period without any revision is empty, but valid. */
 function isReversed(
-  moments: Wanted,
+  points: HistoryRange,
   { first, last }: { first: bigint | undefined; last: bigint | undefined },
 ): boolean {
-  if (moments.first?.kind === "time" && moments.last?.kind === "time") return moments.first.atMs > moments.last.atMs;
+  if (points.first?.kind === "time" && points.last?.kind === "time") return points.first.atMs > points.last.atMs;
   if (first === undefined || last === undefined) return false;
-  return first > (moments.first?.kind === "time" ? last + 1n : last);
+  return first > (points.first?.kind === "time" ? last + 1n : last);
 }
 
 /**
  * Reads the changes into `history`. @returns the compaction revision if a compaction cut the history short, or else 0n.
  */
-async function gather(
-  history: Newest,
+async function collectChanges(
+  history: RecentChanges,
   options: {
     readonly session: Session;
-    readonly subject: Subject;
+    readonly selection: KeySelection;
     readonly first: bigint | undefined;
     readonly last: bigint;
     readonly context: CommandContext<typeof flags>;
   },
 ): Promise<bigint> {
-  const { session, subject, last, context } = options;
+  const { session, selection, last, context } = options;
   let compacted = 0n;
   for (let first = options.first ?? 1n; first <= last; first = compacted + 1n) {
     try {
-      for await (const event of readChanges(session, subject, { first, last }, context.world)) {
+      for await (const event of readChanges(session, selection, { first, last }, context.world)) {
         const { revision } = event;
         const key = Uint8Array.from(event.key); // a view would keep the whole response in memory
         if (event.type === "delete") history.add({ revision, what: "deleted", key, size: 0, start: new Uint8Array() });
@@ -190,12 +190,12 @@ function rowOfPut(
 /** Reads the last change of each key that existed at the compaction revision, newest first. */
 async function lastChanges(
   session: Session,
-  subject: Subject,
+  selection: KeySelection,
   { revision, limit, timeoutMs }: { readonly revision: bigint; readonly limit: number; readonly timeoutMs: number },
 ): Promise<Row[]> {
   if (limit === 0) return [];
   const sort = { sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.MOD };
-  const request = { ...subject.range, ...sort, revision, limit: BigInt(limit), keysOnly: true };
+  const request = { ...selection.range, ...sort, revision, limit: BigInt(limit), keysOnly: true };
   const { kvs } = await session.call(rpcs.range, request, { timeoutMs });
   const rows: Row[] = [];
   for await (const pair of new PairReader(session, timeoutMs).read(kvs.map(({ key }) => ({ key, revision })))) {
@@ -204,14 +204,14 @@ async function lastChanges(
   return rows;
 }
 
-type Findings = { readonly compacted: bigint; readonly authors: ReadonlyMap<bigint, ChangeNote> };
+type HistoryMetadata = { readonly compacted: bigint; readonly authors: ReadonlyMap<bigint, ChangeNote> };
 
-function formsOf(rows: readonly Row[], { compacted, authors }: Findings): Forms {
+function formsOf(rows: readonly Row[], { compacted, authors }: HistoryMetadata): Forms {
   const cells = rows.map(({ revision, what, key, size, start }) => {
-    const note = authors.get(revision);
-    const value = shortened(readable(start.subarray(0, 4 * shownCharacters)), shownCharacters);
-    const by = note === undefined ? ["", ""] : [timeText(note), authorText(note)];
-    return [`${revision}`, ...by, what, readable(key), what === "deleted" ? "" : `${size} B`, value];
+    const metadata = authors.get(revision);
+    const value = truncated(printableText(start.subarray(0, 4 * shownCharacters)), shownCharacters);
+    const by = metadata === undefined ? ["", ""] : [timeText(metadata), authorText(metadata)];
+    return [`${revision}`, ...by, what, printableText(key), what === "deleted" ? "" : `${size} B`, value];
   });
   const header = ["revision", "time", "by", "what", "key", "size", "value"];
   // Omit the time and author columns if no revision has that metadata.
@@ -241,10 +241,12 @@ function formsOf(rows: readonly Row[], { compacted, authors }: Findings): Forms 
   };
 }
 
-function jsonOf({ revision, what, key, size, start }: Row, note: ChangeNote | undefined): JsonValue {
+function jsonOf({ revision, what, key, size, start }: Row, metadata: ChangeNote | undefined): JsonValue {
   const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
   const by =
-    note === undefined ? {} : { time: timeText(note), user: note.user, address: note.address, program: note.program };
+    metadata === undefined
+      ? {}
+      : { time: timeText(metadata), user: metadata.user, address: metadata.address, program: metadata.program };
   if (what === "deleted") return { revision, what, key: base64(key), ...by };
   const value = size > start.length ? { value_start: base64(start) } : { value: base64(start) };
   return { revision, what, key: base64(key), size, ...value, ...by };

@@ -1,14 +1,14 @@
 import type { KeyValue } from "@quorate/proto";
-import { hexId } from "../../output/pairs.js";
+import { hexId } from "../../output/key-values.js";
 import type { Difference } from "./changes.js";
-import type { Step } from "./guarded-steps.js";
+import type { ConditionalWrite } from "./conditional-writes.js";
 import { isKubernetesObject } from "./kubernetes-object.js";
 
 /** Returns the write that undoes a difference, or undefined if the value and the lease are unchanged. */
-export function stepFor(
+export function writeFor(
   { key, from, to }: Difference,
   options: { readonly ignoresKubernetes: boolean },
-): Step | undefined {
+): ConditionalWrite | undefined {
   if (from !== undefined && to !== undefined && isSame(from, to)) return undefined;
   const needsOwnRevision = !options.ignoresKubernetes && [from, to].some((pair) => pair && isKubernetesObject(pair));
   return { key, modRevision: from?.modRevision ?? 0n, lease: from?.lease ?? 0n, put: to, needsOwnRevision };
@@ -23,8 +23,8 @@ function isSame(one: KeyValue, other: KeyValue): boolean {
  * or is registered. Deleting the key would give the lock to a second client, and recreating it would block all others
  * on behalf of a client that has released it.
  */
-export function objectionTo(
-  { lease, put }: Step,
+export function skipReasonFor(
+  { lease, put }: ConditionalWrite,
   options: { readonly includesLeased: boolean; isAlive(lease: bigint): boolean },
 ): string | undefined {
   const wanted = put?.lease ?? 0n;

@@ -1,24 +1,24 @@
 import type { Forms } from "../../output/forms.js";
-import { readable } from "../../output/readable.js";
+import { printableText } from "../../output/printable-text.js";
 
 /** Prints what a restore does with each key, and the totals. */
 export class RestoreReport {
   readonly #print: (forms: Forms) => void;
-  readonly #isDry: boolean;
+  readonly #isDryRun: boolean;
   readonly #count = { restored: 0, deleted: 0, left: 0, unknown: 0, transactions: 0 };
 
-  constructor(print: (forms: Forms) => void, options: { readonly isDry: boolean }) {
+  constructor(print: (forms: Forms) => void, options: { readonly isDryRun: boolean }) {
     this.#print = print;
-    this.#isDry = options.isDry;
+    this.#isDryRun = options.isDryRun;
   }
 
-  get hasLeftKeys(): boolean {
+  get hasSkippedKeys(): boolean {
     return this.#count.left > 0;
   }
 
   get mayHaveWritten(): boolean {
     const { restored, deleted, unknown } = this.#count;
-    return !this.#isDry && restored + deleted + unknown > 0;
+    return !this.#isDryRun && restored + deleted + unknown > 0;
   }
 
   committed(): void {
@@ -26,35 +26,35 @@ export class RestoreReport {
   }
 
   done(key: Uint8Array, what: "restored" | "deleted"): void {
-    this.#tell(what, key);
+    this.#record(what, key);
   }
 
   left(key: Uint8Array, why: string): void {
-    this.#tell("left", key, why);
+    this.#record("left", key, why);
   }
 
   unknown(key: Uint8Array): void {
-    this.#tell("unknown", key, "its transaction may have been applied");
+    this.#record("unknown", key, "its transaction may have been applied");
   }
 
   printTotals({ isComplete }: { readonly isComplete: boolean }): void {
     const { restored, deleted, left, unknown, transactions } = this.#count;
-    const doubt = unknown > 0 ? `, ${unknown} unknown` : "";
-    const sum = `${restored} restored, ${deleted} deleted, ${left} left as they are${doubt}`;
-    const text = this.#isDry
+    const unknownText = unknown > 0 ? `, ${unknown} unknown` : "";
+    const sum = `${restored} restored, ${deleted} deleted, ${left} left as they are${unknownText}`;
+    const text = this.#isDryRun
       ? `Nothing was changed. It would be: ${sum}`
       : `${sum}${transactions > 1 ? `, in ${transactions} transactions` : ""}`;
     const stopped = isComplete ? {} : { unknown, incomplete: true };
     this.#print({
       simple: (page) => page.line(isComplete ? text : `Stopped before the end. ${text}`),
-      json: () => ({ restored, deleted, left, transactions, dry_run: this.#isDry, ...stopped }),
+      json: () => ({ restored, deleted, left, transactions, dry_run: this.#isDryRun, ...stopped }),
     });
   }
 
-  #tell(what: "restored" | "deleted" | "left" | "unknown", key: Uint8Array, why = ""): void {
+  #record(what: "restored" | "deleted" | "left" | "unknown", key: Uint8Array, why = ""): void {
     this.#count[what] += 1;
     this.#print({
-      simple: (page) => page.line(`${what.padEnd(8)}  ${readable(key)}${why === "" ? "" : `: ${why}`}`),
+      simple: (page) => page.line(`${what.padEnd(8)}  ${printableText(key)}${why === "" ? "" : `: ${why}`}`),
       json: () => ({ key: Buffer.from(key).toString("base64"), what, ...(why === "" ? {} : { why }) }),
     });
   }

@@ -2,18 +2,18 @@ import { ClientError } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import { errorText } from "../../connection/go-error.js";
 import { ExitCode } from "../../exit-codes.js";
-import { defineCommand } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
-import { untilInterrupted } from "../concurrency/held.js";
+import { defineCommand } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
+import { untilInterrupted } from "../concurrency/interrupts.js";
 import { badArguments } from "../message-forms.js";
 import { readDifferences } from "./changes.js";
 import { LiveLeases } from "./live-leases.js";
-import { parseMoment, revisionOf } from "./moment.js";
-import { stepFor } from "./restore-plan.js";
+import { parseHistoryPoint, revisionOf } from "./history-point.js";
+import { writeFor } from "./restore-plan.js";
 import { RestoreReport } from "./restore-report.js";
 import { RestoreWriter } from "./restore-writer.js";
 import { newestRevision } from "./revisions.js";
-import { readSubject } from "./subject.js";
+import { parseKeySelection } from "./key-selection.js";
 
 const flags = {
   "dry-run": { kind: "bool", help: "show the changes without applying them" },
@@ -44,11 +44,11 @@ appears: stop them before you restore objects that depend on each other.`,
   flags,
   async run(context) {
     const { world, timeoutMs } = context;
-    const subject = readSubject("restore", context.args, context.flags);
+    const selection = parseKeySelection("restore", context.args, context.flags);
     if (context.flags.rev === "") throw badArguments("restore command needs --rev, the revision to go back to");
-    const moment = parseMoment("rev", context.flags.rev, world);
-    if (moment.kind === "time" && moment.atMs > world.now().getTime()) {
-      throw badArguments(`bad --rev ${moment.text}: it is in the future (without a zone, a time is local time)`);
+    const point = parseHistoryPoint("rev", context.flags.rev, world);
+    if (point.kind === "time" && point.atMs > world.now().getTime()) {
+      throw badArguments(`bad --rev ${point.text}: it is in the future (without a zone, a time is local time)`);
     }
     const operationsMax = Number(context.flags["max-txn-ops"]);
     if (operationsMax < 2) throw badArguments(`bad --max-txn-ops ${operationsMax}, expecting 2 or more`);
@@ -57,20 +57,20 @@ appears: stop them before you restore objects that depend on each other.`,
     if (form !== "simple" && form !== "json") {
       throw new CommandFailure(ExitCode.BadFeature, `${form} not supported as output format`);
     }
-    const to = await revisionOf(session, moment, context);
-    const now = await newestRevision(session, subject, { revision: to, timeoutMs });
-    const { "dry-run": isDry, "include-leased": includesLeased } = context.flags;
-    const report = new RestoreReport((forms) => context.print(forms), { isDry });
+    const to = await revisionOf(session, point, context);
+    const now = await newestRevision(session, selection, { revision: to, timeoutMs });
+    const { "dry-run": isDryRun, "include-leased": includesLeased } = context.flags;
+    const report = new RestoreReport((forms) => context.print(forms), { isDryRun });
     const writer = new RestoreWriter(
-      { operationsMax, isDry, includesLeased, timeoutMs },
+      { operationsMax, isDryRun, includesLeased, timeoutMs },
       { session, leases: new LiveLeases(session, timeoutMs), report },
     );
     try {
       await untilInterrupted(world, async (interrupted) => {
-        for await (const difference of readDifferences(session, subject, { from: now, to }, timeoutMs)) {
+        for await (const difference of readDifferences(session, selection, { from: now, to }, timeoutMs)) {
           if (interrupted.aborted) throw new CommandFailure(ExitCode.Error, "interrupted");
-          const step = stepFor(difference, { ignoresKubernetes: context.flags["ignore-kubernetes"] });
-          if (step !== undefined) await writer.add(step);
+          const write = writeFor(difference, { ignoresKubernetes: context.flags["ignore-kubernetes"] });
+          if (write !== undefined) await writer.add(write);
         }
         if (interrupted.aborted) throw new CommandFailure(ExitCode.Error, "interrupted");
         await writer.finish();
@@ -81,7 +81,7 @@ appears: stop them before you restore objects that depend on each other.`,
       throw stoppedFailure(error, { to, now, mayHaveWritten: report.mayHaveWritten });
     }
     report.printTotals({ isComplete: true });
-    return report.hasLeftKeys ? ExitCode.Error : ExitCode.Success;
+    return report.hasSkippedKeys ? ExitCode.Error : ExitCode.Success;
   },
 });
 

@@ -2,7 +2,7 @@ import { ClientError, rpcs } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import type { Subject } from "./subject.js";
+import type { KeySelection } from "./key-selection.js";
 
 /**
  * Returns the current revision, after checking that `revision` can be read.
@@ -11,10 +11,10 @@ import type { Subject } from "./subject.js";
  */
 export async function newestRevision(
   session: Session,
-  subject: Subject,
+  selection: KeySelection,
   { revision, timeoutMs }: { readonly revision: bigint | undefined; readonly timeoutMs: number },
 ): Promise<bigint> {
-  const request = { key: subject.range.key, limit: 1n, keysOnly: true };
+  const request = { key: selection.range.key, limit: 1n, keysOnly: true };
   const newest = (await session.call(rpcs.range, request, { timeoutMs })).header?.revision ?? 0n;
   if (revision === undefined) return newest;
   if (revision > newest) {
@@ -27,7 +27,7 @@ export async function newestRevision(
     await session.client.call(rpcs.range, { ...request, revision }, { timeoutMs });
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
-    throw compactedFailure(revision, await oldestRevision(session, subject));
+    throw compactedFailure(revision, await oldestRevision(session, selection));
   }
   return newest;
 }
@@ -42,8 +42,8 @@ export function compactedFailure(revision: bigint, oldest: bigint | undefined): 
  * Finds the compaction revision by watching from revision 1, because only a watch error reports it. Call it only if the
  * history has been compacted.
  */
-async function oldestRevision(session: Session, { target }: Subject): Promise<bigint | undefined> {
-  const options = { startRevision: 1n, timeoutMs: session.patienceMs };
+async function oldestRevision(session: Session, { target }: KeySelection): Promise<bigint | undefined> {
+  const options = { startRevision: 1n, timeoutMs: session.fallbackTimeoutMs };
   try {
     for await (const _batch of session.client.bytes.watch(target, options).batches()) break;
   } catch (error) {

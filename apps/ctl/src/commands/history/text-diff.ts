@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { isUtf8 } from "node:buffer";
 import { structuredPatch } from "diff";
-import { readable } from "../../output/readable.js";
+import { printableText } from "../../output/printable-text.js";
 
 /** Texts with more edits than this are treated as binary, because the cost of the diff is quadratic in the edits. */
 const editsMax = 5_000;
@@ -22,17 +22,17 @@ export function diffValues(from: Uint8Array | undefined, to: Uint8Array | undefi
 
 function diffTexts(from: string, to: string): string[] | undefined {
   // Values seldom end with a line break, so show "No newline at end of file" only if the two sides differ in that.
-  const isBare = !from.endsWith("\n") && !to.endsWith("\n");
-  const [left, right] = isBare ? [ended(from), ended(to)] : [from, to];
+  const lacksFinalNewline = !from.endsWith("\n") && !to.endsWith("\n");
+  const [left, right] = lacksFinalNewline ? [withFinalNewline(from), withFinalNewline(to)] : [from, to];
   const patch = structuredPatch("", "", left, right, undefined, undefined, { context: 3, maxEditLength: editsMax });
   return patch?.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
     // As in diff and patch, an empty side starts at line 0.
     `@@ -${oldLines === 0 ? 0 : oldStart},${oldLines} +${newLines === 0 ? 0 : newStart},${newLines} @@`,
-    ...lines.map((line) => readable(Buffer.from(line), { hasTabs: true })),
+    ...lines.map((line) => printableText(Buffer.from(line), { hasTabs: true })),
   ]);
 }
 
-function ended(text: string): string {
+function withFinalNewline(text: string): string {
   return text === "" ? "" : `${text}\n`;
 }
 

@@ -1,9 +1,9 @@
 import { rpcs } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
-import { defineCommand } from "../../frame/command.js";
-import { parseInt64, ValueError } from "../../frame/go-values.js";
-import { hexId } from "../../output/pairs.js";
+import { defineCommand } from "../../cli/command.js";
+import { parseInt64, ValueError } from "../../cli/go-values.js";
+import { hexId } from "../../output/key-values.js";
 import { badArguments, fieldsBelowHeader } from "../message-forms.js";
 import { leaseFailure, leaseField, leaseForms } from "./lease-forms.js";
 
@@ -18,15 +18,15 @@ export const leaseGrant = defineCommand({
     if (context.args.length !== 1) throw badArguments("lease grant command needs TTL argument");
     const TTL = parseTtl(ttl);
     const session = await context.connect();
-    const answer = await session.call(rpcs.leaseGrant, { TTL }, { timeoutMs }).catch((error: unknown) => {
+    const response = await session.call(rpcs.leaseGrant, { TTL }, { timeoutMs }).catch((error: unknown) => {
       throw leaseFailure(error, "failed to grant lease");
     });
     return {
-      simple: (page) => page.line(`lease ${hexId(answer.ID)} granted with TTL(${answer.TTL}s)`),
-      fields: fieldsBelowHeader(answer.header, (page, options) => {
-        page.field("ID", leaseField(answer.ID, options)).field("TTL", answer.TTL);
+      simple: (page) => page.line(`lease ${hexId(response.ID)} granted with TTL(${response.TTL}s)`),
+      fields: fieldsBelowHeader(response.header, (page, options) => {
+        page.field("ID", leaseField(response.ID, options)).field("TTL", response.TTL);
       }),
-      ...leaseForms(answer.header, { ID: answer.ID, TTL: answer.TTL, Error: answer.error }),
+      ...leaseForms(response.header, { ID: response.ID, TTL: response.TTL, Error: response.error }),
     };
   },
 });

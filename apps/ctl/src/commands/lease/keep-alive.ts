@@ -4,9 +4,9 @@ import { CommandFailure } from "../../command-failure.js";
 import { errorText } from "../../connection/go-error.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import type { Forms } from "../../output/forms.js";
-import { hexId } from "../../output/pairs.js";
+import { hexId } from "../../output/key-values.js";
 import type { World } from "../../world.js";
 import { parseLeaseId } from "../lease-id.js";
 import { badArguments, fieldsBelowHeader } from "../message-forms.js";
@@ -38,11 +38,11 @@ export const leaseKeepAlive = defineCommand({
     if (context.args.length !== 1) throw badArguments("lease keep-alive command needs lease ID as argument");
     const id = parseLeaseId(text, "lease ID arg");
     const session = await context.connect();
-    if (context.flags.once) return formsOf(await renewAndFind(session, id), id);
+    if (context.flags.once) return formsOf(await renewOrFail(session, id), id);
     let hasRenewed = false;
-    for await (const answer of renewals(session, id, context.world)) {
+    for await (const response of renewals(session, id, context.world)) {
       hasRenewed = true;
-      context.print(formsOf(answer, id));
+      context.print(formsOf(response, id));
     }
     if (context.globals["write-out"] === "simple") {
       context.printText((page) => page.line(`lease ${hexId(id)} expired or revoked.`));
@@ -56,16 +56,16 @@ export const leaseKeepAlive = defineCommand({
 /** @param timeoutMs undefined for the first renewal, when the TTL is not known yet. */
 function renew(session: Session, ID: bigint, timeoutMs: number | undefined): Promise<LeaseKeepAliveResponse> {
   return session.client.call(renewOnce, { ID }, { timeoutMs }).catch((error: unknown) => {
-    throw timeoutMs === undefined ? session.explained(error) : error;
+    throw timeoutMs === undefined ? session.explainNoResponse(error) : error;
   });
 }
 
-async function renewAndFind(session: Session, id: bigint): Promise<LeaseKeepAliveResponse> {
-  const answer = await renew(session, id, undefined).catch((error: unknown) => {
+async function renewOrFail(session: Session, id: bigint): Promise<LeaseKeepAliveResponse> {
+  const response = await renew(session, id, undefined).catch((error: unknown) => {
     if (!(error instanceof ClientError)) throw error;
     throw new CommandFailure(ExitCode.BadConnection, errorText(error), { cause: error });
   });
-  if (answer.TTL > 0n) return answer;
+  if (response.TTL > 0n) return response;
   throw new CommandFailure(ExitCode.BadConnection, "etcdserver: requested lease not found");
 }
 
@@ -77,9 +77,9 @@ async function* renewals(session: Session, id: bigint, world: World): AsyncGener
     const sentMs = clock.nowMs();
     // Leave time for a further attempt, because another endpoint may respond if this one does not.
     const timeoutMs = alive && Math.max(attemptMinMs, Math.min(alive.untilMs - sentMs, alive.ttlMs / renewalsPerTtl));
-    let answer: LeaseKeepAliveResponse;
+    let response: LeaseKeepAliveResponse;
     try {
-      answer = await renew(session, id, timeoutMs);
+      response = await renew(session, id, timeoutMs);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       if ((error.code !== "client/deadline" && error.code !== "etcd/deadline-exceeded") || alive === undefined) {
@@ -90,20 +90,20 @@ async function* renewals(session: Session, id: bigint, world: World): AsyncGener
       await new Promise<void>((resolve) => clock.after(retryAfterMs, resolve));
       continue;
     }
-    if (answer.TTL <= 0n) return;
-    yield answer;
-    const ttlMs = Number(answer.TTL) * 1_000;
+    if (response.TTL <= 0n) return;
+    yield response;
+    const ttlMs = Number(response.TTL) * 1_000;
     alive = { untilMs: sentMs + ttlMs, ttlMs };
     await new Promise<void>((resolve) => clock.after(ttlMs / renewalsPerTtl, resolve));
   }
 }
 
-function formsOf(answer: LeaseKeepAliveResponse, id: bigint): Forms {
+function formsOf(response: LeaseKeepAliveResponse, id: bigint): Forms {
   return {
-    simple: (page) => page.line(`lease ${hexId(id)} keepalived with TTL(${answer.TTL})`),
-    fields: fieldsBelowHeader(answer.header, (page, options) => {
-      page.field("ID", leaseField(answer.ID, options)).field("TTL", answer.TTL);
+    simple: (page) => page.line(`lease ${hexId(id)} keepalived with TTL(${response.TTL})`),
+    fields: fieldsBelowHeader(response.header, (page, options) => {
+      page.field("ID", leaseField(response.ID, options)).field("TTL", response.TTL);
     }),
-    ...leaseForms(answer.header, { ID: answer.ID, TTL: answer.TTL }),
+    ...leaseForms(response.header, { ID: response.ID, TTL: response.TTL }),
   };
 }

@@ -5,7 +5,7 @@ import { errorText, isLoginFailure } from "../../connection/go-error.js";
 import { ExitCode } from "../../exit-codes.js";
 import type { Forms, PrintOptions } from "../../output/forms.js";
 import { type JsonValue, messageJson } from "../../output/json.js";
-import { hexId } from "../../output/pairs.js";
+import { hexId } from "../../output/key-values.js";
 
 /**
  * The JSON and protobuf output of lease commands. JSON merges the header and the result, and protobuf has only the
@@ -13,10 +13,10 @@ import { hexId } from "../../output/pairs.js";
  */
 export function leaseForms(
   header: ResponseHeader | undefined,
-  own: Readonly<Record<string, JsonValue>>,
+  fields: Readonly<Record<string, JsonValue>>,
 ): Required<Pick<Forms, "json" | "protobuf">> {
   return {
-    json: () => ({ ...messageJson(ResponseHeader.name, header ?? ResponseHeader.create()), ...own }),
+    json: () => ({ ...messageJson(ResponseHeader.name, header ?? ResponseHeader.create()), ...fields }),
     protobuf: () => ResponseHeader.encode(header ?? {}),
   };
 }
@@ -33,7 +33,7 @@ export function leaseFailure(error: unknown, what: string): unknown {
 }
 
 /** Gives a failed lease query the exit code of a connection failure. */
-export function leaseQuestionFailure(error: unknown): unknown {
+export function leaseQueryFailure(error: unknown): unknown {
   if (!(error instanceof ClientError)) return error;
   return new CommandFailure(ExitCode.BadConnection, errorText(error), { cause: error });
 }

@@ -1,4 +1,4 @@
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { leaseGrant } from "./grant.js";
 import { leaseKeepAlive } from "./keep-alive.js";
 import { leaseList } from "./list.js";

@@ -1,9 +1,9 @@
 import { rpcs } from "@quorate/client";
-import { defineCommand } from "../../frame/command.js";
-import { hexId } from "../../output/pairs.js";
+import { defineCommand } from "../../cli/command.js";
+import { hexId } from "../../output/key-values.js";
 import { parseLeaseId } from "../lease-id.js";
 import { badArguments, fieldsBelowHeader } from "../message-forms.js";
-import { leaseField, leaseForms, leaseQuestionFailure } from "./lease-forms.js";
+import { leaseField, leaseForms, leaseQueryFailure } from "./lease-forms.js";
 
 export const leaseTimeToLive = defineCommand({
   name: "timetolive",
@@ -18,10 +18,10 @@ export const leaseTimeToLive = defineCommand({
     const { keys: wantsKeys } = context.flags;
     const session = await context.connect();
     const request = { ID, keys: wantsKeys };
-    const answer = await session.call(rpcs.leaseTimeToLive, request).catch((error: unknown) => {
-      throw leaseQuestionFailure(error);
+    const response = await session.call(rpcs.leaseTimeToLive, request).catch((error: unknown) => {
+      throw leaseQueryFailure(error);
     });
-    const { header, TTL, grantedTTL, keys } = answer;
+    const { header, TTL, grantedTTL, keys } = response;
     return {
       simple(page) {
         if (grantedTTL === 0n && TTL === -1n) return void page.line(`lease ${hexId(ID)} already expired`);

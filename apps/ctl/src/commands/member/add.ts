@@ -1,10 +1,10 @@
 import { rpcs } from "@quorate/client";
 import { redactUserinfo } from "@quorate/client/internal";
 import { MemberAddResponse } from "@quorate/proto";
-import { defineCommand } from "../../frame/command.js";
-import { quoteText } from "../../frame/go-values.js";
+import { defineCommand } from "../../cli/command.js";
+import { quoteText } from "../../cli/go-values.js";
 import { badArguments, messageForms } from "../message-forms.js";
-import { memberSentence } from "./member-sentence.js";
+import { memberMessage } from "./member-message.js";
 import { checkPeerUrls } from "./peer-urls.js";
 
 export const memberAdd = defineCommand({
@@ -23,22 +23,22 @@ export const memberAdd = defineCommand({
     if (peerUrls === "") throw badArguments("member peer urls not provided");
     const session = await context.connect();
     const peerURLs = checkPeerUrls(peerUrls);
-    const answer = await session.call(rpcs.memberAdd, { peerURLs, isLearner }, { timeoutMs });
-    const id = answer.member?.ID ?? 0n;
-    const cluster = answer.members.flatMap((one) => {
+    const response = await session.call(rpcs.memberAdd, { peerURLs, isLearner }, { timeoutMs });
+    const id = response.member?.ID ?? 0n;
+    const cluster = response.members.flatMap((one) => {
       return one.peerURLs.map((url) => `${one.ID === id ? name : one.name}=${url}`);
     });
     return {
       simple(page) {
         page
-          .line(memberSentence(id, isLearner ? "added as learner to" : "added to", answer.header))
+          .line(memberMessage(id, isLearner ? "added as learner to" : "added to", response.header))
           .line()
           .line(`ETCD_NAME=${quoteText(name)}`)
           .line(`ETCD_INITIAL_CLUSTER=${quoteText(cluster.join(","))}`)
           .line(`ETCD_INITIAL_ADVERTISE_PEER_URLS=${quoteText(peerURLs.join(","))}`)
           .line('ETCD_INITIAL_CLUSTER_STATE="existing"');
       },
-      ...messageForms(MemberAddResponse, answer, "as wanted"),
+      ...messageForms(MemberAddResponse, response, "as wanted"),
     };
   },
 });

@@ -2,7 +2,7 @@ import { rpcs } from "@quorate/client";
 import { type Member, MemberListResponse } from "@quorate/proto";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { fieldsBelowHeader, messageForms } from "../message-forms.js";
 
 export const memberList = defineCommand({
@@ -19,24 +19,24 @@ The items in it are ID, Status, Name, Peer Addrs, Client Addrs, Is Learner.`,
       throw new CommandFailure(ExitCode.BadFeature, 'unknown consistency flag "l"');
     }
     const session = await context.connect();
-    const answer = await session.call(rpcs.memberList, { linearizable: consistency === "l" }, { timeoutMs });
+    const response = await session.call(rpcs.memberList, { linearizable: consistency === "l" }, { timeoutMs });
     return {
       simple(page) {
-        for (const one of answer.members) page.line(rowOf(one).join(", "));
+        for (const one of response.members) page.line(rowOf(one).join(", "));
       },
       table: () => ({
         header: ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"],
-        rows: answer.members.map(rowOf),
+        rows: response.members.map(rowOf),
       }),
-      fields: fieldsBelowHeader(answer.header, (page, { isHex }) => {
-        for (const { ID, name, peerURLs, clientURLs, isLearner } of answer.members) {
+      fields: fieldsBelowHeader(response.header, (page, { isHex }) => {
+        for (const { ID, name, peerURLs, clientURLs, isLearner } of response.members) {
           page.field("ID", isHex ? ID.toString(16) : ID).quotedField("Name", name);
           for (const url of peerURLs) page.quotedField("PeerURL", url);
           for (const url of clientURLs) page.quotedField("ClientURL", url);
           page.field("IsLearner", isLearner).line();
         }
       }),
-      ...messageForms(MemberListResponse, answer, "as wanted"),
+      ...messageForms(MemberListResponse, response, "as wanted"),
     };
   },
 });

@@ -1,4 +1,4 @@
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { memberAdd } from "./add.js";
 import { memberList } from "./list.js";
 import { memberPromote, memberRemove } from "./remove.js";

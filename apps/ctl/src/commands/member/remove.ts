@@ -1,8 +1,8 @@
 import { rpcs } from "@quorate/client";
 import { MemberPromoteResponse, MemberRemoveResponse } from "@quorate/proto";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { badArguments, messageForms, parseMemberId } from "../message-forms.js";
-import { memberSentence } from "./member-sentence.js";
+import { memberMessage } from "./member-message.js";
 
 /** Parses the member ID, which must be the only argument. @throws CommandFailure, exit code 128 */
 export function readMemberId(args: readonly string[]): bigint {
@@ -19,10 +19,10 @@ export const memberRemove = defineCommand({
     const { timeoutMs } = context;
     const ID = readMemberId(context.args);
     const session = await context.connect();
-    const answer = await session.call(rpcs.memberRemove, { ID }, { timeoutMs });
+    const response = await session.call(rpcs.memberRemove, { ID }, { timeoutMs });
     return {
-      simple: (page) => page.line(memberSentence(ID, "removed from", answer.header)),
-      ...messageForms(MemberRemoveResponse, answer, "as wanted"),
+      simple: (page) => page.line(memberMessage(ID, "removed from", response.header)),
+      ...messageForms(MemberRemoveResponse, response, "as wanted"),
     };
   },
 });
@@ -36,10 +36,10 @@ export const memberPromote = defineCommand({
     const { timeoutMs } = context;
     const ID = readMemberId(context.args);
     const session = await context.connect();
-    const answer = await session.call(rpcs.memberPromote, { ID }, { timeoutMs });
+    const response = await session.call(rpcs.memberPromote, { ID }, { timeoutMs });
     return {
-      simple: (page) => page.line(memberSentence(ID, "promoted in", answer.header)),
-      ...messageForms(MemberPromoteResponse, answer, "as wanted"),
+      simple: (page) => page.line(memberMessage(ID, "promoted in", response.header)),
+      ...messageForms(MemberPromoteResponse, response, "as wanted"),
     };
   },
 });

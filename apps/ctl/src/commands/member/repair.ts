@@ -4,17 +4,17 @@ import { AlarmRequest_AlarmAction as AlarmAction, AlarmType, IntegrityResponse }
 import { CommandFailure } from "../../command-failure.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import { type CommandContext, defineCommand } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import { type CommandContext, defineCommand } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 import { messageJson } from "../../output/json.js";
 import { Progress } from "../../output/progress.js";
-import { harmless } from "../../output/terminal-text.js";
+import { sanitizeForTerminal } from "../../output/terminal-text.js";
 import { repairingEndpoints } from "../repairing-endpoints.js";
 import { readMemberId } from "./remove.js";
 
 const pollMs = 200;
 /** The command fails if it gets no status of the repair for this long. */
-const silenceMs = 60_000;
+const noStatusTimeoutMs = 60_000;
 
 export const memberRepair = defineCommand({
   name: "repair",
@@ -63,12 +63,12 @@ async function awaitRepair(
   { context, progress }: Readonly<{ context: CommandContext<FlagTable>; progress: Progress }>,
 ): Promise<IntegrityResponse> {
   const { clock } = context.world;
-  for (let heardMs = clock.nowMs(); clock.nowMs() - heardMs < silenceMs; await delay(pollMs)) {
+  for (let lastStatusMs = clock.nowMs(); clock.nowMs() - lastStatusMs < noStatusTimeoutMs; await delay(pollMs)) {
     let state: string;
     try {
-      const answer = await session.client.call(rpcs.integrityStatus, {}, { timeoutMs: 3000 });
-      const now = integrityOf(answer, memberId);
-      if (now !== undefined && now.repairs > repairs && now.repairState === "") return answer;
+      const response = await session.client.call(rpcs.integrityStatus, {}, { timeoutMs: 3000 });
+      const now = integrityOf(response, memberId);
+      if (now !== undefined && now.repairs > repairs && now.repairState === "") return response;
       state = now?.repairState ?? "";
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
@@ -76,8 +76,8 @@ async function awaitRepair(
       state = (await repairingEndpoints(context, session.endpoints)).length > 0 ? "in progress" : "";
     }
     if (state === "") continue;
-    heardMs = clock.nowMs();
-    progress.show(() => `repairing member ${memberId.toString(16)}: ${harmless(state)}`);
+    lastStatusMs = clock.nowMs();
+    progress.show(() => `repairing member ${memberId.toString(16)}: ${sanitizeForTerminal(state)}`);
   }
   throw new CommandFailure(ExitCode.Error, "the member has not returned from its repair; see its log");
 }

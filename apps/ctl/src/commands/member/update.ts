@@ -1,8 +1,8 @@
 import { rpcs } from "@quorate/client";
 import { MemberUpdateResponse } from "@quorate/proto";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { badArguments, messageForms } from "../message-forms.js";
-import { memberSentence } from "./member-sentence.js";
+import { memberMessage } from "./member-message.js";
 import { checkPeerUrls } from "./peer-urls.js";
 import { readMemberId } from "./remove.js";
 
@@ -18,10 +18,10 @@ export const memberUpdate = defineCommand({
     const { "peer-urls": peerUrls } = context.flags;
     if (peerUrls === "") throw badArguments("member peer urls not provided");
     const session = await context.connect();
-    const answer = await session.call(rpcs.memberUpdate, { ID, peerURLs: checkPeerUrls(peerUrls) }, { timeoutMs });
+    const response = await session.call(rpcs.memberUpdate, { ID, peerURLs: checkPeerUrls(peerUrls) }, { timeoutMs });
     return {
-      simple: (page) => page.line(memberSentence(ID, "updated in", answer.header)),
-      ...messageForms(MemberUpdateResponse, answer, "as wanted"),
+      simple: (page) => page.line(memberMessage(ID, "updated in", response.header)),
+      ...messageForms(MemberUpdateResponse, response, "as wanted"),
     };
   },
 });

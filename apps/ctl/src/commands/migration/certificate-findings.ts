@@ -1,29 +1,29 @@
 import { findIncompatibilities } from "@quorate/common/internal";
 import type { Finding } from "./finding.js";
-import { nameOf, type Survey } from "./survey.js";
+import { nameOf, type ClusterSurvey } from "./survey.js";
 
 const ports = [
-  { urls: "peerURLs", own: "--peer-cert-file", authorities: "--peer-trusted-ca-file" },
-  { urls: "clientURLs", own: "--cert-file", authorities: "--trusted-ca-file" },
+  { urls: "peerURLs", certFlag: "--peer-cert-file", caFlag: "--peer-trusted-ca-file" },
+  { urls: "clientURLs", certFlag: "--cert-file", caFlag: "--trusted-ca-file" },
 ] as const;
 
 /** Checks the members' certificates for properties that Quorate rejects. A cluster without TLS has no findings. */
-export async function certificateFindings(survey: Survey): Promise<Finding[]> {
-  const places = [...survey.reached, ...survey.unreached].flatMap((one) =>
-    ports.flatMap(({ urls, own, authorities }) =>
+export async function certificateFindings(survey: ClusterSurvey): Promise<Finding[]> {
+  const targets = [...survey.reached, ...survey.unreached].flatMap((one) =>
+    ports.flatMap(({ urls, certFlag, caFlag }) =>
       one.member[urls]
         .filter((url) => /^(?:https|unixs):/i.test(url))
-        .map((url) => ({ url, files: `${own} of ${nameOf(one)}, or its CA in ${authorities}` })),
+        .map((url) => ({ url, files: `${certFlag} of ${nameOf(one)}, or its CA in ${caFlag}` })),
     ),
   );
-  const findings = (await Promise.all(places.map((place) => findingsAt(survey, place)))).flat();
-  if (findings.length > 0 || places.length === 0) return findings;
+  const findings = (await Promise.all(targets.map((target) => findingsAt(survey, target)))).flat();
+  if (findings.length > 0 || targets.length === 0) return findings;
   return [
     { check: "certificates", result: "ok", message: "Quorate supports the certificates that the members present" },
   ];
 }
 
-async function findingsAt(survey: Survey, { url, files }: { url: string; files: string }): Promise<Finding[]> {
+async function findingsAt(survey: ClusterSurvey, { url, files }: { url: string; files: string }): Promise<Finding[]> {
   const check = "certificates";
   const presented = await survey.certificatesAt(url).catch((error: Error) => error);
   if (presented instanceof Error) {

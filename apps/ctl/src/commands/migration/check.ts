@@ -1,14 +1,14 @@
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
-import { defineCommand } from "../../frame/command.js";
-import { harmless } from "../../output/terminal-text.js";
+import { defineCommand } from "../../cli/command.js";
+import { sanitizeForTerminal } from "../../output/terminal-text.js";
 import { certificateFindings } from "./certificate-findings.js";
 import { clusterFindings, findAuthentication } from "./cluster-findings.js";
 import { compareFlag, costOfComparison } from "./compare-hashes.js";
 import type { Finding } from "./finding.js";
 import { peerFindings } from "./peer-findings.js";
 import { releaseFindings } from "./release-findings.js";
-import { clusterVersionOf, connectWithoutArguments, nameOf, type Survey, surveyCluster } from "./survey.js";
+import { clusterVersionOf, connectWithoutArguments, nameOf, type ClusterSurvey, surveyCluster } from "./survey.js";
 
 export const migrationCheck = defineCommand({
   name: "check",
@@ -37,7 +37,7 @@ Without that comparison, the command does not call the migration safe.`,
     const isUnsafe = findings.some(({ result }) => result === "unsafe");
     const unverified = findUnverified(survey, context.flags);
     const upgrade = requiredUpgrade(findings);
-    const rows = findings.map(({ result, check, message }) => [result, check, harmless(message)] as const);
+    const rows = findings.map(({ result, check, message }) => [result, check, sanitizeForTerminal(message)] as const);
     context.print({
       simple(page) {
         for (const [result, check, message] of rows) page.line(`${result.padEnd(9)}${check.padEnd(16)}${message}`);
@@ -62,12 +62,12 @@ Without that comparison, the command does not call the migration safe.`,
 });
 
 /** @returns the caveat to print if no obstacle was found, or undefined if the data of all members was compared. */
-function findUnverified({ reached }: Survey, { compare }: Readonly<{ compare: boolean }>): string | undefined {
+function findUnverified({ reached }: ClusterSurvey, { compare }: Readonly<{ compare: boolean }>): string | undefined {
   const found = "No obstacle was found, but";
   if (!compare) return `${found} the members' data has not been compared. Add --compare before the first swap.`;
   const learners = reached.filter(({ member }) => member.isLearner).map(nameOf);
   if (learners.length === 0) return undefined;
-  return harmless(`${found} this command cannot compare the data of learners: ${learners.join(", ")}.`);
+  return sanitizeForTerminal(`${found} this command cannot compare the data of learners: ${learners.join(", ")}.`);
 }
 
 function requiredUpgrade(findings: readonly Finding[]): string | undefined {

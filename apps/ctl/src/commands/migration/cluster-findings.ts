@@ -1,10 +1,10 @@
 import { ClientError, rpcs } from "@quorate/client";
 import { errorText } from "../../connection/go-error.js";
-import { compareHashes, costOfComparison, readThrough } from "./compare-hashes.js";
+import { compareHashes, costOfComparison, linearizableRead } from "./compare-hashes.js";
 import type { Finding } from "./finding.js";
 import { nameFindings } from "./name-findings.js";
 import { quotaFinding } from "./quota-finding.js";
-import { nameOf, type Reached, type Survey } from "./survey.js";
+import { nameOf, type ReachedMember, type ClusterSurvey } from "./survey.js";
 import { v2Finding } from "./v2-finding.js";
 
 type Verdict = readonly [result: Finding["result"], message: string];
@@ -17,19 +17,19 @@ export type Authentication = Readonly<{ isEnabled: boolean; tokenType: "simple" 
  * messages is the replacement of one etcd member by a Quorate member.
  */
 export async function clusterFindings(
-  survey: Survey,
+  survey: ClusterSurvey,
   authentication: Authentication,
   { compare }: Readonly<{ compare: boolean }>,
 ): Promise<Finding[]> {
-  const as = (check: Finding["check"], verdicts: readonly Verdict[]) =>
+  const toFindings = (check: Finding["check"], verdicts: readonly Verdict[]) =>
     verdicts.map(([result, message]): Finding => ({ check, result, message }));
   return [
-    ...as("health", await health(survey)),
-    ...as("hashes", [compare ? await hashes(survey) : notCompared(survey)]),
+    ...toFindings("health", await health(survey)),
+    ...toFindings("hashes", [compare ? await hashes(survey) : notCompared(survey)]),
     await v2Finding(survey),
-    ...as("alarms", [alarms(survey)]),
+    ...toFindings("alarms", [alarms(survey)]),
     await quotaFinding(survey),
-    ...as("authentication", [tokens(authentication), ...(await authRevisions(survey))]),
+    ...toFindings("authentication", [tokens(authentication), ...(await authRevisions(survey))]),
     ...(await nameFindings(survey)),
   ];
 }
@@ -38,7 +38,7 @@ export async function clusterFindings(
  * Detects authentication by trying a login. AuthStatus would go through the Raft log, where it crashes etcd before
  * 3.4.31.
  */
-export async function findAuthentication({ session, timeoutMs }: Survey): Promise<Authentication> {
+export async function findAuthentication({ session, timeoutMs }: ClusterSurvey): Promise<Authentication> {
   const { credentials } = session;
   const login = credentials !== undefined && "user" in credentials ? credentials : { user: "", password: "" };
   let token = credentials !== undefined && "token" in credentials ? credentials.token : "";
@@ -53,10 +53,10 @@ export async function findAuthentication({ session, timeoutMs }: Survey): Promis
   return { isEnabled: true, tokenType: token.split(".").length === 3 ? "jwt" : "simple" };
 }
 
-async function health(survey: Survey): Promise<Verdict[]> {
+async function health(survey: ClusterSurvey): Promise<Verdict[]> {
   const problems = survey.unreached.map((one) => `${nameOf(one)} cannot be reached (${one.reason}).`);
   for (const one of survey.reached) {
-    const read = one.member.isLearner ? undefined : await readThrough(survey, one);
+    const read = one.member.isLearner ? undefined : await linearizableRead(survey, one);
     if (read instanceof Error) problems.push(`${nameOf(one)} serves no linearizable read (${errorText(read)}).`);
     if (one.status.downgradeInfo?.enabled)
       problems.push(`${nameOf(one)} has a downgrade enabled. Cancel or finish it.`);
@@ -68,11 +68,11 @@ async function health(survey: Survey): Promise<Verdict[]> {
   return [healthy, ["warning", "With fewer than three voting members, the cluster is unavailable during each swap."]];
 }
 
-function notCompared(survey: Survey): Verdict {
+function notCompared(survey: ClusterSurvey): Verdict {
   return ["warning", `Not compared. Add --compare at a quiet time before the first swap. ${costOfComparison(survey)}`];
 }
 
-async function hashes(survey: Survey): Promise<Verdict> {
+async function hashes(survey: ClusterSurvey): Promise<Verdict> {
   const found = await compareHashes(survey);
   if ("reason" in found) return ["unsafe", `The hashes cannot be compared: ${found.reason}.`];
   if (new Set(found.hashes.values()).size === 1) {
@@ -82,7 +82,7 @@ async function hashes(survey: Survey): Promise<Verdict> {
   return ["unsafe", `Different at revision ${found.revision}: ${list}. Replace the members that differ first.`];
 }
 
-function alarms({ reached }: Survey): Verdict {
+function alarms({ reached }: ClusterSurvey): Verdict {
   const errors = reached.flatMap(({ status }) => status.errors);
   const active = new Set(errors.flatMap((error) => /alarm:\s*(\w+)/.exec(error)?.[1] ?? []));
   if (active.size === 0) return ["ok", "None."];
@@ -101,9 +101,9 @@ function tokens({ isEnabled, tokenType }: Authentication): Verdict {
  * Compares the auth revisions, because HashKV does not cover users and roles. A mismatch is checked twice, since a
  * change may be in progress.
  */
-async function authRevisions(survey: Survey): Promise<Verdict[]> {
-  const read = async (one: Reached): Promise<string[][]> => {
-    const revision = /^etcd_debugging_auth_revision (\S+)$/m.exec((await survey.page(one, "/metrics")) ?? "")?.[1];
+async function authRevisions(survey: ClusterSurvey): Promise<Verdict[]> {
+  const read = async (one: ReachedMember): Promise<string[][]> => {
+    const revision = /^etcd_debugging_auth_revision (\S+)$/m.exec((await survey.fetchText(one, "/metrics")) ?? "")?.[1];
     return revision === undefined ? [] : [[nameOf(one), revision]];
   };
   let found: string[][] = [];

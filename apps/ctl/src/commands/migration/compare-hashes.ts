@@ -1,11 +1,11 @@
 import { rpcs } from "@quorate/client";
 import { formatGoBytes } from "@quorate/common/internal";
 import { errorText } from "../../connection/go-error.js";
-import type { FlagTable } from "../../frame/flag-table.js";
-import { nameOf, orFailure, type Reached, type Survey } from "./survey.js";
+import type { FlagTable } from "../../cli/flag-table.js";
+import { nameOf, orFailure, type ReachedMember, type ClusterSurvey } from "./survey.js";
 
 /** Hashing a large database takes minutes. */
-const hashMs = 300_000;
+const hashTimeoutMs = 300_000;
 /** The approximate throughput of a cloud volume, for a database that is not in the page cache. */
 const scannedBytesPerSecond = 100_000_000;
 
@@ -15,18 +15,18 @@ const hashKvOnce = { ...rpcs.hashKv, effect: "write" } as const;
 export const compareFlag = {
   compare: {
     kind: "bool",
-    isOwn: true,
+    isQuorateOnly: true,
     help: "compare all data now; each etcd member pauses while it scans its database",
   },
 } as const satisfies FlagTable;
 
 /** The voters' hashes at one revision, or why there are none. Learners do not serve HashKV. */
 export type Hashes =
-  | Readonly<{ revision: bigint; hashes: ReadonlyMap<Reached, number> }>
+  | Readonly<{ revision: bigint; hashes: ReadonlyMap<ReachedMember, number> }>
   | Readonly<{ reason: string }>;
 
 /** Describes to the user how a comparison of all data affects the cluster's clients. */
-export function costOfComparison({ reached, unreached }: Survey): string {
+export function costOfComparison({ reached, unreached }: ClusterSurvey): string {
   const etcd = reached.filter(({ runs }) => runs === "etcd");
   const bytes = Math.max(0, ...(etcd.length > 0 ? etcd : reached).map(({ status }) => Number(status.dbSizeInUse)));
   const scan = `${formatGoBytes(bytes)}, about ${Math.ceil(bytes / scannedBytesPerSecond)} s if its disk delivers 100 MB/s`;
@@ -40,41 +40,42 @@ export function costOfComparison({ reached, unreached }: Survey): string {
  * Asks one voter at a time, followers first, because etcd applies no entry while it computes a hash. It ends at the first
  * failure and repeats nothing: after a timeout, that member is still scanning.
  */
-export async function compareHashes(survey: Survey): Promise<Hashes> {
-  const isLeader = ({ member, status }: Reached): number => Number(status.leader === member.ID);
+export async function compareHashes(survey: ClusterSurvey): Promise<Hashes> {
+  const isLeader = ({ member, status }: ReachedMember): number => Number(status.leader === member.ID);
   const voters = survey.reached.filter(({ member }) => !member.isLearner);
   let revision: bigint | undefined;
   for (const voter of voters) {
-    const read = await readThrough(survey, voter);
+    const read = await linearizableRead(survey, voter);
     if (read instanceof Error) return { reason: `${nameOf(voter)}: ${errorText(read)}` };
     revision ??= read.header?.revision ?? 0n;
   }
   if (revision === undefined || voters[0] === undefined) return { reason: "no voting member responds" };
   // At the revision of a compaction, etcd 3.4 hashes only "the latest", and later releases can give a recorded hash instead.
   const isLatest = await isCompactedAt(survey, voters[0], revision);
-  const hashes = new Map<Reached, number>();
-  const spans = new Set<string>();
+  const hashes = new Map<ReachedMember, number>();
+  const revisionRanges = new Set<string>();
   for (const voter of voters.toSorted((one, other) => isLeader(one) - isLeader(other))) {
-    const options = { endpoint: voter.endpoint, timeoutMs: Math.max(hashMs, survey.timeoutMs) };
+    const options = { endpoint: voter.endpoint, timeoutMs: Math.max(hashTimeoutMs, survey.timeoutMs) };
     const request = { revision: isLatest ? 0n : revision };
-    const answer = await orFailure(survey.session.client.call(hashKvOnce, request, options));
-    if (answer instanceof Error) return { reason: `${nameOf(voter)}: ${errorText(answer)}` };
-    hashes.set(voter, answer.hash);
-    spans.add(`${answer.compactRevision} to ${isLatest ? answer.header?.revision : revision}`);
-    if (spans.size > 1) return { reason: `they cover different revisions: ${[...spans].join(", ")}; try again` };
+    const response = await orFailure(survey.session.client.call(hashKvOnce, request, options));
+    if (response instanceof Error) return { reason: `${nameOf(voter)}: ${errorText(response)}` };
+    hashes.set(voter, response.hash);
+    revisionRanges.add(`${response.compactRevision} to ${isLatest ? response.header?.revision : revision}`);
+    if (revisionRanges.size > 1)
+      return { reason: `they cover different revisions: ${[...revisionRanges].join(", ")}; try again` };
   }
   return { revision, hashes: new Map(voters.map((voter) => [voter, hashes.get(voter) as number])) };
 }
 
 /** A linearizable read: afterwards the member has applied everything that was committed before. */
-export function readThrough({ session, timeoutMs }: Survey, { endpoint }: Reached) {
+export function linearizableRead({ session, timeoutMs }: ClusterSurvey, { endpoint }: ReachedMember) {
   const request = { key: Buffer.from("health"), countOnly: true };
   return orFailure(session.client.call(rpcs.range, request, { endpoint, timeoutMs }));
 }
 
 async function isCompactedAt(
-  { session, timeoutMs }: Survey,
-  { endpoint }: Reached,
+  { session, timeoutMs }: ClusterSurvey,
+  { endpoint }: ReachedMember,
   revision: bigint,
 ): Promise<boolean> {
   const request = { key: Buffer.from("health"), countOnly: true, revision: revision - 1n };

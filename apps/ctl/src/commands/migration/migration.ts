@@ -1,4 +1,4 @@
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { migrationCheck } from "./check.js";
 import { migrationFinish, migrationStatus } from "./status.js";
 

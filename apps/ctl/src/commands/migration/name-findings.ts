@@ -1,10 +1,10 @@
 import { rpcs } from "@quorate/client";
 import { errorText } from "../../connection/go-error.js";
 import type { Finding } from "./finding.js";
-import { orFailure, type Survey } from "./survey.js";
+import { orFailure, type ClusterSurvey } from "./survey.js";
 
 /** Reports users and roles whose names are not UTF-8. etcd before 3.7 accepts them, but Quorate's API does not. */
-export async function nameFindings({ session, reached, timeoutMs }: Survey): Promise<Finding[]> {
+export async function nameFindings({ session, reached, timeoutMs }: ClusterSurvey): Promise<Finding[]> {
   const endpoint = reached.find(({ runs, member }) => runs === "etcd" && !member.isLearner)?.endpoint;
   if (endpoint === undefined) return [];
   const lists = [

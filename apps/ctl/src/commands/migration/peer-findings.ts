@@ -1,5 +1,5 @@
 import type { Finding } from "./finding.js";
-import { nameOf, type Reached, type Survey } from "./survey.js";
+import { nameOf, type ReachedMember, type ClusterSurvey } from "./survey.js";
 
 /** Go's HTTP server gives a distinctive error for a request without a Host header. No proxy forwards such a request. */
 const withoutHost = "GET /version HTTP/1.1\r\n\r\n";
@@ -10,28 +10,28 @@ const verifyingFlag = /^--?(peer-(?:client-cert-auth|trusted-ca-file))(?:$|=(?!(
 const finding = (result: Finding["result"], message: string): Finding => ({ check: "peers", result, message });
 
 /** Whether Quorate members could reach each other at the peer URLs, with etcd's settings. */
-export async function peerFindings(survey: Survey): Promise<Finding[]> {
+export async function peerFindings(survey: ClusterSurvey): Promise<Finding[]> {
   if (survey.reached.length + survey.unreached.length < 2) return [];
   const checks = survey.reached.flatMap((one) => [
-    ...one.member.peerURLs.map((url) => pathFinding(survey, one, url)),
+    ...one.member.peerURLs.map((url) => proxyFinding(survey, one, url)),
     generatedCertificateFinding(survey, one),
   ]);
   const findings = (await Promise.all(checks)).filter((one) => one !== undefined);
   return findings.length > 0 ? findings : [finding("ok", "No HTTP proxy was found in front of the members.")];
 }
 
-async function pathFinding(survey: Survey, one: Reached, url: string): Promise<Finding | undefined> {
+async function proxyFinding(survey: ClusterSurvey, one: ReachedMember, url: string): Promise<Finding | undefined> {
   const [http1, http2] = await Promise.all([
     survey.exchange(url, "http/1.1", withoutHost),
     survey.exchange(url, "h2", http2Preface),
   ]);
-  const place = `The peer URL ${url} of ${nameOf(one)}`;
+  const subjectText = `The peer URL ${url} of ${nameOf(one)}`;
   const hasHttp2 = http2[3] === settingsFrame;
   if (one.runs === "quorate" && hasHttp2) return undefined;
   if (!http1.startsWith("HTTP/")) {
     return finding(
       "note",
-      `${place} does not respond to this client. The member tests it before it converts its data.`,
+      `${subjectText} does not respond to this client. The member tests it before it converts its data.`,
     );
   }
   // Depending on its release, etcd accepts the preface, closes the connection, or responds with 400.
@@ -39,11 +39,11 @@ async function pathFinding(survey: Survey, one: Reached, url: string): Promise<F
   if (one.runs === "etcd" && isEtcd) return undefined;
   return finding(
     hasHttp2 ? "warning" : "unsafe",
-    `${place} leads through an HTTP proxy, and Quorate members need HTTP/2 streams from end to end. Make the proxy forward TCP, or use direct peer URLs.`,
+    `${subjectText} leads through an HTTP proxy, and Quorate members need HTTP/2 streams from end to end. Make the proxy forward TCP, or use direct peer URLs.`,
   );
 }
 
-async function generatedCertificateFinding(survey: Survey, one: Reached): Promise<Finding | undefined> {
+async function generatedCertificateFinding(survey: ClusterSurvey, one: ReachedMember): Promise<Finding | undefined> {
   const { peerURLs } = one.member;
   const [url] = peerURLs;
   if (one.runs !== "etcd" || url === undefined || !peerURLs.every((each) => /^(?:https|unixs):/i.test(each)))
@@ -51,7 +51,7 @@ async function generatedCertificateFinding(survey: Survey, one: Reached): Promis
   // `certificateFindings` reports a failed handshake.
   const [certificate] = await survey.certificatesAt(url).catch(() => []);
   if (certificate?.subject !== "O=etcd" || certificate.issuer !== "O=etcd") return undefined;
-  const line = /^"cmdline": (.*)$/m.exec((await survey.page(one, "/debug/vars")) ?? "")?.[1] ?? "";
+  const line = /^"cmdline": (.*)$/m.exec((await survey.fetchText(one, "/debug/vars")) ?? "")?.[1] ?? "";
   const words = [...line.matchAll(/"((?:[^"\\]|\\.)*)"/g)].map(([, word = ""]) => word);
   const flags = words.flatMap((word) => verifyingFlag.exec(word)?.[1] ?? []).map((name) => `--${name}`);
   const uses = `${nameOf(one)} uses --peer-auto-tls`;

@@ -1,12 +1,12 @@
 import { conversionGrowthMax, formatGoBytes, quotaForConverted } from "@quorate/common/internal";
 import type { Finding } from "./finding.js";
-import { nameOf, type Reached, type Survey } from "./survey.js";
+import { nameOf, type ReachedMember, type ClusterSurvey } from "./survey.js";
 
 /**
  * Checks that the data fits into the etcd members' quota after conversion to Quorate's format, at the worst-case
  * growth.
  */
-export async function quotaFinding(survey: Survey): Promise<Finding> {
+export async function quotaFinding(survey: ClusterSurvey): Promise<Finding> {
   const finding = (result: Finding["result"], message: string): Finding => ({ check: "quota", result, message });
   let verdict = finding("ok", "The converted data fits.");
   for (const one of survey.reached.filter(({ runs }) => runs === "etcd")) {
@@ -24,8 +24,8 @@ export async function quotaFinding(survey: Survey): Promise<Finding> {
 }
 
 /** Negative for a member without a quota. The status has it only from 3.6 on. */
-async function quotaOf(survey: Survey, member: Reached): Promise<number | undefined> {
+async function quotaOf(survey: ClusterSurvey, member: ReachedMember): Promise<number | undefined> {
   if (member.status.dbSizeQuota !== 0n) return Number(member.status.dbSizeQuota);
-  const metric = /^etcd_server_quota_backend_bytes (\S+)$/m.exec((await survey.page(member, "/metrics")) ?? "");
+  const metric = /^etcd_server_quota_backend_bytes (\S+)$/m.exec((await survey.fetchText(member, "/metrics")) ?? "");
   return Number(metric?.[1]) || undefined;
 }

@@ -8,11 +8,11 @@ import {
 } from "@quorate/proto";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
-import { type CommandContext, defineCommand } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import { type CommandContext, defineCommand } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 import type { Forms } from "../../output/forms.js";
 import { drawTable } from "../../output/table.js";
-import { harmless } from "../../output/terminal-text.js";
+import { sanitizeForTerminal } from "../../output/terminal-text.js";
 import { compareFlag, compareHashes, costOfComparison } from "./compare-hashes.js";
 import {
   clusterVersionOf,
@@ -20,7 +20,7 @@ import {
   isEtcdResponse,
   nameOf,
   orFailure,
-  type Survey,
+  type ClusterSurvey,
   surveyCluster,
 } from "./survey.js";
 
@@ -28,7 +28,7 @@ import {
  * The default timeout of a comparison. Scanning a large database takes many minutes, and the member limits each scan
  * itself.
  */
-const comparisonMs = 3_600_000;
+const comparisonTimeoutMsDefault = 3_600_000;
 
 const phases: Record<number, string> = { [Phase.MIGRATING]: "migrating", [Phase.FINISHED]: "finished" };
 const kinds: Record<number, string> = { [Kind.ETCD]: "etcd", [Kind.QUORATE]: "quorate" };
@@ -47,11 +47,11 @@ nothing, with each other and with etcd 3.5.16 or later.`,
     const hint = compare ? undefined : `Add --compare to compare all data now. ${costOfComparison(survey)}`;
     if (compare) context.warn(costOfComparison(survey));
     const quorate = survey.reached.filter(({ runs }) => runs === "quorate");
-    const asked = quorate.find(({ member }) => !member.isLearner) ?? quorate[0];
-    if (asked === undefined) return formsOf(await statusOfEtcd(survey, compare), "not-started", hint);
+    const queried = quorate.find(({ member }) => !member.isLearner) ?? quorate[0];
+    if (queried === undefined) return formsOf(await statusOfEtcd(survey, compare), "not-started", hint);
     const timeoutMs = compare ? comparisonTimeoutOf(context) : context.timeoutMs;
     const rpc = compare ? ({ ...rpcs.migrationStatus, effect: "write" } as const) : rpcs.migrationStatus;
-    const status = await session.call(rpc, { compareHashes: compare }, { endpoint: asked.endpoint, timeoutMs });
+    const status = await session.call(rpc, { compareHashes: compare }, { endpoint: queried.endpoint, timeoutMs });
     return formsOf(status, phases[status.phase] ?? "none", hint);
   },
 });
@@ -73,15 +73,15 @@ database and keeps serving. Unless --command-timeout is given, the command waits
       }
       return session.call(rpcs.migrationFinish, {}, { timeoutMs: comparisonTimeoutOf(context), isQuiet: true });
     };
-    const answer = await orFailure(finish());
-    if (isEtcdResponse(answer)) {
+    const response = await orFailure(finish());
+    if (isEtcdResponse(response)) {
       const { reached } = await surveyCluster(context, session);
       const names = reached.filter(({ runs }) => runs === "etcd").map(nameOf);
-      const message = `the migration cannot be finished while members run etcd: ${harmless(names.join(", "))}`;
+      const message = `the migration cannot be finished while members run etcd: ${sanitizeForTerminal(names.join(", "))}`;
       throw new CommandFailure(ExitCode.Error, message);
     }
-    if (answer instanceof Error) throw answer;
-    const { alreadyFinished } = answer;
+    if (response instanceof Error) throw response;
+    const { alreadyFinished } = response;
     return {
       simple: (page) => page.line(alreadyFinished ? "The migration was already finished." : "Migration finished."),
       json: () => ({ finished: true, already_finished: alreadyFinished }),
@@ -90,7 +90,7 @@ database and keeps serving. Unless --command-timeout is given, the command waits
 });
 
 /** The status of a cluster in which no Quorate member responds. */
-async function statusOfEtcd(survey: Survey, compare: boolean): Promise<MigrationStatusResponse> {
+async function statusOfEtcd(survey: ClusterSurvey, compare: boolean): Promise<MigrationStatusResponse> {
   const found = compare ? await compareHashes(survey) : { reason: "it was not requested" };
   const [reference] = "hashes" in found ? found.hashes.values() : [];
   const members = survey.reached.map((one) => {
@@ -116,7 +116,7 @@ async function statusOfEtcd(survey: Survey, compare: boolean): Promise<Migration
 
 function comparisonTimeoutOf(context: CommandContext<FlagTable>): number {
   const isGiven = context.isGiven("command-timeout") || (context.world.env.ETCDCTL_COMMAND_TIMEOUT ?? "") !== "";
-  return isGiven ? context.timeoutMs : comparisonMs;
+  return isGiven ? context.timeoutMs : comparisonTimeoutMsDefault;
 }
 
 /** Describes which data has not been compared, and since when. */
@@ -125,7 +125,7 @@ function uncheckedText({ members, hashRevision, uncheckedSince }: MigrationStatu
   const names = members.filter(({ hash }) => hash === Hash.UNCHECKED).map(({ ID, name }) => name || ID.toString(16));
   if (names.length === 0)
     return since === "" ? "Later writes have not been compared." : `The data has not been compared${since}.`;
-  const data = hashRevision === 0n ? "The data" : `The data of ${harmless(names.join(", "))}`;
+  const data = hashRevision === 0n ? "The data" : `The data of ${sanitizeForTerminal(names.join(", "))}`;
   return `${data} has not been compared${since && `${since}, when the responding member started`}.`;
 }
 
@@ -144,15 +144,15 @@ function formsOf(status: MigrationStatusResponse, phase: string, hint: string | 
     hash: hashStates[hash] ?? "unchecked",
   }));
   const header = ["id", "name", "runs", "version", "role", "hash"];
-  const table = { header, rows: members.map((member) => Object.values(member).map(harmless)) };
+  const table = { header, rows: members.map((member) => Object.values(member).map(sanitizeForTerminal)) };
   return {
     simple(page) {
-      page.line(`Migration: ${phase}, cluster version ${harmless(status.clusterVersion) || "unknown"}`);
+      page.line(`Migration: ${phase}, cluster version ${sanitizeForTerminal(status.clusterVersion) || "unknown"}`);
       page.text(drawTable(table));
       if (status.hashRevision > 0n) page.line(`Hashes compared at revision ${status.hashRevision}.`);
       const isPending = phase === "migrating" || phase === "not-started";
       if (isPending && hint !== undefined) page.line(`${uncheckedText(status)} ${hint}`);
-      page.line(`Next step: ${harmless(status.nextStep)}`);
+      page.line(`Next step: ${sanitizeForTerminal(status.nextStep)}`);
     },
     table: () => table,
     json: () => ({

@@ -7,23 +7,28 @@ import { errorText, isLoginFailure } from "../../connection/go-error.js";
 import type { Session } from "../../connection/session.js";
 import { readTlsSettings } from "../../connection/tls-settings.js";
 import { ExitCode } from "../../exit-codes.js";
-import type { CommandContext } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
-import type { HttpPage } from "../../world.js";
+import type { CommandContext } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
+import type { HttpResponse } from "../../world.js";
 
 /** A member that responded. */
-export type Reached = Readonly<{ member: Member; endpoint: string; runs: "etcd" | "quorate"; status: StatusResponse }>;
+export type ReachedMember = Readonly<{
+  member: Member;
+  endpoint: string;
+  runs: "etcd" | "quorate";
+  status: StatusResponse;
+}>;
 
 /** The result of contacting each member of a cluster directly, with helpers for further requests. */
-export type Survey = Readonly<{
+export type ClusterSurvey = Readonly<{
   session: Session;
   timeoutMs: number;
-  reached: readonly Reached[];
+  reached: readonly ReachedMember[];
   unreached: readonly Readonly<{ member: Member; reason: string }>[];
   /** The body of an HTTP GET to a member, or undefined if the request fails. */
-  page(member: Reached, path: string): Promise<string | undefined>;
+  fetchText(member: ReachedMember, path: string): Promise<string | undefined>;
   /** Like `page`, but with the response headers and an optional timeout. */
-  fetch(member: Reached, path: string, timeoutMs?: number): Promise<HttpPage | undefined>;
+  fetch(member: ReachedMember, path: string, timeoutMs?: number): Promise<HttpResponse | undefined>;
   /** The certificates that are presented at a URL. @throws Error if the handshake fails. */
   certificatesAt(url: string): Promise<readonly X509Certificate[]>;
   /** Sends raw bytes to a URL. Returns the first bytes of the response, or "" if there is none. */
@@ -37,7 +42,7 @@ export function connectWithoutArguments(context: CommandContext<FlagTable>): Pro
 }
 
 /** Reaches each member at one of the given endpoints, or else at the client URLs that it advertises. */
-export async function surveyCluster(context: CommandContext<FlagTable>, session: Session): Promise<Survey> {
+export async function surveyCluster(context: CommandContext<FlagTable>, session: Session): Promise<ClusterSurvey> {
   const { timeoutMs, world } = context;
   const { client } = session;
   const { members } = await session.call(rpcs.memberList, {}, { timeoutMs });
@@ -49,7 +54,7 @@ export async function surveyCluster(context: CommandContext<FlagTable>, session:
       status: await orFailure(client.call(rpcs.status, {}, { endpoint, timeoutMs })),
     })),
   );
-  const reached: Reached[] = [];
+  const reached: ReachedMember[] = [];
   const unreached: { member: Member; reason: string }[] = [];
   for (const member of members.toSorted((a, b) => a.name.localeCompare(b.name))) {
     const found = probes.find(({ status }) => !(status instanceof Error) && status.header?.memberId === member.ID);
@@ -58,17 +63,19 @@ export async function surveyCluster(context: CommandContext<FlagTable>, session:
       continue;
     }
     const { endpoint, status } = found;
-    const own = await orFailure(client.call(rpcs.migrationStatus, {}, { endpoint, timeoutMs }));
-    if (own instanceof Error && own.code.startsWith("client/")) unreached.push({ member, reason: errorText(own) });
-    else reached.push({ member, endpoint, status, runs: isEtcdResponse(own) ? "etcd" : "quorate" });
+    const migrationStatus = await orFailure(client.call(rpcs.migrationStatus, {}, { endpoint, timeoutMs }));
+    if (migrationStatus instanceof Error && migrationStatus.code.startsWith("client/"))
+      unreached.push({ member, reason: errorText(migrationStatus) });
+    else reached.push({ member, endpoint, status, runs: isEtcdResponse(migrationStatus) ? "etcd" : "quorate" });
   }
   const tls = readTlsSettings(context.globals, (flag) => context.isGiven(flag), world);
-  const fetch: Survey["fetch"] = ({ endpoint }, path, limitMs) => world.fetchPage(endpoint, tls, path, limitMs);
-  const page: Survey["page"] = async (member, path) => (await fetch(member, path))?.body;
-  const certificatesAt: Survey["certificatesAt"] = (url) => world.fetchCertificates(url, tls, timeoutMs);
-  const exchange: Survey["exchange"] = async (url, protocol, text) =>
+  const fetch: ClusterSurvey["fetch"] = ({ endpoint }, path, limitMs) =>
+    world.httpGetFromMember(endpoint, tls, path, limitMs);
+  const fetchText: ClusterSurvey["fetchText"] = async (member, path) => (await fetch(member, path))?.body;
+  const certificatesAt: ClusterSurvey["certificatesAt"] = (url) => world.fetchCertificates(url, tls, timeoutMs);
+  const exchange: ClusterSurvey["exchange"] = async (url, protocol, text) =>
     (await world.exchangeBytes?.(url, tls, { protocol, text, timeoutMs }).catch(() => "")) ?? "";
-  return { session, timeoutMs, reached, unreached, page, fetch, certificatesAt, exchange };
+  return { session, timeoutMs, reached, unreached, fetchText, fetch, certificatesAt, exchange };
 }
 
 /** Whether a Quorate-only request failed as Unimplemented, which identifies an etcd member. */
@@ -93,9 +100,9 @@ export function nameOf({ member }: { readonly member: Member }): string {
 }
 
 /** The cluster version from the first member that reports one, or "" if none does. */
-export async function clusterVersionOf(survey: Survey): Promise<string> {
+export async function clusterVersionOf(survey: ClusterSurvey): Promise<string> {
   for (const member of survey.reached) {
-    const version = /"etcdcluster":"(\d[^"]*)"/.exec((await survey.page(member, "/version")) ?? "")?.[1];
+    const version = /"etcdcluster":"(\d[^"]*)"/.exec((await survey.fetchText(member, "/version")) ?? "")?.[1];
     if (version !== undefined) return version;
   }
   return "";

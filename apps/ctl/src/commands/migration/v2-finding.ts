@@ -1,26 +1,26 @@
 import type { Finding } from "./finding.js";
-import type { Reached, Survey } from "./survey.js";
+import type { ReachedMember, ClusterSurvey } from "./survey.js";
 
 /** etcd keeps this many events of the v2 store for watches. */
 const historyEvents = 1000;
 /** A watch returns a past event immediately, so this timeout indicates the end of the event history. */
-const eventMs = 2000;
+const eventTimeoutMs = 2000;
 const fallback = "Quorate refuses to take over a store that has any.";
 
 type V2Page = Readonly<{ node?: { key?: string; modifiedIndex?: number; nodes?: readonly { key: string }[] } }>;
 
 /** Whether the etcd members hold keys, users or roles of the v2 API. */
-export async function v2Finding(survey: Survey): Promise<Finding> {
+export async function v2Finding(survey: ClusterSurvey): Promise<Finding> {
   const finding = (result: Finding["result"], message: string): Finding => ({ check: "v2-keys", result, message });
-  const holders = survey.reached.filter(({ runs, status }) => runs === "etcd" && /^3\.[0-5]\./.test(status.version));
-  if (holders.length === 0) return finding("ok", "No member runs a release that can hold v2 keys.");
-  for (const holder of holders) {
-    const root = await survey.fetch(holder, "/v2/keys/");
+  const v2Members = survey.reached.filter(({ runs, status }) => runs === "etcd" && /^3\.[0-5]\./.test(status.version));
+  if (v2Members.length === 0) return finding("ok", "No member runs a release that can hold v2 keys.");
+  for (const v2Member of v2Members) {
+    const root = await survey.fetch(v2Member, "/v2/keys/");
     const node = nodeOf(root?.body);
     if (node === undefined) continue;
     const writes = Number(root?.headers["x-etcd-index"] ?? 0);
     const keys = node.nodes?.map(({ key }) => key) ?? [];
-    if (keys.length === 0) keys.push(...(await hiddenKeys(survey, holder, writes)));
+    if (keys.length === 0) keys.push(...(await hiddenKeys(survey, v2Member, writes)));
     if (keys.length > 0) {
       const examples = keys.slice(0, 5).join(", ");
       return finding(
@@ -28,7 +28,7 @@ export async function v2Finding(survey: Survey): Promise<Finding> {
         `Quorate has no v2 API, and there are v2 keys (${examples}). Copy them to v3 and delete them.`,
       );
     }
-    if (await hasAccounts(survey, holder))
+    if (await hasAccounts(survey, v2Member))
       return finding("unsafe", "There are users or roles of the v2 API. Delete them.");
     if (writes <= historyEvents) return finding("ok", "None.");
     return finding(
@@ -40,10 +40,10 @@ export async function v2Finding(survey: Survey): Promise<Finding> {
 }
 
 /** A listing leaves out names that begin with an underscore, but the history of events has them. */
-async function hiddenKeys(survey: Survey, holder: Reached, writes: number): Promise<string[]> {
+async function hiddenKeys(survey: ClusterSurvey, v2Member: ReachedMember, writes: number): Promise<string[]> {
   const names = new Set<string>();
   for (let index = Math.max(1, writes - historyEvents + 1); index <= writes; ) {
-    const event = await survey.fetch(holder, `/v2/keys/?wait=true&recursive=true&waitIndex=${index}`, eventMs);
+    const event = await survey.fetch(v2Member, `/v2/keys/?wait=true&recursive=true&waitIndex=${index}`, eventTimeoutMs);
     const { key, modifiedIndex = 0 } = nodeOf(event?.body) ?? {};
     if (key === undefined) break;
     const name = key.split("/")[1];
@@ -52,14 +52,18 @@ async function hiddenKeys(survey: Survey, holder: Reached, writes: number): Prom
   }
   const present: string[] = [];
   for (const name of names) {
-    if ((await survey.page(holder, `/v2/keys/${encodeURIComponent(name)}`)) !== undefined) present.push(`/${name}`);
+    if ((await survey.fetchText(v2Member, `/v2/keys/${encodeURIComponent(name)}`)) !== undefined)
+      present.push(`/${name}`);
   }
   return present;
 }
 
 /** The role root is always listed, and is not stored. */
-async function hasAccounts(survey: Survey, holder: Reached): Promise<boolean> {
-  const [users, roles] = [await survey.page(holder, "/v2/auth/users"), await survey.page(holder, "/v2/auth/roles")];
+async function hasAccounts(survey: ClusterSurvey, v2Member: ReachedMember): Promise<boolean> {
+  const [users, roles] = [
+    await survey.fetchText(v2Member, "/v2/auth/users"),
+    await survey.fetchText(v2Member, "/v2/auth/roles"),
+  ];
   return /"user":/.test(users ?? "") || /"role":"(?!root")/.test(roles ?? "");
 }
 

@@ -1,13 +1,13 @@
 import { rpcs } from "@quorate/client";
 import { prefixEnd } from "@quorate/common/internal";
 import { AuthRoleGrantPermissionResponse, AuthRoleRevokePermissionResponse, Permission_Type } from "@quorate/proto";
-import { argumentBytes } from "../../frame/argument-bytes.js";
-import { defineCommand } from "../../frame/command.js";
-import type { FlagTable, FlagValues } from "../../frame/flag-table.js";
-import { Page } from "../../output/page.js";
+import { argumentBytes } from "../../cli/argument-bytes.js";
+import { defineCommand } from "../../cli/command.js";
+import type { FlagTable, FlagValues } from "../../cli/flag-table.js";
+import { OutputWriter } from "../../output/output-writer.js";
 import type { WireRange } from "../key-range.js";
 import { badArguments, doneForms } from "../message-forms.js";
-import { isOpen } from "./role-forms.js";
+import { isUnbounded } from "./role-forms.js";
 
 const zeroByte = Uint8Array.of(0);
 
@@ -29,8 +29,8 @@ export const roleGrantPermission = defineCommand({
     }
     const perm = { permType: readType(type), ...readPermissionRange(keys, context.flags) };
     const session = await context.connect();
-    const answer = await session.call(rpcs.roleGrantPermission, { name, perm });
-    return doneForms(AuthRoleGrantPermissionResponse, answer, `Role ${name} updated`);
+    const response = await session.call(rpcs.roleGrantPermission, { name, perm });
+    return doneForms(AuthRoleGrantPermissionResponse, response, `Role ${name} updated`);
   },
 });
 
@@ -46,9 +46,9 @@ export const roleRevokePermission = defineCommand({
     }
     const range = readPermissionRange(keys, context.flags);
     const session = await context.connect();
-    const answer = await session.call(rpcs.roleRevokePermission, { role, ...range });
+    const response = await session.call(rpcs.roleRevokePermission, { role, ...range });
     return {
-      ...doneForms(AuthRoleRevokePermissionResponse, answer, ""),
+      ...doneForms(AuthRoleRevokePermissionResponse, response, ""),
       simple: (page) => page.bytes(revoked(keys[0] ?? "", range.rangeEnd)).line(` is revoked from role ${role}`),
     };
   },
@@ -56,10 +56,10 @@ export const roleRevokePermission = defineCommand({
 
 /** Formats "Permission of key k" or "Permission of range [k, e)", with the key as the user typed it. */
 function revoked(key: string, rangeEnd: Uint8Array): Uint8Array {
-  const page = new Page();
+  const page = new OutputWriter();
   if (rangeEnd.length === 0) return page.text("Permission of key ").bytes(argumentBytes(key)).toBytes();
   page.text("Permission of range [").bytes(argumentBytes(key)).text(", ");
-  return (isOpen(rangeEnd) ? page.text("<open ended>") : page.bytes(rangeEnd).text(")")).toBytes();
+  return (isUnbounded(rangeEnd) ? page.text("<open ended>") : page.bytes(rangeEnd).text(")")).toBytes();
 }
 
 function readType(text: string): number {

@@ -1,7 +1,7 @@
 import { rpcs } from "@quorate/client";
 import { AuthRoleAddResponse, AuthRoleDeleteResponse, AuthRoleListResponse } from "@quorate/proto";
-import { defineCommand } from "../../frame/command.js";
-import { quoteText } from "../../frame/go-values.js";
+import { defineCommand } from "../../cli/command.js";
+import { quoteText } from "../../cli/go-values.js";
 import { badArguments, doneForms, fieldsBelowHeader, messageForms } from "../message-forms.js";
 import { roleGrantPermission, roleRevokePermission } from "./permission.js";
 import { roleForms } from "./role-forms.js";
@@ -13,8 +13,8 @@ const roleAdd = defineCommand({
   async run(context) {
     const name = readName(context.args, "add");
     const session = await context.connect();
-    const answer = await session.call(rpcs.roleAdd, { name });
-    return doneForms(AuthRoleAddResponse, answer, `Role ${name} created`);
+    const response = await session.call(rpcs.roleAdd, { name });
+    return doneForms(AuthRoleAddResponse, response, `Role ${name} created`);
   },
 });
 
@@ -25,8 +25,8 @@ const roleDelete = defineCommand({
   async run(context) {
     const role = readName(context.args, "delete");
     const session = await context.connect();
-    const answer = await session.call(rpcs.roleDelete, { role });
-    return doneForms(AuthRoleDeleteResponse, answer, `Role ${role} deleted`);
+    const response = await session.call(rpcs.roleDelete, { role });
+    return doneForms(AuthRoleDeleteResponse, response, `Role ${role} deleted`);
   },
 });
 
@@ -47,15 +47,15 @@ const roleList = defineCommand({
   async run(context) {
     if (context.args.length > 0) throw badArguments("role list command requires no arguments");
     const session = await context.connect();
-    const answer = await session.call(rpcs.roleList, {});
+    const response = await session.call(rpcs.roleList, {});
     return {
       simple(page) {
-        for (const role of answer.roles) page.line(role);
+        for (const role of response.roles) page.line(role);
       },
-      fields: fieldsBelowHeader(answer.header, (page) => {
-        page.line(`"Roles" :${answer.roles.map((role) => ` ${quoteText(role)}`).join("")}`);
+      fields: fieldsBelowHeader(response.header, (page) => {
+        page.line(`"Roles" :${response.roles.map((role) => ` ${quoteText(role)}`).join("")}`);
       }),
-      ...messageForms(AuthRoleListResponse, answer),
+      ...messageForms(AuthRoleListResponse, response),
     };
   },
 });

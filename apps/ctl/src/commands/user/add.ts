@@ -1,7 +1,7 @@
 import { rpcs } from "@quorate/client";
 import { type AuthUserAddRequest, AuthUserAddResponse, AuthUserChangePasswordResponse } from "@quorate/proto";
-import { type CommandContext, defineCommand } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import { type CommandContext, defineCommand } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 import { badArguments, doneForms } from "../message-forms.js";
 import { checkedPassword, readPassword } from "./password.js";
 
@@ -32,8 +32,8 @@ export const userAdd = defineCommand({
     if (context.args.length !== 1) throw badArguments("user add command requires user name as its argument");
     const request = await readUser(text, context);
     const session = await context.connect();
-    const answer = await session.call(rpcs.userAdd, request);
-    return doneForms(AuthUserAddResponse, answer, `User ${request.name} created`);
+    const response = await session.call(rpcs.userAdd, request);
+    return doneForms(AuthUserAddResponse, response, `User ${request.name} created`);
   },
 });
 
@@ -66,7 +66,7 @@ export const userPasswd = defineCommand({
     if (context.args.length !== 1) throw badArguments("user passwd command requires user name as its argument");
     const password = await readPassword(name, { isInteractive: context.flags.interactive }, context.world);
     const session = await context.connect();
-    const answer = await session.call(rpcs.userChangePassword, { name, password });
-    return doneForms(AuthUserChangePasswordResponse, answer, "Password updated");
+    const response = await session.call(rpcs.userChangePassword, { name, password });
+    return doneForms(AuthUserChangePasswordResponse, response, "Password updated");
   },
 });

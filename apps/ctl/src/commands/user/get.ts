@@ -1,6 +1,6 @@
 import { rpcs } from "@quorate/client";
 import { AuthUserGetResponse } from "@quorate/proto";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { badArguments, messageForms } from "../message-forms.js";
 import { roleForms } from "../role/role-forms.js";
 
@@ -13,15 +13,15 @@ export const userGet = defineCommand({
     const [name = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("user get command requires user name as its argument");
     const session = await context.connect();
-    const answer = await session.call(rpcs.userGet, { name });
+    const response = await session.call(rpcs.userGet, { name });
     if (!context.flags.detail) {
       return {
-        simple: (page) => page.line(`User: ${name}`).line(`Roles:${answer.roles.map((role) => ` ${role}`).join("")}`),
-        ...messageForms(AuthUserGetResponse, answer),
+        simple: (page) => page.line(`User: ${name}`).line(`Roles:${response.roles.map((role) => ` ${role}`).join("")}`),
+        ...messageForms(AuthUserGetResponse, response),
       };
     }
     context.printText((page) => page.line(`User: ${name}`));
-    for (const role of answer.roles) {
+    for (const role of response.roles) {
       const found = await session.call(rpcs.roleGet, { role });
       context.printText((page) => page.line());
       context.print(roleForms(role, found));

@@ -1,4 +1,4 @@
-import { readLine } from "../../frame/read-line.js";
+import { readLine } from "../../cli/read-line.js";
 import type { World } from "../../world.js";
 import { badArguments } from "../message-forms.js";
 
@@ -12,8 +12,8 @@ export async function readPassword(
   world: World,
 ): Promise<string> {
   if (!options.isInteractive) return checkedPassword(await readLine(world.stdin));
-  const first = checkedPassword(await world.ask(`Password of ${user}: `, { isSecret: true }));
-  const second = await world.ask(`Type password of ${user} again for confirmation: `, { isSecret: true });
+  const first = checkedPassword(await world.prompt(`Password of ${user}: `, { isSecret: true }));
+  const second = await world.prompt(`Type password of ${user} again for confirmation: `, { isSecret: true });
   if (first !== second) throw badArguments("given passwords are different");
   return first;
 }

@@ -1,6 +1,6 @@
 import { rpcs } from "@quorate/client";
 import { AuthUserGrantRoleResponse, AuthUserRevokeRoleResponse } from "@quorate/proto";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { badArguments, doneForms } from "../message-forms.js";
 
 export const userGrantRole = defineCommand({
@@ -13,8 +13,8 @@ export const userGrantRole = defineCommand({
       throw badArguments("user grant command requires user name and role name as its argument");
     }
     const session = await context.connect();
-    const answer = await session.call(rpcs.userGrantRole, { user, role });
-    return doneForms(AuthUserGrantRoleResponse, answer, `Role ${role} is granted to user ${user}`);
+    const response = await session.call(rpcs.userGrantRole, { user, role });
+    return doneForms(AuthUserGrantRoleResponse, response, `Role ${role} is granted to user ${user}`);
   },
 });
 
@@ -28,7 +28,7 @@ export const userRevokeRole = defineCommand({
       throw badArguments("user revoke-role requires user name and role name as its argument");
     }
     const session = await context.connect();
-    const answer = await session.call(rpcs.userRevokeRole, { name, role });
-    return doneForms(AuthUserRevokeRoleResponse, answer, `Role ${role} is revoked from user ${name}`);
+    const response = await session.call(rpcs.userRevokeRole, { name, role });
+    return doneForms(AuthUserRevokeRoleResponse, response, `Role ${role} is revoked from user ${name}`);
   },
 });

@@ -1,6 +1,6 @@
 import { rpcs } from "@quorate/client";
 import { AuthUserDeleteResponse, AuthUserListResponse } from "@quorate/proto";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { badArguments, doneForms, messageForms } from "../message-forms.js";
 import { userAdd, userPasswd } from "./add.js";
 import { userGet } from "./get.js";
@@ -14,8 +14,8 @@ const userDelete = defineCommand({
     const [name = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("user delete command requires user name as its argument");
     const session = await context.connect();
-    const answer = await session.call(rpcs.userDelete, { name });
-    return doneForms(AuthUserDeleteResponse, answer, `User ${name} deleted`);
+    const response = await session.call(rpcs.userDelete, { name });
+    return doneForms(AuthUserDeleteResponse, response, `User ${name} deleted`);
   },
 });
 
@@ -25,12 +25,12 @@ const userList = defineCommand({
   async run(context) {
     if (context.args.length > 0) throw badArguments("user list command requires no arguments");
     const session = await context.connect();
-    const answer = await session.call(rpcs.userList, {});
+    const response = await session.call(rpcs.userList, {});
     return {
       simple(page) {
-        for (const name of answer.users) page.line(name);
+        for (const name of response.users) page.line(name);
       },
-      ...messageForms(AuthUserListResponse, answer),
+      ...messageForms(AuthUserListResponse, response),
     };
   },
 });

@@ -1,4 +1,4 @@
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { deleteCommand } from "./delete.js";
 import { list } from "./list.js";
 import { restore } from "./restore.js";

@@ -1,7 +1,7 @@
 import { deleteTimeline } from "@quorate/backup";
 import { defaultTimeline, isCandidate, selectTimelines } from "@quorate/backup/internal";
 import { badArguments } from "../../commands/message-forms.js";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { archiveFlags, withArchive } from "./open-archive.js";
 
 /** A timeline is one continuous history of a cluster in a backup archive. A restore, for example, starts a new one. */

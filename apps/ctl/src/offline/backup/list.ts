@@ -10,7 +10,7 @@ import {
   selectTimelines,
 } from "@quorate/backup/internal";
 import { formatGoBytes } from "@quorate/common/internal";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { archiveFlags, markJson, timeText, withArchive } from "./open-archive.js";
 
 export const list = defineCommand({

@@ -4,9 +4,9 @@ import { collectGarbage } from "@quorate/common";
 import { CommandFailure } from "../../command-failure.js";
 import { badArguments } from "../../commands/message-forms.js";
 import { ExitCode } from "../../exit-codes.js";
-import type { CommandContext } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
-import { formNamed } from "../../output/forms.js";
+import type { CommandContext } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
+import { checkOutputFormat } from "../../output/forms.js";
 import type { World } from "../../world.js";
 import { withFileFailures } from "../file-failure.js";
 import { offlineValues, requireArguments } from "../offline-flags.js";
@@ -31,7 +31,7 @@ export type OpenArchive = Readonly<{
   catalog: readonly Timeline[];
   timelineId: string | undefined;
   /** Throws if a signal has arrived, also during synchronous work just before. */
-  confirm(): Promise<void>;
+  throwIfInterrupted(): Promise<void>;
 }>;
 
 /** The listing reports its progress every 256 names. */
@@ -45,7 +45,7 @@ function collectingNowAndThen(): () => void {
   };
 }
 
-const given = (value: string): string | undefined => (value === "" ? undefined : value);
+const nonEmpty = (value: string): string | undefined => (value === "" ? undefined : value);
 
 /** Runs work on the archive that the argument names. SIGINT and SIGTERM abort it. @throws CommandFailure */
 export async function withArchive<T>(
@@ -53,12 +53,12 @@ export async function withArchive<T>(
   work: (opened: OpenArchive) => Promise<T>,
 ): Promise<T> {
   requireArguments(context, 1);
-  formNamed(offlineValues(context)["write-out"]);
+  checkOutputFormat(offlineValues(context)["write-out"]);
   const { flags, world, args } = context;
   const addressing = flags["s3-addressing"];
   if (!["auto", "path", "virtual"].includes(addressing))
     throw badArguments("--s3-addressing must be auto, path or virtual");
-  const [sse, kmsKeyId] = [given(flags["s3-sse"]), given(flags["s3-sse-kms-key-id"])];
+  const [sse, kmsKeyId] = [nonEmpty(flags["s3-sse"]), nonEmpty(flags["s3-sse-kms-key-id"])];
   if (sse !== undefined && sse !== "AES256" && sse !== "aws:kms")
     throw badArguments("--s3-sse must be AES256 or aws:kms");
   if (kmsKeyId !== undefined && sse !== "aws:kms") throw badArguments("--s3-sse-kms-key-id requires --s3-sse=aws:kms");
@@ -66,7 +66,7 @@ export async function withArchive<T>(
   const interrupt = new AbortController();
   const { signal } = interrupt;
   const release = world.onInterrupt(() => interrupt.abort(new CommandFailure(ExitCode.Interrupted, "interrupted")));
-  const confirm = async (): Promise<void> => {
+  const throwIfInterrupted = async (): Promise<void> => {
     // Signal handlers run between event loop iterations, so let a whole iteration pass.
     await setImmediate();
     await setImmediate();
@@ -76,8 +76,8 @@ export async function withArchive<T>(
     return await withFileFailures(async () => {
       const key = context.isGiven("key-file") ? parseKey(world.readFile(flags["key-file"])) : undefined;
       const store = openObjectStore(args[0] ?? "", {
-        endpoint: given(flags["s3-endpoint"]),
-        region: given(flags["s3-region"]),
+        endpoint: nonEmpty(flags["s3-endpoint"]),
+        region: nonEmpty(flags["s3-region"]),
         usesPathStyle: addressing === "auto" ? undefined : addressing === "path",
         serverSideEncryption: sse,
         kmsKeyId,
@@ -87,8 +87,8 @@ export async function withArchive<T>(
         return await work({
           archive,
           catalog: await readCatalog({ ...archive, onProgress: collectingNowAndThen() }),
-          timelineId: given(flags.timeline),
-          confirm,
+          timelineId: nonEmpty(flags.timeline),
+          throwIfInterrupted,
         });
       } catch (error) {
         throw signal.aborted ? signal.reason : error;

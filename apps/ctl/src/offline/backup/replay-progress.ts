@@ -1,14 +1,14 @@
 import type { ReplayProgress } from "@quorate/backup";
 import { formatGoBytes } from "@quorate/common/internal";
 import { Progress } from "../../output/progress.js";
-import { isLively } from "../../output/terminal-text.js";
+import { isAnsiTerminal } from "../../output/terminal-text.js";
 import type { World } from "../../world.js";
 
 const lineEveryMs = 2000;
 const barColumns = 20;
 
-const barOf = (share: number): string =>
-  `[${"#".repeat(Math.floor(share * barColumns)).padEnd(barColumns, ".")}] ${String(Math.floor(share * 100)).padStart(3)}%`;
+const barOf = (fraction: number): string =>
+  `[${"#".repeat(Math.floor(fraction * barColumns)).padEnd(barColumns, ".")}] ${String(Math.floor(fraction * 100)).padStart(3)}%`;
 
 /** Shows progress on standard error: one changing line on a terminal, otherwise a line for each step and every two seconds. */
 export class StepProgress {
@@ -23,17 +23,17 @@ export class StepProgress {
   }
 
   /** @param share the completed fraction of the work, from 0 to 1. If it is given, a progress bar is shown. */
-  readonly replayed = (progress: ReplayProgress, share?: number): void => {
+  readonly onReplayProgress = (progress: ReplayProgress, fraction?: number): void => {
     const text =
       progress.kind === "base"
         ? `reading a base: ${formatGoBytes(progress.bytes)}`
         : `replaying the log: revision ${progress.revision}`;
-    this.show(progress.kind, share === undefined ? text : `${barOf(share)} ${text}`);
+    this.show(progress.kind, fraction === undefined ? text : `${barOf(fraction)} ${text}`);
   };
 
   show(step: string, text: string): void {
     const world = this.#world;
-    if (isLively(world.stderr, world)) return this.#terminal.show(() => text);
+    if (isAnsiTerminal(world.stderr, world)) return this.#terminal.show(() => text);
     if (this.#steps.has(step) && world.clock.nowMs() - this.#lastMs < lineEveryMs) return;
     this.#steps.add(step);
     this.#lastMs = world.clock.nowMs();

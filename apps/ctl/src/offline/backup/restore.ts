@@ -5,17 +5,17 @@ import { describeMark, restoredFromKey, restoredRevisionKey, timelineNameOf } fr
 import { checkTarget, restoreBuiltDatabase } from "@quorate/datadir/internal";
 import { changeBuckets } from "@quorate/mvcc/internal";
 import { badArguments } from "../../commands/message-forms.js";
-import { restoreSpec } from "../../commands/offline-forms.js";
-import { type CommandContext, defineCommand } from "../../frame/command.js";
+import { restoreSpec } from "../../commands/offline-commands.js";
+import { type CommandContext, defineCommand } from "../../cli/command.js";
 import type { Forms } from "../../output/forms.js";
 import { clockOf, consoleLog } from "../console-log.js";
 import { parseEtcdVersion } from "../etcd-version-flag.js";
-import { identify, recordOf, targetOf } from "../new-member.js";
+import { deriveIdentity, memberRecordOf, targetDirectoriesOf } from "../new-member.js";
 import { archiveFlags, loadReplica, markJson, type OpenArchive, withArchive } from "./open-archive.js";
 import { StepProgress } from "./replay-progress.js";
 import { writeSnapshotFile } from "./snapshot-file.js";
 import { type RevisionRule, revisionFlags, revisionRuleOf } from "./start-revision.js";
-import { pointOf, targetFlags } from "./target.js";
+import { restoreTargetOf, targetFlags } from "./target.js";
 
 const flags = {
   ...restoreSpec.flags,
@@ -44,7 +44,7 @@ names the choices, if it is in doubt about the intended cluster or the requested
 The directory must be empty or absent. Nothing is overwritten. After an interruption, run the same command again.`,
   flags,
   async run(context) {
-    const target = pointOf(context);
+    const target = restoreTargetOf(context);
     const memberFlag = Object.keys({ ...restoreSpec.flags, ...revisionFlags }).find((name) => context.isGiven(name));
     if (context.isGiven("output") && context.flags.output === "") throw badArguments("--output needs a file name");
     if (context.isGiven("output") && memberFlag !== undefined) {
@@ -69,15 +69,15 @@ function etcdMinorOf(context: Context): number | undefined {
 
 async function restorePlan(
   context: Context,
-  { archive, confirm }: OpenArchive,
+  { archive, throwIfInterrupted }: OpenArchive,
   plan: Plan,
   rule: RevisionRule,
 ): Promise<Forms> {
   const { flags, world } = context;
   const progress = new StepProgress(world);
   const clock = clockOf(world);
-  const isMember = flags.output === "";
-  const directories = targetOf(flags);
+  const writesDataDir = flags.output === "";
+  const directories = targetDirectoriesOf(flags);
   let reached = plan.range.to;
   const bumpRevision = () => rule.bumpFrom(reached.revision) || undefined;
   const build = async (directory: string): Promise<string> => {
@@ -86,13 +86,13 @@ async function restorePlan(
       { plan, directory },
       {
         openReplica: await loadReplica(world),
-        onProgress: progress.replayed,
+        onProgress: progress.onReplayProgress,
         onSkipped: (error) => context.warn(`Using other objects, which give the same state, because ${error.message}.`),
       },
     );
     reached = point.reached;
     // Recording the source cluster lets the new cluster write to the same archive, even with another cluster ID.
-    if (isMember)
+    if (writesDataDir)
       changeBuckets(point.path, [
         { bucket: "cluster", key: restoredFromKey, value: Buffer.from(plan.timeline.cluster) },
         {
@@ -101,28 +101,36 @@ async function restorePlan(
           value: Buffer.from(String(reached.revision + (bumpRevision() ?? 0))),
         },
       ]);
-    await confirm();
-    progress.show("write", isMember ? "writing the data directory" : "writing the snapshot");
+    await throwIfInterrupted();
+    progress.show("write", writesDataDir ? "writing the data directory" : "writing the snapshot");
     return point.path;
   };
   try {
-    if (!isMember) {
-      await writeSnapshotFile(flags.output, { build, confirm, etcdMinor: etcdMinorOf(context) }, { world, clock });
+    if (!writesDataDir) {
+      await writeSnapshotFile(
+        flags.output,
+        { build, throwIfInterrupted, etcdMinor: etcdMinorOf(context) },
+        { world, clock },
+      );
       return report(plan, reached, { path: flags.output, revision: reached.revision, hasPeers: false });
     }
     const logger = consoleLog(world);
-    const { member, cluster, members } = await identify(flags, logger);
+    const { member, cluster, members } = await deriveIdentity(flags, logger);
     checkTarget(directories);
     const options = {
       ...directories,
       snapshot: `the backup of timeline ${plan.timeline.id}`,
       member,
       cluster,
-      members: members.map(recordOf),
+      members: members.map(memberRecordOf),
       bumpRevision: undefined,
       onProgress: (changes: number) => progress.show("write", `writing the data directory: ${changes} changes`),
     };
-    const { revision } = await restoreBuiltDatabase(options, { build, bumpRevision, confirm }, { clock, logger });
+    const { revision } = await restoreBuiltDatabase(
+      options,
+      { build, bumpRevision, confirm: throwIfInterrupted },
+      { clock, logger },
+    );
     const hasPeers = members.length > 1;
     return report(plan, reached, {
       path: directories.dataDir,
@@ -138,23 +146,29 @@ async function restorePlan(
 function report(
   plan: Plan,
   reached: Mark,
-  made: { path: string; revision: number; hasPeers: boolean; memberFlags?: readonly string[] },
+  result: { path: string; revision: number; hasPeers: boolean; memberFlags?: readonly string[] },
 ): Forms {
   const { timeline, target } = plan;
   const point = [
     `--timeline=${timelineNameOf(plan)}`,
     // One entry can create several revisions, and several entries can share one, so neither flag can replace the other.
     target.kind === "revision" ? `--to-revision=${target.value}` : `--to-index=${reached.index}`,
-    ...(made.memberFlags ?? []),
+    ...(result.memberFlags ?? []),
   ].join(" ");
-  const json = { timeline: timeline.id, ...markJson(reached), startRevision: made.revision, path: made.path, point };
+  const json = {
+    timeline: timeline.id,
+    ...markJson(reached),
+    startRevision: result.revision,
+    path: result.path,
+    point,
+  };
   return {
     simple: (page) => {
-      page.line(`Restored ${describeMark(reached)} of timeline ${timeline.id} to ${made.path}`);
-      if (made.revision !== reached.revision)
-        page.line(`The revision is bumped to ${made.revision} and marked compacted`);
+      page.line(`Restored ${describeMark(reached)} of timeline ${timeline.id} to ${result.path}`);
+      if (result.revision !== reached.revision)
+        page.line(`The revision is bumped to ${result.revision} and marked compacted`);
       page.line(
-        made.hasPeers ? `Restore the other members with: ${point}` : `To restore the same point again: ${point}`,
+        result.hasPeers ? `Restore the other members with: ${point}` : `To restore the same point again: ${point}`,
       );
     },
     json: () => json,

@@ -13,22 +13,26 @@ import type { World } from "../../world.js";
  */
 export async function writeSnapshotFile(
   path: string,
-  work: Readonly<{ build(scratch: string): Promise<string>; confirm(): Promise<void>; etcdMinor?: number | undefined }>,
+  work: Readonly<{
+    build(scratch: string): Promise<string>;
+    throwIfInterrupted(): Promise<void>;
+    etcdMinor?: number | undefined;
+  }>,
   { world, clock }: Readonly<{ world: World; clock: Clock }>,
 ): Promise<void> {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
     throw new Error(`${path} exists, and nothing is overwritten`);
-  const stage = `${path}.restore.part`;
-  if (lstatSync(stage, { throwIfNoEntry: false }) === undefined) mkdirSync(stage, { mode: 0o700 });
+  const stagingDir = `${path}.restore.part`;
+  if (lstatSync(stagingDir, { throwIfNoEntry: false }) === undefined) mkdirSync(stagingDir, { mode: 0o700 });
   // The first attempt to lock is made before the call returns, so this never waits.
-  const giveUp = new AbortController();
-  const locking = lockDirectory(stage, { clock, logger: silentLogger, lockFile }, { signal: giveUp.signal });
-  giveUp.abort();
+  const noWait = new AbortController();
+  const locking = lockDirectory(stagingDir, { clock, logger: silentLogger, lockFile }, { signal: noWait.signal });
+  noWait.abort();
   const lock = await locking.catch((cause: unknown) => {
-    throw new Error(`cannot lock ${stage}: is another restore writing to ${path}?`, { cause });
+    throw new Error(`cannot lock ${stagingDir}: is another restore writing to ${path}?`, { cause });
   });
   try {
-    const scratch = join(stage, "files");
+    const scratch = join(stagingDir, "files");
     rmSync(scratch, { recursive: true, force: true });
     mkdirSync(scratch, { mode: 0o700 });
     const database = openDatabaseFile(await work.build(scratch));
@@ -42,10 +46,10 @@ export async function writeSnapshotFile(
     const digest = createHash("sha256");
     for await (const bytes of createReadStream(file, { highWaterMark: 1 << 20 })) digest.update(bytes);
     appendFileSync(file, digest.digest(), { flush: true });
-    await work.confirm();
+    await work.throwIfInterrupted();
     world.renameFile(file, path);
   } finally {
     lock.release();
-    rmSync(stage, { recursive: true, force: true });
+    rmSync(stagingDir, { recursive: true, force: true });
   }
 }

@@ -1,8 +1,8 @@
 import { restartRevision, type Timeline } from "@quorate/backup";
 import { badArguments } from "../../commands/message-forms.js";
-import type { CommandContext } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
-import { bumpOf, type MemberFlags } from "../new-member.js";
+import type { CommandContext } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
+import { revisionBumpOf, type MemberFlags } from "../new-member.js";
 
 export const revisionFlags = {
   "bump-revision": {
@@ -26,7 +26,7 @@ export function revisionRuleOf(context: Context, catalog: readonly Timeline[]): 
   if (context.isGiven("bump-revision")) {
     if (context.isGiven("start-revision"))
       throw badArguments("only one of --bump-revision and --start-revision can be given");
-    const bump = bumpOf(flags);
+    const bump = revisionBumpOf(flags);
     return { bumpFrom: () => bump, flags: [`--bump-revision=${bump}`, ...(bump > 0 ? ["--mark-compacted"] : [])] };
   }
   // The default changes once the restored cluster has written to the archive, so it is passed on as a number.

@@ -1,7 +1,7 @@
 import type { Target } from "@quorate/backup";
 import { badArguments } from "../../commands/message-forms.js";
-import type { CommandContext } from "../../frame/command.js";
-import type { FlagTable } from "../../frame/flag-table.js";
+import type { CommandContext } from "../../cli/command.js";
+import type { FlagTable } from "../../cli/flag-table.js";
 
 export const targetFlags = {
   "to-index": { kind: "uint", help: "restore up to this log index, as printed by a restore for the other members" },
@@ -10,7 +10,7 @@ export const targetFlags = {
 } as const satisfies FlagTable;
 
 /** @throws CommandFailure */
-export function pointOf(context: Pick<CommandContext<typeof targetFlags>, "flags" | "isGiven">): Target {
+export function restoreTargetOf(context: Pick<CommandContext<typeof targetFlags>, "flags" | "isGiven">): Target {
   const { flags } = context;
   if (Object.keys(targetFlags).filter((name) => context.isGiven(name)).length > 1) {
     throw badArguments("only one of --to-revision, --to-time and --to-index can be given");

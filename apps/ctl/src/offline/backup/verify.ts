@@ -7,7 +7,7 @@ import { StoreError, verifyArchive, writeVerification } from "@quorate/backup";
 import { defaultTimeline, describeMark } from "@quorate/backup/internal";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
-import { defineCommand } from "../../frame/command.js";
+import { defineCommand } from "../../cli/command.js";
 import { clockOf } from "../console-log.js";
 import { archiveFlags, loadReplica, markJson, withArchive } from "./open-archive.js";
 import { StepProgress } from "./replay-progress.js";
@@ -31,7 +31,7 @@ The result is written to the archive, where the cluster reads it for "backup sta
   run: (context) =>
     withArchive(context, async ({ archive, catalog, timelineId }) => {
       const progress = new StepProgress(context.world);
-      const ports = { openReplica: await loadReplica(context.world), onProgress: progress.replayed };
+      const ports = { openReplica: await loadReplica(context.world), onProgress: progress.onReplayProgress };
       const directory = mkdtempSync(join(context.flags["temp-dir"] || tmpdir(), "quorate-verify-"));
       const verifying = verifyArchive(archive, { catalog, timelineId, directory }, ports);
       const {
@@ -45,8 +45,8 @@ The result is written to the archive, where the cluster reads it for "backup sta
       for (const { message } of results.flatMap(({ spare }) => spare))
         context.warn(`No restore needs it, but ${message}.`);
       // The cluster's status must not show the result for a timeline that is not its own.
-      const isAboutCluster = timelineId === undefined || timelineId === defaultTimeline(catalog)?.id;
-      if (record !== undefined && isAboutCluster && !context.flags["no-record"]) {
+      const isDefaultTimeline = timelineId === undefined || timelineId === defaultTimeline(catalog)?.id;
+      if (record !== undefined && isDefaultTimeline && !context.flags["no-record"]) {
         await writeVerification(archive, { ...record, timeMs: clockOf(context.world).wallMs() }).catch(
           (error: unknown) => {
             // Permission to read is enough for the verification itself.

@@ -7,7 +7,7 @@ import {
 } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { runFake } from "../../fake-world.js";
-import { header } from "../../fake-answers.js";
+import { header } from "../../fake-responses.js";
 
 const noRole = { status: 9, message: "etcdserver: root user does not have root role", wasSent: true };
 

@@ -1,16 +1,16 @@
 import { RangeResponse } from "@quorate/proto";
 import { ClientError } from "@quorate/client";
 import { describe, expect, it } from "vitest";
-import { Outcomes } from "../../../src/commands/check/load.js";
-import { verdict } from "../../../src/commands/check/perf.js";
+import { RequestStats } from "../../../src/commands/check/load.js";
+import { evaluate } from "../../../src/commands/check/perf.js";
 import { type FakeSettings, runFake } from "../../fake-world.js";
-import { answers } from "../../fake-answers.js";
+import { responses } from "../../fake-responses.js";
 
 const plan = { writesPerSecond: 100, clients: 10, seconds: 10 };
 
 /** Outcomes of writes that took so long, in seconds. */
-async function outcomesOf(...seconds: number[]): Promise<Outcomes> {
-  const outcomes = new Outcomes();
+async function outcomesOf(...seconds: number[]): Promise<RequestStats> {
+  const outcomes = new RequestStats();
   let nowMs = 0;
   const world = { clock: { nowMs: () => nowMs, after: () => ({ cancel() {} }) } };
   for (const one of seconds) {
@@ -25,7 +25,7 @@ async function outcomesOf(...seconds: number[]): Promise<Outcomes> {
 describe("verdict", () => {
   it("passes a cluster that keeps up", async () => {
     const outcomes = await outcomesOf(...Array.from({ length: 950 }, () => 0.01));
-    expect(verdict(outcomes, plan, 10)).toEqual({
+    expect(evaluate(outcomes, plan, 10)).toEqual({
       lines: [
         "PASS: Throughput is 96 writes/s",
         "PASS: Slowest request took 0.010000s",
@@ -38,7 +38,7 @@ describe("verdict", () => {
 
   it("fails too few writes, slow ones and uneven ones, each with its line", async () => {
     const outcomes = await outcomesOf(0.001, 0.9);
-    expect(verdict(outcomes, plan, 10)).toEqual({
+    expect(evaluate(outcomes, plan, 10)).toEqual({
       lines: [
         "FAIL: Throughput too low: 1 writes/s",
         "Slowest request took too long: 0.900000s",
@@ -56,7 +56,7 @@ describe("verdict", () => {
     for (let time = 0; time < 2; time++) {
       await outcomes.measure(refused, world);
     }
-    const { lines, isGood } = verdict(outcomes, plan, 10);
+    const { lines, isGood } = evaluate(outcomes, plan, 10);
     expect(lines.slice(0, 2)).toEqual(["FAIL: too many errors", "FAIL: ERROR(gone) -> 2"]);
     expect(isGood).toBe(false);
   });
@@ -65,7 +65,7 @@ describe("verdict", () => {
 describe("check", () => {
   const used: FakeSettings = {
     answers: {
-      ...answers,
+      ...responses,
       "/etcdserverpb.KV/Range": () =>
         RangeResponse.encode({
           kvs: [
@@ -92,7 +92,7 @@ describe("check", () => {
   });
 
   it("says when it cannot read the member's memory", async () => {
-    const run = await runFake(["check", "datascale"], { answers });
+    const run = await runFake(["check", "datascale"], { answers: responses });
     expect(run).toMatchObject({
       exitCode: 1,
       stdout: "FAIL: Could not read process_resident_memory_bytes before the put operations.\n",
@@ -100,7 +100,7 @@ describe("check", () => {
   });
 
   it("refuses a load that it does not know before it asks anybody", async () => {
-    const run = await runFake(["check", "perf", "--load=toString"], { answers });
+    const run = await runFake(["check", "perf", "--load=toString"], { answers: responses });
     expect(run).toMatchObject({ exitCode: 4, stderr: "Error: unknown load option toString\n", requests: [] });
   });
 });

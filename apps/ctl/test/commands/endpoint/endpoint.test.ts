@@ -1,7 +1,7 @@
 import { AlarmResponse, MemberListResponse, RangeResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { type FakeSettings, runFake } from "../../fake-world.js";
-import { answers, header } from "../../fake-answers.js";
+import { responses, header } from "../../fake-responses.js";
 
 const refused = { status: 3, message: "etcdserver: user name is empty", wasSent: true };
 const denied = { status: 7, message: "etcdserver: permission denied", wasSent: true };
@@ -9,7 +9,7 @@ const healthy = {
   "/etcdserverpb.KV/Range": () => RangeResponse.encode({ header }),
   "/etcdserverpb.Maintenance/Alarm": () => AlarmResponse.encode({ header }),
 };
-const against = (own: NonNullable<FakeSettings["answers"]>): FakeSettings => ({ answers: { ...answers, ...own } });
+const against = (own: NonNullable<FakeSettings["answers"]>): FakeSettings => ({ answers: { ...responses, ...own } });
 
 describe("endpoint health", () => {
   it("takes a member that refuses the user for healthy", async () => {
@@ -43,7 +43,7 @@ describe("endpoint health", () => {
 
 describe("endpoint status", () => {
   it("writes sizes as etcdctl does", async () => {
-    const run = await runFake(["endpoint", "status"], { answers });
+    const run = await runFake(["endpoint", "status"], { answers: responses });
     expect(run.stdout).toContain("3.7.1, 3.7.0, 20 kB, 16 kB, 20%, 2.1 GB, true, false, 2, ");
   });
 });
@@ -51,7 +51,9 @@ describe("endpoint status", () => {
 describe("endpoints one by one", () => {
   const half = against({
     "/etcdserverpb.Maintenance/Status": (request, endpoint) =>
-      endpoint.url === "b:2" ? refused : (answers["/etcdserverpb.Maintenance/Status"]?.(request, endpoint) ?? refused),
+      endpoint.url === "b:2"
+        ? refused
+        : (responses["/etcdserverpb.Maintenance/Status"]?.(request, endpoint) ?? refused),
     "/etcdserverpb.Maintenance/HashKV": () => refused,
   });
 
@@ -70,7 +72,7 @@ describe("endpoints one by one", () => {
   });
 
   it("asks all that the members have published with --cluster", async () => {
-    const run = await runFake(["--endpoints=a:1", "endpoint", "hashkv", "--cluster"], { answers });
+    const run = await runFake(["--endpoints=a:1", "endpoint", "hashkv", "--cluster"], { answers: responses });
     const asked = run.requests.map(({ path, endpoint }) => `${path.split("/")[2]} ${endpoint}`);
     expect(asked).toEqual(["MemberList a:1", "HashKV http://127.0.0.1:2379", "HashKV http://localhost:2379"]);
   });

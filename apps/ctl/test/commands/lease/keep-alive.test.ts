@@ -1,7 +1,7 @@
 import { LeaseKeepAliveResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { type FakeAnswer, type FakeSettings, runFake } from "../../fake-world.js";
-import { header } from "../../fake-answers.js";
+import { type FakeResponse, type FakeSettings, runFake } from "../../fake-world.js";
+import { header } from "../../fake-responses.js";
 
 const id = 0x694d81417acd4754n;
 const line = ["lease", "keep-alive", "694d81417acd4754"];
@@ -9,7 +9,7 @@ const unavailable = { status: 14, message: "no member", wasSent: true };
 const renewed = (TTL: bigint) => LeaseKeepAliveResponse.encode({ header, ID: id, TTL });
 
 /** A clock that is moved by waits alone, and a member that gives these answers, one after the other, the last one for ever. */
-function playing(answers: FakeAnswer[]): { settings: FakeSettings; waits: number[] } {
+function playing(responses: FakeResponse[]): { settings: FakeSettings; waits: number[] } {
   let nowMs = 0;
   const waits: number[] = [];
   const clock: NonNullable<FakeSettings["clock"]> = {
@@ -29,7 +29,7 @@ function playing(answers: FakeAnswer[]): { settings: FakeSettings; waits: number
       };
     },
   };
-  const next = () => (answers.length > 1 ? answers.shift() : answers[0]) ?? unavailable;
+  const next = () => (responses.length > 1 ? responses.shift() : responses[0]) ?? unavailable;
   return { settings: { clock, answers: { "/etcdserverpb.Lease/LeaseKeepAlive": next } }, waits };
 }
 

@@ -231,7 +231,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "configurations", 80, script("differential", "configurations"), ["@tests-differential"], { ...alone, needs: ["go", "openssl"] }],
   ["slow", "memory-limit", 100, node("memory-limit.ts"), system, limited],
   ["slow", "resize", 200, `${node("memory-limit.ts 256 1024")} && ${node("memory-limit.ts 1024 128")}`, system, limited],
-  ["slow", "smallest-limit", 25, node("smallest-limit.ts"), [...system, "apps/ctl/src/process/spare-memory.ts"], limited],
+  ["slow", "smallest-limit", 25, node("smallest-limit.ts"), [...system, "apps/ctl/src/process/available-memory.ts"], limited],
   ["slow", "archive-memory", 45, "node bench/archive/check-memory.ts", ["@backup", "bench/archive/**", inServer("features/backup"), "apps/ctl/src/{offline/backup/**,process/archive-runtime.ts}"], limited],
   ["slow", "huge-pages", 30, node("smallest-limit.ts --huge-pages"), ["tests/system/{huge-pages,smallest-limit}.ts", inServer("lifecycle/process")], { ...alone, needs: ["cgroups", "namespaces", "huge-pages"] }],
   ["slow", "certificate-renewals", 50, node("certificate-renewals.ts"), ["tests/system/certificate-renewals.ts", inServer("{certificates,api/listen}")], { needs: ["faketime", "openssl"] }],

@@ -58,7 +58,7 @@ it("a file selects the suites that read it from elsewhere", () => {
     "apps/ctl/src/commands/backup.ts": "backup-status",
     "apps/ctl/src/commands/repairing-endpoints.ts": "repair-advice",
     "apps/ctl/src/offline/defrag.ts": "offline-defrag",
-    "apps/ctl/src/process/spare-memory.ts": "smallest-limit",
+    "apps/ctl/src/process/available-memory.ts": "smallest-limit",
     "apps/ctl/src/offline/backup/backup.ts": "backup-restore",
     "apps/ctl/src/offline/snapshot.ts": "offline-tools",
     "apps/ctl/test/fixtures/ca.crt": "binary",

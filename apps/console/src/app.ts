@@ -1,17 +1,17 @@
 import { type Signal, signal } from "@preact/signals";
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
-import type { CommandSetting } from "./commands/command.js";
+import type { CommandTarget } from "./commands/command.js";
 import { Drafts } from "./keys/drafts.js";
 import type { Connection } from "./member/connection.js";
 import { Health } from "./member/health.js";
-import { Insight } from "./member/insight.js";
+import { DiagnosticsClient } from "./member/diagnostics.js";
 import type { Session } from "./member/session.js";
 import { Store } from "./member/store.js";
 import { CurrentWatch } from "./watching/live-watch.js";
 
 /** The state that survives a change of user. It holds nothing that a user has loaded or typed. */
-export type Page = Readonly<{
+export type PageState = Readonly<{
   connection: Connection;
   session: Session;
   /**
@@ -27,31 +27,31 @@ export class App {
   readonly isReadOnly: Signal<boolean>;
   readonly user: string | undefined;
   readonly health: Health;
-  readonly insight: Insight;
+  readonly diagnostics: DiagnosticsClient;
   readonly store: Store;
   readonly watch: CurrentWatch;
   readonly drafts = new Drafts(sessionStorage);
   /** The confirmation of the last action, which is shown briefly and announced to screen readers. */
   readonly notice = signal<string | undefined>(undefined);
 
-  constructor({ connection, session, isReadOnly }: Page) {
+  constructor({ connection, session, isReadOnly }: PageState) {
     this.connection = connection;
     this.session = session;
     this.isReadOnly = isReadOnly;
     this.user = session.user.peek();
     this.health = new Health(connection);
-    this.insight = new Insight(connection);
+    this.diagnostics = new DiagnosticsClient(connection);
     this.store = new Store(connection, session.rights);
     this.watch = new CurrentWatch(connection);
   }
 
   /** The endpoint and user for the equivalent `quoratectl` commands that the screens show. */
-  get commandSetting(): CommandSetting {
+  get commandSetting(): CommandTarget {
     return { endpoint: this.connection.origin.value || location.origin, user: this.user };
   }
 
   /** Clears the stored drafts and stops the watch, which would otherwise outlive this object. */
-  end(): void {
+  dispose(): void {
     this.drafts.clear();
     this.watch.end();
   }

@@ -3,8 +3,8 @@ import { render } from "preact";
 import { App, AppProvider } from "./app.js";
 import { Connection } from "./member/connection.js";
 import { Session } from "./member/session.js";
-import { keepFocusIn } from "./parts/keep-focus.js";
-import { forgetRouteValues } from "./route.js";
+import { keepFocusIn } from "./components/keep-focus.js";
+import { clearRouteValues } from "./route.js";
 import { Shell } from "./shell.js";
 import "./style/base.css";
 import "./style/parts.css";
@@ -16,13 +16,13 @@ const root = document.getElementById("page") ?? document.body;
 let app: App | undefined;
 
 keepFocusIn(root);
-addEventListener("securitypolicyviolation", ({ blockedURI }) => connection.noteBlocked(blockedURI));
+addEventListener("securitypolicyviolation", ({ blockedURI }) => connection.recordBlocked(blockedURI));
 // Loaded and typed data belongs to one user, so all state and components are rebuilt when the user changes.
 page.session.user.subscribe(() => {
   render(null, root);
-  app?.end();
+  app?.dispose();
   // Keep the URL's parameters at the first login, so that a link opened before it still works.
-  if (app?.user !== undefined) forgetRouteValues();
+  if (app?.user !== undefined) clearRouteValues();
   app = new App(page);
   render(
     <AppProvider value={app}>

@@ -16,27 +16,27 @@ addEventListener("hashchange", () => {
   route.value = readRoute();
 });
 
-export function addressOf(screen: string, values: Readonly<Record<string, string | undefined>> = {}): string {
+export function urlOf(screen: string, values: Readonly<Record<string, string | undefined>> = {}): string {
   const given = Object.entries(values).filter((pair): pair is [string, string] => pair[1] !== undefined);
   const query = new URLSearchParams(given).toString();
   return `#/${screen}${query === "" ? "" : `?${query}`}`;
 }
 
 /** Navigates to a screen. Parameters may hold any bytes, so they are encoded as base64. Empty ones are omitted. */
-export function go(screen: string, values: Readonly<Record<string, ByteString | undefined>> = {}): void {
+export function navigate(screen: string, values: Readonly<Record<string, ByteString | undefined>> = {}): void {
   const written = Object.entries(values).map(([name, bytes]) => [name, bytes ? toBase64(bytes) : undefined]);
-  location.hash = addressOf(screen, Object.fromEntries(written));
+  location.hash = urlOf(screen, Object.fromEntries(written));
 }
 
 /** Removes the parameters, such as a key or a search, from the URL, and stays on the screen. */
-export function forgetRouteValues(): void {
-  history.replaceState(null, "", addressOf(route.peek().screen));
+export function clearRouteValues(): void {
+  history.replaceState(null, "", urlOf(route.peek().screen));
   route.value = readRoute();
 }
 
 /** The URL of a key's view. Keys may hold any bytes, so they are encoded as base64. */
-export function addressOfKey(key: ByteString): string {
-  return addressOf("keys", { key: toBase64(key) });
+export function urlOfKey(key: ByteString): string {
+  return urlOf("keys", { key: toBase64(key) });
 }
 
 /** Decodes a base64 parameter of the route. */

@@ -3,17 +3,17 @@ import type { ComponentType } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { useApp } from "./app.js";
 import icon from "./icon.svg";
-import { language, say } from "./language/say.js";
-import { NoAnswer } from "./member/gateway.js";
-import { CertificateHelp } from "./parts/certificate-help.js";
-import { LinkBanner } from "./parts/link-banner.js";
-import { Dialog } from "./parts/dialog.js";
-import { Icon, type IconName } from "./parts/icon.js";
-import { LoginDialog } from "./parts/login-dialog.js";
-import { usePolled } from "./parts/polled.js";
-import { Preferences } from "./parts/preferences.js";
-import { Problem } from "./parts/problem.js";
-import { addressOf, route } from "./route.js";
+import { language, translate } from "./language/translate.js";
+import { NoResponseError } from "./member/gateway.js";
+import { CertificateHelp } from "./components/certificate-help.js";
+import { ConnectionBanner } from "./components/connection-banner.js";
+import { Dialog } from "./components/dialog.js";
+import { Icon, type IconName } from "./components/icon.js";
+import { LoginDialog } from "./components/login-dialog.js";
+import { usePolled } from "./components/polled.js";
+import { Preferences } from "./components/preferences.js";
+import { ErrorAlert } from "./components/error-alert.js";
+import { urlOf, route } from "./route.js";
 import { AccessScreen } from "./screens/access/access-screen.js";
 import { ClusterScreen } from "./screens/cluster/cluster-screen.js";
 import { KeysScreen } from "./screens/keys/keys-screen.js";
@@ -26,14 +26,14 @@ import { WatchScreen } from "./screens/watch/watch-screen.js";
 type Screen = Readonly<{ name: string; icon: IconName; title: () => string; view: ComponentType }>;
 
 const screens: readonly Screen[] = [
-  { name: "cluster", icon: "cluster", title: () => say("Cluster"), view: ClusterScreen },
-  { name: "keys", icon: "keys", title: () => say("Keys"), view: KeysScreen },
-  { name: "watch", icon: "watch", title: () => say("Watch"), view: WatchScreen },
-  { name: "leases", icon: "leases", title: () => say("Leases"), view: LeasesScreen },
-  { name: "access", icon: "access", title: () => say("Access"), view: AccessScreen },
-  { name: "storage", icon: "storage", title: () => say("Storage"), view: StorageScreen },
-  { name: "usage", icon: "usage", title: () => say("Usage"), view: UsageScreen },
-  { name: "requests", icon: "requests", title: () => say("Requests"), view: RequestsScreen },
+  { name: "cluster", icon: "cluster", title: () => translate("Cluster"), view: ClusterScreen },
+  { name: "keys", icon: "keys", title: () => translate("Keys"), view: KeysScreen },
+  { name: "watch", icon: "watch", title: () => translate("Watch"), view: WatchScreen },
+  { name: "leases", icon: "leases", title: () => translate("Leases"), view: LeasesScreen },
+  { name: "access", icon: "access", title: () => translate("Access"), view: AccessScreen },
+  { name: "storage", icon: "storage", title: () => translate("Storage"), view: StorageScreen },
+  { name: "usage", icon: "usage", title: () => translate("Usage"), view: UsageScreen },
+  { name: "requests", icon: "requests", title: () => translate("Requests"), view: RequestsScreen },
 ];
 
 const healthEveryMs = 3000;
@@ -43,30 +43,32 @@ const noticeMs = 6000;
 /** The layout around every screen: navigation, connection status and login. It also runs the global polls. */
 export function Shell() {
   const app = useApp();
-  const { session, connection, health, insight } = app;
+  const { session, connection, health, diagnostics } = app;
   const [isShowingPreferences, setShowingPreferences] = useState(false);
   usePolled(async () => {
-    const answer = await fetch("settings.json").catch((error: unknown) => Promise.reject(new NoAnswer(String(error))));
-    const settings = (await answer.json()) as { isReadOnly?: boolean };
+    const response = await fetch("settings.json").catch((error: unknown) =>
+      Promise.reject(new NoResponseError(String(error))),
+    );
+    const settings = (await response.json()) as { isReadOnly?: boolean };
     app.isReadOnly.value = settings.isReadOnly === true;
   });
   const needsLogin = connection.needsLogin.value;
   usePolled((stop) => session.refresh(stop), {
     // Reading permissions costs Raft log entries, so it is polled only while a login is needed.
     everyMs: needsLogin ? healthEveryMs : undefined,
-    againOn: [route.value.screen, health.authRevision.value],
+    refetchOn: [route.value.screen, health.authRevision.value],
   });
-  const looked = usePolled((stop) => health.refresh(stop), { everyMs: healthEveryMs });
+  const healthPoll = usePolled((stop) => health.refresh(stop), { everyMs: healthEveryMs });
   useEffect(() => {
-    const timer = setInterval(() => session.keepToken(), tokenEveryMs);
+    const timer = setInterval(() => session.keepTokenAlive(), tokenEveryMs);
     return () => clearInterval(timer);
   }, [session]);
-  usePolled(() => insight.look());
+  usePolled(() => diagnostics.detect());
   useEffect(() => {
     // Events link to their keys, so the watch keeps running on the keys screen.
     if (!["watch", "keys"].includes(route.value.screen)) app.watch.end();
   }, [app, route.value.screen]);
-  const offered = screens.filter(({ name }) => !["usage", "requests"].includes(name) || insight.isOffered.value);
+  const offered = screens.filter(({ name }) => !["usage", "requests"].includes(name) || diagnostics.isAvailable.value);
   useEffect(() => {
     document.documentElement.lang = language.value === "zh" ? "zh-CN" : "en";
   }, [language.value]);
@@ -79,17 +81,17 @@ export function Shell() {
   return (
     <div class="shell">
       <button type="button" class="skip" onClick={() => document.getElementById("main")?.focus()}>
-        {say("Skip to the content")}
+        {translate("Skip to the content")}
       </button>
-      <nav aria-label={say("Screens")}>
-        <a class="brand" href={addressOf("cluster")}>
+      <nav aria-label={translate("Screens")}>
+        <a class="brand" href={urlOf("cluster")}>
           <img src={icon} alt="" width="28" height="28" />
           Quorate
         </a>
         <ul>
           {offered.map(({ name, icon: picture, title: titleOf }) => (
             <li key={name}>
-              <a href={addressOf(name)} aria-current={name === screen?.name ? "page" : undefined}>
+              <a href={urlOf(name)} aria-current={name === screen?.name ? "page" : undefined}>
                 <Icon name={picture} />
                 <span>{titleOf()}</span>
               </a>
@@ -98,29 +100,29 @@ export function Shell() {
           <li class="for-phones">
             <button type="button" onClick={() => setShowingPreferences(true)}>
               <Icon name="sun" />
-              <span>{say("More")}</span>
+              <span>{translate("More")}</span>
             </button>
           </li>
         </ul>
         <Preferences />
       </nav>
       <main id="main" tabIndex={-1} class={isLocked ? "locked" : ""}>
-        <LinkBanner />
+        <ConnectionBanner />
         {connection.needsCertificate.value ? (
           <CertificateHelp />
         ) : (
           <>
-            <Problem error={connection.link.value.kind === "lost" ? undefined : looked.error} />
+            <ErrorAlert error={connection.state.value.kind === "lost" ? undefined : healthPoll.error} />
             {screen === undefined ? undefined : <screen.view />}
           </>
         )}
       </main>
       {isShowingPreferences ? (
-        <Dialog title={say("More")} onClose={() => setShowingPreferences(false)}>
+        <Dialog title={translate("More")} onClose={() => setShowingPreferences(false)}>
           <Preferences />
           <div class="buttons">
             <button type="button" onClick={() => setShowingPreferences(false)}>
-              {say("Close")}
+              {translate("Close")}
             </button>
           </div>
         </Dialog>

@@ -7,7 +7,7 @@ import {
   commandText,
   duCommand,
   getCommand,
-  namingCommand,
+  commandWithNames,
   permissionCommand,
   plainCommand,
   putIfSame,
@@ -71,7 +71,7 @@ describe("commandText", () => {
   });
 
   it("keeps names from being taken for flags", () => {
-    expect(received(namingCommand(["user", "delete"], "-w")).words).toEqual(["user", "delete", "--", "-w"]);
+    expect(received(commandWithNames(["user", "delete"], "-w")).words).toEqual(["user", "delete", "--", "-w"]);
     const grant = permissionCommand("grant-permission", ["-r", "read"], rangeOfPrefix(key("a")));
     expect(received(grant).words).toEqual(["role", "grant-permission", "--prefix", "--", "-r", "read", "a"]);
   });

@@ -2,7 +2,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Connection } from "../src/member/connection.js";
-import { MaybeDone } from "../src/member/gateway.js";
+import { UnknownOutcomeError } from "../src/member/gateway.js";
 
 const servers: Server[] = [];
 afterEach(() => {
@@ -11,11 +11,15 @@ afterEach(() => {
 });
 
 /** A member that answers, or hangs up. @returns its URL, and the paths that it was asked for. */
-async function launch({ isAnswering }: { isAnswering: boolean }): Promise<{ url: string; asked: string[] }> {
+async function launch({
+  isAnswering: isResponding,
+}: {
+  isAnswering: boolean;
+}): Promise<{ url: string; asked: string[] }> {
   const asked: string[] = [];
   const server = createServer((request, response) => {
     asked.push(request.url ?? "");
-    if (isAnswering) response.end("{}");
+    if (isResponding) response.end("{}");
     else request.socket.destroy();
   });
   servers.push(server);
@@ -27,17 +31,17 @@ describe("Connection", () => {
   it("asks another member when its own hangs up, but not for what may be done only once", async () => {
     const [own, other] = [await launch({ isAnswering: false }), await launch({ isAnswering: true })];
     const connection = new Connection();
-    connection.learn([
+    connection.setMembers([
       { ID: "1", name: "own", clientURLs: [own.url] },
       { ID: "2", name: "other", clientURLs: [other.url] },
     ]);
     connection.origin.value = own.url;
-    await expect(connection.ask("cluster/member/add", {}, { repeat: "once" })).rejects.toThrow(MaybeDone);
+    await expect(connection.call("cluster/member/add", {}, { repeat: "once" })).rejects.toThrow(UnknownOutcomeError);
     expect(other.asked).toEqual([]);
-    expect(connection.link.value).toEqual({ kind: "connected" });
-    expect(await connection.ask("kv/range", {})).toEqual({});
+    expect(connection.state.value).toEqual({ kind: "connected" });
+    expect(await connection.call("kv/range", {})).toEqual({});
     expect(other.asked).toEqual(["/v3/kv/range"]);
-    expect(connection.link.value).toEqual({ kind: "moved", from: own.url, to: other.url });
+    expect(connection.state.value).toEqual({ kind: "moved", from: own.url, to: other.url });
   });
 
   it.each([
@@ -50,8 +54,8 @@ describe("Connection", () => {
       return Response.json({ code: 14, message: "etcdserver: leader changed" }, { status: 503 });
     });
     const connection = new Connection();
-    connection.learn([{ ID: "2", clientURLs: ["http://restarted"] }]);
-    await expect(connection.ask("kv/range", {})).rejects.toThrow(isGone ? "invalid" : "leader changed");
+    connection.setMembers([{ ID: "2", clientURLs: ["http://restarted"] }]);
+    await expect(connection.call("kv/range", {})).rejects.toThrow(isGone ? "invalid" : "leader changed");
     expect([connection.needsLogin.value, connection.origin.value]).toEqual([isGone, isGone ? "http://restarted" : ""]);
   });
 

@@ -23,10 +23,10 @@ describe("Drafts", () => {
   it("outlive the page, also beside one that is too large for it", () => {
     const storage = buildStorage();
     const drafts = new Drafts(storage);
-    drafts.keep(draft("saved", "x"));
-    drafts.keep(draft("large", "x".repeat(2_000_000)));
-    drafts.keep(draft("small", "last word"));
-    drafts.drop(fromText("saved"));
+    drafts.save(draft("saved", "x"));
+    drafts.save(draft("large", "x".repeat(2_000_000)));
+    drafts.save(draft("small", "last word"));
+    drafts.discard(fromText("saved"));
     expect(drafts.all.value.map(({ key }) => key)).toEqual(["large", "small"]);
     expect(new Drafts(storage).all.value).toEqual([draft("small", "last word")]);
   });

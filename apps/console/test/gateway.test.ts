@@ -1,10 +1,10 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { callMember, NoAnswer, Refusal, streamMember } from "../src/member/gateway.js";
+import { callMember, NoResponseError, RejectionError, streamMember } from "../src/member/gateway.js";
 
 /** What a member answers, by path. */
-const answers: Readonly<Record<string, readonly [number, string]>> = {
+const responses: Readonly<Record<string, readonly [number, string]>> = {
   "/v3/good": [200, '{"count":"1"}'],
   "/v3/refused": [403, '{"code":7,"message":"etcdserver: permission denied"}'],
   "/v3/certificate": [400, "CommonName of client sending a request against gateway will be ignored\n"],
@@ -17,7 +17,7 @@ const server = createServer((request, response) => {
     request.socket.destroy();
     return;
   }
-  const [status, body] = answers[request.url ?? ""] ?? [404, "404 page not found\n"];
+  const [status, body] = responses[request.url ?? ""] ?? [404, "404 page not found\n"];
   response.writeHead(status).end(body);
 });
 let origin = "";
@@ -35,11 +35,11 @@ describe("callMember", () => {
   });
 
   it("tells refusals of all kinds from silence", async () => {
-    expect(await failureOf("refused")).toEqual(new Refusal(7, "etcdserver: permission denied"));
+    expect(await failureOf("refused")).toEqual(new RejectionError(7, "etcdserver: permission denied"));
     expect(await failureOf("certificate")).toMatchObject({ code: 2, message: expect.stringMatching(/^CommonName/) });
     expect(await failureOf("/quorate/v1/nosuch")).toMatchObject({ code: 12 });
-    expect(await failureOf("proxy")).toBeInstanceOf(NoAnswer);
-    expect(await failureOf("silence")).toBeInstanceOf(NoAnswer);
+    expect(await failureOf("proxy")).toBeInstanceOf(NoResponseError);
+    expect(await failureOf("silence")).toBeInstanceOf(NoResponseError);
   });
 });
 
@@ -49,7 +49,7 @@ describe("streamMember", () => {
     const read = async (): Promise<void> => {
       for await (const message of streamMember(origin, "lines", [{}], {})) seen.push(message);
     };
-    await expect(read()).rejects.toEqual(new Refusal(14, "gone"));
+    await expect(read()).rejects.toEqual(new RejectionError(14, "gone"));
     expect(seen).toEqual([{ a: 1 }, { a: 2 }]);
   });
 });

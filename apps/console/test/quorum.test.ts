@@ -14,7 +14,7 @@ type State = keyof typeof metrics | "silent";
 const healthOf = (state: State) =>
   ({
     member: { isLearner: false },
-    isAnswering: state !== "silent",
+    isResponding: state !== "silent",
     isRedundant: readRedundancy(metrics[state === "silent" ? "redundant" : state]),
   }) as MemberHealth;
 

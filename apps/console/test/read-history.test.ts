@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { readBeforeCreation, readPast } from "../src/keys/read-history.js";
-import { Refusal } from "../src/member/gateway.js";
-import type { WatchAnswer, WireEvent } from "../src/member/messages.js";
+import { RejectionError } from "../src/member/gateway.js";
+import type { WatchResponse, WireEvent } from "../src/member/messages.js";
 import { entryOf } from "../src/member/store.js";
 
 const put = (revision: number, value: string): WireEvent => ({
@@ -15,7 +15,7 @@ const removal = (revision: number): WireEvent => ({
 /** A member that has compacted everything below `oldest`, and sends its answers in pieces of two events. */
 function member(events: readonly WireEvent[], oldest: number) {
   const asked: number[] = [];
-  async function* watch(from: number, stop: AbortSignal): AsyncGenerator<WatchAnswer> {
+  async function* watch(from: number, stop: AbortSignal): AsyncGenerator<WatchResponse> {
     asked.push(from);
     yield { created: true };
     if (from < oldest) {
@@ -42,7 +42,7 @@ describe("readPast", () => {
   it("tells a key that was created from one whose past is compacted", async () => {
     expect(await readPast(async () => undefined, entry, 5)).toEqual({ entries: [], end: "created" });
     const compacted = async () => {
-      throw new Refusal(11, "etcdserver: mvcc: required revision has been compacted");
+      throw new RejectionError(11, "etcdserver: mvcc: required revision has been compacted");
     };
     expect(await readPast(compacted, entry, 5)).toEqual({ entries: [], end: "compacted" });
   });
@@ -80,7 +80,7 @@ describe("readBeforeCreation", () => {
   });
 
   it("reads a key that does not exist up to the progress notification", async () => {
-    async function* watch(_: number, stop: AbortSignal): AsyncGenerator<WatchAnswer> {
+    async function* watch(_: number, stop: AbortSignal): AsyncGenerator<WatchResponse> {
       yield* [{ created: true }, { events: [put(3, "a"), removal(6)] }, { header: { revision: "9" } }];
       stop.throwIfAborted();
       throw new Error("read on after the present");
@@ -89,7 +89,7 @@ describe("readBeforeCreation", () => {
   });
 
   it("says why it may not read", async () => {
-    async function* watch(): AsyncGenerator<WatchAnswer> {
+    async function* watch(): AsyncGenerator<WatchResponse> {
       yield { created: true, canceled: true, cancel_reason: "permission denied" };
     }
     await expect(readBeforeCreation(watch, "12")).rejects.toThrow("permission denied");

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Position, scrolled, scrolledTo, shownHeight } from "../src/parts/scroll-map.js";
+import { type Position, scrolled, scrolledTo, elementHeight } from "../src/components/scroll-map.js";
 
 const view = 600;
 const start: Position = { top: 0, shift: 0 };
@@ -10,7 +10,7 @@ describe("scrolled", () => {
   });
 
   const height = 28_000_000;
-  const last = shownHeight(height) - view;
+  const last = elementHeight(height) - view;
 
   it("goes through all of a long list with the bar", () => {
     expect(scrolled(start, { scrollTop: last, height, view }).top).toBe(height - view);

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type ByteString, fromArray, fromText, toText } from "../src/bytes/byte-string.js";
-import { charactersOf, typedBytes, visibleText } from "../src/bytes/visible-text.js";
+import { charactersOf, parseTypedBytes, visibleText } from "../src/bytes/visible-text.js";
 
 /** Random bytes hardly ever look like an escape, so pieces of escapes are mixed in. */
 const anyBytes = fc
@@ -13,7 +13,7 @@ const anyBytes = fc
     ),
     { maxLength: 12 },
   )
-  .map((pieces) => pieces.join("") as ByteString);
+  .map((chunks) => chunks.join("") as ByteString);
 
 describe("visibleText", () => {
   it.each([
@@ -35,7 +35,7 @@ describe("visibleText", () => {
     const property = fc.property(anyBytes, (bytes) => {
       const text = visibleText(bytes);
       expect(text).not.toMatch(/[\p{C}\p{Zl}\p{Zp}]/u);
-      expect(typedBytes(text)).toBe(bytes);
+      expect(parseTypedBytes(text)).toBe(bytes);
     });
     fc.assert(property, { numRuns: 5000 });
   });

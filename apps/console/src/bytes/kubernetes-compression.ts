@@ -18,28 +18,28 @@ export function isCompressed(value: ByteString): boolean {
  */
 export async function decompress(value: ByteString): Promise<ByteString | undefined> {
   const algorithm = value.charCodeAt(magic.length);
-  const body = value.slice(headerBytes) as ByteString;
-  if (algorithm !== Algorithm.deflate) return algorithm === Algorithm.stored ? body : undefined;
+  const payload = value.slice(headerBytes) as ByteString;
+  if (algorithm !== Algorithm.deflate) return algorithm === Algorithm.stored ? payload : undefined;
   for (let at = 0, length = 0; at < lengthBytesMax; at++) {
-    const byte = body.charCodeAt(at);
+    const byte = payload.charCodeAt(at);
     length += (byte & 0x7f) << (7 * at);
-    if (byte < 0x80) return inflate(body.slice(at + 1) as ByteString, length).catch(() => undefined);
+    if (byte < 0x80) return inflate(payload.slice(at + 1) as ByteString, length).catch(() => undefined);
   }
   return undefined;
 }
 
 async function inflate(bytes: ByteString, length: number): Promise<ByteString | undefined> {
   // Feeding small chunks bounds the memory that a value with a false length can take.
-  const pieceBytes = 4096;
+  const chunkBytes = 4096;
   let at = 0;
-  const pieces = new ReadableStream<BufferSource>({
+  const chunks = new ReadableStream<BufferSource>({
     pull(controller) {
-      controller.enqueue(toArray(bytes.slice(at, at + pieceBytes) as ByteString));
-      at += pieceBytes;
+      controller.enqueue(toArray(bytes.slice(at, at + chunkBytes) as ByteString));
+      at += chunkBytes;
       if (at >= bytes.length) controller.close();
     },
   });
-  const reader = pieces.pipeThrough(new DecompressionStream("deflate-raw")).getReader();
+  const reader = chunks.pipeThrough(new DecompressionStream("deflate-raw")).getReader();
   for (let plain = ""; plain.length <= length; ) {
     const { done, value } = await reader.read();
     if (done) return plain.length === length ? (plain as ByteString) : undefined;

@@ -3,7 +3,7 @@ import { byteHex, type ByteString, fromText, toText } from "./byte-string.js";
 /**
  * A segment of displayed bytes. An escape replaces characters that are invisible or would affect the surrounding text.
  */
-export type Piece = Readonly<{ text: string; isEscape: boolean }>;
+export type TextSegment = Readonly<{ text: string; isEscape: boolean }>;
 
 /** "block" is for values, and preserves line breaks and tabs. "line" is for keys, and escapes them. */
 export type Layout = "line" | "block";
@@ -12,7 +12,7 @@ export type Layout = "line" | "block";
  * The characters that are escaped: control characters, and those that change the writing direction, join or hide other
  * characters, or have no glyph.
  */
-const unseen = /[\p{Cc}\p{Cf}\p{Cn}\p{Co}\p{Cs}\p{Zl}\p{Zp}\u115f\u1160\u3164\uffa0]/u;
+const invisible = /[\p{Cc}\p{Cf}\p{Cn}\p{Co}\p{Cs}\p{Zl}\p{Zp}\u115f\u1160\u3164\uffa0]/u;
 /** In a key, other Unicode spaces would look like an ordinary one, and browsers replace some when they are copied. */
 const otherSpace = /(?! )\p{Zs}/u;
 const plain = /^[\x20-\x7e]*$/;
@@ -25,13 +25,13 @@ const escapes = /(\\x[0-9a-fA-F]{2}|\\u\{[0-9a-fA-F]{1,6}\})/;
  * `\u{202e}`. In the "line" layout, a backslash that would begin such an escape becomes `\x5c`, so that `typedBytes` is
  * the exact inverse.
  */
-export function visiblePieces(bytes: ByteString, layout: Layout = "line"): readonly Piece[] {
+export function visibleSegments(bytes: ByteString, layout: Layout = "line"): readonly TextSegment[] {
   const isLine = layout === "line";
-  const pieces: { text: string; isEscape: boolean }[] = [];
+  const segments: { text: string; isEscape: boolean }[] = [];
   const add = (text: string, isEscape: boolean): void => {
-    const last = pieces.at(-1);
+    const last = segments.at(-1);
     if (last !== undefined && last.isEscape === isEscape) last.text += text;
-    else if (text !== "") pieces.push({ text, isEscape });
+    else if (text !== "") segments.push({ text, isEscape });
   };
   for (const [index, run] of (isLine ? bytes.split(escapes) : [bytes]).entries()) {
     if (index % 2 === 1) {
@@ -42,17 +42,17 @@ export function visiblePieces(bytes: ByteString, layout: Layout = "line"): reado
       for (const part of charactersOf(run as ByteString)) {
         if (typeof part === "number") add(`\\x${byteHex(part)}`, true);
         else if (!isLine && (part === "\n" || part === "\t")) add(part, false);
-        else if (unseen.test(part) || (isLine && otherSpace.test(part))) add(escapeCharacter(part), true);
+        else if (invisible.test(part) || (isLine && otherSpace.test(part))) add(escapeCharacter(part), true);
         else add(part, false);
       }
     }
   }
-  return pieces;
+  return segments;
 }
 
 /** Like `visiblePieces`, but returns one string, which is safe to paste into a terminal, a log or a file. */
 export function visibleText(bytes: ByteString, layout: Layout = "line"): string {
-  return visiblePieces(bytes, layout)
+  return visibleSegments(bytes, layout)
     .map(({ text }) => text)
     .join("");
 }
@@ -76,7 +76,7 @@ export function* charactersOf(bytes: ByteString): Generator<string | number> {
 }
 
 /** Parses a key that the user typed, with the escapes that `visibleText` writes. Any other backslash is literal. */
-export function typedBytes(text: string): ByteString {
+export function parseTypedBytes(text: string): ByteString {
   return text
     .split(escapes)
     .map((part, index) => {

@@ -2,7 +2,7 @@
 // and formats them so that they are safe to paste into a shell.
 import { type ByteString, fromText } from "../bytes/byte-string.js";
 import { type KeyRange, nextKey, openEnd, prefixOfRange } from "../bytes/key-range.js";
-import { isWord, quoteGo, quoteWord } from "./quote.js";
+import { isShellWord, quoteGo, quoteWord } from "./quote.js";
 
 /** A `quoratectl` command. If `endpoint` is set, the command must be sent to that member. */
 export type Command = Readonly<{
@@ -19,16 +19,16 @@ export type Command = Readonly<{
 }>;
 
 /** The default endpoint and the user for commands. */
-export type CommandSetting = Readonly<{ endpoint: string; user: string | undefined }>;
+export type CommandTarget = Readonly<{ endpoint: string; user: string | undefined }>;
 
-const askPassword = "printf 'Password: '; IFS= read -rs ETCDCTL_PASSWORD; echo; export ETCDCTL_PASSWORD";
+const passwordPrompt = "printf 'Password: '; IFS= read -rs ETCDCTL_PASSWORD; echo; export ETCDCTL_PASSWORD";
 
 /**
  * The command as a text for bash or zsh. It sets variables instead of flags, because `quoratectl` refuses a flag whose variable
  * is exported. It names even the default endpoint, because an exported variable would send the command elsewhere.
  * @returns undefined if it needs a zero byte in an argument or a variable, where a shell would silently cut it off.
  */
-export function commandText(command: Command, setting: CommandSetting): string | undefined {
+export function commandText(command: Command, setting: CommandTarget): string | undefined {
   const { words, input, keepsReading = false, visitsMembers = false, endpoint = setting.endpoint } = command;
   const { user } = setting;
   const variables = Object.entries({
@@ -36,7 +36,7 @@ export function commandText(command: Command, setting: CommandSetting): string |
     ...(user === undefined ? {} : { ETCDCTL_USER: fromText(user) }),
     ...command.variables,
   });
-  if (![...words, ...variables.map(([, value]) => value)].every(isWord)) return undefined;
+  if (![...words, ...variables.map(([, value]) => value)].every(isShellWord)) return undefined;
   const assignments = variables.map(([name, value]) => `${name}=${quoteWord(value)}`);
   const line = [...assignments, "quoratectl", ...words.map(quoteWord)].join(" ");
   const withInput = keepsReading ? `cat - /dev/tty <<'END' | ${line}` : `${line} <<'END'`;
@@ -44,8 +44,8 @@ export function commandText(command: Command, setting: CommandSetting): string |
   // The password is prompted for, to keep it out of the shell's history. `quoratectl` would instead take it from the
   // first line of its input or from after a colon in the name, or prompt several times. In those cases a subshell
   // prompts for it.
-  const shellAsks = user !== undefined && (input !== undefined || user.includes(":") || visitsMembers);
-  return shellAsks ? `(${askPassword}\n${text}\n)` : text;
+  const shellPrompts = user !== undefined && (input !== undefined || user.includes(":") || visitsMembers);
+  return shellPrompts ? `(${passwordPrompt}\n${text}\n)` : text;
 }
 
 /** A command of plain words and flags. */
@@ -57,21 +57,21 @@ export function plainCommand(...words: readonly string[]): Command {
 type Call = Readonly<{ fixed: readonly string[]; operands: readonly ByteString[] }>;
 
 /** Operands that begin with a dash are taken for flags, unless two dashes come first. */
-function leadOf({ fixed, operands }: Call): readonly string[] {
+function leadingWords({ fixed, operands }: Call): readonly string[] {
   return operands.some((one) => one.startsWith("-")) ? [...fixed, "--"] : fixed;
 }
 
 function asArguments(call: Call): Command {
-  return { words: [...leadOf(call).map(fromText), ...call.operands] };
+  return { words: [...leadingWords(call).map(fromText), ...call.operands] };
 }
 
 /** A line of `txn` or `watch -i`, which can hold the zero bytes that an argument cannot. */
 function asLine(call: Call): string {
-  return [...leadOf(call), ...call.operands.map(quoteGo)].join(" ");
+  return [...leadingWords(call), ...call.operands.map(quoteGo)].join(" ");
 }
 
 /** A command whose operands are user-chosen names, which may begin with a dash. */
-export function namingCommand(fixed: readonly string[], ...names: readonly string[]): Command {
+export function commandWithNames(fixed: readonly string[], ...names: readonly string[]): Command {
   return asArguments({ fixed, operands: names.map(fromText) });
 }
 
@@ -97,7 +97,9 @@ export function duCommand(prefix: ByteString, ...flags: readonly string[]): Comm
 
 /** One operation on keys: as a command of its own if a shell can pass its operands, and else in a transaction. */
 function operation(call: Call): Command {
-  return call.operands.every(isWord) ? asArguments(call) : { ...plainCommand("txn"), input: `\n${asLine(call)}\n\n\n` };
+  return call.operands.every(isShellWord)
+    ? asArguments(call)
+    : { ...plainCommand("txn"), input: `\n${asLine(call)}\n\n\n` };
 }
 
 export function getCommand(range: KeyRange, ...flags: readonly string[]): Command {
@@ -118,7 +120,7 @@ export function watchCommand(prefix: ByteString): Command {
   const call = { fixed: ["watch", "--prefix"], operands: [prefix] };
   // After two dashes, `watch` expects a program to run.
   if (prefix.startsWith("-")) return { ...plainCommand(...call.fixed), variables: { ETCDCTL_WATCH_KEY: prefix } };
-  if (isWord(prefix)) return asArguments(call);
+  if (isShellWord(prefix)) return asArguments(call);
   return { ...plainCommand("watch", "-i"), input: `${asLine(call)}\n`, keepsReading: true };
 }
 

@@ -20,7 +20,7 @@ export function quoteWord(bytes: ByteString): string {
   return `$'${characters.map((one) => (one === "!" ? "\\x21" : escapeIn(one, "'"))).join("")}'`;
 }
 
-export function isWord(bytes: ByteString): boolean {
+export function isShellWord(bytes: ByteString): boolean {
   return !bytes.includes("\0");
 }
 

@@ -31,11 +31,11 @@ export class Drafts {
     return this.all.value.find((draft) => draft.key === key);
   }
 
-  keep(draft: Draft): void {
+  save(draft: Draft): void {
     this.#set([...this.all.value.filter(({ key }) => key !== draft.key), draft]);
   }
 
-  drop(key: ByteString): void {
+  discard(key: ByteString): void {
     this.#set(this.all.value.filter((draft) => draft.key !== key));
   }
 
@@ -45,10 +45,10 @@ export class Drafts {
 
   #set(drafts: readonly Draft[]): void {
     this.all.value = drafts;
-    let room = storedMax;
+    let capacityLeft = storedMax;
     const stored = drafts.filter(({ text }) => {
-      const fits = text.length <= room;
-      if (fits) room -= text.length;
+      const fits = text.length <= capacityLeft;
+      if (fits) capacityLeft -= text.length;
       return fits;
     });
     this.#storage.setItem(storageName, JSON.stringify(stored));

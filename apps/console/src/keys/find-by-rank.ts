@@ -4,7 +4,7 @@ import { type KeyRange, openEnd, prefixEnd } from "../bytes/key-range.js";
 /** Returns the first key at or after `from`, and the number of keys from there to the end of the range. */
 export type Probe = (from: ByteString) => Promise<{ first: ByteString | undefined; count: number }>;
 
-export type Place = Readonly<{ key: ByteString; rank: number }>;
+export type RankedKey = Readonly<{ key: ByteString; rank: number }>;
 
 const probesMax = 40;
 
@@ -23,12 +23,12 @@ export async function findByRank(
     range,
     total,
     rank,
-    slack,
+    tolerance,
     alphabet,
-  }: { range: KeyRange; total: number; rank: number; slack: number; alphabet: Alphabet },
-): Promise<Place> {
-  let low: Place = { key: (await probe(range.from)).first ?? range.from, rank: 0 };
-  let high: Place = { key: range.to === openEnd ? ("\xff\xff\xff\xff" as ByteString) : range.to, rank: total };
+  }: { range: KeyRange; total: number; rank: number; tolerance: number; alphabet: Alphabet },
+): Promise<RankedKey> {
+  let low: RankedKey = { key: (await probe(range.from)).first ?? range.from, rank: 0 };
+  let high: RankedKey = { key: range.to === openEnd ? ("\xff\xff\xff\xff" as ByteString) : range.to, rank: total };
   // Keys often share long prefixes, so first binary-search the length of the prefix that the target shares with the
   // first key.
   for (let [least, most] = [0, low.key.length]; least < most; ) {
@@ -43,10 +43,10 @@ export async function findByRank(
       if (end !== openEnd && last < high.key) high = { key: last, rank: before };
     }
   }
-  for (let probes = 0; probes < probesMax && rank - low.rank > slack; probes += 1) {
-    const share = (rank - slack / 2 - low.rank) / Math.max(1, high.rank - low.rank);
+  for (let probes = 0; probes < probesMax && rank - low.rank > tolerance; probes += 1) {
+    const fraction = (rank - tolerance / 2 - low.rank) / Math.max(1, high.rank - low.rank);
     // Every third guess bisects the interval, so that the search also converges for unevenly distributed keys.
-    const guess = between(low.key, high.key, probes % 3 === 2 ? 0.5 : share, alphabet);
+    const guess = between(low.key, high.key, probes % 3 === 2 ? 0.5 : fraction, alphabet);
     if (guess <= low.key || guess >= high.key) break;
     const { first, count } = await probe(guess);
     const before = total - count;
@@ -71,14 +71,14 @@ export function alphabetOf(keys: readonly ByteString[]): Alphabet {
 }
 
 /** The number of bytes after the common prefix that are interpolated. More would exceed the precision of a double. */
-const places = 7;
+const digitCount = 7;
 
-function between(low: ByteString, high: ByteString, share: number, alphabet: Alphabet): ByteString {
+function between(low: ByteString, high: ByteString, fraction: number, alphabet: Alphabet): ByteString {
   const common = commonLength(low, high);
   const [from, to] = [positionOf(low, common, alphabet), positionOf(high, common, alphabet)];
-  let left = from + (to - from) * Math.min(0.98, Math.max(0.02, share));
+  let left = from + (to - from) * Math.min(0.98, Math.max(0.02, fraction));
   let text = low.slice(0, common);
-  for (let place = 0; place < places; place += 1) {
+  for (let digitIndex = 0; digitIndex < digitCount; digitIndex += 1) {
     left *= alphabet.length;
     const digit = Math.min(alphabet.length - 1, Math.floor(left));
     text += String.fromCharCode(alphabet[digit] ?? 0);
@@ -91,7 +91,7 @@ function between(low: ByteString, high: ByteString, share: number, alphabet: Alp
 function positionOf(key: ByteString, start: number, alphabet: Alphabet): number {
   let position = 0;
   let unit = 1;
-  for (let at = start; at < start + places && at < key.length; at += 1) {
+  for (let at = start; at < start + digitCount && at < key.length; at += 1) {
     unit /= alphabet.length;
     const byte = key.charCodeAt(at);
     const digit = alphabet.findIndex((one) => one >= byte);

@@ -1,11 +1,11 @@
 import type { ByteString } from "../bytes/byte-string.js";
 import { isEmptyRange, type KeyRange } from "../bytes/key-range.js";
 import { type Alphabet, alphabetOf, findByRank } from "./find-by-rank.js";
-import { folderOf, type Item, type ListingPart, type ReadKeys, rangeOfFolder, readListing } from "./read-listing.js";
+import { folderOf, type Item, type ListingPage, type ReadKeys, rangeOfFolder, readListing } from "./read-listing.js";
 
 /** The content of an expanded folder, as loaded segments and unloaded gaps in key order. */
-type Listing = { readonly prefix: ByteString; readonly range: KeyRange; pieces: Piece[]; rows: number };
-type Loaded = {
+type Listing = { readonly prefix: ByteString; readonly range: KeyRange; pieces: Segment[]; rows: number };
+type LoadedSegment = {
   readonly kind: "loaded";
   readonly range: KeyRange;
   readonly items: readonly Item[];
@@ -18,14 +18,14 @@ type Loaded = {
  * undefined.
  */
 type Gap = { readonly kind: "gap"; readonly range: KeyRange; readonly keys: number | undefined; readonly rows: number };
-type Piece = Loaded | Gap;
+type Segment = LoadedSegment | Gap;
 
 /** A row on the screen. */
 export type Row =
   | Readonly<{ kind: "item"; item: Item; level: number; prefix: ByteString; isOpen: boolean }>
   | Readonly<{ kind: "unread"; level: number }>;
 
-type Wanted = Readonly<{ listing: Listing; gap: Gap; offset: number }>;
+type GapToLoad = Readonly<{ listing: Listing; gap: Gap; offset: number }>;
 
 const pageRows = 400;
 /** The maximum number of cached rows. Rows far from the viewport are evicted, and loaded again on demand. */
@@ -77,9 +77,9 @@ export class KeyTree {
     if (!listing.pieces.includes(gap)) return true; // The listing was collapsed or reloaded meanwhile.
     const keys = part.items.filter(({ kind }) => kind === "key").map(({ key }) => key);
     if (this.#alphabet.length === 256 || offset === 0) this.#alphabet = alphabetOf(keys.slice(0, 100));
-    const pieces = [gapOf({ from: gap.range.from, to: start.key }, start.rank), ...piecesOf(part, range)];
-    listing.pieces.splice(listing.pieces.indexOf(gap), 1, ...pieces.filter(({ rows }) => rows > 0));
-    this.#forget(first);
+    const segments = [gapOf({ from: gap.range.from, to: start.key }, start.rank), ...segmentsOf(part, range)];
+    listing.pieces.splice(listing.pieces.indexOf(gap), 1, ...segments.filter(({ rows }) => rows > 0));
+    this.#evictDistant(first);
     recount(this.#root);
     return true;
   }
@@ -91,26 +91,26 @@ export class KeyTree {
 
   async #reload(listing: Listing): Promise<void> {
     const { prefix, pieces: old } = listing;
-    const fresh: Piece[] = old.length === 0 ? emptyListing(prefix, listing.range).pieces : [];
-    for (const [at, piece] of old.entries()) {
+    const fresh: Segment[] = old.length === 0 ? emptyListing(prefix, listing.range).pieces : [];
+    for (const [at, segment] of old.entries()) {
       // Extend each segment up to the next one, because a new key may lie between them.
       const range = {
-        from: at === 0 ? listing.range.from : piece.range.from,
+        from: at === 0 ? listing.range.from : segment.range.from,
         to: old[at + 1]?.range.from ?? listing.range.to,
       };
-      if (piece.kind === "loaded") {
-        const wanted = piece.items.length + pageRows;
+      if (segment.kind === "loaded") {
+        const wanted = segment.items.length + pageRows;
         const part = await readListing(this.#read, { prefix, separator: this.#separator, range, wanted });
-        fresh.push(...piecesOf(part, range));
-      } else if (piece.keys === undefined) fresh.push({ ...piece, range });
+        fresh.push(...segmentsOf(part, range));
+      } else if (segment.keys === undefined) fresh.push({ ...segment, range });
       else fresh.push(gapOf(range, (await this.#read(range, 1)).count));
     }
     const open = new Map(innerListings(listing).map((inner) => [inner.prefix, inner]));
-    for (const piece of fresh) {
-      if (piece.kind === "gap") continue;
-      for (const [at, { kind, key }] of piece.items.entries()) {
+    for (const segment of fresh) {
+      if (segment.kind === "gap") continue;
+      for (const [at, { kind, key }] of segment.items.entries()) {
         const inner = open.get(key);
-        if (kind === "folder" && inner !== undefined) piece.open.set(at, inner);
+        if (kind === "folder" && inner !== undefined) segment.open.set(at, inner);
       }
     }
     listing.pieces = fresh.filter(({ rows }) => rows > 0);
@@ -122,8 +122,8 @@ export class KeyTree {
   toggle(folder: ByteString): void {
     const found = loadedWith(this.#root, folder);
     if (found === undefined) return;
-    const { piece, at, range } = found;
-    if (!piece.open.delete(at)) piece.open.set(at, emptyListing(folder, rangeOfFolder(folder, range)));
+    const { segment, at, range } = found;
+    if (!segment.open.delete(at)) segment.open.set(at, emptyListing(folder, rangeOfFolder(folder, range)));
     recount(this.#root);
   }
 
@@ -133,38 +133,47 @@ export class KeyTree {
   }
 
   /** Chooses the key at which to start loading: the start of the gap, or a key shortly before the requested row. */
-  async #startIn({ listing, gap, offset }: Wanted): Promise<{ key: ByteString; rank: number }> {
+  async #startIn({ listing, gap, offset }: GapToLoad): Promise<{ key: ByteString; rank: number }> {
     const { keys, range } = gap;
     if (keys === undefined || offset < pageRows / 2) return { key: range.from, rank: 0 };
     const probe = async (from: ByteString) => {
       const { keys: found, count } = await this.#read({ from, to: range.to }, 1);
       return { first: found[0], count };
     };
-    const asked = { range, total: keys, rank: Math.max(0, offset - 20), slack: pageRows / 2, alphabet: this.#alphabet };
-    const place = await findByRank(probe, asked);
-    const folder = folderOf(place.key, listing.prefix, this.#separator);
-    if (folder === undefined || folder <= range.from) return place;
+    const search = {
+      range,
+      total: keys,
+      rank: Math.max(0, offset - 20),
+      tolerance: pageRows / 2,
+      alphabet: this.#alphabet,
+    };
+    const rankedKey = await findByRank(probe, search);
+    const folder = folderOf(rankedKey.key, listing.prefix, this.#separator);
+    if (folder === undefined || folder <= range.from) return rankedKey;
     // The key is inside a subfolder, which must be listed from its first key.
     return { key: folder, rank: keys - (await probe(folder)).count };
   }
 
   /** If more than `keptRowsMax` rows are cached, turns the most distant segments back into gaps until half remain. */
-  #forget(nearRow: number): void {
-    let kept = this.#root.pieces.reduce((sum, piece) => sum + (piece.kind === "loaded" ? piece.items.length : 0), 0);
+  #evictDistant(nearRow: number): void {
+    let kept = this.#root.pieces.reduce(
+      (sum, segment) => sum + (segment.kind === "loaded" ? segment.items.length : 0),
+      0,
+    );
     if (kept <= keptRowsMax) return;
     let row = 0;
-    const far = this.#root.pieces.map((piece, at) => {
+    const far = this.#root.pieces.map((segment, at) => {
       const distance = Math.abs(row - nearRow);
-      row += piece.rows;
+      row += segment.rows;
       return { at, distance };
     });
     for (const { at } of far.sort((one, other) => other.distance - one.distance)) {
-      const piece = this.#root.pieces[at];
+      const segment = this.#root.pieces[at];
       if (kept <= keptRowsMax / 2) break;
-      if (piece?.kind !== "loaded" || piece.open.size > 0) continue;
-      const isFlat = piece.items.every(({ kind }) => kind === "key");
-      const { length } = piece.items;
-      this.#root.pieces[at] = { kind: "gap", range: piece.range, keys: isFlat ? length : undefined, rows: length };
+      if (segment?.kind !== "loaded" || segment.open.size > 0) continue;
+      const isFlat = segment.items.every(({ kind }) => kind === "key");
+      const { length } = segment.items;
+      this.#root.pieces[at] = { kind: "gap", range: segment.range, keys: isFlat ? length : undefined, rows: length };
       kept -= length;
     }
     this.#root.pieces = mergeGaps(this.#root.pieces);
@@ -180,7 +189,7 @@ function gapOf(range: KeyRange, keys: number | undefined): Gap {
 }
 
 /** Splits a range into the segment that was loaded at its start and the gap after it. */
-function piecesOf({ items, next, left }: ListingPart, { from, to }: KeyRange): Piece[] {
+function segmentsOf({ items, next, left }: ListingPage, { from, to }: KeyRange): Segment[] {
   const isFlat = items.every(({ kind }) => kind === "key");
   return [
     { kind: "loaded", range: { from, to: next }, items, open: new Map(), rows: items.length },
@@ -188,17 +197,18 @@ function piecesOf({ items, next, left }: ListingPart, { from, to }: KeyRange): P
   ];
 }
 
-function mergeGaps(pieces: readonly Piece[]): Piece[] {
-  const merged: Piece[] = [];
-  for (const piece of pieces) {
+function mergeGaps(segments: readonly Segment[]): Segment[] {
+  const merged: Segment[] = [];
+  for (const segment of segments) {
     const last = merged.at(-1);
-    const canJoin = last?.kind === "gap" && piece.kind === "gap" && last.keys !== undefined && piece.keys !== undefined;
-    if (!canJoin) merged.push(piece);
+    const canJoin =
+      last?.kind === "gap" && segment.kind === "gap" && last.keys !== undefined && segment.keys !== undefined;
+    if (!canJoin) merged.push(segment);
     else {
-      const keys = (last.keys ?? 0) + (piece.keys ?? 0);
+      const keys = (last.keys ?? 0) + (segment.keys ?? 0);
       merged[merged.length - 1] = {
         kind: "gap",
-        range: { from: last.range.from, to: piece.range.to },
+        range: { from: last.range.from, to: segment.range.to },
         keys,
         rows: keys,
       };
@@ -209,12 +219,12 @@ function mergeGaps(pieces: readonly Piece[]): Piece[] {
 
 function recount(listing: Listing): number {
   listing.rows = 0;
-  for (const piece of listing.pieces) {
-    if (piece.kind === "loaded") {
-      piece.rows = piece.items.length;
-      for (const inner of piece.open.values()) piece.rows += recount(inner);
+  for (const segment of listing.pieces) {
+    if (segment.kind === "loaded") {
+      segment.rows = segment.items.length;
+      for (const inner of segment.open.values()) segment.rows += recount(inner);
     }
-    listing.rows += piece.rows;
+    listing.rows += segment.rows;
   }
   return listing.rows;
 }
@@ -224,23 +234,28 @@ type Window = { first: number; end: number; level: number; at: number };
 /** Adds the rows of a listing that are in the window. `at` is the row at which the listing begins. */
 function collect(listing: Listing, { first, end, level, at }: Window, found: Row[]): void {
   let row = at;
-  for (const piece of listing.pieces) {
+  for (const segment of listing.pieces) {
     if (row >= end) return;
-    if (row + piece.rows > first) {
-      if (piece.kind === "loaded") collectItems(listing, piece, { first, end, level, at: row }, found);
+    if (row + segment.rows > first) {
+      if (segment.kind === "loaded") collectItems(listing, segment, { first, end, level, at: row }, found);
       else
-        for (let one = Math.max(row, first); one < Math.min(row + piece.rows, end); one += 1)
+        for (let one = Math.max(row, first); one < Math.min(row + segment.rows, end); one += 1)
           found.push({ kind: "unread", level });
     }
-    row += piece.rows;
+    row += segment.rows;
   }
 }
 
-function collectItems({ prefix }: Listing, piece: Loaded, { first, end, level, at }: Window, found: Row[]): void {
+function collectItems(
+  { prefix }: Listing,
+  segment: LoadedSegment,
+  { first, end, level, at }: Window,
+  found: Row[],
+): void {
   let row = at;
-  for (const [index, item] of piece.items.entries()) {
+  for (const [index, item] of segment.items.entries()) {
     if (row >= end) return;
-    const inner = piece.open.get(index);
+    const inner = segment.open.get(index);
     if (row >= first) found.push({ kind: "item", item, level, prefix, isOpen: inner !== undefined });
     row += 1;
     if (inner === undefined) continue;
@@ -249,15 +264,15 @@ function collectItems({ prefix }: Listing, piece: Loaded, { first, end, level, a
   }
 }
 
-function gapIn(listing: Listing, first: number, end: number, at: number): Wanted | undefined {
+function gapIn(listing: Listing, first: number, end: number, at: number): GapToLoad | undefined {
   let row = at;
-  for (const piece of listing.pieces) {
+  for (const segment of listing.pieces) {
     if (row >= end) return undefined;
-    if (row + piece.rows > first) {
-      if (piece.kind === "gap") return { listing, gap: piece, offset: Math.max(0, first - row) };
+    if (row + segment.rows > first) {
+      if (segment.kind === "gap") return { listing, gap: segment, offset: Math.max(0, first - row) };
       let inside = row;
       let last = 0;
-      for (const [index, inner] of [...piece.open].sort(([one], [other]) => one - other)) {
+      for (const [index, inner] of [...segment.open].sort(([one], [other]) => one - other)) {
         inside += index + 1 - last;
         last = index + 1;
         const found = inside < end && inside + inner.rows > first ? gapIn(inner, first, end, inside) : undefined;
@@ -265,45 +280,48 @@ function gapIn(listing: Listing, first: number, end: number, at: number): Wanted
         inside += inner.rows;
       }
     }
-    row += piece.rows;
+    row += segment.rows;
   }
   return undefined;
 }
 
 function indexIn(listing: Listing, key: ByteString): number | undefined {
   let row = 0;
-  for (const piece of listing.pieces) {
-    if (piece.kind === "loaded") {
+  for (const segment of listing.pieces) {
+    if (segment.kind === "loaded") {
       let inside = row;
-      for (const [index, item] of piece.items.entries()) {
+      for (const [index, item] of segment.items.entries()) {
         if (item.key === key) return inside;
         inside += 1;
-        const inner = piece.open.get(index);
+        const inner = segment.open.get(index);
         if (inner === undefined) continue;
         const found = key.startsWith(item.key) ? indexIn(inner, key) : undefined;
         if (found !== undefined) return inside + found;
         inside += inner.rows;
       }
     }
-    row += piece.rows;
+    row += segment.rows;
   }
   return undefined;
 }
 
-function loadedWith(listing: Listing, folder: ByteString): { piece: Loaded; at: number; range: KeyRange } | undefined {
-  for (const piece of listing.pieces) {
-    if (piece.kind !== "loaded") continue;
-    const at = piece.items.findIndex((item) => item.kind === "folder" && folder.startsWith(item.key));
+function loadedWith(
+  listing: Listing,
+  folder: ByteString,
+): { segment: LoadedSegment; at: number; range: KeyRange } | undefined {
+  for (const segment of listing.pieces) {
+    if (segment.kind !== "loaded") continue;
+    const at = segment.items.findIndex((item) => item.kind === "folder" && folder.startsWith(item.key));
     if (at < 0) continue;
-    const inner = piece.open.get(at);
-    if (piece.items[at]?.key === folder) return { piece, at, range: listing.range };
+    const inner = segment.open.get(at);
+    if (segment.items[at]?.key === folder) return { segment, at, range: listing.range };
     return inner === undefined ? undefined : loadedWith(inner, folder);
   }
   return undefined;
 }
 
 function innerListings(listing: Listing): Listing[] {
-  return listing.pieces.flatMap((piece) => (piece.kind === "gap" ? [] : [...piece.open.values()]));
+  return listing.pieces.flatMap((segment) => (segment.kind === "gap" ? [] : [...segment.open.values()]));
 }
 
 function openIn(listing: Listing): ByteString[] {

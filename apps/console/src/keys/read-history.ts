@@ -1,6 +1,6 @@
 import type { ByteString } from "../bytes/byte-string.js";
-import { Refusal } from "../member/gateway.js";
-import type { WatchAnswer } from "../member/messages.js";
+import { RejectionError } from "../member/gateway.js";
+import type { WatchResponse } from "../member/messages.js";
 import { type Entry, entryOf } from "../member/store.js";
 
 /** A past version of a key. `deletedIn` is the revision that deleted this version, if any. */
@@ -10,12 +10,12 @@ export type PastEntry = Entry & Readonly<{ deletedIn?: string }>;
  * Older versions of a key, newest first. `end` is the reason why there are no more, or undefined if there may be more.
  * After "created", the key may still have an earlier generation that was deleted.
  */
-export type Past = Readonly<{ entries: readonly PastEntry[]; end: "created" | "compacted" | undefined }>;
+export type PastVersions = Readonly<{ entries: readonly PastEntry[]; end: "created" | "compacted" | undefined }>;
 
 type ReadAt = (key: ByteString, revision: number) => Promise<Entry | undefined>;
 
 /** Reads up to `steps` earlier versions of a key, each at the revision before the next version's `modRevision`. */
-export async function readPast(read: ReadAt, entry: Entry, steps: number): Promise<Past> {
+export async function readPast(read: ReadAt, entry: Entry, steps: number): Promise<PastVersions> {
   const entries: Entry[] = [];
   let current = entry;
   while (entries.length < steps) {
@@ -25,7 +25,7 @@ export async function readPast(read: ReadAt, entry: Entry, steps: number): Promi
       entries.push(before);
       current = before;
     } catch (error) {
-      if (error instanceof Refusal && error.message.includes("compacted")) return { entries, end: "compacted" };
+      if (error instanceof RejectionError && error.message.includes("compacted")) return { entries, end: "compacted" };
       throw error;
     }
   }
@@ -35,7 +35,7 @@ export async function readPast(read: ReadAt, entry: Entry, steps: number): Promi
 /** The maximum number of versions to keep from earlier generations of a key. The newest are kept. */
 const earlierMax = 200;
 
-type WatchFrom = (from: number, stop: AbortSignal) => AsyncIterable<WatchAnswer>;
+type WatchFrom = (from: number, stop: AbortSignal) => AsyncIterable<WatchResponse>;
 
 /**
  * Reads the versions of a key from before it was deleted and recreated, from the oldest available revision up to
@@ -46,14 +46,14 @@ type WatchFrom = (from: number, stop: AbortSignal) => AsyncIterable<WatchAnswer>
 export async function readBeforeCreation(watch: WatchFrom, created: string | undefined): Promise<readonly PastEntry[]> {
   const end = created === undefined ? Number.POSITIVE_INFINITY : Number(created);
   const entries: PastEntry[] = [];
-  const oldest = await readLives(watch, 1, end, entries);
+  const oldest = await readGenerations(watch, 1, end, entries);
   // Skip the watch if the key was created before the oldest available revision, because it would wait for a new change.
-  if (oldest !== undefined && oldest < end) await readLives(watch, oldest, end, entries);
+  if (oldest !== undefined && oldest < end) await readGenerations(watch, oldest, end, entries);
   return entries.reverse();
 }
 
 /** Appends the versions in [from, end) to `entries`. @returns the compaction revision if `from` has been compacted. */
-async function readLives(
+async function readGenerations(
   watch: WatchFrom,
   from: number,
   end: number,
@@ -62,15 +62,15 @@ async function readLives(
   const stop = new AbortController();
   let oldest: number | undefined;
   try {
-    for await (const answer of watch(from, stop.signal)) {
-      if (answer.canceled === true) {
-        oldest = Number(answer.compact_revision ?? 0);
-        if (oldest <= from) throw new Refusal(11, answer.cancel_reason ?? "");
+    for await (const response of watch(from, stop.signal)) {
+      if (response.canceled === true) {
+        oldest = Number(response.compact_revision ?? 0);
+        if (oldest <= from) throw new RejectionError(11, response.cancel_reason ?? "");
         stop.abort();
       }
       // A progress notification: the watch has reached the present.
-      if (answer.created !== true && answer.events === undefined) stop.abort();
-      for (const { type, kv, prev_kv: before } of answer.events ?? []) {
+      if (response.created !== true && response.events === undefined) stop.abort();
+      for (const { type, kv, prev_kv: before } of response.events ?? []) {
         const entry = entryOf(kv ?? {});
         if (Number(entry.modRevision) >= end) {
           stop.abort();

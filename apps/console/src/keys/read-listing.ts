@@ -8,7 +8,7 @@ export type Item = Readonly<{ kind: "key"; key: ByteString } | { kind: "folder";
 export type ReadKeys = (range: KeyRange, limit: number) => Promise<{ keys: readonly ByteString[]; count: number }>;
 
 /** One page of a folder's listing. */
-export type ListingPart = Readonly<{
+export type ListingPage = Readonly<{
   items: readonly Item[];
   /** The key at which the next page begins. */
   next: ByteString;
@@ -27,14 +27,14 @@ const fewKeys = 16;
 export async function readListing(
   read: ReadKeys,
   { prefix, separator, range, wanted }: { prefix: ByteString; separator: ByteString; range: KeyRange; wanted: number },
-): Promise<ListingPart> {
+): Promise<ListingPage> {
   const items: Item[] = [];
   let next = range.from;
   let limit = wanted;
   for (let reads = 0; reads < readsMax && items.length < wanted; reads += 1) {
-    const asked = { from: next, to: range.to };
-    if (isEmptyRange(asked)) return { items, next, left: 0 };
-    const { keys, count } = await read(asked, limit);
+    const remainingRange = { from: next, to: range.to };
+    if (isEmptyRange(remainingRange)) return { items, next, left: 0 };
+    const { keys, count } = await read(remainingRange, limit);
     const before = items.length;
     let folder: ByteString | undefined;
     for (const key of keys) {

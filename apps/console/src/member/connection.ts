@@ -2,15 +2,15 @@ import { signal } from "@preact/signals";
 import {
   callMember,
   isTransient,
-  MaybeDone,
-  NoAnswer,
+  UnknownOutcomeError,
+  NoResponseError,
   needsToken,
   noLeader,
   probeMember,
-  Refusal,
-  refusesCertificate,
+  RejectionError,
+  rejectsCertificate,
   streamMember,
-  Unanswered,
+  RequestUnansweredError,
   unavailable,
 } from "./gateway.js";
 import { byName } from "./member-order.js";
@@ -27,19 +27,19 @@ export type Member = Readonly<{
 }>;
 
 /** The state of the console's connection to the cluster. */
-export type Link =
+export type ConnectionState =
   | Readonly<{ kind: "connected" }>
   /** The console has failed over to another member. `from` and `to` are HTTP origins. */
   | Readonly<{ kind: "moved"; from: string; to: string }>
   | Readonly<{ kind: "lost"; sinceMs: number }>;
 
 /** Whether a request may be retried when its outcome is unknown. */
-export type Repeat = "repeatable" | "once";
+export type RetryPolicy = "repeatable" | "once";
 
-export type AskOptions = Readonly<{
+export type RequestOptions = Readonly<{
   signal?: AbortSignal | undefined;
   timeoutMs?: number;
-  repeat?: Repeat;
+  repeat?: RetryPolicy;
   isPoll?: boolean;
   /** Overrides the login's token, or sends none if null. An authentication error then does not end the login. */
   token?: string | null;
@@ -53,11 +53,11 @@ const ownOrigin = "";
  * origin.
  */
 export class Connection {
-  readonly link = signal<Link>({ kind: "connected" });
+  readonly state = signal<ConnectionState>({ kind: "connected" });
   readonly origin = signal(ownOrigin);
   readonly members = signal<readonly Member[]>([]);
   /** The ID of the member that served the page. Its advertised URL may differ from the page's origin. */
-  readonly home = signal<string | undefined>(undefined);
+  readonly servingMemberId = signal<string | undefined>(undefined);
   /** Set when a member rejects the token. */
   readonly needsLogin = signal(false);
   /** Set while the members refuse the browser's client certificate. */
@@ -71,7 +71,7 @@ export class Connection {
 
   /** The origin at which a member is reached, or undefined if it advertises no client URL. */
   originOf(member: Member): string | undefined {
-    if (member.id === this.home.value) return ownOrigin;
+    if (member.id === this.servingMemberId.value) return ownOrigin;
     return member.clientUrls[0]?.replace(/\/+$/, "");
   }
 
@@ -80,24 +80,24 @@ export class Connection {
    * failover.
    * @throws Refusal, NoAnswer, Unanswered, MaybeDone
    */
-  async ask<Answer>(path: string, request: unknown, options: AskOptions = {}): Promise<Answer> {
+  async call<Response>(path: string, request: unknown, options: RequestOptions = {}): Promise<Response> {
     // Capture the token now, so that a retry uses the original login even if the user has changed meanwhile.
     const token = this.#tokenFor(options);
     let failure: unknown;
-    const [present = ownOrigin, ...others] = this.#origins();
-    for (const origin of [present, ...others]) {
+    const [currentOrigin = ownOrigin, ...others] = this.#origins();
+    for (const origin of [currentOrigin, ...others]) {
       try {
-        const answer = await call<Answer>(origin, path, request, { ...options, token });
-        this.#answered(origin);
+        const response = await callOrigin<Response>(origin, path, request, { ...options, token });
+        this.#recordResponse(origin);
         this.needsCertificate.value = false;
-        return answer;
+        return response;
       } catch (error) {
         // A restarted member rejects the token. Require a new login for that only if the current member is down.
-        if (origin !== present && needsToken(error) && (await probeMember(present)) !== "silent") continue;
-        if (!(failure instanceof Refusal)) failure = error;
+        if (origin !== currentOrigin && needsToken(error) && (await probeMember(currentOrigin)) !== "silent") continue;
+        if (!(failure instanceof RejectionError)) failure = error;
         if (!isTransient(error) || options.repeat === "once") {
-          if (error instanceof Refusal) this.#answered(origin);
-          if (options.token === undefined) this.#noteRefusal(error, token);
+          if (error instanceof RejectionError) this.#recordResponse(origin);
+          if (options.token === undefined) this.#recordRejection(error, token);
           throw error;
         }
       }
@@ -110,7 +110,7 @@ export class Connection {
    * @throws as `ask`
    */
   async authenticate(name: string, password: string): Promise<string> {
-    return (await this.ask<{ token: string }>("auth/authenticate", { name, password }, { token: null })).token;
+    return (await this.call<{ token: string }>("auth/authenticate", { name, password }, { token: null })).token;
   }
 
   /**
@@ -118,12 +118,17 @@ export class Connection {
    * so only a request by the user triggers a new login, and a poll does not.
    * @throws Refusal, NoAnswer, MaybeDone
    */
-  async askAt<Answer>(origin: string, path: string, request: unknown, options: AskOptions = {}): Promise<Answer> {
+  async callAt<Response>(
+    origin: string,
+    path: string,
+    request: unknown,
+    options: RequestOptions = {},
+  ): Promise<Response> {
     const token = this.#tokenFor(options);
     try {
-      return await call<Answer>(origin, path, request, { ...options, token });
+      return await callOrigin<Response>(origin, path, request, { ...options, token });
     } catch (error) {
-      if (options.isPoll !== true) this.#noteRefusal(error, token);
+      if (options.isPoll !== true) this.#recordRejection(error, token);
       throw error;
     }
   }
@@ -132,16 +137,19 @@ export class Connection {
    * Opens a stream to the current member. It is aborted when the console fails over, because a frozen member never
    * closes its connections. The caller then reopens it.
    */
-  async *stream<Answer>(path: string, requests: readonly unknown[], stop: AbortSignal): AsyncGenerator<Answer> {
+  async *stream<Response>(path: string, requests: readonly unknown[], stop: AbortSignal): AsyncGenerator<Response> {
     const [origin, token] = [this.origin.peek(), this.token.peek()];
-    const left = new AbortController();
+    const failover = new AbortController();
     const unsubscribe = this.origin.subscribe((now) => {
-      if (now !== origin) left.abort(new Unanswered("the console has switched to another member"));
+      if (now !== origin) failover.abort(new RequestUnansweredError("the console has switched to another member"));
     });
     try {
-      yield* streamMember<Answer>(origin, path, requests, { token, signal: AbortSignal.any([stop, left.signal]) });
+      yield* streamMember<Response>(origin, path, requests, {
+        token,
+        signal: AbortSignal.any([stop, failover.signal]),
+      });
     } catch (error) {
-      this.#noteRefusal(error, token);
+      this.#recordRejection(error, token);
       throw error;
     } finally {
       unsubscribe();
@@ -149,17 +157,17 @@ export class Connection {
   }
 
   /** Clears the failover notice once the member that failed works again. */
-  noteRecovery(origin: string | undefined): void {
-    const link = this.link.value;
-    if (link.kind === "moved" && link.from === origin) this.link.value = { kind: "connected" };
+  recordRecovery(origin: string | undefined): void {
+    const state = this.state.value;
+    if (state.kind === "moved" && state.from === origin) this.state.value = { kind: "connected" };
   }
 
-  noteBlocked(url: string): void {
+  recordBlocked(url: string): void {
     const origin = this.members.value.map((one) => this.originOf(one)).find((one) => one && url.startsWith(`${one}/`));
     if (origin !== undefined) this.blockedOrigins.value = new Set(this.blockedOrigins.value).add(origin);
   }
 
-  learn(members: readonly WireMember[]): void {
+  setMembers(members: readonly WireMember[]): void {
     this.members.value = members.toSorted(byName).map((one) => ({
       id: one.ID,
       name: one.name ?? "",
@@ -183,20 +191,20 @@ export class Connection {
     return [...new Set([this.origin.value, ownOrigin, ...others])];
   }
 
-  #answered(origin: string): void {
+  #recordResponse(origin: string): void {
     const before = this.origin.value;
     if (origin !== before) {
-      this.link.value = { kind: "moved", from: before, to: origin };
+      this.state.value = { kind: "moved", from: before, to: origin };
       this.origin.value = origin;
-    } else if (this.link.value.kind === "lost") this.link.value = { kind: "connected" };
+    } else if (this.state.value.kind === "lost") this.state.value = { kind: "connected" };
   }
 
-  #tokenFor({ token }: AskOptions): string | undefined {
+  #tokenFor({ token }: RequestOptions): string | undefined {
     return token === undefined ? this.token.peek() : (token ?? undefined);
   }
 
-  #noteRefusal(error: unknown, token: string | undefined): void {
-    if (refusesCertificate(error)) this.needsCertificate.value = true;
+  #recordRejection(error: unknown, token: string | undefined): void {
+    if (rejectsCertificate(error)) this.needsCertificate.value = true;
     // The rejection of an old token may arrive after a new login.
     if (needsToken(error) && token === this.token.peek()) this.needsLogin.value = true;
   }
@@ -204,23 +212,26 @@ export class Connection {
   /** Probes all members to explain a failure. Without a quorum a request times out, just as if the member were down. */
   async #causeOf(failure: unknown): Promise<unknown> {
     const states = await Promise.all(this.#origins().map(probeMember));
-    if (states.includes("leaderless") && !states.includes("responding")) return new Refusal(unavailable, noLeader);
-    if (failure instanceof Refusal) return failure;
-    if (states.includes("responding")) return new Unanswered();
-    if (this.link.value.kind !== "lost") this.link.value = { kind: "lost", sinceMs: Date.now() };
+    if (states.includes("leaderless") && !states.includes("responding"))
+      return new RejectionError(unavailable, noLeader);
+    if (failure instanceof RejectionError) return failure;
+    if (states.includes("responding")) return new RequestUnansweredError();
+    if (this.state.value.kind !== "lost") this.state.value = { kind: "lost", sinceMs: Date.now() };
     return failure;
   }
 }
 
-async function call<Answer>(
+async function callOrigin<Response>(
   origin: string,
   path: string,
   request: unknown,
-  options: Omit<AskOptions, "token"> & { token: string | undefined },
-): Promise<Answer> {
+  options: Omit<RequestOptions, "token"> & { token: string | undefined },
+): Promise<Response> {
   try {
-    return await callMember<Answer>(origin, path, request, options);
+    return await callMember<Response>(origin, path, request, options);
   } catch (error) {
-    throw options.repeat === "once" && error instanceof NoAnswer ? new MaybeDone(error.message) : error;
+    throw options.repeat === "once" && error instanceof NoResponseError
+      ? new UnknownOutcomeError(error.message)
+      : error;
   }
 }

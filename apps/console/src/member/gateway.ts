@@ -1,5 +1,5 @@
 /** An error response from a member. Its message is kept verbatim, so that users can search for it. */
-export class Refusal extends Error {
+export class RejectionError extends Error {
   override readonly name = "Refusal";
   /** The gRPC status code. */
   readonly code: number;
@@ -11,17 +11,17 @@ export class Refusal extends Error {
 }
 
 /** No response arrived, because the connection failed or the request timed out. */
-export class NoAnswer extends Error {
+export class NoResponseError extends Error {
   override readonly name = "NoAnswer";
 }
 
 /** No member responded to this request, although some members are reachable. */
-export class Unanswered extends Error {
+export class RequestUnansweredError extends Error {
   override readonly name = "Unanswered";
 }
 
 /** A request that must not be retried got no response, so it may or may not have been applied. */
-export class MaybeDone extends Error {
+export class UnknownOutcomeError extends Error {
   override readonly name = "MaybeDone";
 }
 
@@ -45,23 +45,23 @@ export type CallOptions = Readonly<{
  * @param origin the member's origin without a trailing slash, or "" for the member that served the page.
  * @throws Refusal, NoAnswer, or the reason of `signal`.
  */
-export async function callMember<Answer>(
+export async function callMember<Response>(
   origin: string,
   path: string,
   request: unknown,
   { token, signal, timeoutMs = 5000, isPoll = false }: CallOptions,
-): Promise<Answer> {
+): Promise<Response> {
   const headers: Record<string, string> = token === undefined ? {} : { authorization: token };
   if (isPoll) headers.accept = "application/json; quorate=poll";
-  const late = AbortSignal.timeout(timeoutMs);
-  const stop = signal === undefined ? late : AbortSignal.any([signal, late]);
+  const timeout = AbortSignal.timeout(timeoutMs);
+  const stop = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
   try {
     const body = JSON.stringify(request);
-    const answer = await fetch(addressOf(origin, path), { method: "POST", body, headers, signal: stop });
-    if (!answer.ok) throw refusalIn(answer.status, await answer.text());
-    return (await answer.json()) as Answer;
+    const response = await fetch(addressOf(origin, path), { method: "POST", body, headers, signal: stop });
+    if (!response.ok) throw parseRejection(response.status, await response.text());
+    return (await response.json()) as Response;
   } catch (error) {
-    throw refusalOf(error, signal);
+    throw classifyError(error, signal);
   }
 }
 
@@ -69,20 +69,22 @@ export const noLeader = "etcdserver: no leader";
 
 /** Whether the token is missing, unknown to this member, expired, or a JWT from before a change of users or roles. */
 export function needsToken(error: unknown): boolean {
-  if (!(error instanceof Refusal)) return false;
+  if (!(error instanceof RejectionError)) return false;
   const messages = ["etcdserver: user name is empty", "etcdserver: revision of auth store is old"];
   return error.code === unauthenticated || messages.includes(error.message);
 }
 
 /** Whether the member refuses the browser's client certificate, because it has a common name. */
-export function refusesCertificate(error: unknown): boolean {
-  return error instanceof Refusal && error.message.startsWith("CommonName of client");
+export function rejectsCertificate(error: unknown): boolean {
+  return error instanceof RejectionError && error.message.startsWith("CommonName of client");
 }
 
 /** Whether another member, or a later attempt, may succeed. */
 export function isTransient(error: unknown): boolean {
   return (
-    error instanceof NoAnswer || error instanceof Unanswered || (error instanceof Refusal && error.code === unavailable)
+    error instanceof NoResponseError ||
+    error instanceof RequestUnansweredError ||
+    (error instanceof RejectionError && error.code === unavailable)
   );
 }
 
@@ -104,55 +106,55 @@ function addressOf(origin: string, path: string): string {
 }
 
 /** Parses an error response. API methods send JSON, but HTTP access checks and unknown paths send plain text. */
-function refusalIn(status: number, text: string): Refusal {
+function parseRejection(status: number, text: string): RejectionError {
   try {
-    const { code, message, error } = JSON.parse(text) as WireRefusal & { error?: WireRefusal };
-    return new Refusal(code ?? error?.code ?? unknown, message ?? error?.message ?? text);
+    const { code, message, error } = JSON.parse(text) as WireRejection & { error?: WireRejection };
+    return new RejectionError(code ?? error?.code ?? unknown, message ?? error?.message ?? text);
   } catch {
-    return new Refusal(status === 404 ? unimplemented : unknown, text.trim());
+    return new RejectionError(status === 404 ? unimplemented : unknown, text.trim());
   }
 }
 
-type WireRefusal = Readonly<{ code?: number; message?: string }>;
+type WireRejection = Readonly<{ code?: number; message?: string }>;
 
 /** Classifies the error of a call. A body that is not JSON did not come from a member, and counts as no response. */
-function refusalOf(error: unknown, signal: AbortSignal | undefined): unknown {
-  if (error instanceof Refusal) return error;
+function classifyError(error: unknown, signal: AbortSignal | undefined): unknown {
+  if (error instanceof RejectionError) return error;
   if (signal?.aborted === true) return signal.reason;
-  return new NoAnswer(error instanceof Error ? error.message : String(error));
+  return new NoResponseError(error instanceof Error ? error.message : String(error));
 }
 
 /**
  * Calls a streaming method. Requests and responses are newline-delimited JSON.
  * @throws as `callMember`. There is no timeout, because a watch may wait indefinitely.
  */
-export async function* streamMember<Answer>(
+export async function* streamMember<Response>(
   origin: string,
   path: string,
   requests: readonly unknown[],
   { token, signal }: CallOptions,
-): AsyncGenerator<Answer> {
+): AsyncGenerator<Response> {
   const headers: Record<string, string> = token === undefined ? {} : { authorization: token };
   try {
     const body = requests.map((request) => JSON.stringify(request)).join("\n");
     const sent = { method: "POST", body, headers, signal: signal ?? null };
-    const answer = await fetch(addressOf(origin, path), sent);
-    if (!answer.ok) throw refusalIn(answer.status, await answer.text());
-    if (answer.body === null) return;
+    const response = await fetch(addressOf(origin, path), sent);
+    if (!response.ok) throw parseRejection(response.status, await response.text());
+    if (response.body === null) return;
     let rest = "";
-    for await (const text of answer.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
+    for await (const text of response.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
       const lines = (rest + text).split("\n");
       rest = lines.pop() ?? "";
-      for (const line of lines) if (line !== "") yield messageOf<Answer>(line);
+      for (const line of lines) if (line !== "") yield messageOf<Response>(line);
     }
-    if (rest.trim() !== "") yield messageOf<Answer>(rest);
+    if (rest.trim() !== "") yield messageOf<Response>(rest);
   } catch (error) {
-    throw refusalOf(error, signal);
+    throw classifyError(error, signal);
   }
 }
 
-function messageOf<Answer>(line: string): Answer {
-  const { result, error } = JSON.parse(line) as { result?: Answer; error?: WireRefusal };
+function messageOf<Response>(line: string): Response {
+  const { result, error } = JSON.parse(line) as { result?: Response; error?: WireRejection };
   if (result !== undefined) return result;
-  throw new Refusal(error?.code ?? unknown, error?.message ?? line);
+  throw new RejectionError(error?.code ?? unknown, error?.message ?? line);
 }

@@ -1,7 +1,7 @@
 import { computed, signal } from "@preact/signals";
-import type { AskOptions, Connection, Member } from "./connection.js";
-import { needsToken, Refusal } from "./gateway.js";
-import type { StatusAnswer, WireMember } from "./messages.js";
+import type { RequestOptions, Connection, Member } from "./connection.js";
+import { needsToken, RejectionError } from "./gateway.js";
+import type { StatusResponse, WireMember } from "./messages.js";
 import { readAuthRevision, readHistogram, readRedundancy, readVersion } from "./metrics-text.js";
 
 /** One latency measurement of a member. `tookMs` is undefined if it did not respond. */
@@ -12,10 +12,10 @@ export type MemberHealth = Readonly<{
   member: Member;
   origin: string | undefined;
   /** Undefined if the member did not respond, or rejected the request. */
-  status: StatusAnswer | undefined;
+  status: StatusResponse | undefined;
   /** An error response counts too. */
-  isAnswering: boolean;
-  refusal: Refusal | undefined;
+  isResponding: boolean;
+  rejection: RejectionError | undefined;
   samples: readonly Sample[];
   /** Quorate's version. etcd reports none. */
   version: string | undefined;
@@ -32,7 +32,7 @@ export type MemberHealth = Readonly<{
 const samplesMax = 120;
 const statusTimeoutMs = 2000;
 /** The metrics are large, so they are fetched only once in this many polls. */
-const turnsPerMetrics = 4;
+const pollsPerMetrics = 4;
 
 type Totals = ReadonlyMap<string, Readonly<{ sum: number; count: number }>>;
 
@@ -43,7 +43,7 @@ export class Health {
   readonly authRevision = computed(() => Math.max(0, ...this.members.value.map((one) => one.authRevision ?? 0)));
   readonly #connection: Connection;
   readonly #totals = new Map<string, Totals>();
-  #turn = 0;
+  #pollCount = 0;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -52,61 +52,61 @@ export class Health {
   async refresh(stop?: AbortSignal): Promise<void> {
     const connection = this.#connection;
     const options = { isPoll: true, signal: stop };
-    if (connection.home.value === undefined) {
-      const own = await connection.askAt<StatusAnswer>("", "maintenance/status", {}, options).catch(() => undefined);
-      if (own?.header.member_id !== undefined) connection.home.value = own.header.member_id;
+    if (connection.servingMemberId.value === undefined) {
+      const own = await connection.callAt<StatusResponse>("", "maintenance/status", {}, options).catch(() => undefined);
+      if (own?.header.member_id !== undefined) connection.servingMemberId.value = own.header.member_id;
     }
     try {
-      const { members = [] } = await connection.ask<{ members?: readonly WireMember[] }>(
+      const { members = [] } = await connection.call<{ members?: readonly WireMember[] }>(
         "cluster/member/list",
         // A serializable read works without a leader.
         { linearizable: false },
         options,
       );
-      connection.learn(members);
+      connection.setMembers(members);
     } finally {
       // Poll the known members even if the list is unavailable, so that their state does not go stale.
-      await this.#lookAtAll(options);
+      await this.#pollAll(options);
     }
   }
 
-  async #lookAtAll(options: AskOptions): Promise<void> {
+  async #pollAll(options: RequestOptions): Promise<void> {
     const connection = this.#connection;
-    const withMetrics = this.#turn % turnsPerMetrics === 0;
-    this.#turn += 1;
+    const withMetrics = this.#pollCount % pollsPerMetrics === 0;
+    this.#pollCount += 1;
     const members = await Promise.all(
-      connection.members.value.map((member) => this.#look(member, { ...options, withMetrics })),
+      connection.members.value.map((member) => this.#pollMember(member, { ...options, withMetrics })),
     );
     if (options.signal?.aborted === true) return;
     this.members.value = members;
-    for (const one of members) if (knowsLeader(one) || needsToken(one.refusal)) connection.noteRecovery(one.origin);
+    for (const one of members) if (knowsLeader(one) || needsToken(one.rejection)) connection.recordRecovery(one.origin);
   }
 
-  async #look(
+  async #pollMember(
     member: Member,
-    { withMetrics, ...options }: AskOptions & { withMetrics: boolean },
+    { withMetrics, ...options }: RequestOptions & { withMetrics: boolean },
   ): Promise<MemberHealth> {
     const origin = this.#connection.originOf(member);
     const before = this.members.value.find((one) => one.member.id === member.id);
     const startMs = performance.now();
-    const ask = { ...options, timeoutMs: statusTimeoutMs };
+    const statusOptions = { ...options, timeoutMs: statusTimeoutMs };
     const response =
       origin === undefined
         ? undefined
         : await this.#connection
-            .askAt<StatusAnswer>(origin, "maintenance/status", {}, ask)
-            .catch((error: unknown) => (error instanceof Refusal ? error : undefined));
-    const [status, refusal] = response instanceof Refusal ? [undefined, response] : [response, undefined];
-    const isAnswering = response !== undefined;
-    const tookMs = isAnswering ? performance.now() - startMs : undefined;
-    const metrics = withMetrics && origin !== undefined && isAnswering ? await readMetrics(origin) : undefined;
+            .callAt<StatusResponse>(origin, "maintenance/status", {}, statusOptions)
+            .catch((error: unknown) => (error instanceof RejectionError ? error : undefined));
+    const [status, rejection] = response instanceof RejectionError ? [undefined, response] : [response, undefined];
+    const isResponding = response !== undefined;
+    const tookMs = isResponding ? performance.now() - startMs : undefined;
+    const metrics = withMetrics && origin !== undefined && isResponding ? await readMetrics(origin) : undefined;
     const lastRoundTrips = (response && before?.roundTripsMs) ?? new Map<string, number>();
     return {
       member,
       origin,
       status,
-      isAnswering,
-      refusal,
+      isResponding,
+      rejection,
       samples: [...(before?.samples ?? []), { atMs: Date.now(), tookMs }].slice(-samplesMax),
       version: metrics === undefined ? before?.version : readVersion(metrics),
       isRedundant: metrics === undefined ? before?.isRedundant : readRedundancy(metrics),
@@ -133,7 +133,7 @@ export class Health {
 
 function readMetrics(origin: string): Promise<string | undefined> {
   return fetch(`${origin}/metrics?quorate`, { signal: AbortSignal.timeout(statusTimeoutMs) })
-    .then((answer) => answer.text())
+    .then((response) => response.text())
     .catch(() => undefined);
 }
 

@@ -12,7 +12,7 @@ export type WireMember = Readonly<{
   isLearner?: boolean;
 }>;
 
-export type StatusAnswer = Readonly<{
+export type StatusResponse = Readonly<{
   header: Header;
   version?: string;
   dbSize?: string;
@@ -35,15 +35,15 @@ export type WireKey = Readonly<{
   lease?: string;
 }>;
 
-export type RangeAnswer = Readonly<{ header: Header; kvs?: readonly WireKey[]; more?: boolean; count?: string }>;
-export type TxnAnswer = Readonly<{
+export type RangeResponse = Readonly<{ header: Header; kvs?: readonly WireKey[]; more?: boolean; count?: string }>;
+export type TxnResponse = Readonly<{
   header: Header;
   succeeded?: boolean;
-  responses?: readonly Readonly<{ response_range?: RangeAnswer }>[];
+  responses?: readonly Readonly<{ response_range?: RangeResponse }>[];
 }>;
 
 export type WireEvent = Readonly<{ type?: "DELETE"; kv?: WireKey; prev_kv?: WireKey }>;
-export type WatchAnswer = Readonly<{
+export type WatchResponse = Readonly<{
   header?: Header;
   created?: boolean;
   canceled?: boolean;

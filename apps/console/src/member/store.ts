@@ -1,10 +1,10 @@
 import type { ReadonlySignal } from "@preact/signals";
 import { type ByteString, fromBase64, toBase64 } from "../bytes/byte-string.js";
 import type { KeyRange } from "../bytes/key-range.js";
-import type { AskOptions, Connection } from "./connection.js";
-import { Refusal } from "./gateway.js";
-import type { RangeAnswer, TxnAnswer, WatchAnswer, WireKey } from "./messages.js";
-import { type Rights, readableParts } from "./rights.js";
+import type { RequestOptions, Connection } from "./connection.js";
+import { RejectionError } from "./gateway.js";
+import type { RangeResponse, TxnResponse, WatchResponse, WireKey } from "./messages.js";
+import { type PermissionSet, readableParts } from "./permissions.js";
 
 /** A key-value pair with its metadata, like etcd's `KeyValue`. */
 export type Entry = Readonly<{
@@ -20,7 +20,7 @@ export type Entry = Readonly<{
 export type Keys = Readonly<{ keys: readonly ByteString[]; count: number }>;
 
 /** The result of a compare-and-swap. "overtaken" means that another client modified the key first. */
-export type Change =
+export type WriteResult =
   | Readonly<{ kind: "done"; revision: string }>
   | Readonly<{ kind: "overtaken"; current: Entry | undefined }>;
 
@@ -44,16 +44,16 @@ const operationsMax = 128;
  */
 export class Store {
   readonly #connection: Connection;
-  readonly #rights: ReadonlySignal<Rights>;
+  readonly #permissionSet: ReadonlySignal<PermissionSet>;
 
-  constructor(connection: Connection, rights: ReadonlySignal<Rights>) {
+  constructor(connection: Connection, permissionSet: ReadonlySignal<PermissionSet>) {
     this.#connection = connection;
-    this.#rights = rights;
+    this.#permissionSet = permissionSet;
   }
 
   /** Reads the first `limit` keys of a range without values, and the total number of keys. */
-  async keys(range: KeyRange, limit: number, options: AskOptions = {}): Promise<Keys> {
-    const parts = readableParts(this.#rights.peek(), range);
+  async keys(range: KeyRange, limit: number, options: RequestOptions = {}): Promise<Keys> {
+    const parts = readableParts(this.#permissionSet.peek(), range);
     const counts = parts.length > 1 ? await this.#count(parts, options) : [];
     const keys: ByteString[] = [];
     let total = 0;
@@ -61,7 +61,7 @@ export class Store {
       if (counts[at] === 0 || keys.length >= limit) total += counts[at] ?? 0;
       else {
         const request = { ...wireRange(part), limit: limit - keys.length, keys_only: true };
-        const { kvs = [], count } = await this.#connection.ask<RangeAnswer>("kv/range", request, options);
+        const { kvs = [], count } = await this.#connection.call<RangeResponse>("kv/range", request, options);
         keys.push(...kvs.map(({ key }) => fromBase64(key)));
         total += Number(count ?? 0);
       }
@@ -70,24 +70,25 @@ export class Store {
   }
 
   /** Counts the keys in each range. */
-  async counts(ranges: readonly KeyRange[], options: AskOptions = {}): Promise<readonly number[]> {
-    const parts = ranges.map((range) => readableParts(this.#rights.peek(), range));
+  async counts(ranges: readonly KeyRange[], options: RequestOptions = {}): Promise<readonly number[]> {
+    const parts = ranges.map((range) => readableParts(this.#permissionSet.peek(), range));
     const counts = await this.#count(parts.flat(), options);
     return parts.map(({ length }) => counts.splice(0, length).reduce((sum, count) => sum + count, 0));
   }
 
   /** Counts in as few transactions as the member allows. */
-  async #count(ranges: readonly KeyRange[], options: AskOptions): Promise<number[]> {
+  async #count(ranges: readonly KeyRange[], options: RequestOptions): Promise<number[]> {
     const counts: number[] = [];
     for (let size = operationsMax; counts.length < ranges.length; ) {
       const success = ranges
         .slice(counts.length, counts.length + size)
         .map((range) => ({ request_range: { ...wireRange(range), count_only: true } }));
       try {
-        const { responses = [] } = await this.#connection.ask<TxnAnswer>("kv/txn", { success }, options);
+        const { responses = [] } = await this.#connection.call<TxnResponse>("kv/txn", { success }, options);
         counts.push(...success.map((_, at) => Number(responses[at]?.response_range?.count ?? 0)));
       } catch (error) {
-        if (size === 1 || !(error instanceof Refusal && error.message.includes("too many operations"))) throw error;
+        if (size === 1 || !(error instanceof RejectionError && error.message.includes("too many operations")))
+          throw error;
         size /= 2;
       }
     }
@@ -95,9 +96,9 @@ export class Store {
   }
 
   /** @param revision the revision to read at. Default: the current one. */
-  async read(key: ByteString, revision?: number, options: AskOptions = {}): Promise<Entry | undefined> {
+  async read(key: ByteString, revision?: number, options: RequestOptions = {}): Promise<Entry | undefined> {
     const request = { key: toBase64(key), ...(revision === undefined ? {} : { revision }) };
-    const { kvs = [] } = await this.#connection.ask<RangeAnswer>("kv/range", request, options);
+    const { kvs = [] } = await this.#connection.call<RangeResponse>("kv/range", request, options);
     return kvs[0] === undefined ? undefined : entryOf(kvs[0]);
   }
 
@@ -105,14 +106,14 @@ export class Store {
    * Watches a key from a revision, with previous values. A response without events signals that the watch has caught
    * up. The stream runs until `stop` is aborted.
    */
-  watch(key: ByteString, from: number, stop: AbortSignal): AsyncIterable<WatchAnswer> {
+  watch(key: ByteString, from: number, stop: AbortSignal): AsyncIterable<WatchResponse> {
     const create = { create_request: { key: toBase64(key), start_revision: from, prev_kv: true } };
-    return this.#connection.stream<WatchAnswer>("watch", [create, { progress_request: {} }], stop);
+    return this.#connection.stream<WatchResponse>("watch", [create, { progress_request: {} }], stop);
   }
 
   /** Writes a key unconditionally. Unlike a compare-and-swap, this needs no read permission. */
   async overwrite(key: ByteString, value: ByteString): Promise<void> {
-    await this.#connection.ask("kv/put", { key: toBase64(key), value: toBase64(value) }, { repeat: "once" });
+    await this.#connection.call("kv/put", { key: toBase64(key), value: toBase64(value) }, { repeat: "once" });
   }
 
   /**
@@ -121,26 +122,26 @@ export class Store {
    */
   async put(
     { key, value, lease }: { key: ByteString; value: ByteString; lease?: "keep" | "none" },
-    seen: string,
-  ): Promise<Change> {
+    expectedRevision: string,
+  ): Promise<WriteResult> {
     const put = { key: toBase64(key), value: toBase64(value), ...(lease === "keep" ? { ignore_lease: true } : {}) };
-    const change = await this.#changeIfSame(key, seen, { request_put: put });
+    const change = await this.#compareAndSwap(key, expectedRevision, { request_put: put });
     const isOurs = change.kind === "overtaken" && change.current?.value === value;
     return isOurs ? { kind: "done", revision: change.current?.modRevision ?? "0" } : change;
   }
 
   /** Deletes a key if its `modRevision` is still `seen`. */
-  async delete(key: ByteString, seen: string): Promise<Change> {
-    const change = await this.#changeIfSame(key, seen, { request_delete_range: { key: toBase64(key) } });
+  async delete(key: ByteString, expectedRevision: string): Promise<WriteResult> {
+    const change = await this.#compareAndSwap(key, expectedRevision, { request_delete_range: { key: toBase64(key) } });
     return change.kind === "overtaken" && change.current === undefined ? { kind: "done", revision: "0" } : change;
   }
 
-  async #changeIfSame(key: ByteString, seen: string, request: unknown): Promise<Change> {
-    const compare = [{ key: toBase64(key), target: "MOD", result: "EQUAL", mod_revision: seen }];
+  async #compareAndSwap(key: ByteString, expectedRevision: string, request: unknown): Promise<WriteResult> {
+    const compare = [{ key: toBase64(key), target: "MOD", result: "EQUAL", mod_revision: expectedRevision }];
     const failure = [{ request_range: { key: toBase64(key) } }];
-    const answer = await this.#connection.ask<TxnAnswer>("kv/txn", { compare, success: [request], failure });
-    if (answer.succeeded === true) return { kind: "done", revision: answer.header.revision ?? "0" };
-    const current = answer.responses?.[0]?.response_range?.kvs?.[0];
+    const response = await this.#connection.call<TxnResponse>("kv/txn", { compare, success: [request], failure });
+    if (response.succeeded === true) return { kind: "done", revision: response.header.revision ?? "0" };
+    const current = response.responses?.[0]?.response_range?.kvs?.[0];
     return { kind: "overtaken", current: current === undefined ? undefined : entryOf(current) };
   }
 }

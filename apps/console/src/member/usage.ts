@@ -45,7 +45,7 @@ export type DiskUsage = Readonly<{
 
 /** The load in the minute that ended `agoSeconds` ago. */
 export function readTop(connection: Connection, agoSeconds: number, stop: AbortSignal): Promise<Top> {
-  return connection.ask("/quorate/v1/usage/top", { ago_seconds: agoSeconds }, { signal: stop, isPoll: true });
+  return connection.call("/quorate/v1/usage/top", { ago_seconds: agoSeconds }, { signal: stop, isPoll: true });
 }
 
 export async function readDiskUsage(

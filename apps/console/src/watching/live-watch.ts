@@ -2,16 +2,16 @@ import { signal } from "@preact/signals";
 import { type ByteString, toBase64 } from "../bytes/byte-string.js";
 import { type KeyRange, rangeOfPrefix } from "../bytes/key-range.js";
 import type { Connection } from "../member/connection.js";
-import { isTransient, Refusal } from "../member/gateway.js";
-import type { RangeAnswer, WatchAnswer } from "../member/messages.js";
+import { isTransient, RejectionError } from "../member/gateway.js";
+import type { RangeResponse, WatchResponse } from "../member/messages.js";
 import { type Entry, entryOf } from "../member/store.js";
 
 /** A watch event, with a truncated value. `number` is its sequence number in this watch. */
-export type SeenEvent = Readonly<{ number: number; atMs: number; isDelete: boolean; entry: Entry }>;
+export type WatchEvent = Readonly<{ number: number; atMs: number; isDelete: boolean; entry: Entry }>;
 
-export type Watching = Readonly<{
+export type WatchState = Readonly<{
   /** The newest first. */
-  events: readonly SeenEvent[];
+  events: readonly WatchEvent[];
   /** The total number of events, including the discarded ones. */
   count: number;
   /** The error that currently interrupts the watch, if any. */
@@ -25,8 +25,8 @@ export type Watching = Readonly<{
 export const eventsMax = 2000;
 /** Values are truncated to this many base64 characters (201 bytes), because complete ones could take gigabytes. */
 const previewCharacters = 268;
-const shownEveryMs = 200;
-const againAfterMs = 1000;
+const publishEveryMs = 200;
+const retryAfterMs = 1000;
 const probeEveryMs = 3000;
 const outOfRange = 11;
 
@@ -61,16 +61,16 @@ export class CurrentWatch {
  * none is missed. Updates of `state` for new events are throttled to a few per second.
  */
 class LiveWatch {
-  readonly state = signal<Watching>({ events: [], count: 0, error: undefined, hasEnded: false, isConnected: false });
+  readonly state = signal<WatchState>({ events: [], count: 0, error: undefined, hasEnded: false, isConnected: false });
   /** The frozen state that is displayed while the user has paused the watch. */
-  readonly paused = signal<Watching | undefined>(undefined);
+  readonly paused = signal<WatchState | undefined>(undefined);
   readonly prefix: ByteString;
   readonly #connection: Connection;
   readonly #range: KeyRange;
   readonly #stop = new AbortController();
-  #events: SeenEvent[] = [];
+  #events: WatchEvent[] = [];
   #count = 0;
-  #next: number | undefined;
+  #nextRevision: number | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(connection: Connection, prefix: ByteString) {
@@ -102,7 +102,7 @@ class LiveWatch {
         this.#update({ error, isConnected: false });
       }
       attempt.abort();
-      await sleep(againAfterMs);
+      await sleep(retryAfterMs);
     }
   }
 
@@ -112,8 +112,8 @@ class LiveWatch {
    */
   async #probe(stop: AbortSignal): Promise<void> {
     const request = { key: toBase64(this.#range.from), count_only: true };
-    const { header } = await this.#connection.ask<RangeAnswer>("kv/range", request, { signal: stop, isPoll: true });
-    this.#next ??= Number(header.revision ?? 0) + 1;
+    const { header } = await this.#connection.call<RangeResponse>("kv/range", request, { signal: stop, isPoll: true });
+    this.#nextRevision ??= Number(header.revision ?? 0) + 1;
   }
 
   async #keepProbing(stop: AbortSignal): Promise<void> {
@@ -122,37 +122,39 @@ class LiveWatch {
 
   async #follow(stop: AbortSignal): Promise<void> {
     const { from, to } = this.#range;
-    const request = { create_request: { key: toBase64(from), range_end: toBase64(to), start_revision: this.#next } };
-    for await (const answer of this.#connection.stream<WatchAnswer>("watch", [request], stop)) {
-      const { canceled, created, compact_revision: compacted = "0", cancel_reason: reason = "" } = answer;
+    const request = {
+      create_request: { key: toBase64(from), range_end: toBase64(to), start_revision: this.#nextRevision },
+    };
+    for await (const response of this.#connection.stream<WatchResponse>("watch", [request], stop)) {
+      const { canceled, created, compact_revision: compacted = "0", cancel_reason: reason = "" } = response;
       if (compacted !== "0") {
         this.#update({ hasEnded: true });
-        throw new Refusal(outOfRange, `etcdserver: mvcc: required revision has been compacted (${compacted})`);
+        throw new RejectionError(outOfRange, `etcdserver: mvcc: required revision has been compacted (${compacted})`);
       }
-      if (canceled === true) throw new Refusal(outOfRange, reason);
+      if (canceled === true) throw new RejectionError(outOfRange, reason);
       if (created === true) this.#update({ error: undefined, isConnected: true });
-      this.#add(answer);
+      this.#add(response);
     }
   }
 
-  #add({ events = [] }: WatchAnswer): void {
+  #add({ events = [] }: WatchResponse): void {
     const atMs = Date.now();
     for (const { type, kv } of events) {
       const entry = entryOf({ ...kv, value: kv?.value?.slice(0, previewCharacters) ?? "" });
-      this.#next = Number(entry.modRevision) + 1;
+      this.#nextRevision = Number(entry.modRevision) + 1;
       this.#count += 1;
       this.#events.push({ number: this.#count, atMs, isDelete: type === "DELETE", entry });
     }
     if (this.#events.length > 2 * eventsMax) this.#events = this.#events.slice(-eventsMax);
-    if (events.length > 0) this.#timer ??= setTimeout(() => this.#show(), shownEveryMs);
+    if (events.length > 0) this.#timer ??= setTimeout(() => this.#publishEvents(), publishEveryMs);
   }
 
-  #show(): void {
+  #publishEvents(): void {
     this.#timer = undefined;
     this.#update({ events: this.#events.slice(-eventsMax).reverse(), count: this.#count });
   }
 
-  #update(change: Partial<Watching>): void {
+  #update(change: Partial<WatchState>): void {
     this.state.value = { ...this.state.peek(), ...change };
   }
 }

@@ -3,11 +3,11 @@ import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { toBase64 } from "../../bytes/byte-string.js";
 import { nextKey, rangeOfPrefix } from "../../bytes/key-range.js";
-import { typedBytes } from "../../bytes/visible-text.js";
-import { type Command, namingCommand, permissionCommand, plainCommand } from "../../commands/command.js";
-import { say } from "../../language/say.js";
-import type { Permission } from "../../member/rights.js";
-import { ActionDialog } from "../../parts/dialog.js";
+import { parseTypedBytes } from "../../bytes/visible-text.js";
+import { type Command, commandWithNames, permissionCommand, plainCommand } from "../../commands/command.js";
+import { translate } from "../../language/translate.js";
+import type { Permission } from "../../member/permissions.js";
+import { ActionDialog } from "../../components/dialog.js";
 import type { Role, User } from "./read-access.js";
 import { PermissionText } from "./permission-text.js";
 
@@ -31,50 +31,50 @@ export function AccessDialog({ action, roles, onClose }: AccessDialogProps) {
   switch (action.kind) {
     case "enable":
       return (
-        <Simple
-          title={say("Enable authentication?")}
-          verb={say("Enable")}
+        <RequestDialog
+          title={translate("Enable authentication?")}
+          confirmLabel={translate("Enable")}
           path="auth/enable"
           request={{}}
           command={plainCommand("auth", "enable")}
           onClose={onClose}
         >
           <p>
-            {say(
+            {translate(
               "Every client, including this console, will have to authenticate. Clients without credentials will stop working.",
             )}
           </p>
-        </Simple>
+        </RequestDialog>
       );
     case "add-user":
-      return <Credentials onClose={onClose} />;
+      return <CredentialsDialog onClose={onClose} />;
     case "password":
-      return <Credentials user={action.user.name} onClose={onClose} />;
+      return <CredentialsDialog user={action.user.name} onClose={onClose} />;
     case "delete-user": {
       const { name } = action.user;
       return (
-        <Simple
-          title={say("Delete the user {name}?", { name })}
-          verb={say("Delete")}
+        <RequestDialog
+          title={translate("Delete the user {name}?", { name })}
+          confirmLabel={translate("Delete")}
           isDangerous
           path="auth/user/delete"
           request={{ name }}
-          command={namingCommand(["user", "delete"], name)}
+          command={commandWithNames(["user", "delete"], name)}
           onClose={onClose}
         />
       );
     }
     case "give-role":
-      return <GiveRole user={action.user} roles={roles} onClose={onClose} />;
+      return <GrantRoleDialog user={action.user} roles={roles} onClose={onClose} />;
     case "take-role": {
       const { role, user } = action;
       return (
-        <Simple
-          title={say("Revoke the role {role} of {user}", { role, user: user.name })}
-          verb={say("Revoke")}
+        <RequestDialog
+          title={translate("Revoke the role {role} of {user}", { role, user: user.name })}
+          confirmLabel={translate("Revoke")}
           path="auth/user/revoke"
           request={{ name: user.name, role }}
-          command={namingCommand(["user", "revoke-role"], user.name, role)}
+          command={commandWithNames(["user", "revoke-role"], user.name, role)}
           onClose={onClose}
         />
       );
@@ -84,27 +84,27 @@ export function AccessDialog({ action, roles, onClose }: AccessDialogProps) {
     case "delete-role": {
       const { name } = action.role;
       return (
-        <Simple
-          title={say("Delete the role {name}?", { name })}
-          verb={say("Delete")}
+        <RequestDialog
+          title={translate("Delete the role {name}?", { name })}
+          confirmLabel={translate("Delete")}
           isDangerous
           path="auth/role/delete"
           request={{ role: name }}
-          command={namingCommand(["role", "delete"], name)}
+          command={commandWithNames(["role", "delete"], name)}
           onClose={onClose}
         />
       );
     }
     case "permit":
-      return <Permit role={action.role} onClose={onClose} />;
+      return <GrantPermissionDialog role={action.role} onClose={onClose} />;
     case "forbid": {
       const { role, permission } = action;
       const { from, to } = permission.range;
       const end = to === nextKey(from) ? {} : { range_end: toBase64(to) };
       return (
-        <Simple
-          title={say("Revoke a permission of the role {name}?", { name: role.name })}
-          verb={say("Revoke")}
+        <RequestDialog
+          title={translate("Revoke a permission of the role {name}?", { name: role.name })}
+          confirmLabel={translate("Revoke")}
           path="auth/role/revoke"
           request={{ role: role.name, key: toBase64(from), ...end }}
           command={permissionCommand("revoke-permission", [role.name], permission.range)}
@@ -113,15 +113,15 @@ export function AccessDialog({ action, roles, onClose }: AccessDialogProps) {
           <p>
             <PermissionText permission={permission} />
           </p>
-        </Simple>
+        </RequestDialog>
       );
     }
   }
 }
 
-type SimpleProps = Readonly<{
+type RequestDialogProps = Readonly<{
   title: string;
-  verb: string;
+  confirmLabel: string;
   isDangerous?: boolean;
   path: string;
   request: unknown;
@@ -131,24 +131,24 @@ type SimpleProps = Readonly<{
 }>;
 
 /** A dialog that sends one request. */
-function Simple({ path, request, ...dialog }: SimpleProps) {
+function RequestDialog({ path, request, ...dialog }: RequestDialogProps) {
   const { connection } = useApp();
   const act = async (): Promise<string> => {
-    await connection.ask(path, request, { repeat: "once" });
-    return say("Done.");
+    await connection.call(path, request, { repeat: "once" });
+    return translate("Done.");
   };
   return <ActionDialog {...dialog} act={act} />;
 }
 
-function Credentials({ user, onClose }: { user?: string; onClose: () => void }) {
+function CredentialsDialog({ user, onClose }: { user?: string; onClose: () => void }) {
   const [name, setName] = useState(user ?? "");
   const [password, setPassword] = useState("");
   const isNew = user === undefined;
-  const command = isNew ? namingCommand(["user", "add"], name) : namingCommand(["user", "passwd"], name);
+  const command = isNew ? commandWithNames(["user", "add"], name) : commandWithNames(["user", "passwd"], name);
   return (
-    <Simple
-      title={isNew ? say("New user") : say("New password for {user}", { user })}
-      verb={say("Save")}
+    <RequestDialog
+      title={isNew ? translate("New user") : translate("New password for {user}", { user })}
+      confirmLabel={translate("Save")}
       path={isNew ? "auth/user/add" : "auth/user/changepw"}
       request={{ name, password }}
       command={name === "" || password === "" ? undefined : command}
@@ -156,7 +156,7 @@ function Credentials({ user, onClose }: { user?: string; onClose: () => void }) 
     >
       {isNew ? (
         <label class="field">
-          {say("Name")}
+          {translate("Name")}
           <input
             required
             autocomplete="off"
@@ -166,7 +166,7 @@ function Credentials({ user, onClose }: { user?: string; onClose: () => void }) 
         </label>
       ) : undefined}
       <label class="field">
-        {say("Password")}
+        {translate("Password")}
         <input
           required
           type="password"
@@ -175,29 +175,29 @@ function Credentials({ user, onClose }: { user?: string; onClose: () => void }) 
           onInput={({ currentTarget }) => setPassword(currentTarget.value)}
         />
       </label>
-      <p class="faint">{say("The command asks for the password.")}</p>
-    </Simple>
+      <p class="faint">{translate("The command asks for the password.")}</p>
+    </RequestDialog>
   );
 }
 
-function GiveRole({ user, roles, onClose }: { user: User; roles: readonly Role[]; onClose: () => void }) {
+function GrantRoleDialog({ user, roles, onClose }: { user: User; roles: readonly Role[]; onClose: () => void }) {
   // The choices stay as they were when the dialog was opened.
   const [missing] = useState(() => roles.map(({ name }) => name).filter((name) => !user.roles.includes(name)));
   const [role, setRole] = useState(missing[0] ?? "");
   return (
-    <Simple
-      title={say("Grant a role to {user}", { user: user.name })}
-      verb={say("Grant")}
+    <RequestDialog
+      title={translate("Grant a role to {user}", { user: user.name })}
+      confirmLabel={translate("Grant")}
       path="auth/user/grant"
       request={{ user: user.name, role }}
-      command={role === "" ? undefined : namingCommand(["user", "grant-role"], user.name, role)}
+      command={role === "" ? undefined : commandWithNames(["user", "grant-role"], user.name, role)}
       onClose={onClose}
     >
       {missing.length === 0 ? (
-        <p>{say("There is no other role. Add one first.")}</p>
+        <p>{translate("There is no other role. Add one first.")}</p>
       ) : (
         <label class="field">
-          {say("Role")}
+          {translate("Role")}
           <select value={role} onChange={({ currentTarget }) => setRole(currentTarget.value)}>
             {missing.map((name) => (
               <option key={name} value={name}>
@@ -207,56 +207,56 @@ function GiveRole({ user, roles, onClose }: { user: User; roles: readonly Role[]
           </select>
         </label>
       )}
-    </Simple>
+    </RequestDialog>
   );
 }
 
 function AddRole({ onClose }: { onClose: () => void }) {
   const [name, setName] = useState("");
   return (
-    <Simple
-      title={say("New role")}
-      verb={say("Save")}
+    <RequestDialog
+      title={translate("New role")}
+      confirmLabel={translate("Save")}
       path="auth/role/add"
       request={{ name }}
-      command={name === "" ? undefined : namingCommand(["role", "add"], name)}
+      command={name === "" ? undefined : commandWithNames(["role", "add"], name)}
       onClose={onClose}
     >
       <label class="field">
-        {say("Name")}
+        {translate("Name")}
         <input required autocomplete="off" value={name} onInput={({ currentTarget }) => setName(currentTarget.value)} />
       </label>
-    </Simple>
+    </RequestDialog>
   );
 }
 
 const kinds = { READ: "read", WRITE: "write", READWRITE: "readwrite" } as const;
 type Kind = keyof typeof kinds;
 
-function Permit({ role, onClose }: { role: Role; onClose: () => void }) {
+function GrantPermissionDialog({ role, onClose }: { role: Role; onClose: () => void }) {
   const [kind, setKind] = useState<Kind>("READ");
   const [isPrefix, setPrefix] = useState(true);
   const [text, setText] = useState("");
-  const key = typedBytes(text);
+  const key = parseTypedBytes(text);
   const range = isPrefix ? rangeOfPrefix(key) : { from: key, to: nextKey(key) };
   const isComplete = isPrefix || key !== "";
-  const names = { READ: say("Read"), WRITE: say("Write"), READWRITE: say("Read and write") };
+  const names = { READ: translate("Read"), WRITE: translate("Write"), READWRITE: translate("Read and write") };
   const permission = {
     permType: kind,
     key: toBase64(range.from),
     ...(isPrefix ? { range_end: toBase64(range.to) } : {}),
   };
   return (
-    <Simple
-      title={say("Grant a permission to the role {name}", { name: role.name })}
-      verb={say("Grant")}
+    <RequestDialog
+      title={translate("Grant a permission to the role {name}", { name: role.name })}
+      confirmLabel={translate("Grant")}
       path="auth/role/grant"
       request={{ name: role.name, perm: permission }}
       command={isComplete ? permissionCommand("grant-permission", [role.name, kinds[kind]], range) : undefined}
       onClose={onClose}
     >
       <label class="field">
-        {say("Action")}
+        {translate("Action")}
         <select value={kind} onChange={({ currentTarget }) => setKind(currentTarget.value as Kind)}>
           {(Object.keys(kinds) as Kind[]).map((one) => (
             <option key={one} value={one}>
@@ -266,7 +266,7 @@ function Permit({ role, onClose }: { role: Role; onClose: () => void }) {
         </select>
       </label>
       <label class="field">
-        {say("Key")}
+        {translate("Key")}
         <input
           class="mono"
           spellcheck={false}
@@ -277,8 +277,8 @@ function Permit({ role, onClose }: { role: Role; onClose: () => void }) {
       </label>
       <label class="check">
         <input type="checkbox" checked={isPrefix} onChange={({ currentTarget }) => setPrefix(currentTarget.checked)} />
-        {say("and all keys with this prefix")}
+        {translate("and all keys with this prefix")}
       </label>
-    </Simple>
+    </RequestDialog>
   );
 }

@@ -1,75 +1,75 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { namingCommand, plainCommand } from "../../commands/command.js";
-import { say } from "../../language/say.js";
-import { CommandLine } from "../../parts/command-line.js";
-import { Problem } from "../../parts/problem.js";
-import { Icon } from "../../parts/icon.js";
-import { usePolled } from "../../parts/polled.js";
-import { ScreenHead } from "../../parts/screen-head.js";
+import { commandWithNames, plainCommand } from "../../commands/command.js";
+import { translate } from "../../language/translate.js";
+import { CommandLine } from "../../components/command-line.js";
+import { ErrorAlert } from "../../components/error-alert.js";
+import { Icon } from "../../components/icon.js";
+import { usePolled } from "../../components/polled.js";
+import { ScreenHeader } from "../../components/screen-header.js";
 import { type AccessAction, AccessDialog } from "./access-dialogs.js";
-import { MayQuestion } from "./may-question.js";
+import { PermissionChecker } from "./permission-checker.js";
 import { PermissionText } from "./permission-text.js";
 import { type Role, readAccess, type User } from "./read-access.js";
 
 /** Lists and edits users, roles and permissions, and checks a user's access to a key. */
 export function AccessScreen() {
   const { connection, session, health, isReadOnly } = useApp();
-  const [asked, setAsked] = useState<AccessAction>();
-  const { value, error, askAgain } = usePolled(() => readAccess(connection.ask.bind(connection), session.user.value), {
-    againOn: [session.rights.value, health.authRevision.value],
+  const [pendingAction, setPendingAction] = useState<AccessAction>();
+  const { value, error, refetch } = usePolled(() => readAccess(connection.call.bind(connection), session.user.value), {
+    refetchOn: [session.rights.value, health.authRevision.value],
   });
-  const mayChange = !isReadOnly.value && session.rights.value.isRoot && value?.isWhole === true;
+  const mayChange = !isReadOnly.value && session.rights.value.isRoot && value?.isComplete === true;
   return (
     <>
-      <ScreenHead title={say("Access")}>
+      <ScreenHeader title={translate("Access")}>
         {mayChange ? (
           <>
-            <button type="button" onClick={() => setAsked({ kind: "add-user" })}>
-              <Icon name="plus" size={16} /> {say("User")}
+            <button type="button" onClick={() => setPendingAction({ kind: "add-user" })}>
+              <Icon name="plus" size={16} /> {translate("User")}
             </button>
-            <button type="button" onClick={() => setAsked({ kind: "add-role" })}>
-              <Icon name="plus" size={16} /> {say("Role")}
+            <button type="button" onClick={() => setPendingAction({ kind: "add-role" })}>
+              <Icon name="plus" size={16} /> {translate("Role")}
             </button>
           </>
         ) : undefined}
-      </ScreenHead>
-      <Problem error={error} />
+      </ScreenHeader>
+      <ErrorAlert error={error} />
       {value === undefined ? undefined : (
         <>
-          {value.isOn ? undefined : (
+          {value.isAuthEnabled ? undefined : (
             <p class="verdict careful">
-              <strong>{say("Authentication is disabled.")}</strong>{" "}
-              {say(
+              <strong>{translate("Authentication is disabled.")}</strong>{" "}
+              {translate(
                 "Any client that can reach a member has full access. Users and roles take effect once authentication is enabled, which requires a root user with the root role.",
               )}{" "}
               {mayChange && value.users.some(({ name, roles }) => name === "root" && roles.includes("root")) ? (
-                <button type="button" onClick={() => setAsked({ kind: "enable" })}>
-                  {say("Enable authentication")}
+                <button type="button" onClick={() => setPendingAction({ kind: "enable" })}>
+                  {translate("Enable authentication")}
                 </button>
               ) : undefined}
             </p>
           )}
-          <MayQuestion users={value.users} roles={value.roles} />
-          {value.isWhole ? undefined : (
-            <p class="faint">{say("You see your own user only. Users with the role root see all.")}</p>
+          <PermissionChecker users={value.users} roles={value.roles} />
+          {value.isComplete ? undefined : (
+            <p class="faint">{translate("You see your own user only. Users with the role root see all.")}</p>
           )}
           <div class="access">
             <section>
-              <h2>{say("Users")}</h2>
-              {value.users.length === 0 ? <p class="faint">{say("None yet.")}</p> : undefined}
+              <h2>{translate("Users")}</h2>
+              {value.users.length === 0 ? <p class="faint">{translate("None yet.")}</p> : undefined}
               <ul>
                 {value.users.map((user) => (
-                  <UserItem key={user.name} user={user} ask={mayChange ? setAsked : undefined} />
+                  <UserItem key={user.name} user={user} onAction={mayChange ? setPendingAction : undefined} />
                 ))}
               </ul>
             </section>
             <section>
-              <h2>{say("Roles")}</h2>
-              {value.roles.length === 0 ? <p class="faint">{say("None yet.")}</p> : undefined}
+              <h2>{translate("Roles")}</h2>
+              {value.roles.length === 0 ? <p class="faint">{translate("None yet.")}</p> : undefined}
               <ul>
                 {value.roles.map((role) => (
-                  <RoleItem key={role.name} role={role} ask={mayChange ? setAsked : undefined} />
+                  <RoleItem key={role.name} role={role} onAction={mayChange ? setPendingAction : undefined} />
                 ))}
               </ul>
             </section>
@@ -78,18 +78,18 @@ export function AccessScreen() {
       )}
       <CommandLine
         command={
-          value?.isWhole === false
-            ? namingCommand(["user", "get", "--detail"], session.user.value ?? "")
+          value?.isComplete === false
+            ? commandWithNames(["user", "get", "--detail"], session.user.value ?? "")
             : plainCommand("user", "list")
         }
       />
-      {asked === undefined ? undefined : (
+      {pendingAction === undefined ? undefined : (
         <AccessDialog
-          action={asked}
+          action={pendingAction}
           roles={value?.roles ?? []}
           onClose={() => {
-            setAsked(undefined);
-            askAgain();
+            setPendingAction(undefined);
+            refetch();
           }}
         />
       )}
@@ -97,38 +97,38 @@ export function AccessScreen() {
   );
 }
 
-type AskFor = ((action: AccessAction) => void) | undefined;
+type ActionHandler = ((action: AccessAction) => void) | undefined;
 
-function UserItem({ user, ask }: { user: User; ask: AskFor }) {
+function UserItem({ user, onAction }: { user: User; onAction: ActionHandler }) {
   return (
     <li class="person">
       <header>
         <h3>{user.name}</h3>
-        {ask === undefined ? undefined : (
+        {onAction === undefined ? undefined : (
           <span class="buttons">
-            <button type="button" onClick={() => ask({ kind: "give-role", user })}>
-              {say("Grant a role")}
+            <button type="button" onClick={() => onAction({ kind: "give-role", user })}>
+              {translate("Grant a role")}
             </button>
-            <button type="button" onClick={() => ask({ kind: "password", user })}>
-              {say("New password")}
+            <button type="button" onClick={() => onAction({ kind: "password", user })}>
+              {translate("New password")}
             </button>
-            <button type="button" onClick={() => ask({ kind: "delete-user", user })}>
-              {say("Delete")}
+            <button type="button" onClick={() => onAction({ kind: "delete-user", user })}>
+              {translate("Delete")}
             </button>
           </span>
         )}
       </header>
       <p>
-        {user.roles.length === 0 ? <span class="faint">{say("no roles, so no permissions")}</span> : undefined}
+        {user.roles.length === 0 ? <span class="faint">{translate("no roles, so no permissions")}</span> : undefined}
         {user.roles.map((role) => (
           <span key={role} class="tag">
             {role}
-            {ask === undefined ? undefined : (
+            {onAction === undefined ? undefined : (
               <button
                 type="button"
                 class="quiet"
-                aria-label={say("Revoke the role {role} of {user}", { role, user: user.name })}
-                onClick={() => ask({ kind: "take-role", user, role })}
+                aria-label={translate("Revoke the role {role} of {user}", { role, user: user.name })}
+                onClick={() => onAction({ kind: "take-role", user, role })}
               >
                 <Icon name="close" size={12} />
               </button>
@@ -140,33 +140,33 @@ function UserItem({ user, ask }: { user: User; ask: AskFor }) {
   );
 }
 
-function RoleItem({ role, ask }: { role: Role; ask: AskFor }) {
+function RoleItem({ role, onAction }: { role: Role; onAction: ActionHandler }) {
   return (
     <li class="person">
       <header>
         <h3>{role.name}</h3>
-        {ask === undefined || role.name === "root" ? undefined : (
+        {onAction === undefined || role.name === "root" ? undefined : (
           <span class="buttons">
-            <button type="button" onClick={() => ask({ kind: "permit", role })}>
-              {say("Grant a permission")}
+            <button type="button" onClick={() => onAction({ kind: "permit", role })}>
+              {translate("Grant a permission")}
             </button>
-            <button type="button" onClick={() => ask({ kind: "delete-role", role })}>
-              {say("Delete")}
+            <button type="button" onClick={() => onAction({ kind: "delete-role", role })}>
+              {translate("Delete")}
             </button>
           </span>
         )}
       </header>
-      {role.name === "root" ? <p>{say("All permissions, including cluster administration")}</p> : undefined}
+      {role.name === "root" ? <p>{translate("All permissions, including cluster administration")}</p> : undefined}
       {(role.name === "root" ? [] : role.permissions).map((permission) => (
         <p key={`${permission.range.from}\0${permission.range.to}`} class="permission">
           <PermissionText permission={permission} />
-          {ask === undefined ? undefined : (
+          {onAction === undefined ? undefined : (
             <button
               type="button"
               class="quiet"
-              aria-label={say("Revoke this permission")}
-              title={say("Revoke this permission")}
-              onClick={() => ask({ kind: "forbid", role, permission })}
+              aria-label={translate("Revoke this permission")}
+              title={translate("Revoke this permission")}
+              onClick={() => onAction({ kind: "forbid", role, permission })}
             >
               <Icon name="close" size={12} />
             </button>

@@ -1,12 +1,12 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { namingCommand } from "../../commands/command.js";
+import { commandWithNames } from "../../commands/command.js";
 import { quoteWord } from "../../commands/quote.js";
 import { fromText } from "../../bytes/byte-string.js";
-import { say } from "../../language/say.js";
+import { translate } from "../../language/translate.js";
 import type { WireMember } from "../../member/messages.js";
-import { CopyButton } from "../../parts/command-line.js";
-import { ActionDialog, Dialog } from "../../parts/dialog.js";
+import { CopyButton } from "../../components/command-line.js";
+import { ActionDialog, Dialog } from "../../components/dialog.js";
 import { majorityOf, quorumOf } from "./quorum.js";
 
 type Added = Readonly<{ member: WireMember; members: readonly WireMember[] }>;
@@ -23,20 +23,26 @@ export function AddMember({ onClose }: { onClose: () => void }) {
   const isComplete = name.trim() !== "" && /^https?:\/\/[^/\s]+:\d+$/.test(url);
   const act = async (): Promise<undefined> => {
     const request = { peerURLs: [url], isLearner };
-    setAdded(await connection.ask<Added>("cluster/member/add", request, { repeat: "once" }));
+    setAdded(await connection.call<Added>("cluster/member/add", request, { repeat: "once" }));
     await health.refresh();
   };
   if (added !== undefined) return <StartCommand {...{ added, name, url, onClose }} />;
   const flags = isLearner ? ["--learner"] : [];
-  const command = isComplete ? namingCommand(["member", "add", `--peer-urls=${url}`, ...flags], name) : undefined;
+  const command = isComplete ? commandWithNames(["member", "add", `--peer-urls=${url}`, ...flags], name) : undefined;
   return (
-    <ActionDialog title={say("Add a member")} verb={say("Add")} command={command} act={act} onClose={onClose}>
+    <ActionDialog
+      title={translate("Add a member")}
+      confirmLabel={translate("Add")}
+      command={command}
+      act={act}
+      onClose={onClose}
+    >
       <label class="field">
-        {say("Name")}
+        {translate("Name")}
         <input required value={name} onInput={(event) => setName(event.currentTarget.value)} />
       </label>
       <label class="field">
-        {say("Peer URL")}
+        {translate("Peer URL")}
         <input
           required
           type="url"
@@ -47,20 +53,22 @@ export function AddMember({ onClose }: { onClose: () => void }) {
       </label>
       <label class="check">
         <input type="checkbox" checked={isLearner} onChange={(event) => setLearner(event.currentTarget.checked)} />
-        {say("Add as a learner")}
+        {translate("Add as a learner")}
       </label>
       <p>
         {isLearner
-          ? say(
+          ? translate(
               "A learner replicates all data but does not vote, so a wrong address cannot cost the quorum. Promote it once it has caught up.",
             )
-          : say(
+          : translate(
               "A voting member counts towards the quorum before it has any data: the quorum becomes {majority} of {voters} immediately. If its address is wrong, it has to be removed again.",
               { majority: majorityOf(voters), voters },
             )}
       </p>
       {quorum.hasWitness && !isLearner ? (
-        <p class="problem">{say("A cluster with a witness cannot have a third voter. Remove the witness first.")}</p>
+        <p class="problem">
+          {translate("A cluster with a witness cannot have a third voter. Remove the witness first.")}
+        </p>
       ) : undefined}
     </ActionDialog>
   );
@@ -81,15 +89,17 @@ function StartCommand({ added, name, url, onClose }: { added: Added; name: strin
   ];
   const text = words.map((word) => quoteWord(fromText(word))).join(" \\\n  ");
   return (
-    <Dialog title={say("Now start {name}", { name })} onClose={onClose}>
-      <p>{say("The member was added. Run this on its host, with its own client URLs and an empty data directory:")}</p>
+    <Dialog title={translate("Now start {name}", { name })} onClose={onClose}>
+      <p>
+        {translate("The member was added. Run this on its host, with its own client URLs and an empty data directory:")}
+      </p>
       <div class="command">
         <code>{text}</code>
-        <CopyButton text={text} label={say("Copy the command")} />
+        <CopyButton text={text} label={translate("Copy the command")} />
       </div>
       <div class="buttons">
         <button type="button" class="main" onClick={onClose}>
-          {say("Done")}
+          {translate("Done")}
         </button>
       </div>
     </Dialog>

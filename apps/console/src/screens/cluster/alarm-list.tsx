@@ -1,9 +1,9 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { plainCommand } from "../../commands/command.js";
-import { say } from "../../language/say.js";
-import { ActionDialog } from "../../parts/dialog.js";
-import { usePolled } from "../../parts/polled.js";
+import { translate } from "../../language/translate.js";
+import { ActionDialog } from "../../components/dialog.js";
+import { usePolled } from "../../components/polled.js";
 
 type Alarm = Readonly<{ memberID?: string; alarm?: string }>;
 
@@ -13,26 +13,26 @@ export function AlarmList({ mayChange }: { mayChange: boolean }) {
   // Listing the alarms costs a log entry, so it happens only when the errors in the members' status change.
   const errors = [...new Set(health.members.value.flatMap(({ status }) => status?.errors ?? []))].sort().join();
   const isRaised = errors !== "";
-  const [asked, setAsked] = useState<Alarm>();
-  const { value: alarms = [], askAgain } = usePolled(
+  const [disarming, setDisarming] = useState<Alarm>();
+  const { value: alarms = [], refetch } = usePolled(
     async (signal): Promise<readonly Alarm[]> => {
       if (!isRaised) return [];
-      const answer = await connection.ask<{ alarms?: Alarm[] }>(
+      const response = await connection.call<{ alarms?: Alarm[] }>(
         "maintenance/alarm",
         { action: "GET" },
         { signal, isPoll: true },
       );
-      return answer.alarms ?? [];
+      return response.alarms ?? [];
     },
-    { about: [isRaised], againOn: [errors] },
+    { about: [isRaised], refetchOn: [errors] },
   );
   const nameOf = (id: string | undefined): string =>
     connection.members.value.find((member) => member.id === id)?.name ?? BigInt(id ?? 0).toString(16);
   const disarm = async (): Promise<string> => {
-    const request = { action: "DEACTIVATE", memberID: asked?.memberID ?? "0", alarm: asked?.alarm ?? "NONE" };
-    await connection.ask("maintenance/alarm", request);
-    askAgain();
-    return say("The alarm is disarmed.");
+    const request = { action: "DEACTIVATE", memberID: disarming?.memberID ?? "0", alarm: disarming?.alarm ?? "NONE" };
+    await connection.call("maintenance/alarm", request);
+    refetch();
+    return translate("The alarm is disarmed.");
   };
   return (
     <>
@@ -42,30 +42,30 @@ export function AlarmList({ mayChange }: { mayChange: boolean }) {
             {one.alarm} · {nameOf(one.memberID)}
           </strong>{" "}
           {one.alarm === "NOSPACE"
-            ? say(
+            ? translate(
                 "The database has reached the quota, so the cluster accepts only reads and deletes. Delete keys, compact and defragment, then disarm the alarm.",
               )
-            : say(
+            : translate(
                 "This member's data is inconsistent with the other members. Replace the member before you disarm the alarm.",
               )}{" "}
           {mayChange ? (
-            <button type="button" onClick={() => setAsked(one)}>
-              {say("Disarm")}
+            <button type="button" onClick={() => setDisarming(one)}>
+              {translate("Disarm")}
             </button>
           ) : undefined}
         </p>
       ))}
-      {asked === undefined ? undefined : (
+      {disarming === undefined ? undefined : (
         <ActionDialog
-          title={say("Disarm {alarm}?", { alarm: asked.alarm ?? "" })}
-          verb={say("Disarm")}
+          title={translate("Disarm {alarm}?", { alarm: disarming.alarm ?? "" })}
+          confirmLabel={translate("Disarm")}
           command={plainCommand("alarm", "disarm")}
           act={disarm}
-          onClose={() => setAsked(undefined)}
+          onClose={() => setDisarming(undefined)}
         >
-          <p>{say("If the cause persists, the next write raises the alarm again.")}</p>
+          <p>{translate("If the cause persists, the next write raises the alarm again.")}</p>
           {alarms.length > 1 ? (
-            <p>{say("The button disarms this alarm only. The command disarms all alarms.")}</p>
+            <p>{translate("The button disarms this alarm only. The command disarms all alarms.")}</p>
           ) : undefined}
         </ActionDialog>
       )}

@@ -1,49 +1,49 @@
 import { useEffect, useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { plainCommand } from "../../commands/command.js";
-import { say } from "../../language/say.js";
+import { translate } from "../../language/translate.js";
 import { needsToken } from "../../member/gateway.js";
 import type { MemberHealth } from "../../member/health.js";
-import { CommandLine } from "../../parts/command-line.js";
-import { Icon } from "../../parts/icon.js";
-import { usePolled } from "../../parts/polled.js";
-import { Problem } from "../../parts/problem.js";
-import { ScreenHead } from "../../parts/screen-head.js";
+import { CommandLine } from "../../components/command-line.js";
+import { Icon } from "../../components/icon.js";
+import { usePolled } from "../../components/polled.js";
+import { ErrorAlert } from "../../components/error-alert.js";
+import { ScreenHeader } from "../../components/screen-header.js";
 import { AlarmList } from "./alarm-list.js";
-import { AnswerTimes } from "./answer-times.js";
+import { LatencyChart } from "./latency-chart.js";
 import { AddMember } from "./add-member.js";
 import { BackupPanel } from "./backup-panel.js";
 import { Diagnosis } from "./diagnosis.js";
 import { LeaderChanges } from "./leader-changes.js";
 import { LinkMap } from "./link-map.js";
 import { hexId, type MemberAction, MemberActionDialog } from "./member-actions.js";
-import { figuresOf } from "./member-figures.js";
+import { memberStatsOf } from "./member-stats.js";
 import { Migration } from "./migration.js";
 import { quorumOf } from "./quorum.js";
 import { RoundTrips } from "./round-trips.js";
 import { WitnessPanel } from "./witness-panel.js";
 
-type Asked = Readonly<{ action: MemberAction; health: MemberHealth }>;
+type PendingAction = Readonly<{ action: MemberAction; health: MemberHealth }>;
 
 const diagnosisEveryMs = 15_000;
 /** The shorter interval while a member is unresponsive, so that the warning clears soon after it returns. */
-const silenceEveryMs = 4000;
+const unresponsivePollEveryMs = 4000;
 
 /** Shows the members with their health and the cluster's diagnosis, and offers the administrative actions. */
 export function ClusterScreen() {
-  const { health, insight, isReadOnly, session } = useApp();
+  const { health, diagnostics, isReadOnly, session } = useApp();
   const members = health.members.value;
-  const [asked, setAsked] = useState<Asked>();
+  const [pendingAction, setPendingAction] = useState<PendingAction>();
   const [isAdding, setAdding] = useState(false);
   const { leader } = quorumOf(members);
   const mayChange = !isReadOnly.value && session.rights.value.isRoot;
-  const mayDiagnose = insight.isOffered.value && session.rights.value.isRoot;
+  const mayDiagnose = diagnostics.isAvailable.value && session.rights.value.isRoot;
   const [hasSilent, setSilent] = useState(false);
-  const { value: diagnosis } = usePolled(async (stop) => (mayDiagnose ? insight.diagnosis(stop) : undefined), {
-    everyMs: hasSilent ? silenceEveryMs : diagnosisEveryMs,
+  const { value: diagnosis } = usePolled(async (stop) => (mayDiagnose ? diagnostics.diagnosis(stop) : undefined), {
+    everyMs: hasSilent ? unresponsivePollEveryMs : diagnosisEveryMs,
     // A diagnosis from before a member has gone or returned would contradict the member's card.
-    about: [mayDiagnose, members.map(({ isAnswering }) => isAnswering).join()],
-    againOn: [leader],
+    about: [mayDiagnose, members.map(({ isResponding }) => isResponding).join()],
+    refetchOn: [leader],
   });
   const conditions = diagnosis?.members ?? [];
   useEffect(() => {
@@ -52,24 +52,24 @@ export function ClusterScreen() {
   const links = diagnosis?.network?.links ?? [];
   const causes = diagnosis?.analysis?.causes ?? [];
   const hasProblem = causes[0]?.finding.severity !== undefined;
-  const verdict =
+  const summary =
     members.length === 0 ? (
-      <p class="faint">{say("Loading member status…")}</p>
+      <p class="faint">{translate("Loading member status…")}</p>
     ) : (
-      <Verdict members={members} hasProblem={hasProblem} risk={diagnosis?.analysis?.risk} />
+      <ClusterSummary members={members} hasProblem={hasProblem} risk={diagnosis?.analysis?.risk} />
     );
   return (
     <>
-      <ScreenHead title={say("Cluster")}>
+      <ScreenHeader title={translate("Cluster")}>
         {mayChange ? (
           <button type="button" onClick={() => setAdding(true)}>
-            <Icon name="plus" size={16} /> {say("Add a member")}
+            <Icon name="plus" size={16} /> {translate("Add a member")}
           </button>
         ) : undefined}
-      </ScreenHead>
-      {hasProblem ? undefined : verdict}
+      </ScreenHeader>
+      {hasProblem ? undefined : summary}
       <Diagnosis causes={causes} />
-      {hasProblem ? verdict : undefined}
+      {hasProblem ? summary : undefined}
       {mayDiagnose ? <Migration /> : undefined}
       <AlarmList mayChange={mayChange} />
       <div class="members">
@@ -79,15 +79,15 @@ export function ClusterScreen() {
             health={one}
             // The diagnosis also covers members that this browser cannot reach.
             version={one.version ?? conditions.find(({ member_id: id }) => id === one.member.id)?.version}
-            ask={mayChange ? (action) => setAsked({ action, health: one }) : undefined}
+            onAction={mayChange ? (action) => setPendingAction({ action, health: one }) : undefined}
           />
         ))}
       </div>
       {mayChange || members.length === 0 ? undefined : (
         <p class="faint">
           {isReadOnly.value
-            ? say("This console is read-only and cannot change the cluster.")
-            : say("Only users with the role root may change the cluster.")}
+            ? translate("This console is read-only and cannot change the cluster.")
+            : translate("Only users with the role root may change the cluster.")}
         </p>
       )}
       {links.length > 0 ? (
@@ -101,17 +101,23 @@ export function ClusterScreen() {
       <CommandLine
         command={{ ...plainCommand("endpoint", "status", "--cluster", "-w", "table"), visitsMembers: true }}
       />
-      {asked === undefined ? undefined : <MemberActionDialog {...asked} onClose={() => setAsked(undefined)} />}
+      {pendingAction === undefined ? undefined : (
+        <MemberActionDialog {...pendingAction} onClose={() => setPendingAction(undefined)} />
+      )}
       {isAdding ? <AddMember onClose={() => setAdding(false)} /> : undefined}
     </>
   );
 }
 
-type VerdictProps = Readonly<{ members: readonly MemberHealth[]; hasProblem: boolean; risk: string | undefined }>;
+type ClusterSummaryProps = Readonly<{
+  members: readonly MemberHealth[];
+  hasProblem: boolean;
+  risk: string | undefined;
+}>;
 
 /** The state of the cluster in a sentence or two. It is the headline unless the diagnosis has found a problem. */
-function Verdict({ members, hasProblem, risk }: VerdictProps) {
-  const { voters, answering, majority, leader, hasStatus, hasWitness, spare } = quorumOf(members);
+function ClusterSummary({ members, hasProblem, risk }: ClusterSummaryProps) {
+  const { voters, responding: answering, majority, leader, hasStatus, hasWitness, spare } = quorumOf(members);
   const name = members.find(({ member }) => member.id === leader)?.member.name ?? "";
   // A leader steps down without a quorum, so having one proves a quorum, however few members this browser reaches.
   const isWorking = leader !== undefined;
@@ -129,27 +135,30 @@ function Verdict({ members, hasProblem, risk }: VerdictProps) {
       <strong>
         {!isWorking
           ? hasStatus
-            ? say("The reachable members have no leader: writes are unavailable.")
-            : say("No member has reported its status, so the state of the cluster is unknown.")
+            ? translate("The reachable members have no leader: writes are unavailable.")
+            : translate("No member has reported its status, so the state of the cluster is unknown.")
           : answering < voters
-            ? say("{answering} of {voters} voting members are reachable from this browser.", { answering, voters })
+            ? translate("{answering} of {voters} voting members are reachable from this browser.", {
+                answering,
+                voters,
+              })
             : hasProblem
-              ? say("The leader is {name}.", { name })
-              : say("All members are reachable. The leader is {name}.", { name })}
+              ? translate("The leader is {name}.", { name })
+              : translate("All members are reachable. The leader is {name}.", { name })}
       </strong>{" "}
       {hasWitness
-        ? say("The witness lets one of the two voters continue alone.")
-        : say("The quorum is {majority} of {voters}.", { majority, voters })}{" "}
+        ? translate("The witness lets one of the two voters continue alone.")
+        : translate("The quorum is {majority} of {voters}.", { majority, voters })}{" "}
       {!isWorking
         ? ""
         : (risk ??
           (spare < 0
-            ? say("The leader is {name}.", { name })
+            ? translate("The leader is {name}.", { name })
             : spare > 0
-              ? say("Further member failures tolerated: {spare}.", { spare })
+              ? translate("Further member failures tolerated: {spare}.", { spare })
               : hasWitness
-                ? say("One more failure can stop writes.")
-                : say("One more failure loses the quorum and stops writes.")))}
+                ? translate("One more failure can stop writes.")
+                : translate("One more failure loses the quorum and stops writes.")))}
     </p>
   );
 }
@@ -157,83 +166,83 @@ function Verdict({ members, hasProblem, risk }: VerdictProps) {
 type CardProps = Readonly<{
   health: MemberHealth;
   version: string | undefined;
-  ask: ((action: MemberAction) => void) | undefined;
+  onAction: ((action: MemberAction) => void) | undefined;
 }>;
 
-function MemberCard({ health, version, ask }: CardProps) {
+function MemberCard({ health, version, onAction }: CardProps) {
   const app = useApp();
-  const { member, status, isAnswering, refusal, origin } = health;
+  const { member, status, isResponding, rejection, origin } = health;
   const members = app.health.members.value;
   const { leader, hasStatus } = quorumOf(members);
   const isLeader = leader === member.id;
-  const voterRole = !isAnswering ? say("Unreachable") : hasStatus ? say("Follower") : say("Unknown");
-  const role = isLeader ? say("Leader") : member.isLearner ? say("Learner") : voterRole;
+  const voterRole = !isResponding ? translate("Unreachable") : hasStatus ? translate("Follower") : translate("Unknown");
+  const role = isLeader ? translate("Leader") : member.isLearner ? translate("Learner") : voterRole;
   const logInAgain = (): void => {
     app.connection.needsLogin.value = true;
   };
-  const figures = figuresOf(health, members);
-  const unknown = say("Unknown");
+  const stats = memberStatsOf(health, members);
+  const unknown = translate("Unknown");
   return (
-    <section class={`member ${isAnswering ? "" : "silent"}`} aria-label={member.name || hexId(member.id)}>
+    <section class={`member ${isResponding ? "" : "silent"}`} aria-label={member.name || hexId(member.id)}>
       <header>
-        <h2>{member.name || say("Not started yet")}</h2>
+        <h2>{member.name || translate("Not started yet")}</h2>
         <span class={`tag ${isLeader ? "leader" : ""}`}>{role}</span>
         {connectedTo(app.connection.origin.value, origin) ? (
-          <span class="tag">{say("Serves this page")}</span>
+          <span class="tag">{translate("Serves this page")}</span>
         ) : undefined}
       </header>
-      {isAnswering ? undefined : <Silence origin={origin} />}
-      {needsToken(refusal) ? (
+      {isResponding ? undefined : <UnreachableReason origin={origin} />}
+      {needsToken(rejection) ? (
         <p class="faint">
-          {say("The member responds, but does not know your login, for example because it has restarted.")}{" "}
+          {translate("The member responds, but does not know your login, for example because it has restarted.")}{" "}
           <button type="button" class="link" onClick={logInAgain}>
-            {say("Log in again")}
+            {translate("Log in again")}
           </button>
         </p>
       ) : (
-        <Problem error={refusal} />
+        <ErrorAlert error={rejection} />
       )}
-      <AnswerTimes samples={health.samples} />
+      <LatencyChart samples={health.samples} />
       <dl>
-        <dt>{say("Replication lag")}</dt>
-        <dd>{figures?.lag ?? unknown}</dd>
-        <dt>{say("Database size")}</dt>
-        <dd>{figures?.size ?? unknown}</dd>
-        <dt>{say("In use")}</dt>
-        <dd>{figures?.inUse ?? unknown}</dd>
-        <dt>{say("Quota used")}</dt>
-        <dd>{figures?.quota ?? unknown}</dd>
+        <dt>{translate("Replication lag")}</dt>
+        <dd>{stats?.lag ?? unknown}</dd>
+        <dt>{translate("Database size")}</dt>
+        <dd>{stats?.size ?? unknown}</dd>
+        <dt>{translate("In use")}</dt>
+        <dd>{stats?.inUse ?? unknown}</dd>
+        <dt>{translate("Quota used")}</dt>
+        <dd>{stats?.quota ?? unknown}</dd>
         <dt>Quorate</dt>
         <dd>{version ?? unknown}</dd>
         <dt>etcd API</dt>
         <dd>{status?.version ?? unknown}</dd>
-        <dt>{say("Term and index")}</dt>
-        <dd>{figures?.position ?? unknown}</dd>
-        <dt>{say("Id")}</dt>
+        <dt>{translate("Term and index")}</dt>
+        <dd>{stats?.position ?? unknown}</dd>
+        <dt>{translate("Id")}</dt>
         <dd>
           <code>{hexId(member.id)}</code>
         </dd>
-        <dt>{say("Addresses")}</dt>
+        <dt>{translate("Addresses")}</dt>
         <dd class="addresses">{[...member.clientUrls, ...member.peerUrls].join(" ")}</dd>
       </dl>
-      {ask === undefined ? undefined : (
+      {onAction === undefined ? undefined : (
         <footer class="buttons">
           {member.isLearner ? (
-            <button type="button" onClick={() => ask("promote")}>
-              {say("Promote")}
+            <button type="button" onClick={() => onAction("promote")}>
+              {translate("Promote")}
             </button>
-          ) : isLeader || !isAnswering || leader === undefined ? undefined : (
-            <button type="button" onClick={() => ask("lead")}>
-              {say("Make leader")}
+          ) : isLeader || !isResponding || leader === undefined ? undefined : (
+            <button type="button" onClick={() => onAction("lead")}>
+              {translate("Make leader")}
             </button>
           )}
-          {isAnswering ? (
-            <button type="button" onClick={() => ask("defragment")}>
-              {say("Defragment")}
+          {isResponding ? (
+            <button type="button" onClick={() => onAction("defragment")}>
+              {translate("Defragment")}
             </button>
           ) : undefined}
-          <button type="button" onClick={() => ask("remove")}>
-            {say("Remove")}
+          <button type="button" onClick={() => onAction("remove")}>
+            {translate("Remove")}
           </button>
         </footer>
       )}
@@ -242,22 +251,25 @@ function MemberCard({ health, version, ask }: CardProps) {
 }
 
 /** Why a member has not responded, as far as the page knows. */
-function Silence({ origin }: { origin: string | undefined }) {
+function UnreachableReason({ origin }: { origin: string | undefined }) {
   const { blockedOrigins } = useApp().connection;
-  if (origin === undefined) return <p class="problem">{say("The member has not advertised any client URLs.")}</p>;
+  if (origin === undefined) return <p class="problem">{translate("The member has not advertised any client URLs.")}</p>;
   const url = origin || location.origin;
   return blockedOrigins.value.has(origin) ? (
     <p class="faint">
-      {say("The page's security policy does not list {url}. If this address is new, reload the page.", { url })}{" "}
+      {translate("The page's security policy does not list {url}. If this address is new, reload the page.", { url })}{" "}
       <button type="button" class="link" onClick={() => location.reload()}>
-        {say("Reload")}
+        {translate("Reload")}
       </button>
     </p>
   ) : (
     <p class="problem">
-      {say("This browser cannot reach the member at {url}. It may be down, or reachable only from another network.", {
-        url,
-      })}
+      {translate(
+        "This browser cannot reach the member at {url}. It may be down, or reachable only from another network.",
+        {
+          url,
+        },
+      )}
     </p>
   );
 }

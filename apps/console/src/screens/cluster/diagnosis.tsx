@@ -1,14 +1,14 @@
 import { plainCommand } from "../../commands/command.js";
-import { say } from "../../language/say.js";
-import type { Cause } from "../../member/insight.js";
-import { CommandLine } from "../../parts/command-line.js";
-import { addressOf } from "../../route.js";
+import { translate } from "../../language/translate.js";
+import type { Cause } from "../../member/diagnostics.js";
+import { CommandLine } from "../../components/command-line.js";
+import { urlOf } from "../../route.js";
 
 /** Shows the root causes that the diagnosis has found, most severe first. The member supplies the texts. */
 export function Diagnosis({ causes }: { causes: readonly Cause[] }) {
   if (causes.length === 0) return undefined;
   return (
-    <section class="findings" aria-label={say("Diagnosis")}>
+    <section class="findings" aria-label={translate("Diagnosis")}>
       {causes.map((cause) => (
         <CauseCard key={`${cause.finding.kind} ${cause.finding.sentence}`} {...cause} />
       ))}
@@ -22,17 +22,17 @@ function CauseCard({ finding: { severity, sentence, advice = "" }, symptoms = []
     <div class={`verdict cause ${severity === "CRITICAL" ? "bad" : severity === "WARNING" ? "careful" : "note"}`}>
       <h2>{sentence}</h2>
       <dl>
-        {symptoms.length === 0 ? undefined : <dt>{say("Symptoms")}</dt>}
+        {symptoms.length === 0 ? undefined : <dt>{translate("Symptoms")}</dt>}
         {symptoms.map((one) => (
           <dd key={one.sentence}>
             {one.sentence} {one.kind === "slow-request" ? <WithTraces text={one.advice ?? ""} /> : undefined}
           </dd>
         ))}
-        {reactions.length === 0 ? undefined : <dt>{say("Response")}</dt>}
+        {reactions.length === 0 ? undefined : <dt>{translate("Response")}</dt>}
         {reactions.map((one) => (
           <dd key={one}>{one}</dd>
         ))}
-        <dt>{say("Action")}</dt>
+        <dt>{translate("Action")}</dt>
         <dd>
           <WithTraces text={advice} />
         </dd>
@@ -47,7 +47,7 @@ function WithTraces({ text }: { text: string }) {
     at % 2 === 0 ? (
       part
     ) : (
-      <a key={part} href={addressOf("requests", { id: part })}>
+      <a key={part} href={urlOf("requests", { id: part })}>
         {part}
       </a>
     ),

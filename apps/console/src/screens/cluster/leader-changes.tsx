@@ -1,5 +1,5 @@
-import { say, sayTime } from "../../language/say.js";
-import type { LeaderChange, MemberCondition } from "../../member/insight.js";
+import { translate, formatDateTime } from "../../language/translate.js";
+import type { LeaderChange, MemberCondition } from "../../member/diagnostics.js";
 import { nameOf } from "./link-map.js";
 
 type Props = Readonly<{ changes: readonly LeaderChange[]; members: readonly MemberCondition[] }>;
@@ -8,20 +8,20 @@ type Props = Readonly<{ changes: readonly LeaderChange[]; members: readonly Memb
 export function LeaderChanges({ changes, members }: Props) {
   if (changes.length === 0) return undefined;
   return (
-    <section class="leader-changes" aria-label={say("Recent leader changes")}>
-      <h2>{say("Recent leader changes")}</h2>
+    <section class="leader-changes" aria-label={translate("Recent leader changes")}>
+      <h2>{translate("Recent leader changes")}</h2>
       <table>
         <thead>
           <tr>
-            <th scope="col">{say("Time")}</th>
-            <th scope="col">{say("New leader")}</th>
-            <th scope="col">{say("Reason")}</th>
+            <th scope="col">{translate("Time")}</th>
+            <th scope="col">{translate("New leader")}</th>
+            <th scope="col">{translate("Reason")}</th>
           </tr>
         </thead>
         <tbody>
           {changes.map(({ term, time_us, leader_id, previous_id, reason }) => (
             <tr key={`${term} ${time_us}`}>
-              <td>{sayTime(Number(time_us ?? 0) / 1000)}</td>
+              <td>{formatDateTime(Number(time_us ?? 0) / 1000)}</td>
               <td>{nameOf(leader_id, members)}</td>
               <td>{explain(reason, nameOf(previous_id, members))}</td>
             </tr>
@@ -35,28 +35,28 @@ export function LeaderChanges({ changes, members }: Props) {
 function explain(reason: string | undefined, name: string): string {
   switch (reason) {
     case "requested":
-      return say("{name} was asked to hand over", { name });
+      return translate("{name} was asked to hand over", { name });
     case "stopped":
-      return say("{name} stopped", { name });
+      return translate("{name} stopped", { name });
     case "timeout":
-      return say("{name} did not respond", { name });
+      return translate("{name} did not respond", { name });
     case "no-quorum":
-      return say("{name} reached no quorum", { name });
+      return translate("{name} reached no quorum", { name });
     case "cut-link":
-      return say("{name} had a cut link", { name });
+      return translate("{name} had a cut link", { name });
     case "slow-link":
-      return say("{name} had slow or lossy links", { name });
+      return translate("{name} had slow or lossy links", { name });
     case "disk-stalled":
-      return say("The disk of {name} was stalled or full", { name });
+      return translate("The disk of {name} was stalled or full", { name });
     case "slow-disk":
-      return say("The disk of {name} was slow", { name });
+      return translate("The disk of {name} was slow", { name });
     case "cpu-starved":
-      return say("{name} was short of CPU time", { name });
+      return translate("{name} was short of CPU time", { name });
     case "witness-claim":
-      return say("Claimed at the witness, to serve alone");
+      return translate("Claimed at the witness, to serve alone");
     case "transfer":
-      return say("{name} handed over", { name });
+      return translate("{name} handed over", { name });
     default:
-      return say("Unknown");
+      return translate("Unknown");
   }
 }

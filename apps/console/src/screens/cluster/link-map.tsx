@@ -1,5 +1,5 @@
-import { say } from "../../language/say.js";
-import type { ClusterLink, MemberCondition } from "../../member/insight.js";
+import { translate } from "../../language/translate.js";
+import type { ClusterLink, MemberCondition } from "../../member/diagnostics.js";
 
 type Props = Readonly<{
   links: readonly ClusterLink[];
@@ -14,7 +14,7 @@ const nameLengthMax = 18;
 export function LinkMap({ links, members, leader }: Props) {
   const name = (id: string | undefined): string => nameOf(id, members);
   const sorted = members.toSorted((a, b) => name(a.member_id).localeCompare(name(b.member_id)));
-  const placeOf = (id: string | undefined) => {
+  const positionOf = (id: string | undefined) => {
     const angle = (2 * Math.PI * sorted.findIndex(({ member_id }) => member_id === id)) / sorted.length;
     return { x: radius * Math.sin(angle), y: -radius * Math.cos(angle) };
   };
@@ -23,13 +23,13 @@ export function LinkMap({ links, members, leader }: Props) {
       ? [name(one_id), name(other_id)].sort().join(" ↔ ")
       : `${name(from_id)} → ${name(from_id === one_id ? other_id : one_id)}`;
   const rows = links.map((link) => ({ link, title: titleOf(link) })).sort((a, b) => a.title.localeCompare(b.title));
-  const height = 175 + Math.max(...sorted.map(({ member_id }) => placeOf(member_id).y));
+  const height = 175 + Math.max(...sorted.map(({ member_id }) => positionOf(member_id).y));
   return (
-    <section class="links" aria-label={say("Links between members")}>
-      <h2>{say("Links between members")}</h2>
+    <section class="links" aria-label={translate("Links between members")}>
+      <h2>{translate("Links between members")}</h2>
       <svg viewBox={`-170 -135 340 ${height}`} aria-hidden="true">
         {rows.map(({ link, title }) => {
-          const [from, to] = [placeOf(link.one_id), placeOf(link.other_id)];
+          const [from, to] = [positionOf(link.one_id), positionOf(link.other_id)];
           const { text, tone } = describe(link);
           return (
             <g key={title} class={`link-${tone}`}>
@@ -43,7 +43,7 @@ export function LinkMap({ links, members, leader }: Props) {
           );
         })}
         {sorted.map(({ member_id: id }) => {
-          const { x, y } = placeOf(id);
+          const { x, y } = positionOf(id);
           return (
             <g key={id}>
               <circle cx={x} cy={y} r={10} class={leader === id ? "leads" : ""} />
@@ -57,9 +57,9 @@ export function LinkMap({ links, members, leader }: Props) {
       <table>
         <thead>
           <tr>
-            <th scope="col">{say("Link")}</th>
-            <th scope="col">{say("State")}</th>
-            <th scope="col">{say("Round trip")}</th>
+            <th scope="col">{translate("Link")}</th>
+            <th scope="col">{translate("State")}</th>
+            <th scope="col">{translate("Round trip")}</th>
           </tr>
         </thead>
         <tbody>
@@ -83,21 +83,21 @@ export function nameOf(id: string | undefined, members: readonly MemberCondition
 function describe({ state }: ClusterLink): { text: string; tone: "good" | "careful" | "bad" | "faint" } {
   switch (state) {
     case "good":
-      return { text: say("Good"), tone: "good" };
+      return { text: translate("Good"), tone: "good" };
     case "unsteady":
-      return { text: say("Recently late"), tone: "faint" };
+      return { text: translate("Recently late"), tone: "faint" };
     case "slow":
-      return { text: say("Slow"), tone: "careful" };
+      return { text: translate("Slow"), tone: "careful" };
     case "lossy":
-      return { text: say("Loses packets"), tone: "careful" };
+      return { text: translate("Loses packets"), tone: "careful" };
     case "drops-large-packets":
-      return { text: say("Drops large packets"), tone: "bad" };
+      return { text: translate("Drops large packets"), tone: "bad" };
     case "cut":
-      return { text: say("Cut"), tone: "bad" };
+      return { text: translate("Cut"), tone: "bad" };
     case "down":
-      return { text: say("No response"), tone: "bad" };
+      return { text: translate("No response"), tone: "bad" };
     default:
-      return { text: say("Unknown"), tone: "faint" };
+      return { text: translate("Unknown"), tone: "faint" };
   }
 }
 

@@ -1,30 +1,30 @@
 import { useApp } from "../../app.js";
 import { plainCommand } from "../../commands/command.js";
-import { say } from "../../language/say.js";
-import type { MigrationMember } from "../../member/insight.js";
+import { translate } from "../../language/translate.js";
+import type { MigrationMember } from "../../member/diagnostics.js";
 import { byName } from "../../member/member-order.js";
-import { CommandLine } from "../../parts/command-line.js";
-import { usePolled } from "../../parts/polled.js";
+import { CommandLine } from "../../components/command-line.js";
+import { usePolled } from "../../components/polled.js";
 
-const askEveryMs = 5000;
+const pollEveryMs = 5000;
 
 /** During a migration from etcd, shows which server each member runs, whether their hashes agree, and the next step. */
 export function Migration() {
-  const { insight } = useApp();
-  const { value: status } = usePolled((stop) => insight.migration(stop), { everyMs: askEveryMs });
+  const { diagnostics } = useApp();
+  const { value: status } = usePolled((stop) => diagnostics.migration(stop), { everyMs: pollEveryMs });
   if (status?.phase !== "MIGRATING") return undefined;
   const { members = [], next_step: nextStep = "" } = status;
   const differs = members.some(({ hash }) => hash === "DIFFERENT");
   return (
-    <section aria-label={say("Migration from etcd")}>
-      <h2>{say("Migration from etcd")}</h2>
+    <section aria-label={translate("Migration from etcd")}>
+      <h2>{translate("Migration from etcd")}</h2>
       <div class="wide-table">
         <table>
           <thead>
             <tr>
-              <th scope="col">{say("Member")}</th>
-              <th scope="col">{say("Program")}</th>
-              <th scope="col">{say("Key history hash")}</th>
+              <th scope="col">{translate("Member")}</th>
+              <th scope="col">{translate("Program")}</th>
+              <th scope="col">{translate("Key history hash")}</th>
             </tr>
           </thead>
           <tbody>
@@ -39,7 +39,7 @@ export function Migration() {
         </table>
       </div>
       <p class={`verdict ${differs ? "bad" : "note"}`}>
-        <strong>{say("Next step:")}</strong> {nextStep}
+        <strong>{translate("Next step:")}</strong> {nextStep}
       </p>
       <CommandLine command={plainCommand("migration", "status")} />
     </section>
@@ -48,10 +48,10 @@ export function Migration() {
 
 function programOf({ kind, version = "" }: MigrationMember): string {
   if (kind === "ETCD") return `etcd ${version}`;
-  return kind === "QUORATE" ? "Quorate" : say("not reached");
+  return kind === "QUORATE" ? "Quorate" : translate("not reached");
 }
 
 function hashOf({ hash }: MigrationMember): string {
-  if (hash === "EQUAL") return say("equal");
-  return hash === "DIFFERENT" ? say("different") : say("not compared");
+  if (hash === "EQUAL") return translate("equal");
+  return hash === "DIFFERENT" ? translate("different") : translate("not compared");
 }

@@ -3,7 +3,7 @@ import { leaderOf, type MemberHealth } from "../../member/health.js";
 /** The cluster's quorum state, as seen from this browser. */
 export type Quorum = Readonly<{
   voters: number;
-  answering: number;
+  responding: number;
   /** The number of voters that form a quorum. */
   majority: number;
   leader: string | undefined;
@@ -20,18 +20,18 @@ export type Quorum = Readonly<{
 
 export function quorumOf(members: readonly MemberHealth[]): Quorum {
   const voters = members.filter(({ member }) => !member.isLearner);
-  const answering = voters.filter(({ isAnswering }) => isAnswering);
+  const responding = voters.filter(({ isResponding }) => isResponding);
   const majority = majorityOf(voters.length);
-  const hasWitness = voters.length === 2 && answering.some(({ isRedundant }) => isRedundant !== undefined);
-  const isRedundant = answering.length === 2 && answering.every((one) => one.isRedundant === true);
+  const hasWitness = voters.length === 2 && responding.some(({ isRedundant }) => isRedundant !== undefined);
+  const isRedundant = responding.length === 2 && responding.every((one) => one.isRedundant === true);
   return {
     voters: voters.length,
-    answering: answering.length,
+    responding: responding.length,
     majority,
     leader: leaderOf(members),
     hasStatus: members.some(({ status }) => status !== undefined),
     hasWitness,
-    spare: hasWitness ? Number(isRedundant) : answering.length - majority,
+    spare: hasWitness ? Number(isRedundant) : responding.length - majority,
   };
 }
 

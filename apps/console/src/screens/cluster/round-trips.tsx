@@ -1,4 +1,4 @@
-import { say } from "../../language/say.js";
+import { translate } from "../../language/translate.js";
 import type { MemberHealth } from "../../member/health.js";
 
 const slowMs = 10;
@@ -9,12 +9,12 @@ export function RoundTrips({ members }: { members: readonly MemberHealth[] }) {
   const slowest = Math.max(...members.flatMap(({ roundTripsMs }) => [...roundTripsMs.values()]));
   return (
     <section class="round-trips">
-      <h2>{say("Round-trip time between members")}</h2>
+      <h2>{translate("Round-trip time between members")}</h2>
       <div class="wide-table">
         <table>
           <thead>
             <tr>
-              <th scope="col">{say("From / to")}</th>
+              <th scope="col">{translate("From / to")}</th>
               {members.map(({ member }) => (
                 <th key={member.id} scope="col">
                   {member.name}
@@ -45,8 +45,8 @@ export function RoundTrips({ members }: { members: readonly MemberHealth[] }) {
         </table>
       </div>
       <p class="faint legend">
-        <span class="slow">{say("Amber")}</span>{" "}
-        {say(
+        <span class="slow">{translate("Amber")}</span>{" "}
+        {translate(
           "marks the slowest links: over {ms} ms, and at least half of the highest time. Busy CPUs raise these times too.",
           { ms: slowMs },
         )}

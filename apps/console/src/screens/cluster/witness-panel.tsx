@@ -1,7 +1,7 @@
 import { plainCommand } from "../../commands/command.js";
-import { say } from "../../language/say.js";
-import type { MemberCondition } from "../../member/insight.js";
-import { CommandLine } from "../../parts/command-line.js";
+import { translate } from "../../language/translate.js";
+import type { MemberCondition } from "../../member/diagnostics.js";
+import { CommandLine } from "../../components/command-line.js";
 
 /**
  * Shows whether each of two voters could continue alone. The witness is the bucket or shared directory that decides
@@ -12,8 +12,8 @@ export function WitnessPanel({ members }: { members: readonly MemberCondition[] 
   if (url === undefined) return undefined;
   const voters = members.filter(({ learner }) => learner !== true);
   return (
-    <section class="witness" aria-label={say("Witness")}>
-      <h2>{say("Witness")}</h2>
+    <section class="witness" aria-label={translate("Witness")}>
+      <h2>{translate("Witness")}</h2>
       <dl>
         <dt>URL</dt>
         <dd>{url}</dd>
@@ -28,9 +28,9 @@ export function WitnessPanel({ members }: { members: readonly MemberCondition[] 
 }
 
 function stateOf({ silent, witness }: MemberCondition): string {
-  if (silent === true) return say("Does not respond");
-  if (witness?.alone === true) return say("Serves alone");
-  if (witness?.problem !== undefined) return say("Cannot use the witness: {error}", { error: witness.problem });
+  if (silent === true) return translate("Does not respond");
+  if (witness?.alone === true) return translate("Serves alone");
+  if (witness?.problem !== undefined) return translate("Cannot use the witness: {error}", { error: witness.problem });
   const isReady = witness?.record !== undefined && witness.obstacle === undefined && witness.unverified === undefined;
-  return isReady ? say("Could continue alone") : say("Could not continue alone");
+  return isReady ? translate("Could continue alone") : translate("Could not continue alone");
 }

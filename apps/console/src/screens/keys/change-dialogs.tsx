@@ -5,17 +5,17 @@ import { useApp } from "../../app.js";
 import { noBytes } from "../../bytes/byte-string.js";
 import { visibleText } from "../../bytes/visible-text.js";
 import { deleteIfSame, putIfSame } from "../../commands/command.js";
-import { say } from "../../language/say.js";
-import type { Change, Entry } from "../../member/store.js";
-import { ActionDialog } from "../../parts/dialog.js";
-import { DiffView } from "../../parts/diff-view.js";
-import { ShownBytes } from "../../parts/shown-bytes.js";
+import { translate } from "../../language/translate.js";
+import type { WriteResult, Entry } from "../../member/store.js";
+import { ActionDialog } from "../../components/dialog.js";
+import { DiffView } from "../../components/diff-view.js";
+import { EscapedBytes } from "../../components/escaped-bytes.js";
 
 type Callbacks = Readonly<{ onClose: () => void; onDone: () => void }>;
 
-function checkDone(change: Change): void {
+function checkDone(change: WriteResult): void {
   if (change.kind === "overtaken")
-    throw new Error(say("Another client has just modified this key. Review the current value first."));
+    throw new Error(translate("Another client has just modified this key. Review the current value first."));
 }
 
 export function DeleteDialog({ entry, onClose, onDone }: { entry: Entry } & Callbacks) {
@@ -24,22 +24,22 @@ export function DeleteDialog({ entry, onClose, onDone }: { entry: Entry } & Call
   const act = async (): Promise<string> => {
     checkDone(await store.delete(key, modRevision));
     onDone();
-    return say("{key} was deleted.", { key: visibleText(key) });
+    return translate("{key} was deleted.", { key: visibleText(key) });
   };
   return (
     <ActionDialog
-      title={say("Delete this key?")}
-      verb={say("Delete")}
+      title={translate("Delete this key?")}
+      confirmLabel={translate("Delete")}
       isDangerous
       command={deleteIfSame(key, { modRevision })}
       act={act}
       onClose={onClose}
     >
       <p class="mono">
-        <ShownBytes bytes={key} />
+        <EscapedBytes bytes={key} />
       </p>
       <p>
-        {say(
+        {translate(
           "The key is deleted only if it is still at revision {revision}. Its value stays in the history until the next compaction.",
           { revision: modRevision },
         )}
@@ -60,12 +60,12 @@ export function RestoreDialog({ old, current, onClose, onDone }: Restoring & Cal
   const act = async (): Promise<string> => {
     checkDone(await store.put({ key, value, lease: keepsLease ? "keep" : "none" }, modRevision));
     onDone();
-    return say("The value of revision {revision} was restored.", { revision: old.modRevision });
+    return translate("The value of revision {revision} was restored.", { revision: old.modRevision });
   };
   return (
     <ActionDialog
-      title={say("Restore revision {revision}", { revision: old.modRevision })}
-      verb={say("Restore")}
+      title={translate("Restore revision {revision}", { revision: old.modRevision })}
+      confirmLabel={translate("Restore")}
       command={command}
       act={act}
       onClose={onClose}
@@ -73,8 +73,8 @@ export function RestoreDialog({ old, current, onClose, onDone }: Restoring & Cal
     >
       <p>
         {current === undefined
-          ? say("The key is created with this value and without a lease, if it still does not exist:")
-          : say("This value is written as a new revision if the key is still at revision {revision}:", {
+          ? translate("The key is created with this value and without a lease, if it still does not exist:")
+          : translate("This value is written as a new revision if the key is still at revision {revision}:", {
               revision: modRevision,
             })}
       </p>

@@ -4,16 +4,16 @@ import type { ByteString } from "../../bytes/byte-string.js";
 import { rangeOfKey } from "../../bytes/key-range.js";
 import { getCommand } from "../../commands/command.js";
 import { type PastEntry, readBeforeCreation, readPast } from "../../keys/read-history.js";
-import { say, sayBytes, sayTime } from "../../language/say.js";
-import type { ChangeNote } from "../../member/insight.js";
+import { translate, formatBytes, formatDateTime } from "../../language/translate.js";
+import type { RevisionMetadata } from "../../member/diagnostics.js";
 import type { Entry } from "../../member/store.js";
-import { CommandLine } from "../../parts/command-line.js";
-import { DiffView } from "../../parts/diff-view.js";
-import { usePolled } from "../../parts/polled.js";
-import { Problem } from "../../parts/problem.js";
+import { CommandLine } from "../../components/command-line.js";
+import { DiffView } from "../../components/diff-view.js";
+import { usePolled } from "../../components/polled.js";
+import { ErrorAlert } from "../../components/error-alert.js";
 import { ValueView } from "./value-view.js";
 
-const stepsAtOnce = 20;
+const versionsPerPage = 20;
 
 type KeyHistoryProps = Readonly<{
   name: ByteString;
@@ -28,9 +28,9 @@ type KeyHistoryProps = Readonly<{
  * from before the key was deleted and recreated are loaded separately.
  */
 export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
-  const { store, insight } = useApp();
-  const [steps, setSteps] = useState(stepsAtOnce);
-  const [isBeforeWanted, setBeforeWanted] = useState(entry === undefined);
+  const { store, diagnostics } = useApp();
+  const [steps, setSteps] = useState(versionsPerPage);
+  const [showsEarlierGenerations, setShowsEarlierGenerations] = useState(entry === undefined);
   // The selection is stored as revisions, because list indexes shift when the key is written.
   const [chosen, setChosen] = useState<string>();
   const [compared, setCompared] = useState<string>();
@@ -47,67 +47,67 @@ export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
       const { entries, end } = await readPast(read, entry, steps);
       return { entries: [entry, ...entries], end };
     },
-    { againOn: [entry?.modRevision, steps] },
+    { refetchOn: [entry?.modRevision, steps] },
   );
   const before = usePolled(
     async (signal) => {
       const watch = (from: number, stop: AbortSignal) => store.watch(name, from, AbortSignal.any([stop, signal]));
-      return isBeforeWanted ? readBeforeCreation(watch, entry?.createRevision) : undefined;
+      return showsEarlierGenerations ? readBeforeCreation(watch, entry?.createRevision) : undefined;
     },
-    { about: [isBeforeWanted] },
+    { about: [showsEarlierGenerations] },
   );
   const all: readonly PastEntry[] = [...(past.value?.entries ?? (entry ? [entry] : [])), ...(before.value ?? [])];
   const revisions = all.map(({ modRevision }) => modRevision);
-  const notes = usePolled(() => insight.changes(revisions), { againOn: [revisions.join()] });
+  const revisionMetadata = usePolled(() => diagnostics.changes(revisions), { refetchOn: [revisions.join()] });
   const at = Math.max(0, revisions.indexOf(chosen ?? ""));
   const shown = all[at];
   const other = all.find(({ modRevision }) => modRevision === compared) ?? all[at + 1];
   const error = past.error ?? before.error;
   if (shown === undefined) {
-    if (error !== undefined) return <Problem error={error} />;
+    if (error !== undefined) return <ErrorAlert error={error} />;
     return (
       <p class="faint">
         {before.value === undefined
-          ? say("Searching the history…")
-          : say("The retained history has no earlier version of this key.")}
+          ? translate("Searching the history…")
+          : translate("The retained history has no earlier version of this key.")}
       </p>
     );
   }
   return (
     <div class="history">
-      <Problem error={error} />
-      <ol aria-label={say("Revisions")}>
+      <ErrorAlert error={error} />
+      <ol aria-label={translate("Revisions")}>
         {all.map((one) => (
           <li key={one.modRevision}>
             <button type="button" aria-pressed={one === shown} onClick={() => setChosen(one.modRevision)}>
-              {say("Revision {revision}", { revision: one.modRevision })}
+              {translate("Revision {revision}", { revision: one.modRevision })}
               <span class="faint">
-                {say("version {version}", { version: one.version })} · {sayBytes(one.value.length)}
+                {translate("version {version}", { version: one.version })} · {formatBytes(one.value.length)}
                 {one.deletedIn === undefined
                   ? undefined
-                  : ` · ${say("deleted in revision {revision}", { revision: one.deletedIn })}`}
+                  : ` · ${translate("deleted in revision {revision}", { revision: one.deletedIn })}`}
               </span>
-              <Authorship note={notes.value?.find(({ revision }) => revision === one.modRevision)} />
+              <Authorship metadata={revisionMetadata.value?.find(({ revision }) => revision === one.modRevision)} />
             </button>
           </li>
         ))}
         <li class="faint">
           {past.value === undefined ? undefined : past.value.end === "created" ? (
             <>
-              {say("The key was created in this revision.")}{" "}
-              {!isBeforeWanted ? (
-                <button type="button" onClick={() => setBeforeWanted(true)}>
-                  {say("Find earlier versions")}
+              {translate("The key was created in this revision.")}{" "}
+              {!showsEarlierGenerations ? (
+                <button type="button" onClick={() => setShowsEarlierGenerations(true)}>
+                  {translate("Find earlier versions")}
                 </button>
               ) : before.value?.length === 0 ? (
-                say("The retained history has no earlier version of this key.")
+                translate("The retained history has no earlier version of this key.")
               ) : undefined}
             </>
           ) : past.value.end === "compacted" ? (
-            say("Earlier revisions have been compacted.")
+            translate("Earlier revisions have been compacted.")
           ) : (
-            <button type="button" onClick={() => setSteps(steps + stepsAtOnce)}>
-              {say("Older revisions")}
+            <button type="button" onClick={() => setSteps(steps + versionsPerPage)}>
+              {translate("Older revisions")}
             </button>
           )}
         </li>
@@ -116,14 +116,14 @@ export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
         {restore === undefined || shown.modRevision === entry?.modRevision ? undefined : (
           <div class="buttons">
             <button type="button" onClick={() => restore(shown)}>
-              {say("Restore revision {revision}", { revision: shown.modRevision })}
+              {translate("Restore revision {revision}", { revision: shown.modRevision })}
             </button>
           </div>
         )}
         <ValueView value={shown.value} />
         {all.length === 1 ? undefined : (
           <label>
-            {say("Compared with revision")}{" "}
+            {translate("Compared with revision")}{" "}
             <select value={other?.modRevision ?? ""} onChange={({ currentTarget }) => setCompared(currentTarget.value)}>
               {revisions.map((one) => (
                 <option key={one} value={one}>
@@ -134,7 +134,7 @@ export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
           </label>
         )}
         {other === undefined ? (
-          <p class="faint">{say("There is nothing older to compare it with.")}</p>
+          <p class="faint">{translate("There is nothing older to compare it with.")}</p>
         ) : (
           <DiffView before={other.value} after={shown.value} />
         )}
@@ -145,9 +145,9 @@ export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
 }
 
 /** When a value was written, and by whom. */
-function Authorship({ note }: { note: ChangeNote | undefined }) {
-  if (note?.time_us === undefined) return undefined;
-  const { user, address, program } = note;
-  const who = [user, address, program].filter((word) => word !== undefined && word !== "");
-  return <span class="faint">{[sayTime(Number(note.time_us) / 1000), ...who].join(" · ")}</span>;
+function Authorship({ metadata }: { metadata: RevisionMetadata | undefined }) {
+  if (metadata?.time_us === undefined) return undefined;
+  const { user, address, program } = metadata;
+  const author = [user, address, program].filter((word) => word !== undefined && word !== "");
+  return <span class="faint">{[formatDateTime(Number(metadata.time_us) / 1000), ...author].join(" · ")}</span>;
 }

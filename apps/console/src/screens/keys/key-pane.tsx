@@ -3,15 +3,15 @@ import { useApp } from "../../app.js";
 import type { ByteString } from "../../bytes/byte-string.js";
 import { rangeOfKey } from "../../bytes/key-range.js";
 import { visibleText } from "../../bytes/visible-text.js";
-import { editingOf } from "../../bytes/value-forms.js";
+import { toEditable } from "../../bytes/value-formats.js";
 import { getCommand } from "../../commands/command.js";
-import { say } from "../../language/say.js";
+import { translate } from "../../language/translate.js";
 import type { Entry } from "../../member/store.js";
-import { CommandLine, CopyButton } from "../../parts/command-line.js";
-import { Problem } from "../../parts/problem.js";
-import { Icon } from "../../parts/icon.js";
-import { usePolled } from "../../parts/polled.js";
-import { ShownBytes } from "../../parts/shown-bytes.js";
+import { CommandLine, CopyButton } from "../../components/command-line.js";
+import { ErrorAlert } from "../../components/error-alert.js";
+import { Icon } from "../../components/icon.js";
+import { usePolled } from "../../components/polled.js";
+import { EscapedBytes } from "../../components/escaped-bytes.js";
 import { DeleteDialog, RestoreDialog, type Restoring } from "./change-dialogs.js";
 import { KeyHistory } from "./key-history.js";
 import { ValueEditor } from "./value-editor.js";
@@ -34,65 +34,75 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
   const [deleting, setDeleting] = useState<Entry>();
   const [restoring, setRestoring] = useState<Restoring>();
   const [tab, setTab] = useState<"value" | "history">("value");
-  const asked = usePolled(async (signal) => ({ entry: await store.read(name, undefined, { signal, isPoll: true }) }), {
-    everyMs: entryEveryMs,
-    about: [name],
-  });
-  const entry = asked.value?.entry;
-  const written = (before: Entry | undefined): void => {
-    asked.askAgain();
+  const entryPoll = usePolled(
+    async (signal) => ({ entry: await store.read(name, undefined, { signal, isPoll: true }) }),
+    {
+      everyMs: entryEveryMs,
+      about: [name],
+    },
+  );
+  const entry = entryPoll.value?.entry;
+  const onWritten = (before: Entry | undefined): void => {
+    entryPoll.refetch();
     if (before === undefined) onChanged();
   };
   const edit = (): void => {
     if (entry !== undefined)
-      drafts.keep({ key: name, seen: entry.modRevision, lineEnd: "\n", ...editingOf(entry.value) });
+      drafts.save({ key: name, seen: entry.modRevision, lineEnd: "\n", ...toEditable(entry.value) });
   };
   return (
-    <section class="key-pane" tabIndex={-1} aria-label={say("Key {key}", { key: visibleText(name) })}>
+    <section class="key-pane" tabIndex={-1} aria-label={translate("Key {key}", { key: visibleText(name) })}>
       <header>
         <button
           type="button"
           class="quiet"
           onClick={onClose}
-          aria-label={say("Close the key")}
-          title={say("Close the key")}
+          aria-label={translate("Close the key")}
+          title={translate("Close the key")}
         >
           <Icon name="close" />
         </button>
         <h2>
-          <ShownBytes bytes={name} />
+          <EscapedBytes bytes={name} />
         </h2>
-        <CopyButton text={visibleText(name)} label={say("Copy the key")} />
+        <CopyButton text={visibleText(name)} label={translate("Copy the key")} />
       </header>
-      <Problem error={asked.error} />
-      {asked.value !== undefined && entry === undefined ? <p>{say("This key does not exist.")}</p> : undefined}
-      {entry === undefined ? undefined : <Facts entry={entry} />}
+      <ErrorAlert error={entryPoll.error} />
+      {entryPoll.value !== undefined && entry === undefined ? (
+        <p>{translate("This key does not exist.")}</p>
+      ) : undefined}
+      {entry === undefined ? undefined : <KeyMetadata entry={entry} />}
       {draft !== undefined ? (
-        <ValueEditor draft={draft} isRead={asked.value !== undefined} entry={entry} onSaved={() => written(entry)} />
-      ) : asked.value === undefined ? undefined : (
+        <ValueEditor
+          draft={draft}
+          isRead={entryPoll.value !== undefined}
+          entry={entry}
+          onSaved={() => onWritten(entry)}
+        />
+      ) : entryPoll.value === undefined ? undefined : (
         <>
           <div class="buttons">
             <button type="button" aria-pressed={tab === "value"} onClick={() => setTab("value")}>
-              {say("Value")}
+              {translate("Value")}
             </button>
             <button type="button" aria-pressed={tab === "history"} onClick={() => setTab("history")}>
-              {say("History")}
+              {translate("History")}
             </button>
             <span class="space" />
             {entry === undefined ? undefined : mayWrite ? (
               <>
                 <button type="button" class="main" onClick={edit}>
-                  {say("Edit")}
+                  {translate("Edit")}
                 </button>
                 <button type="button" onClick={() => setDeleting(entry)}>
-                  {say("Delete")}
+                  {translate("Delete")}
                 </button>
               </>
             ) : (
               <span class="faint">
                 {isReadOnly.value
-                  ? say("This console is read-only.")
-                  : say("You have read-only permission for this key.")}
+                  ? translate("This console is read-only.")
+                  : translate("You have read-only permission for this key.")}
               </span>
             )}
           </div>
@@ -115,7 +125,7 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
           entry={deleting}
           onClose={() => setDeleting(undefined)}
           onDone={() => {
-            asked.askAgain();
+            entryPoll.refetch();
             onChanged();
           }}
         />
@@ -124,25 +134,25 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
         <RestoreDialog
           {...restoring}
           onClose={() => setRestoring(undefined)}
-          onDone={() => written(restoring.current)}
+          onDone={() => onWritten(restoring.current)}
         />
       )}
     </section>
   );
 }
 
-function Facts({ entry }: { entry: Entry }) {
+function KeyMetadata({ entry }: { entry: Entry }) {
   const { modRevision, createRevision, version, lease } = entry;
   return (
     <dl class="facts">
-      <dt>{say("Revision")}</dt>
+      <dt>{translate("Revision")}</dt>
       <dd>{modRevision}</dd>
-      <dt>{say("Version")}</dt>
+      <dt>{translate("Version")}</dt>
       <dd>{version}</dd>
-      <dt>{say("Create revision")}</dt>
+      <dt>{translate("Create revision")}</dt>
       <dd>{createRevision}</dd>
-      <dt>{say("Lease")}</dt>
-      <dd>{lease === undefined ? say("none") : BigInt(lease).toString(16)}</dd>
+      <dt>{translate("Lease")}</dt>
+      <dd>{lease === undefined ? translate("none") : BigInt(lease).toString(16)}</dd>
     </dl>
   );
 }

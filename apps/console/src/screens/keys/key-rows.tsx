@@ -4,18 +4,18 @@ import type { ByteString } from "../../bytes/byte-string.js";
 import type { KeyRange } from "../../bytes/key-range.js";
 import { KeyTree, type Row } from "../../keys/key-tree.js";
 import { rangeOfFolder } from "../../keys/read-listing.js";
-import { say, sayNumber } from "../../language/say.js";
-import { Problem } from "../../parts/problem.js";
-import { Icon } from "../../parts/icon.js";
-import { LongList } from "../../parts/long-list.js";
-import { ShownBytes } from "../../parts/shown-bytes.js";
+import { translate, formatNumber } from "../../language/translate.js";
+import { ErrorAlert } from "../../components/error-alert.js";
+import { Icon } from "../../components/icon.js";
+import { VirtualList } from "../../components/virtual-list.js";
+import { EscapedBytes } from "../../components/escaped-bytes.js";
 
 type KeyRowsProps = Readonly<{
   range: KeyRange;
   prefix: ByteString;
   separator: ByteString;
   /** The keys are read again when one of these changes. */
-  againOn: readonly unknown[];
+  refetchOn: readonly unknown[];
   chosen: ByteString | undefined;
   choose: (key: ByteString) => void;
 }>;
@@ -25,57 +25,57 @@ const countedMax = 100;
 const pageStep = 15;
 
 /** The key tree, with the usual keyboard navigation of a tree view. */
-export function KeyRows({ range, prefix, separator, againOn, chosen, choose }: KeyRowsProps) {
+export function KeyRows({ range, prefix, separator, refetchOn, chosen, choose }: KeyRowsProps) {
   const { store } = useApp();
   const tree = useMemo(
-    () => new KeyTree((asked, limit) => store.keys(asked, limit), { separator, prefix, range }),
+    () => new KeyTree((readRange, limit) => store.keys(readRange, limit), { separator, prefix, range }),
     [store, separator, prefix, range.from, range.to],
   );
-  const [, setTurn] = useState(0);
+  const [, forceRender] = useState(0);
   const [error, setError] = useState<unknown>();
   const [active, setActive] = useState(0);
   const counts = useFolderCounts(range);
-  const seen = useRef({ first: 0, count: 0, isBusy: false, hasChanged: false, isStale: false });
+  const viewport = useRef({ first: 0, count: 0, isBusy: false, hasChanged: false, isStale: false });
   const height = matchMedia("(pointer: coarse)").matches ? touchRowHeight : rowHeight;
 
   const read = useCallback(async (): Promise<void> => {
-    const now = seen.current;
+    const loadState = viewport.current;
     // Only one load runs at a time. If one is running, this flag makes it do another pass for the new viewport.
-    now.hasChanged = true;
-    if (now.isBusy) return;
-    now.isBusy = true;
+    loadState.hasChanged = true;
+    if (loadState.isBusy) return;
+    loadState.isBusy = true;
     try {
-      while (now.hasChanged) {
-        now.hasChanged = false;
-        if (now.isStale) {
-          now.isStale = false;
+      while (loadState.hasChanged) {
+        loadState.hasChanged = false;
+        if (loadState.isStale) {
+          loadState.isStale = false;
           await tree.reload();
-          counts.forget();
+          counts.clear();
         }
-        while (await tree.fill(now.first, now.count)) setTurn((one) => one + 1);
+        while (await tree.fill(loadState.first, loadState.count)) forceRender((one) => one + 1);
         setError(undefined);
-        await counts.read(tree.rows(now.first, now.count));
-        setTurn((one) => one + 1);
+        await counts.read(tree.rows(loadState.first, loadState.count));
+        forceRender((one) => one + 1);
       }
     } catch (reason) {
-      now.isStale = true;
+      loadState.isStale = true;
       setError(reason);
     } finally {
-      now.isBusy = false;
+      loadState.isBusy = false;
     }
   }, [tree, counts]);
 
-  const onSeen = useCallback(
+  const onRangeChange = useCallback(
     (first: number, count: number) => {
-      Object.assign(seen.current, { first, count });
+      Object.assign(viewport.current, { first, count });
       void read();
     },
     [read],
   );
   useEffect(() => {
-    seen.current.isStale = true;
+    viewport.current.isStale = true;
     void read();
-  }, againOn);
+  }, refetchOn);
   useEffect(() => {
     if (error === undefined) return;
     const timer = setTimeout(read, 2000);
@@ -84,7 +84,7 @@ export function KeyRows({ range, prefix, separator, againOn, chosen, choose }: K
 
   const toggle = (folder: ByteString): void => {
     tree.toggle(folder);
-    setTurn((one) => one + 1);
+    forceRender((one) => one + 1);
     void read();
   };
   const open = (row: Row | undefined): void => {
@@ -125,18 +125,18 @@ export function KeyRows({ range, prefix, separator, againOn, chosen, choose }: K
     ));
   return (
     <>
-      <Problem error={error} />
-      {tree.rowCount === 0 ? <p class="faint">{say("There are no keys here.")}</p> : undefined}
-      <LongList
+      <ErrorAlert error={error} />
+      {tree.rowCount === 0 ? <p class="faint">{translate("There are no keys here.")}</p> : undefined}
+      <VirtualList
         class="tree"
         role="tree"
-        aria-label={say("Keys")}
+        aria-label={translate("Keys")}
         aria-activedescendant={`key-row-${active}`}
         tabIndex={0}
         count={tree.rowCount}
         rowHeight={height}
         showRow={active}
-        onSeen={onSeen}
+        onRangeChange={onRangeChange}
         onKeyDown={onKeyDown}
         render={render}
       />
@@ -166,7 +166,7 @@ function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRow
         role="treeitem"
         tabIndex={-1}
         aria-level={row.level}
-        aria-label={say("Not loaded yet")}
+        aria-label={translate("Not loaded yet")}
         style={style}
       />
     );
@@ -175,7 +175,7 @@ function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRow
   const isFolder = item.kind === "folder";
   // Show the full key in a top-level row, which has no parent to show the prefix, and for a key that equals its
   // folder's name.
-  const isWhole = level === 1 || item.key === prefix;
+  const isComplete = level === 1 || item.key === prefix;
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: the tree around it has the focus and hears the keys
     <div
@@ -191,9 +191,9 @@ function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRow
     >
       <span class={`arrow ${isOpen ? "open" : ""}`}>{isFolder ? <Icon name="folder" size={14} /> : undefined}</span>
       <span class="name">
-        <ShownBytes bytes={isWhole ? item.key : (item.key.slice(prefix.length) as ByteString)} />
+        <EscapedBytes bytes={isComplete ? item.key : (item.key.slice(prefix.length) as ByteString)} />
       </span>
-      {keys === undefined ? undefined : <span class="count">{sayNumber(keys)}</span>}
+      {keys === undefined ? undefined : <span class="count">{formatNumber(keys)}</span>}
     </div>
   );
 }
@@ -205,7 +205,7 @@ function useFolderCounts(range: KeyRange) {
     const known = new Map<ByteString, number>();
     return {
       of: (folder: ByteString): number | undefined => known.get(folder),
-      forget: (): void => known.clear(),
+      clear: (): void => known.clear(),
       read: async (rows: readonly Row[]): Promise<void> => {
         const folders = rows
           .flatMap((row) => (row.kind === "item" && row.item.kind === "folder" ? [row.item.key] : []))

@@ -4,13 +4,13 @@ import { type ByteString, noBytes } from "../../bytes/byte-string.js";
 import { rangeOfKey, rangeOfPrefix } from "../../bytes/key-range.js";
 import { visibleText } from "../../bytes/visible-text.js";
 import { getCommand } from "../../commands/command.js";
-import { say } from "../../language/say.js";
-import { may, readableParts, readableRanges } from "../../member/rights.js";
-import { BytesForm } from "../../parts/bytes-form.js";
-import { CommandLines } from "../../parts/command-line.js";
-import { Icon } from "../../parts/icon.js";
-import { ScreenHead } from "../../parts/screen-head.js";
-import { addressOfKey, bytesInRoute, go, route } from "../../route.js";
+import { translate } from "../../language/translate.js";
+import { isPermitted, readableParts, readableRanges } from "../../member/permissions.js";
+import { BytesForm } from "../../components/bytes-form.js";
+import { CommandLines } from "../../components/command-line.js";
+import { Icon } from "../../components/icon.js";
+import { ScreenHeader } from "../../components/screen-header.js";
+import { urlOfKey, bytesInRoute, navigate, route } from "../../route.js";
 import { FoundKeys } from "./found-keys.js";
 import { KeyPane } from "./key-pane.js";
 import { KeyRows } from "./key-rows.js";
@@ -24,40 +24,41 @@ export function KeysScreen() {
   const app = useApp();
   const key = bytesInRoute(route.value, "key");
   const prefix = bytesInRoute(route.value, "prefix") ?? noBytes;
-  const part = bytesInRoute(route.value, "part");
+  const substring = bytesInRoute(route.value, "part");
   const [separator, setSeparator] = useState(() => localStorage.getItem(separatorStorage) ?? "/");
   const [isAdding, setAdding] = useState(false);
-  const [turn, setTurn] = useState(0);
-  const rights = app.session.rights.value;
+  const [reloadCount, setReloadCount] = useState(0);
+  const permissionSet = app.session.rights.value;
   const range = rangeOfPrefix(prefix);
-  const searched = part ?? prefix;
-  const readable = readableParts(rights, range);
-  const reload = (): void => setTurn((one) => one + 1);
+  const searched = substring ?? prefix;
+  const readable = readableParts(permissionSet, range);
+  const reload = (): void => setReloadCount((one) => one + 1);
   const refresh = (): void => {
     reload();
     // The key listing shows the error if no member responds.
     app.session.refresh().catch(() => undefined);
   };
-  const listing = { range, againOn: [turn, rights], chosen: key };
-  const choose = (next: ByteString): void => go("keys", { key: next, prefix, part });
-  const mayAdd = !app.isReadOnly.value && (rights.isRoot || rights.permissions.some(({ writes }) => writes));
+  const listing = { range, refetchOn: [reloadCount, permissionSet], chosen: key };
+  const choose = (next: ByteString): void => navigate("keys", { key: next, prefix, part: substring });
+  const mayAdd =
+    !app.isReadOnly.value && (permissionSet.isRoot || permissionSet.permissions.some(({ writes }) => writes));
   return (
     <div class={`keys ${key === undefined ? "" : "with-key"}`}>
       <div class="key-list">
-        <ScreenHead title={say("Keys")}>
+        <ScreenHeader title={translate("Keys")}>
           {mayAdd ? (
             <button type="button" onClick={() => setAdding(true)}>
-              <Icon name="plus" size={16} /> {say("New key")}
+              <Icon name="plus" size={16} /> {translate("New key")}
             </button>
           ) : undefined}
-          <button type="button" onClick={refresh} aria-label={say("Refresh")} title={say("Refresh")}>
+          <button type="button" onClick={refresh} aria-label={translate("Refresh")} title={translate("Refresh")}>
             <Icon name="again" size={16} />
           </button>
-        </ScreenHead>
-        <SearchBar prefix={prefix} part={part} />
+        </ScreenHeader>
+        <SearchBar prefix={prefix} substring={substring} />
         <div class="options">
           <label>
-            {say("Separator")}{" "}
+            {translate("Separator")}{" "}
             <select
               value={separator}
               onChange={({ currentTarget }) => {
@@ -67,35 +68,35 @@ export function KeysScreen() {
             >
               {separators.map((one) => (
                 <option key={one} value={one}>
-                  {one || say("none")}
+                  {one || translate("none")}
                 </option>
               ))}
             </select>
           </label>
-          {searched === "" || !may(rights, "read", rangeOfKey(searched)) ? undefined : (
+          {searched === "" || !isPermitted(permissionSet, "read", rangeOfKey(searched)) ? undefined : (
             <button type="button" class="link" onClick={() => choose(searched)}>
-              {say("Open the key of this name, even if deleted")}
+              {translate("Open the key of this name, even if deleted")}
             </button>
           )}
-          {readable.length === 0 || may(rights, "read", range) ? undefined : (
-            <span>{say("Only the keys that you may read are included.")}</span>
+          {readable.length === 0 || isPermitted(permissionSet, "read", range) ? undefined : (
+            <span>{translate("Only the keys that you may read are included.")}</span>
           )}
         </div>
         <UnsavedEdits current={key} />
         {readable.length === 0 ? (
           <p class="faint">
-            {readableRanges(rights).length === 0
-              ? say("You have no read permission for any key.")
-              : say("You have no read permission for this prefix.")}
+            {readableRanges(permissionSet).length === 0
+              ? translate("You have no read permission for any key.")
+              : translate("You have no read permission for this prefix.")}
           </p>
-        ) : part === undefined ? (
+        ) : substring === undefined ? (
           <KeyRows
             key={`${separator}\0${prefix}`}
             {...{ ...listing, prefix, choose }}
             separator={separator as ByteString}
           />
         ) : (
-          <FoundKeys key={JSON.stringify([prefix, part])} {...{ ...listing, part, choose }} />
+          <FoundKeys key={JSON.stringify([prefix, substring])} {...{ ...listing, substring, choose }} />
         )}
         <CommandLines commands={readable.map((one) => getCommand(one, "--keys-only"))} />
       </div>
@@ -103,14 +104,14 @@ export function KeysScreen() {
         <KeyPane
           key={key}
           name={key}
-          mayWrite={!app.isReadOnly.value && may(rights, "write", rangeOfKey(key))}
+          mayWrite={!app.isReadOnly.value && isPermitted(permissionSet, "write", rangeOfKey(key))}
           onChanged={reload}
-          onClose={() => go("keys", { prefix, part })}
+          onClose={() => navigate("keys", { prefix, part: substring })}
         />
       )}
       {isAdding ? (
         <NewKey
-          beginning={prefix}
+          initialPrefix={prefix}
           onClose={() => setAdding(false)}
           onAdded={(added) => {
             reload();
@@ -122,25 +123,25 @@ export function KeysScreen() {
   );
 }
 
-function SearchBar({ prefix, part }: { prefix: ByteString; part: ByteString | undefined }) {
-  const kindInAddress = part === undefined ? "prefix" : "part";
+function SearchBar({ prefix, substring }: { prefix: ByteString; substring: ByteString | undefined }) {
+  const kindInAddress = substring === undefined ? "prefix" : "part";
   const [kind, setKind] = useState(kindInAddress);
   useLayoutEffect(() => setKind(kindInAddress), [kindInAddress]);
   return (
     <BytesForm
-      label={say("Text in the key")}
-      value={part ?? prefix}
-      verb={say("Find")}
-      placeholder={say("/registry/pods/")}
-      onSend={(bytes) => go("keys", { [kind]: bytes })}
+      label={translate("Text in the key")}
+      value={substring ?? prefix}
+      submitLabel={translate("Find")}
+      placeholder={translate("/registry/pods/")}
+      onSubmit={(bytes) => navigate("keys", { [kind]: bytes })}
     >
       <select
-        aria-label={say("Search mode")}
+        aria-label={translate("Search mode")}
         value={kind}
         onChange={({ currentTarget }) => setKind(currentTarget.value)}
       >
-        <option value="prefix">{say("begins with")}</option>
-        <option value="part">{say("contains")}</option>
+        <option value="prefix">{translate("begins with")}</option>
+        <option value="part">{translate("contains")}</option>
       </select>
     </BytesForm>
   );
@@ -154,9 +155,9 @@ function UnsavedEdits({ current }: { current: ByteString | undefined }) {
   return (
     <p class="banner">
       <span>
-        {say("Unsaved changes:")}{" "}
+        {translate("Unsaved changes:")}{" "}
         {others.map(({ key }) => (
-          <a key={key} href={addressOfKey(key)}>
+          <a key={key} href={urlOfKey(key)}>
             {visibleText(key)}
           </a>
         ))}

@@ -2,43 +2,46 @@ import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { type ByteString, fromHex, fromText } from "../../bytes/byte-string.js";
 import { rangeOfKey } from "../../bytes/key-range.js";
-import { typedBytes, visibleText } from "../../bytes/visible-text.js";
+import { parseTypedBytes, visibleText } from "../../bytes/visible-text.js";
 import { putCommand, putIfSame } from "../../commands/command.js";
-import { say } from "../../language/say.js";
-import { may } from "../../member/rights.js";
-import { ActionDialog } from "../../parts/dialog.js";
-import { ShownBytes } from "../../parts/shown-bytes.js";
+import { translate } from "../../language/translate.js";
+import { isPermitted } from "../../member/permissions.js";
+import { ActionDialog } from "../../components/dialog.js";
+import { EscapedBytes } from "../../components/escaped-bytes.js";
 
 /**
  * Creates a key. An existing key is not overwritten, unless the user lacks the read permission that the check needs.
  */
 export function NewKey({
-  beginning,
+  initialPrefix,
   onClose,
   onAdded,
 }: {
-  beginning: ByteString;
+  initialPrefix: ByteString;
   onClose: () => void;
   /** Called for a key that the user may read. */
   onAdded: (key: ByteString) => void;
 }) {
   const { store, session } = useApp();
-  const [name, setName] = useState(visibleText(beginning));
+  const [name, setName] = useState(visibleText(initialPrefix));
   const [text, setText] = useState("");
   const [isHex, setHex] = useState(false);
-  const key = typedBytes(name);
+  const key = parseTypedBytes(name);
   const value = isHex ? fromHex(text) : fromText(text);
-  const rights = session.rights.value;
-  const isWriteOnly = key !== "" && may(rights, "write", rangeOfKey(key)) && !may(rights, "read", rangeOfKey(key));
+  const permissionSet = session.rights.value;
+  const isWriteOnly =
+    key !== "" &&
+    isPermitted(permissionSet, "write", rangeOfKey(key)) &&
+    !isPermitted(permissionSet, "read", rangeOfKey(key));
   const act = async (): Promise<string | undefined> => {
     if (value === undefined) return undefined;
     if (isWriteOnly) await store.overwrite(key, value);
     else {
       const change = await store.put({ key, value }, "0");
-      if (change.kind === "overtaken") throw new Error(say("This key already exists. Open it to edit it."));
+      if (change.kind === "overtaken") throw new Error(translate("This key already exists. Open it to edit it."));
       onAdded(key);
     }
-    return say("{key} was saved.", { key: visibleText(key) });
+    return translate("{key} was saved.", { key: visibleText(key) });
   };
   const command =
     key === "" || value === undefined
@@ -47,9 +50,16 @@ export function NewKey({
         ? putCommand(key, value)
         : putIfSame({ key, value, keepsLease: false }, { modRevision: "0" });
   return (
-    <ActionDialog title={say("New key")} verb={say("Write")} command={command} act={act} onClose={onClose} isWide>
+    <ActionDialog
+      title={translate("New key")}
+      confirmLabel={translate("Write")}
+      command={command}
+      act={act}
+      onClose={onClose}
+      isWide
+    >
       <label class="field">
-        {say("Key")}
+        {translate("Key")}
         <input
           class="mono"
           required
@@ -60,17 +70,17 @@ export function NewKey({
         />
       </label>
       {key === fromText(name) ? (
-        <p class="faint">{say("Type other bytes as \\x00 to \\xff. Any other backslash stands for itself.")}</p>
+        <p class="faint">{translate("Type other bytes as \\x00 to \\xff. Any other backslash stands for itself.")}</p>
       ) : (
         <p class="faint">
-          {say("With its escapes replaced, the key is:")}{" "}
+          {translate("With its escapes replaced, the key is:")}{" "}
           <code>
-            <ShownBytes bytes={key} />
+            <EscapedBytes bytes={key} />
           </code>
         </p>
       )}
       <label class="field">
-        {say("Value")}
+        {translate("Value")}
         <textarea
           class="mono"
           rows={8}
@@ -81,13 +91,15 @@ export function NewKey({
       </label>
       <label class="check">
         <input type="checkbox" checked={isHex} onChange={({ currentTarget }) => setHex(currentTarget.checked)} />
-        {say("Hexadecimal bytes")}
+        {translate("Hexadecimal bytes")}
       </label>
       {value === undefined ? (
-        <p class="problem">{say("Enter each byte as two hexadecimal digits: 00 ff 41.")}</p>
+        <p class="problem">{translate("Enter each byte as two hexadecimal digits: 00 ff 41.")}</p>
       ) : undefined}
       {isWriteOnly ? (
-        <p class="problem">{say("You may not read this key. If it exists, its value and its lease are replaced.")}</p>
+        <p class="problem">
+          {translate("You may not read this key. If it exists, its value and its lease are replaced.")}
+        </p>
       ) : undefined}
     </ActionDialog>
   );

@@ -2,16 +2,16 @@ import { useEffect, useState } from "preact/hooks";
 import { type ByteString, fromText, toText } from "../../bytes/byte-string.js";
 import { readKubernetes } from "../../bytes/kubernetes.js";
 import { decompress, isCompressed } from "../../bytes/kubernetes-compression.js";
-import { type Form, formsOf, hexRows, jsonToYaml, layOutJson } from "../../bytes/value-forms.js";
-import { say, sayBytes, sayTime } from "../../language/say.js";
-import { ShownBytes } from "../../parts/shown-bytes.js";
+import { type ValueFormat, formatsOf, hexRows, jsonToYaml, prettyPrintJson } from "../../bytes/value-formats.js";
+import { translate, formatBytes, formatDateTime } from "../../language/translate.js";
+import { EscapedBytes } from "../../components/escaped-bytes.js";
 
 /** Values are truncated to this many bytes at first, because browsers are slow to render more. */
 const shownMax = 50_000;
 
 /** A value, or the object in it if Kubernetes has compressed it. */
 export function ValueView({ value }: { value: ByteString }) {
-  return isCompressed(value) ? <CompressedView key={value} value={value} /> : <FormsView value={value} />;
+  return isCompressed(value) ? <CompressedView key={value} value={value} /> : <FormattedValue value={value} />;
 }
 
 function CompressedView({ value }: { value: ByteString }) {
@@ -21,64 +21,64 @@ function CompressedView({ value }: { value: ByteString }) {
     <>
       <p class="faint">
         {plain === undefined
-          ? say("Compressed by Kubernetes; shown as stored")
-          : say("Compressed by Kubernetes to {size}; shown decompressed", { size: sayBytes(value.length) })}
+          ? translate("Compressed by Kubernetes; shown as stored")
+          : translate("Compressed by Kubernetes to {size}; shown decompressed", { size: formatBytes(value.length) })}
       </p>
-      <FormsView value={plain ?? value} />
+      <FormattedValue value={plain ?? value} />
     </>
   );
 }
 
 /** Shows a value in its most informative format, with buttons for the others. */
-function FormsView({ value }: { value: ByteString }) {
-  const forms = formsOf(value);
-  const [wanted, setWanted] = useState<Form>();
-  const [isWhole, setWhole] = useState(false);
-  const form = wanted !== undefined && forms.includes(wanted) ? wanted : (forms[0] ?? "text");
-  const names: Readonly<Record<Form, string>> = {
-    text: say("Text"),
+function FormattedValue({ value }: { value: ByteString }) {
+  const formats = formatsOf(value);
+  const [wanted, setWanted] = useState<ValueFormat>();
+  const [isComplete, setComplete] = useState(false);
+  const format = wanted !== undefined && formats.includes(wanted) ? wanted : (formats[0] ?? "text");
+  const names: Readonly<Record<ValueFormat, string>> = {
+    text: translate("Text"),
     json: "JSON",
     yaml: "YAML",
     kubernetes: "Kubernetes",
-    hex: say("Bytes"),
+    hex: translate("Bytes"),
   };
-  const isCut = form !== "kubernetes" && value.length > shownMax && !isWhole;
+  const isTruncated = format !== "kubernetes" && value.length > shownMax && !isComplete;
   // JSON and YAML are truncated after formatting, because truncated JSON cannot be parsed.
-  const isCutFirst = isCut && (form === "hex" || form === "text");
+  const truncatesFirst = isTruncated && (format === "hex" || format === "text");
   const text =
-    form === "kubernetes" ? value : textIn(form, isCutFirst ? (value.slice(0, shownMax) as ByteString) : value);
+    format === "kubernetes" ? value : textIn(format, truncatesFirst ? (value.slice(0, shownMax) as ByteString) : value);
   return (
     <>
       <div class="forms">
-        {forms.map((one) => (
-          <button key={one} type="button" aria-pressed={one === form} onClick={() => setWanted(one)}>
+        {formats.map((one) => (
+          <button key={one} type="button" aria-pressed={one === format} onClick={() => setWanted(one)}>
             {names[one]}
           </button>
         ))}
-        <span class="faint">{sayBytes(value.length)}</span>
+        <span class="faint">{formatBytes(value.length)}</span>
       </div>
-      {form === "kubernetes" ? (
+      {format === "kubernetes" ? (
         <KubernetesView value={value} />
       ) : (
         // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and the keyboard has to reach that
-        <pre class={`value ${form}`} tabIndex={0}>
-          <ShownBytes bytes={(isCut ? text.slice(0, shownMax) : text) as ByteString} layout="block" />
+        <pre class={`value ${format}`} tabIndex={0}>
+          <EscapedBytes bytes={(isTruncated ? text.slice(0, shownMax) : text) as ByteString} layout="block" />
         </pre>
       )}
-      {isCut ? (
-        <button type="button" onClick={() => setWhole(true)}>
-          {say("Show all {size}", { size: sayBytes(value.length) })}
+      {isTruncated ? (
+        <button type="button" onClick={() => setComplete(true)}>
+          {translate("Show all {size}", { size: formatBytes(value.length) })}
         </button>
       ) : undefined}
     </>
   );
 }
 
-function textIn(form: Exclude<Form, "kubernetes">, value: ByteString): ByteString {
+function textIn(format: Exclude<ValueFormat, "kubernetes">, value: ByteString): ByteString {
   const text = toText(value) ?? "";
-  if (form === "json") return fromText(layOutJson(text));
-  if (form === "yaml") return fromText(jsonToYaml(text));
-  return form === "hex" ? fromText(hexRows(value)) : value;
+  if (format === "json") return fromText(prettyPrintJson(text));
+  if (format === "yaml") return fromText(jsonToYaml(text));
+  return format === "hex" ? fromText(hexRows(value)) : value;
 }
 
 function KubernetesView({ value }: { value: ByteString }) {
@@ -86,16 +86,16 @@ function KubernetesView({ value }: { value: ByteString }) {
   if (object === undefined) return undefined;
   const { createdSeconds } = object;
   const rows: readonly (readonly [string, ByteString])[] = [
-    [say("Type"), `${object.apiVersion} ${object.kind}` as ByteString],
-    [say("Name"), object.name],
-    [say("Namespace"), object.namespace],
+    [translate("Type"), `${object.apiVersion} ${object.kind}` as ByteString],
+    [translate("Name"), object.name],
+    [translate("Namespace"), object.namespace],
     ["UID", object.uid],
-    [say("Created"), fromText(createdSeconds === undefined ? "" : sayTime(createdSeconds * 1000))],
-    [say("Size"), fromText(sayBytes(object.size))],
+    [translate("Created"), fromText(createdSeconds === undefined ? "" : formatDateTime(createdSeconds * 1000))],
+    [translate("Size"), fromText(formatBytes(object.size))],
   ];
   const lists = [
-    [say("Labels"), object.labels],
-    [say("Annotations"), object.annotations],
+    [translate("Labels"), object.labels],
+    [translate("Annotations"), object.annotations],
   ] as const;
   return (
     <dl class="kubernetes">
@@ -104,7 +104,7 @@ function KubernetesView({ value }: { value: ByteString }) {
           <div key={name}>
             <dt>{name}</dt>
             <dd>
-              <ShownBytes bytes={text} />
+              <EscapedBytes bytes={text} />
             </dd>
           </div>
         ),
@@ -116,7 +116,7 @@ function KubernetesView({ value }: { value: ByteString }) {
             <dd>
               {pairs.map(([label, content]) => (
                 <div key={label}>
-                  <ShownBytes bytes={label} /> = <ShownBytes bytes={content} />
+                  <EscapedBytes bytes={label} /> = <EscapedBytes bytes={content} />
                 </div>
               ))}
             </dd>

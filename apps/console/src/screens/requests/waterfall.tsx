@@ -1,22 +1,22 @@
 import { useApp } from "../../app.js";
-import { namingCommand } from "../../commands/command.js";
-import { say, sayTime } from "../../language/say.js";
-import type { TraceSpan } from "../../member/insight.js";
-import { CommandLine } from "../../parts/command-line.js";
-import { Problem } from "../../parts/problem.js";
-import { Icon } from "../../parts/icon.js";
-import { usePolled } from "../../parts/polled.js";
-import { ScreenHead } from "../../parts/screen-head.js";
-import { addressOf } from "../../route.js";
-import { sayMicroseconds, shortMethod } from "./trace-words.js";
+import { commandWithNames } from "../../commands/command.js";
+import { translate, formatDateTime } from "../../language/translate.js";
+import type { TraceSpan } from "../../member/diagnostics.js";
+import { CommandLine } from "../../components/command-line.js";
+import { ErrorAlert } from "../../components/error-alert.js";
+import { Icon } from "../../components/icon.js";
+import { usePolled } from "../../components/polled.js";
+import { ScreenHeader } from "../../components/screen-header.js";
+import { urlOf } from "../../route.js";
+import { formatMicroseconds, shortMethod } from "./trace-format.js";
 
 /** The number of colours, which are assigned to members in order of appearance. */
 const colours = 5;
 
 /** A waterfall chart of one request's spans on all members. */
 export function Waterfall({ id }: { id: string }) {
-  const { insight } = useApp();
-  const { value, error } = usePolled((stop) => insight.trace(id, stop), { about: [id] });
+  const { diagnostics } = useApp();
+  const { value, error } = usePolled((stop) => diagnostics.trace(id, stop), { about: [id] });
   const { trace, spans = [], silent_members: silent = [] } = value ?? {};
   const depths = depthsOf(spans);
   const end = Math.max(
@@ -26,34 +26,36 @@ export function Waterfall({ id }: { id: string }) {
   const members = [...new Set(spans.map(({ member_id: member }) => member))];
   return (
     <>
-      <ScreenHead title={trace === undefined ? say("Request trace") : shortMethod(trace.method ?? "")}>
-        <a class="button" href={addressOf("requests")}>
-          <Icon name="back" size={16} /> {say("All requests")}
+      <ScreenHeader title={trace === undefined ? translate("Request trace") : shortMethod(trace.method ?? "")}>
+        <a class="button" href={urlOf("requests")}>
+          <Icon name="back" size={16} /> {translate("All requests")}
         </a>
-      </ScreenHead>
-      <Problem error={error} />
+      </ScreenHeader>
+      <ErrorAlert error={error} />
       {trace === undefined ? undefined : (
         <p>
-          {sayTime(Number(trace.start_us ?? 0) / 1000)} · {trace.member_name} ·{" "}
-          <strong>{sayMicroseconds(Number(trace.duration_us ?? 0))}</strong>
+          {formatDateTime(Number(trace.start_us ?? 0) / 1000)} · {trace.member_name} ·{" "}
+          <strong>{formatMicroseconds(Number(trace.duration_us ?? 0))}</strong>
           {trace.explanation === undefined ? "" : ` · ${trace.explanation}`}
         </p>
       )}
       {trace?.trace_id === undefined ? undefined : (
-        <p class="faint">{say("Exported as trace {id}", { id: trace.trace_id })}</p>
+        <p class="faint">{translate("Exported as trace {id}", { id: trace.trace_id })}</p>
       )}
       {silent.length === 0 ? undefined : (
-        <p class="faint">{say("Spans from {count} {count|member|members} are missing.", { count: silent.length })}</p>
+        <p class="faint">
+          {translate("Spans from {count} {count|member|members} are missing.", { count: silent.length })}
+        </p>
       )}
       {spans.length === 0 ? undefined : (
         <table class="waterfall">
           <thead>
             <tr>
-              <th scope="col">{say("Span")}</th>
-              <th scope="col">{say("Member")}</th>
-              <th scope="col">{say("Duration")}</th>
+              <th scope="col">{translate("Span")}</th>
+              <th scope="col">{translate("Member")}</th>
+              <th scope="col">{translate("Duration")}</th>
               <th scope="col">
-                <span class="hidden">{say("Timeline")}</span>
+                <span class="hidden">{translate("Timeline")}</span>
               </th>
             </tr>
           </thead>
@@ -67,7 +69,7 @@ export function Waterfall({ id }: { id: string }) {
                     {span.name}
                   </td>
                   <td>{span.member_name}</td>
-                  <td class="number">{span.open === true ? say("in progress") : sayMicroseconds(took)}</td>
+                  <td class="number">{span.open === true ? translate("in progress") : formatMicroseconds(took)}</td>
                   <td class="times">
                     <span
                       class={`colour-${members.indexOf(span.member_id) % colours}`}
@@ -83,7 +85,7 @@ export function Waterfall({ id }: { id: string }) {
           </tbody>
         </table>
       )}
-      <CommandLine command={namingCommand(["trace"], id)} />
+      <CommandLine command={commandWithNames(["trace"], id)} />
     </>
   );
 }

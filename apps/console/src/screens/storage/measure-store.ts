@@ -5,56 +5,56 @@ import type { Store } from "../../member/store.js";
 import type { DiskUsage, PrefixUsage } from "../../member/usage.js";
 
 /** A count of live keys, and the uncompressed size of those keys and their values. Only root may request sizes. */
-export type Amount = Readonly<{ keys: number; bytes?: number }>;
-export type Share = Amount & Readonly<{ name: ByteString; isFolder: boolean }>;
+export type Usage = Readonly<{ keys: number; bytes?: number }>;
+export type UsageEntry = Usage & Readonly<{ name: ByteString; isFolder: boolean }>;
 /**
  * The usage of each entry directly under a prefix, largest first. `rest` is the part of the total that is not listed.
  */
-export type Measured = Readonly<{ total: Amount; shares: readonly Share[]; rest: Amount | undefined }>;
+export type UsageBreakdown = Readonly<{ total: Usage; entries: readonly UsageEntry[]; rest: Usage | undefined }>;
 
 /** The maximum number of prefixes in a disk usage (`du`) report. */
-export const sharesMax = 1000;
+export const entriesMax = 1000;
 const separator = fromText("/");
 /** A disk usage report truncates longer names, and counts them together. */
 const nameBytesMax = 1024;
 
 /** Takes the exact sizes from a disk usage report, omitting prefixes that have no live keys. */
-export function sizesOf({ total = {}, prefixes = [] }: DiskUsage, prefix: ByteString): Measured {
+export function sizesOf({ total = {}, prefixes = [] }: DiskUsage, prefix: ByteString): UsageBreakdown {
   const amountOf = ({ keys = "0", live_bytes: bytes = "0" }: PrefixUsage) => ({
     keys: Number(keys),
     bytes: Number(bytes),
   });
-  const shares = prefixes.map((one) => {
+  const entries = prefixes.map((one) => {
     const name = fromBase64(one.prefix);
     const isFolder = name !== prefix && (name.endsWith(separator) || name.length >= nameBytesMax);
     return { name, isFolder, ...amountOf(one) };
   });
-  return measured(amountOf(total), shares);
+  return toBreakdown(amountOf(total), entries);
 }
 
 /** Counts the keys that the user may read in each folder directly under a prefix. */
-export async function countKeys(store: Store, prefix: ByteString, stop: AbortSignal): Promise<Measured> {
+export async function countKeys(store: Store, prefix: ByteString, stop: AbortSignal): Promise<UsageBreakdown> {
   const options = { signal: stop };
   const range = rangeOfPrefix(prefix);
-  const read = (asked: KeyRange, limit: number) => store.keys(asked, limit, options);
-  const { items, left } = await readListing(read, { prefix, separator, range, wanted: sharesMax });
+  const read = (readRange: KeyRange, limit: number) => store.keys(readRange, limit, options);
+  const { items, left } = await readListing(read, { prefix, separator, range, wanted: entriesMax });
   const ranges = items.map(({ kind, key }) => (kind === "folder" ? rangeOfPrefix(key) : rangeOfKey(key)));
   const [all = 0, ...counts] = await store.counts([range, ...ranges], options);
-  const shares = items.map(({ kind, key }, at) => ({ name: key, isFolder: kind === "folder", keys: counts[at] ?? 0 }));
+  const entries = items.map(({ kind, key }, at) => ({ name: key, isFolder: kind === "folder", keys: counts[at] ?? 0 }));
   // The counts may come from different revisions. If the list is complete, use their sum so that the total is
   // consistent.
-  return measured({ keys: left === 0 ? sum(counts) : all }, shares);
+  return toBreakdown({ keys: left === 0 ? sum(counts) : all }, entries);
 }
 
-function measured(total: Amount, all: readonly Share[]): Measured {
-  const shares = all.filter(({ keys }) => keys > 0).sort((one, other) => weightOf(other) - weightOf(one));
-  const keys = total.keys - sum(shares.map((one) => one.keys));
-  const bytes = total.bytes === undefined ? {} : { bytes: total.bytes - sum(shares.map(weightOf)) };
-  return { total, shares, rest: keys > 0 ? { keys, ...bytes } : undefined };
+function toBreakdown(total: Usage, all: readonly UsageEntry[]): UsageBreakdown {
+  const entries = all.filter(({ keys }) => keys > 0).sort((one, other) => weightOf(other) - weightOf(one));
+  const keys = total.keys - sum(entries.map((one) => one.keys));
+  const bytes = total.bytes === undefined ? {} : { bytes: total.bytes - sum(entries.map(weightOf)) };
+  return { total, entries, rest: keys > 0 ? { keys, ...bytes } : undefined };
 }
 
 /** The sort key of an entry: its size if that is known, or else its key count. */
-export function weightOf({ keys, bytes }: Amount): number {
+export function weightOf({ keys, bytes }: Usage): number {
   return bytes ?? keys;
 }
 

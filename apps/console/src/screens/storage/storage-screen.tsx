@@ -4,100 +4,100 @@ import { useApp } from "../../app.js";
 import { type ByteString, noBytes, toBase64 } from "../../bytes/byte-string.js";
 import { rangeOfPrefix } from "../../bytes/key-range.js";
 import { countCommand, duCommand } from "../../commands/command.js";
-import { say, sayBytes } from "../../language/say.js";
-import { readableParts } from "../../member/rights.js";
+import { translate, formatBytes } from "../../language/translate.js";
+import { readableParts } from "../../member/permissions.js";
 import { readDiskUsage } from "../../member/usage.js";
-import { BytesForm } from "../../parts/bytes-form.js";
-import { CommandLines } from "../../parts/command-line.js";
-import { usePolled } from "../../parts/polled.js";
-import { Problem } from "../../parts/problem.js";
-import { ScreenHead } from "../../parts/screen-head.js";
-import { ShownBytes } from "../../parts/shown-bytes.js";
-import { addressOf, addressOfKey, bytesInRoute, go, route } from "../../route.js";
-import { type Amount, countKeys, type Measured, sharesMax, sizesOf, weightOf } from "./measure-store.js";
+import { BytesForm } from "../../components/bytes-form.js";
+import { CommandLines } from "../../components/command-line.js";
+import { usePolled } from "../../components/polled.js";
+import { ErrorAlert } from "../../components/error-alert.js";
+import { ScreenHeader } from "../../components/screen-header.js";
+import { EscapedBytes } from "../../components/escaped-bytes.js";
+import { urlOf, urlOfKey, bytesInRoute, navigate, route } from "../../route.js";
+import { type Usage, countKeys, type UsageBreakdown, entriesMax, sizesOf, weightOf } from "./measure-store.js";
 
 /** Shows the folders and keys under a prefix by size, largest first. */
 export function StorageScreen() {
   const { connection, store, session } = useApp();
-  const rights = session.rights.value;
+  const permissionSet = session.rights.value;
   const prefix = bytesInRoute(route.value, "prefix") ?? noBytes;
-  const readable = readableParts(rights, rangeOfPrefix(prefix));
+  const readable = readableParts(permissionSet, rangeOfPrefix(prefix));
   const [percent, onProgress] = useState(0);
   const [repeats, setRepeats] = useState(0);
   const { value, error } = usePolled(
     async (stop) =>
-      rights.isRoot
-        ? sizesOf(await readDiskUsage(connection, { prefix, limit: sharesMax }, { stop, onProgress }), prefix)
+      permissionSet.isRoot
+        ? sizesOf(await readDiskUsage(connection, { prefix, limit: entriesMax }, { stop, onProgress }), prefix)
         : countKeys(store, prefix, stop),
-    { about: [prefix, rights, repeats] },
+    { about: [prefix, permissionSet, repeats] },
   );
   const show = (next: ByteString): void =>
-    next === prefix ? setRepeats(repeats + 1) : go("storage", { prefix: next });
+    next === prefix ? setRepeats(repeats + 1) : navigate("storage", { prefix: next });
   return (
     <>
-      <ScreenHead title={say("Storage usage")} />
-      <BytesForm label={say("Key prefix")} value={prefix} verb={say("Show")} onSend={show} />
+      <ScreenHeader title={translate("Storage usage")} />
+      <BytesForm label={translate("Key prefix")} value={prefix} submitLabel={translate("Show")} onSubmit={show} />
       {readable.length === 0 ? (
-        <p class="faint">{say("You have no read permission for this prefix.")}</p>
+        <p class="faint">{translate("You have no read permission for this prefix.")}</p>
       ) : value !== undefined ? (
-        <Shares {...value} />
+        <UsageList {...value} />
       ) : error !== undefined ? (
-        <Problem error={error} />
+        <ErrorAlert error={error} />
       ) : (
         <p class="faint">
-          {say("Counting…")} {rights.isRoot ? `${percent} %` : ""}
+          {translate("Counting…")} {permissionSet.isRoot ? `${percent} %` : ""}
         </p>
       )}
       <CommandLines
-        commands={rights.isRoot ? [duCommand(prefix, `--limit=${sharesMax}`)] : readable.map(countCommand)}
+        commands={permissionSet.isRoot ? [duCommand(prefix, `--limit=${entriesMax}`)] : readable.map(countCommand)}
       />
     </>
   );
 }
 
-function Shares({ total: { keys, bytes }, shares, rest }: Measured) {
-  const most = Math.max(1, ...shares.map(weightOf), rest === undefined ? 0 : weightOf(rest));
+function UsageList({ total: { keys, bytes }, entries, rest }: UsageBreakdown) {
+  const maxWeight = Math.max(1, ...entries.map(weightOf), rest === undefined ? 0 : weightOf(rest));
   return (
     <>
       <p class="faint">
         {bytes === undefined
-          ? say("{keys} {keys|key|keys} that you may read. Only users with the role root may ask for sizes.", { keys })
-          : say(
+          ? translate("{keys} {keys|key|keys} that you may read. Only users with the role root may ask for sizes.", {
+              keys,
+            })
+          : translate(
               "{keys} {keys|key|keys}, {size}. Sizes are those of keys and values, uncompressed and without history.",
               {
                 keys,
-                size: sayBytes(bytes),
+                size: formatBytes(bytes),
               },
             )}
       </p>
       <ul class="shares">
-        {shares.map((share) => (
-          <ShareRow key={`${share.isFolder}${share.name}`} amount={share} most={most}>
-            <a
-              href={share.isFolder ? addressOf("storage", { prefix: toBase64(share.name) }) : addressOfKey(share.name)}
-            >
-              <ShownBytes bytes={share.name} />
+        {entries.map((share) => (
+          <UsageRow key={`${share.isFolder}${share.name}`} amount={share} maxWeight={maxWeight}>
+            <a href={share.isFolder ? urlOf("storage", { prefix: toBase64(share.name) }) : urlOfKey(share.name)}>
+              <EscapedBytes bytes={share.name} />
             </a>
-          </ShareRow>
+          </UsageRow>
         ))}
         {rest === undefined ? undefined : (
-          <ShareRow amount={rest} most={most}>
-            {say("All other folders and keys")}
-          </ShareRow>
+          <UsageRow amount={rest} maxWeight={maxWeight}>
+            {translate("All other folders and keys")}
+          </UsageRow>
         )}
       </ul>
     </>
   );
 }
 
-function ShareRow({ amount, most, children }: { amount: Amount; most: number; children: ComponentChildren }) {
+function UsageRow({ amount, maxWeight, children }: { amount: Usage; maxWeight: number; children: ComponentChildren }) {
   return (
     <li>
       <span class="name">{children}</span>
-      <span class="number">{say("{keys} {keys|key|keys}", { keys: amount.keys })}</span>
-      {amount.bytes === undefined ? undefined : <span class="number">{sayBytes(amount.bytes)}</span>}
+      <span class="number">{translate("{keys} {keys|key|keys}", { keys: amount.keys })}</span>
+      {amount.bytes === undefined ? undefined : <span class="number">{formatBytes(amount.bytes)}</span>}
       <span class="bar">
-        <span style={{ width: `${(100 * weightOf(amount)) / most}%` }} />
+        <span style={{ width: `${(100 * weightOf(amount)) / maxWeight}%` }} />
       </span>
     </li>
   );

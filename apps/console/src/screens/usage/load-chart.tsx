@@ -1,4 +1,4 @@
-import { say, sayDuration } from "../../language/say.js";
+import { translate, formatDuration } from "../../language/translate.js";
 import type { MemberLoad } from "../../member/usage.js";
 
 const historySeconds = 900;
@@ -16,7 +16,7 @@ export function LoadChart({ members, agoSeconds }: { members: readonly MemberLoa
   const scale = scalesPercent.find((percent) => percent >= peakPercent) ?? 100;
   const pointsOf = (steps: readonly number[] = []): string =>
     steps.map((ppm, at) => `${(at * historySeconds) / (steps.length - 1)},${100 - ppm / 100 / scale}`).join(" ");
-  const title = say("Share of each member's time spent on clients");
+  const title = translate("Share of each member's time spent on clients");
   return (
     <figure class="load-chart">
       <figcaption>
@@ -26,7 +26,7 @@ export function LoadChart({ members, agoSeconds }: { members: readonly MemberLoa
             <svg width="24" height="8" aria-hidden="true">
               <polyline points="0,4 24,4" style={strokeOf(at)} />
             </svg>{" "}
-            {reason === undefined ? name : say("{name} is not reporting: {reason}", { name, reason })}
+            {reason === undefined ? name : translate("{name} is not reporting: {reason}", { name, reason })}
           </span>
         ))}
       </figcaption>
@@ -39,9 +39,9 @@ export function LoadChart({ members, agoSeconds }: { members: readonly MemberLoa
       </svg>
       <div class="faint axis">
         {[900, 600, 300].map((seconds) => (
-          <span key={seconds}>−{sayDuration(seconds)}</span>
+          <span key={seconds}>−{formatDuration(seconds)}</span>
         ))}
-        <span>{say("now")}</span>
+        <span>{translate("now")}</span>
       </div>
     </figure>
   );

@@ -3,18 +3,18 @@ import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { type ByteString, fromBase64, noBytes, toBase64 } from "../../bytes/byte-string.js";
 import { duCommand } from "../../commands/command.js";
-import { say, sayBytes, sayNumber } from "../../language/say.js";
+import { translate, formatBytes, formatNumber } from "../../language/translate.js";
 import { type DiskUsage, type PrefixUsage, readDiskUsage } from "../../member/usage.js";
-import { BytesForm } from "../../parts/bytes-form.js";
-import { CommandLine } from "../../parts/command-line.js";
-import { usePolled } from "../../parts/polled.js";
-import { Problem } from "../../parts/problem.js";
-import { ShownBytes } from "../../parts/shown-bytes.js";
-import { addressOf, addressOfKey, bytesInRoute, route } from "../../route.js";
+import { BytesForm } from "../../components/bytes-form.js";
+import { CommandLine } from "../../components/command-line.js";
+import { usePolled } from "../../components/polled.js";
+import { ErrorAlert } from "../../components/error-alert.js";
+import { EscapedBytes } from "../../components/escaped-bytes.js";
+import { urlOf, urlOfKey, bytesInRoute, route } from "../../route.js";
 import { UsageTable, WithBar } from "./usage-table.js";
 
-const addressOfScan = (prefix: ByteString): string => addressOf("usage", { prefix: toBase64(prefix) });
-const size = (bytes = "0"): string => sayBytes(Number(bytes));
+const addressOfScan = (prefix: ByteString): string => urlOf("usage", { prefix: toBase64(prefix) });
+const size = (bytes = "0"): string => formatBytes(Number(bytes));
 
 /** Shows the disk usage under a prefix. A scan reads the whole database, so it starts only on request. */
 export function SpacePanel() {
@@ -26,8 +26,13 @@ export function SpacePanel() {
   };
   return (
     <>
-      <h2>{say("Space by prefix")}</h2>
-      <BytesForm label={say("Key prefix")} value={prefix ?? noBytes} verb={say("Scan")} onSend={scan} />
+      <h2>{translate("Space by prefix")}</h2>
+      <BytesForm
+        label={translate("Key prefix")}
+        value={prefix ?? noBytes}
+        submitLabel={translate("Scan")}
+        onSubmit={scan}
+      />
       {prefix === undefined ? undefined : <Scan key={`${repeats} ${prefix}`} prefix={prefix} />}
       <CommandLine command={duCommand(prefix ?? noBytes)} />
     </>
@@ -40,9 +45,9 @@ function Scan({ prefix }: { prefix: ByteString }) {
   const { value, error } = usePolled((stop) => readDiskUsage(connection, { prefix }, { stop, onProgress }));
   if (value !== undefined) return <Report report={value} />;
   return error === undefined ? (
-    <progress aria-label={say("Scan")} max={100} value={percent} />
+    <progress aria-label={translate("Scan")} max={100} value={percent} />
   ) : (
-    <Problem error={error} />
+    <ErrorAlert error={error} />
   );
 }
 
@@ -51,7 +56,7 @@ function Report({ report }: { report: DiskUsage }) {
   const rowOf = (name: ComponentChildren, { stored_bytes: stored = "0", ...usage }: PrefixUsage) => ({
     texts: [name],
     figures: [
-      sayNumber(Number(usage.keys ?? 0)),
+      formatNumber(Number(usage.keys ?? 0)),
       size(usage.live_bytes),
       size(usage.history_bytes),
       <WithBar key="stored" text={size(stored)} share={Number(stored) / Number(total.stored_bytes ?? 1)} />,
@@ -59,30 +64,36 @@ function Report({ report }: { report: DiskUsage }) {
     ],
   });
   const link = (bytes: ByteString, isPrefix = bytes.endsWith("/")) => (
-    <a href={isPrefix ? addressOfScan(bytes) : addressOfKey(bytes)}>
-      <ShownBytes bytes={bytes} />
+    <a href={isPrefix ? addressOfScan(bytes) : urlOfKey(bytes)}>
+      <EscapedBytes bytes={bytes} />
     </a>
   );
   return (
     <>
       <UsageTable
-        label={say("Space by prefix")}
-        head={{
-          texts: [say("Key prefix")],
-          figures: [say("Keys"), say("Live data"), say("History"), say("Stored"), say("Share of quota")],
+        label={translate("Space by prefix")}
+        header={{
+          texts: [translate("Key prefix")],
+          figures: [
+            translate("Keys"),
+            translate("Live data"),
+            translate("History"),
+            translate("Stored"),
+            translate("Share of quota"),
+          ],
         }}
-        rows={[...prefixes.map((one) => rowOf(link(fromBase64(one.prefix)), one)), rowOf(say("(total)"), total)]}
+        rows={[...prefixes.map((one) => rowOf(link(fromBase64(one.prefix)), one)), rowOf(translate("(total)"), total)]}
       />
       {report.more === true ? (
         <p class="faint">
-          {say("The total includes further prefixes.")}{" "}
+          {translate("The total includes further prefixes.")}{" "}
           {report.missed_bytes_max &&
-            say("One with up to {size} may be missing.", { size: size(report.missed_bytes_max) })}
+            translate("One with up to {size} may be missing.", { size: size(report.missed_bytes_max) })}
         </p>
       ) : undefined}
       <UsageTable
-        label={say("Largest keys")}
-        head={{ texts: [say("Largest keys")], figures: [say("Live data")] }}
+        label={translate("Largest keys")}
+        header={{ texts: [translate("Largest keys")], figures: [translate("Live data")] }}
         rows={largestKeys.map(({ key, truncated = false, live_bytes: bytes }) => ({
           texts: [link(fromBase64(key), truncated)],
           figures: [size(bytes)],

@@ -1,12 +1,12 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { plainCommand } from "../../commands/command.js";
-import { say, sayDuration } from "../../language/say.js";
+import { translate, formatDuration } from "../../language/translate.js";
 import { readTop } from "../../member/usage.js";
-import { CommandLine } from "../../parts/command-line.js";
-import { usePolled } from "../../parts/polled.js";
-import { Problem } from "../../parts/problem.js";
-import { ScreenHead } from "../../parts/screen-head.js";
+import { CommandLine } from "../../components/command-line.js";
+import { usePolled } from "../../components/polled.js";
+import { ErrorAlert } from "../../components/error-alert.js";
+import { ScreenHeader } from "../../components/screen-header.js";
 import { agoSecondsMax, LoadChart } from "./load-chart.js";
 import { LoadTables } from "./load-tables.js";
 import { SpacePanel } from "./space-panel.js";
@@ -21,27 +21,27 @@ export function UsageScreen() {
     async (stop) => ({ top: await readTop(connection, agoSeconds, stop), agoSeconds }),
     // A past minute is not refreshed, because it would shift while the user reads it. While the slider moves, the
     // previous report stays, labelled with its own period.
-    { everyMs: agoSeconds === 0 ? refreshMs : undefined, againOn: [agoSeconds] },
+    { everyMs: agoSeconds === 0 ? refreshMs : undefined, refetchOn: [agoSeconds] },
   );
   return (
     <>
-      <ScreenHead title={say("Usage")} />
-      <Problem error={error} />
+      <ScreenHeader title={translate("Usage")} />
+      <ErrorAlert error={error} />
       {value === undefined ? undefined : (
         <>
           <LoadChart members={value.top.members ?? []} agoSeconds={value.agoSeconds} />
           <input
             class="period"
             type="range"
-            aria-label={say("Period")}
-            aria-valuetext={sayPeriod(agoSeconds)}
+            aria-label={translate("Period")}
+            aria-valuetext={formatPeriod(agoSeconds)}
             min={-agoSecondsMax}
             max={0}
             step={10}
             value={-agoSeconds}
             onInput={({ currentTarget }) => setAgoSeconds(Math.abs(currentTarget.valueAsNumber))}
           />
-          <h2>{sayPeriod(value.agoSeconds)}</h2>
+          <h2>{formatPeriod(value.agoSeconds)}</h2>
           <LoadTables top={value.top} />
           <CommandLine
             command={plainCommand("top", ...(value.agoSeconds === 0 ? [] : [`--ago=${value.agoSeconds}s`]))}
@@ -53,8 +53,8 @@ export function UsageScreen() {
   );
 }
 
-function sayPeriod(agoSeconds: number): string {
+function formatPeriod(agoSeconds: number): string {
   return agoSeconds === 0
-    ? say("The last minute")
-    : say("The minute until {time} ago", { time: sayDuration(agoSeconds) });
+    ? translate("The last minute")
+    : translate("The minute until {time} ago", { time: formatDuration(agoSeconds) });
 }

@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 type Row = Readonly<{ texts: readonly ComponentChildren[]; figures: readonly ComponentChildren[] }>;
 
 /** A table with text columns followed by numeric columns. */
-export function UsageTable({ label, head, rows }: { label: string; head: Row; rows: readonly Row[] }) {
+export function UsageTable({ label, header, rows }: { label: string; header: Row; rows: readonly Row[] }) {
   const cells = ({ texts, figures }: Row, Cell: "th" | "td") =>
     [...texts, ...figures].map((content, at) => (
       <Cell key={at} class={at < texts.length ? "text" : "number"}>
@@ -15,7 +15,7 @@ export function UsageTable({ label, head, rows }: { label: string; head: Row; ro
     <div class="wide-table">
       <table class="usage" aria-label={label}>
         <thead>
-          <tr>{cells(head, "th")}</tr>
+          <tr>{cells(header, "th")}</tr>
         </thead>
         <tbody>
           {rows.map((row, at) => (

@@ -1,7 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { type ByteString, fromText } from "../src/bytes/byte-string.js";
 import { readKubernetes } from "../src/bytes/kubernetes.js";
-import { editedBytes, editingOf, formsOf, hexRows, jsonToYaml, layOutJson } from "../src/bytes/value-forms.js";
+import {
+  editedBytes,
+  toEditable,
+  formatsOf,
+  hexRows,
+  jsonToYaml,
+  prettyPrintJson,
+} from "../src/bytes/value-formats.js";
 
 /** A field with bytes, as protobuf writes it; long ones do not occur here. */
 const field = (number: number, content: string) => String.fromCharCode((number << 3) | 2, content.length) + content;
@@ -32,7 +39,7 @@ describe("readKubernetes", () => {
 
   it("is not taken in by what only begins like it", () => {
     expect(readKubernetes("k8s\0\xff\xff" as ByteString)).toBeUndefined();
-    expect(formsOf("k8s\0\xff\xff" as ByteString)).toEqual(["hex", "text"]);
+    expect(formatsOf("k8s\0\xff\xff" as ByteString)).toEqual(["hex", "text"]);
   });
 });
 
@@ -40,8 +47,8 @@ describe("forms of JSON", () => {
   const text = '{"big":12345678901234567890,"one":1.0,"list":[1,{"a":"b,:{}"}],"empty":{},"none":[]}';
 
   it("keep every digit", () => {
-    expect(formsOf(fromText(text))).toEqual(["json", "yaml", "text", "hex"]);
-    expect(layOutJson(text)).toBe(
+    expect(formatsOf(fromText(text))).toEqual(["json", "yaml", "text", "hex"]);
+    expect(prettyPrintJson(text)).toBe(
       `{
   "big": 12345678901234567890,
   "one": 1.0,
@@ -72,13 +79,13 @@ describe("hexRows", () => {
 describe("editingOf", () => {
   for (const text of ["a\nb", "a\r\nb\r\n", "", "=1+1"]) {
     it(`gives back ${JSON.stringify(text)} when nothing was changed`, () => {
-      const editing = editingOf(fromText(text));
+      const editing = toEditable(fromText(text));
       expect(editing.kind === "text" && editedBytes(editing.text, editing.lineEnd)).toBe(fromText(text));
     });
   }
   for (const bytes of ["a\r\nb\nc", "a\rb", "a\0", "\xe9\x94"]) {
     it(`has ${JSON.stringify(bytes)} edited as bytes`, () => {
-      expect(editingOf(bytes as ByteString).kind).toBe("hex");
+      expect(toEditable(bytes as ByteString).kind).toBe("hex");
     });
   }
 });

@@ -1,14 +1,21 @@
 import { describe, expect, it } from "vitest";
 import { type ByteString, toBase64 } from "../src/bytes/byte-string.js";
 import { allKeys, type KeyRange, nextKey, rangeOfPrefix } from "../src/bytes/key-range.js";
-import { everything, firstPrefix, may, permissionOf, readableRanges, type Rights } from "../src/member/rights.js";
+import {
+  allPermissions,
+  firstPrefix,
+  isPermitted,
+  permissionOf,
+  readableRanges,
+  type PermissionSet,
+} from "../src/member/permissions.js";
 
 const bytes = (text: string) => text as ByteString;
 const one = (key: string): KeyRange => ({ from: bytes(key), to: nextKey(bytes(key)) });
 const wire = (permType: "READ" | "WRITE" | "READWRITE", key: string, end = "") =>
   permissionOf("dev", { permType, key: toBase64(bytes(key)), range_end: toBase64(bytes(end)) });
 
-const rights: Rights = {
+const permissions: PermissionSet = {
   isRoot: false,
   permissions: [
     wire("READ", "a/", "a0"),
@@ -20,7 +27,7 @@ const rights: Rights = {
 };
 
 describe("may", () => {
-  const questions: readonly (readonly ["read" | "write", KeyRange, boolean])[] = [
+  const requests: readonly (readonly ["read" | "write", KeyRange, boolean])[] = [
     ["read", one("a/1"), true],
     ["write", one("a/1"), false],
     ["write", one("a/x"), true],
@@ -33,27 +40,27 @@ describe("may", () => {
     ["read", { from: bytes("y"), to: bytes("\0") }, false],
     ["read", allKeys, false],
   ];
-  for (const [action, range, answer] of questions) {
-    it(`${answer ? "lets" : "does not let"} the role ${action} ${JSON.stringify(range)}`, () => {
-      expect(may(rights, action, range)).toBe(answer);
+  for (const [action, range, response] of requests) {
+    it(`${response ? "lets" : "does not let"} the role ${action} ${JSON.stringify(range)}`, () => {
+      expect(isPermitted(permissions, action, range)).toBe(response);
     });
   }
 
   it("lets root do everything", () => {
-    expect(may(everything, "write", allKeys)).toBe(true);
+    expect(isPermitted(allPermissions, "write", allKeys)).toBe(true);
   });
 });
 
 describe("readableRanges", () => {
   it("joins what touches, and leaves out what can only be written", () => {
-    expect(readableRanges(rights)).toEqual([{ from: "a/", to: "b" }, one("k"), { from: "z", to: "\0" }]);
+    expect(readableRanges(permissions)).toEqual([{ from: "a/", to: "b" }, one("k"), { from: "z", to: "\0" }]);
   });
 });
 
 describe("firstPrefix", () => {
   it("begins with what somebody may read", () => {
-    const reader = (...permissions: Rights["permissions"]) => firstPrefix({ isRoot: false, permissions });
-    expect(firstPrefix(everything)).toBe("");
+    const reader = (...permissions: PermissionSet["permissions"]) => firstPrefix({ isRoot: false, permissions });
+    expect(firstPrefix(allPermissions)).toBe("");
     expect(reader()).toBe("");
     expect(reader(wire("READ", "b/", "b0"), wire("READ", "a/", "a0"))).toBe("a/");
     expect(reader(wire("READ", "\0", "\0"))).toBe("");

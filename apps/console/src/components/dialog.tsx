@@ -2,10 +2,10 @@ import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { useApp } from "../app.js";
 import type { Command } from "../commands/command.js";
-import { say } from "../language/say.js";
-import { useAttempt } from "./attempt.js";
+import { translate } from "../language/translate.js";
+import { useAsyncAction } from "./use-async-action.js";
 import { CommandLine } from "./command-line.js";
-import { Problem } from "./problem.js";
+import { ErrorAlert } from "./error-alert.js";
 
 type DialogProps = Readonly<{
   title: string;
@@ -46,7 +46,7 @@ export function Dialog({ title, onClose, children, isWide = false }: DialogProps
 type ActionProps = Readonly<{
   title: string;
   /** The label of the confirm button. */
-  verb: string;
+  confirmLabel: string;
   isDangerous?: boolean;
   isWide?: boolean;
   /** The equivalent command. Undefined while the input is incomplete, which disables the confirm button. */
@@ -59,9 +59,9 @@ type ActionProps = Readonly<{
 
 /** The confirmation dialog for a change to the cluster, with a description and the equivalent command. */
 export function ActionDialog(props: ActionProps) {
-  const { title, verb, isDangerous = false, isWide = false, command, act, onClose, children } = props;
+  const { title, confirmLabel, isDangerous = false, isWide = false, command, act, onClose, children } = props;
   const app = useApp();
-  const { isBusy, error, attempt } = useAttempt();
+  const { isBusy, error, attempt } = useAsyncAction();
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (command === undefined) return;
@@ -77,13 +77,13 @@ export function ActionDialog(props: ActionProps) {
       <form onSubmit={submit}>
         {children}
         {command === undefined ? undefined : <CommandLine command={command} />}
-        <Problem error={error} />
+        <ErrorAlert error={error} />
         <div class="buttons">
           <button type="button" onClick={onClose}>
-            {say("Cancel")}
+            {translate("Cancel")}
           </button>
           <button type="submit" class={isDangerous ? "danger" : "main"} disabled={command === undefined || isBusy}>
-            {verb}
+            {confirmLabel}
           </button>
         </div>
       </form>

@@ -11,10 +11,10 @@ export type Permission = Readonly<{ range: KeyRange; reads: boolean; writes: boo
  * A user's effective permissions. `isRoot` is set for the `root` role, and for everyone while authentication is
  * disabled.
  */
-export type Rights = Readonly<{ isRoot: boolean; permissions: readonly Permission[] }>;
+export type PermissionSet = Readonly<{ isRoot: boolean; permissions: readonly Permission[] }>;
 
-export const everything: Rights = { isRoot: true, permissions: [] };
-export const nothing: Rights = { isRoot: false, permissions: [] };
+export const allPermissions: PermissionSet = { isRoot: true, permissions: [] };
+export const noPermissions: PermissionSet = { isRoot: false, permissions: [] };
 
 export function permissionOf(role: string, { permType, key, range_end: end }: WirePermission): Permission {
   const from = fromBase64(key);
@@ -28,14 +28,18 @@ export function permissionOf(role: string, { permType, key, range_end: end }: Wi
  * Returns the permissions that together allow an action on a whole range, or undefined if it is denied. As in etcd,
  * adjacent ranges count as one.
  */
-export function grantsFor(rights: Rights, action: Action, wanted: KeyRange): readonly Permission[] | undefined {
-  if (rights.isRoot) return [];
-  const fitting = rights.permissions
+export function grantsFor(
+  permissionSet: PermissionSet,
+  action: Action,
+  wanted: KeyRange,
+): readonly Permission[] | undefined {
+  if (permissionSet.isRoot) return [];
+  const matching = permissionSet.permissions
     .filter((one) => (action === "read" ? one.reads : one.writes))
     .sort((one, other) => (one.range.from < other.range.from ? -1 : 1));
   const used: Permission[] = [];
   let covered = wanted.from;
-  for (const one of fitting) {
+  for (const one of matching) {
     if (one.range.from > covered || !reachesPast(one.range.to, covered)) continue;
     used.push(one);
     covered = one.range.to;
@@ -48,12 +52,12 @@ function reachesPast(end: string, key: string): boolean {
   return end === openEnd || end > key;
 }
 
-export function may(rights: Rights, action: Action, wanted: KeyRange): boolean {
-  return grantsFor(rights, action, wanted) !== undefined;
+export function isPermitted(permissionSet: PermissionSet, action: Action, wanted: KeyRange): boolean {
+  return grantsFor(permissionSet, action, wanted) !== undefined;
 }
 
 /** The ranges that the user may read, in key order and with adjacent ones merged. */
-export function readableRanges({ permissions }: Rights): readonly KeyRange[] {
+export function readableRanges({ permissions }: PermissionSet): readonly KeyRange[] {
   const ranges = permissions
     .filter(({ reads }) => reads)
     .map(({ range }) => range)
@@ -69,12 +73,12 @@ export function readableRanges({ permissions }: Rights): readonly KeyRange[] {
 }
 
 /** The parts of a range that the user may read, in key order. */
-export function readableParts(rights: Rights, range: KeyRange): readonly KeyRange[] {
-  return rights.isRoot ? [range] : readableRanges(rights).flatMap((one) => overlap(one, range) ?? []);
+export function readableParts(permissionSet: PermissionSet, range: KeyRange): readonly KeyRange[] {
+  return permissionSet.isRoot ? [range] : readableRanges(permissionSet).flatMap((one) => overlap(one, range) ?? []);
 }
 
 /** The prefix that a screen shows by default: the empty one for root, or else that of the first readable range. */
-export function firstPrefix(rights: Rights): ByteString {
-  const [first] = rights.isRoot ? [] : readableRanges(rights);
+export function firstPrefix(permissionSet: PermissionSet): ByteString {
+  const [first] = permissionSet.isRoot ? [] : readableRanges(permissionSet);
   return first === undefined ? noBytes : (prefixOfRange(first) ?? first.from);
 }

@@ -1,11 +1,11 @@
-import { explain } from "./explain.js";
+import { errorMessage } from "./error-message.js";
 
 /** Shows an error message, or nothing if `error` is undefined. */
-export function Problem({ error }: { error: unknown }) {
+export function ErrorAlert({ error }: { error: unknown }) {
   if (error === undefined) return undefined;
   return (
     <p class="problem" role="alert">
-      {explain(error)}
+      {errorMessage(error)}
     </p>
   );
 }

@@ -1,28 +1,28 @@
 import { useState } from "preact/hooks";
 import { nextKey, rangeOfPrefix } from "../../bytes/key-range.js";
-import { typedBytes } from "../../bytes/visible-text.js";
-import { say } from "../../language/say.js";
-import { type Action, grantsFor, type Rights } from "../../member/rights.js";
+import { parseTypedBytes } from "../../bytes/visible-text.js";
+import { translate } from "../../language/translate.js";
+import { type Action, grantsFor, type PermissionSet } from "../../member/permissions.js";
 import type { Role, User } from "./read-access.js";
 import { PermissionText } from "./permission-text.js";
 
 /** A form that checks whether a user may read or write a key or prefix, and shows the permissions that allow it. */
-export function MayQuestion({ users, roles }: { users: readonly User[]; roles: readonly Role[] }) {
+export function PermissionChecker({ users, roles }: { users: readonly User[]; roles: readonly Role[] }) {
   const [name, setName] = useState("");
   const [action, setAction] = useState<Action>("read");
   const [extent, setExtent] = useState<"key" | "prefix">("key");
   const [text, setText] = useState("");
   const user = users.find((one) => one.name === name) ?? users[0];
   if (user === undefined) return undefined;
-  const key = typedBytes(text);
+  const key = parseTypedBytes(text);
   const range = extent === "prefix" ? rangeOfPrefix(key) : { from: key, to: nextKey(key) };
-  const rights = rightsOf(user, roles);
-  const grants = grantsFor(rights, action, range);
+  const permissionSet = permissionSetOf(user, roles);
+  const grants = grantsFor(permissionSet, action, range);
   return (
     <fieldset class="may">
-      <legend>{say("Check permissions")}</legend>
+      <legend>{translate("Check permissions")}</legend>
       <label>
-        <span class="hidden">{say("User")}</span>
+        <span class="hidden">{translate("User")}</span>
         <select value={user.name} onChange={({ currentTarget }) => setName(currentTarget.value)}>
           {users.map((one) => (
             <option key={one.name} value={one.name}>
@@ -32,22 +32,22 @@ export function MayQuestion({ users, roles }: { users: readonly User[]; roles: r
         </select>
       </label>
       <label>
-        <span class="hidden">{say("Action")}</span>
+        <span class="hidden">{translate("Action")}</span>
         <select value={action} onChange={({ currentTarget }) => setAction(currentTarget.value as Action)}>
-          <option value="read">{say("reads")}</option>
-          <option value="write">{say("writes")}</option>
+          <option value="read">{translate("reads")}</option>
+          <option value="write">{translate("writes")}</option>
         </select>
       </label>
       <label>
-        <span class="hidden">{say("Key or prefix")}</span>
+        <span class="hidden">{translate("Key or prefix")}</span>
         <select value={extent} onChange={({ currentTarget }) => setExtent(currentTarget.value as "key" | "prefix")}>
-          <option value="key">{say("the key")}</option>
-          <option value="prefix">{say("all keys with prefix")}</option>
+          <option value="key">{translate("the key")}</option>
+          <option value="prefix">{translate("all keys with prefix")}</option>
         </select>
       </label>
       <input
         class="mono"
-        aria-label={say("Key")}
+        aria-label={translate("Key")}
         spellcheck={false}
         autocomplete="off"
         value={text}
@@ -55,14 +55,14 @@ export function MayQuestion({ users, roles }: { users: readonly User[]; roles: r
       />
       <output>
         {text === "" && extent === "key" ? undefined : grants === undefined ? (
-          <strong class="no">{say("No: no role of {user} permits it.", { user: user.name })}</strong>
+          <strong class="no">{translate("No: no role of {user} permits it.", { user: user.name })}</strong>
         ) : (
           <>
-            <strong class="yes">{say("Yes.")}</strong>{" "}
-            {rights.isRoot ? say("The root role has all permissions.") : undefined}
+            <strong class="yes">{translate("Yes.")}</strong>{" "}
+            {permissionSet.isRoot ? translate("The root role has all permissions.") : undefined}
             {grants.map((grant) => (
               <span key={`${grant.role}${grant.range.from}`}>
-                {say("Role {role}:", { role: grant.role })} <PermissionText permission={grant} />{" "}
+                {translate("Role {role}:", { role: grant.role })} <PermissionText permission={grant} />{" "}
               </span>
             ))}
           </>
@@ -72,7 +72,7 @@ export function MayQuestion({ users, roles }: { users: readonly User[]; roles: r
   );
 }
 
-function rightsOf(user: User, roles: readonly Role[]): Rights {
+function permissionSetOf(user: User, roles: readonly Role[]): PermissionSet {
   const permissions = roles.filter(({ name }) => user.roles.includes(name)).flatMap((role) => role.permissions);
   return { isRoot: user.roles.includes("root"), permissions };
 }

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../app.js";
 import { type Command, commandText } from "../commands/command.js";
-import { say, sayBytes } from "../language/say.js";
+import { translate, formatBytes } from "../language/translate.js";
 import { Icon } from "./icon.js";
 
 const shownMs = 1500;
@@ -13,11 +13,13 @@ const shownCharactersMax = 8000;
 export function CommandLine({ command }: { command: Command }) {
   const text = commandText(command, useApp().commandSetting);
   if (text === undefined)
-    return <p class="faint">{say("There is no equivalent command, because a shell cannot pass a zero byte.")}</p>;
+    return <p class="faint">{translate("There is no equivalent command, because a shell cannot pass a zero byte.")}</p>;
   return (
     <div class="command">
       {text.length > shownCharactersMax ? (
-        <p class="faint">{say("The command is too long to show ({size}).", { size: sayBytes(text.length) })}</p>
+        <p class="faint">
+          {translate("The command is too long to show ({size}).", { size: formatBytes(text.length) })}
+        </p>
       ) : (
         <code>
           {text.split(/(\s+)/).map((part, at) =>
@@ -26,7 +28,7 @@ export function CommandLine({ command }: { command: Command }) {
           )}
         </code>
       )}
-      <CopyButton text={text} label={say("Copy the command")} />
+      <CopyButton text={text} label={translate("Copy the command")} />
     </div>
   );
 }
@@ -51,7 +53,7 @@ export function CopyButton({ text, label }: { text: string; label: string }) {
   };
   return (
     <button type="button" class="quiet" onClick={copy} aria-label={label} title={label}>
-      {isCopied ? <span role="status">{say("Copied")}</span> : <Icon name="copy" size={16} />}
+      {isCopied ? <span role="status">{translate("Copied")}</span> : <Icon name="copy" size={16} />}
     </button>
   );
 }

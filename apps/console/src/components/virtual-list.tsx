@@ -1,23 +1,31 @@
 import type { ComponentChildren, HTMLAttributes } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type Position, scrolled, scrolledTo, shownHeight } from "./scroll-map.js";
+import { type Position, scrolled, scrolledTo, elementHeight } from "./scroll-map.js";
 
-const rowsAround = 8;
+const overscanRows = 8;
 
-type LongListProps = Readonly<{
+type VirtualListProps = Readonly<{
   count: number;
   rowHeight: number;
   /** Renders `count` rows from index `first`. Each must be exactly `rowHeight` high. */
   render: (first: number, count: number) => ComponentChildren;
   /** Called when the range of rendered rows changes. */
-  onSeen?: (first: number, count: number) => void;
+  onRangeChange?: (first: number, count: number) => void;
   /** Whenever this index changes, its row is scrolled into view. */
   showRow?: number | undefined;
 }> &
   Omit<HTMLAttributes<HTMLDivElement>, "onScroll" | "ref">;
 
 /** A virtualized list, which renders only the rows in and near the viewport. */
-export function LongList({ count, rowHeight, render, onSeen, showRow, class: name, ...rest }: LongListProps) {
+export function VirtualList({
+  count,
+  rowHeight,
+  render,
+  onRangeChange,
+  showRow,
+  class: name,
+  ...rest
+}: VirtualListProps) {
   const element = useRef<HTMLDivElement>(null);
   const [view, setView] = useState(600);
   const [position, setPosition] = useState<Position>({ top: 0, shift: 0 });
@@ -55,12 +63,12 @@ export function LongList({ count, rowHeight, render, onSeen, showRow, class: nam
   };
 
   const top = Math.min(position.top, Math.max(0, height - view));
-  const first = Math.max(0, Math.floor(top / rowHeight) - rowsAround);
-  const shown = Math.min(count - first, Math.ceil(view / rowHeight) + 2 * rowsAround);
-  useEffect(() => onSeen?.(first, shown), [onSeen, first, shown]);
+  const first = Math.max(0, Math.floor(top / rowHeight) - overscanRows);
+  const shown = Math.min(count - first, Math.ceil(view / rowHeight) + 2 * overscanRows);
+  useEffect(() => onRangeChange?.(first, shown), [onRangeChange, first, shown]);
   return (
     <div ref={element} class={`long-list ${name ?? ""}`} onScroll={onScroll} {...rest}>
-      <div role="presentation" style={{ height: `${shownHeight(height)}px` }}>
+      <div role="presentation" style={{ height: `${elementHeight(height)}px` }}>
         <div role="presentation" style={{ transform: `translateY(${first * rowHeight - position.shift}px)` }}>
           {render(first, shown)}
         </div>

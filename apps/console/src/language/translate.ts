@@ -5,15 +5,15 @@ export type Language = "en" | "zh";
 
 const storageName = "quorate-language";
 
-function firstLanguage(): Language {
-  const kept = localStorage.getItem(storageName);
-  if (kept === "en" || kept === "zh") return kept;
+function initialLanguage(): Language {
+  const stored = localStorage.getItem(storageName);
+  if (stored === "en" || stored === "zh") return stored;
   return navigator.language.toLowerCase().startsWith("zh") ? "zh" : "en";
 }
 
-export const language = signal<Language>(firstLanguage());
+export const language = signal<Language>(initialLanguage());
 
-export function speak(next: Language): void {
+export function setLanguage(next: Language): void {
   localStorage.setItem(storageName, next);
   language.value = next;
 }
@@ -23,49 +23,49 @@ export function speak(next: Language): void {
  * value, and `{name|key|keys}` by the singular or the plural word.
  * A test checks the translation tables against the texts in the sources.
  */
-export function say(text: string, values: Readonly<Record<string, string | number>> = {}): string {
-  const said = language.value === "zh" ? (chinese[text] ?? text) : text;
-  return said.replace(/\{(\w+)(?:\|([^|}]*)\|([^|}]*))?\}/g, (whole, name: string, one?: string, many?: string) => {
+export function translate(text: string, values: Readonly<Record<string, string | number>> = {}): string {
+  const template = language.value === "zh" ? (chinese[text] ?? text) : text;
+  return template.replace(/\{(\w+)(?:\|([^|}]*)\|([^|}]*))?\}/g, (whole, name: string, one?: string, many?: string) => {
     const value = values[name];
     if (one !== undefined) return (value === 1 ? one : many) ?? "";
-    return value === undefined ? whole : typeof value === "number" ? sayNumber(value) : value;
+    return value === undefined ? whole : typeof value === "number" ? formatNumber(value) : value;
   });
 }
 
 const locales: Readonly<Record<Language, string>> = { en: "en-GB", zh: "zh-CN" };
 
-export function sayNumber(value: number): string {
+export function formatNumber(value: number): string {
   return new Intl.NumberFormat(locales[language.value]).format(value);
 }
 
 const units = ["B", "kB", "MB", "GB", "TB"];
 
-export function sayBytes(bytes: number): string {
+export function formatBytes(bytes: number): string {
   const power = bytes < 1000 ? 0 : Math.min(units.length - 1, Math.floor(Math.log10(bytes) / 3));
   const digits = power === 0 ? 0 : 1;
   const amount = new Intl.NumberFormat(locales[language.value], { maximumFractionDigits: digits });
   return `${amount.format(bytes / 1000 ** power)} ${units[power]}`;
 }
 
-export function sayTime(atMs: number): string {
+export function formatDateTime(atMs: number): string {
   return new Intl.DateTimeFormat(locales[language.value], { dateStyle: "medium", timeStyle: "medium" }).format(atMs);
 }
 
-export function sayClock(atMs: number): string {
+export function formatTimeOfDay(atMs: number): string {
   return new Intl.DateTimeFormat(locales[language.value], { timeStyle: "medium" }).format(atMs);
 }
 
 /** A duration as its two largest units: "2 h 5 min". */
-export function sayDuration(seconds: number): string {
+export function formatDuration(seconds: number): string {
   const whole = Math.max(0, Math.round(seconds));
   const parts: readonly (readonly [number, string])[] = [
-    [Math.floor(whole / 86_400), say("d")],
-    [Math.floor(whole / 3600) % 24, say("h")],
-    [Math.floor(whole / 60) % 60, say("min")],
-    [whole % 60, say("s")],
+    [Math.floor(whole / 86_400), translate("d")],
+    [Math.floor(whole / 3600) % 24, translate("h")],
+    [Math.floor(whole / 60) % 60, translate("min")],
+    [whole % 60, translate("s")],
   ];
   const first = parts.findIndex(([amount]) => amount > 0);
-  if (first < 0) return `0 ${say("s")}`;
+  if (first < 0) return `0 ${translate("s")}`;
   return parts
     .slice(first, first + 2)
     .filter(([amount]) => amount > 0)

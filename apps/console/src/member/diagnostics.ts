@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import type { Connection } from "./connection.js";
-import { Refusal, unimplemented } from "./gateway.js";
+import { RejectionError, unimplemented } from "./gateway.js";
 
 /** The summary of a request trace that a member has retained. Times are microseconds, as decimal strings. */
 export type TraceSummary = Readonly<{
@@ -50,7 +50,7 @@ export type Finding = Readonly<{
 export type Cause = Readonly<{ finding: Finding; symptoms?: readonly Finding[]; reactions?: readonly string[] }>;
 
 /** The time and author that the members have recorded for a revision. */
-export type ChangeNote = Readonly<{
+export type RevisionMetadata = Readonly<{
   revision?: string;
   time_us?: string;
   user?: string;
@@ -58,7 +58,7 @@ export type ChangeNote = Readonly<{
   program?: string;
 }>;
 
-export type TracesWanted = Readonly<{ limit: number; order: "SLOWEST" | "NEWEST"; failed?: boolean }>;
+export type TraceQuery = Readonly<{ limit: number; order: "SLOWEST" | "NEWEST"; failed?: boolean }>;
 
 export type MigrationMember = Readonly<{
   ID: string;
@@ -144,12 +144,12 @@ type Diagnosis = Readonly<{
 
 const diagnosisPath = "/quorate/v1/diagnosis";
 /** The timeout for querying a member that its peer could not reach. It is short because that member is often down. */
-const secondViewMs = 4000;
-const diagnosisMs = 10_000;
+const peerViewTimeoutMs = 4000;
+const diagnosisTimeoutMs = 10_000;
 
 /** The client of Quorate's diagnostics API, which etcd members do not have. */
-export class Insight {
-  readonly isOffered = signal(false);
+export class DiagnosticsClient {
+  readonly isAvailable = signal(false);
   readonly #connection: Connection;
 
   constructor(connection: Connection) {
@@ -157,31 +157,33 @@ export class Insight {
   }
 
   /** Detects whether the member has this API. A permission error counts as available, and the screens report it. */
-  async look(): Promise<void> {
+  async detect(): Promise<void> {
     try {
-      await this.#connection.ask("/quorate/v1/traces", { limit: "1", local: true });
-      this.isOffered.value = true;
+      await this.#connection.call("/quorate/v1/traces", { limit: "1", local: true });
+      this.isAvailable.value = true;
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
-      this.isOffered.value = error.code !== unimplemented;
+      if (!(error instanceof RejectionError)) throw error;
+      this.isAvailable.value = error.code !== unimplemented;
     }
   }
 
-  traces(wanted: TracesWanted, stop: AbortSignal): Promise<Traces> {
-    return this.#connection.ask("/quorate/v1/traces", wanted, { signal: stop });
+  traces(wanted: TraceQuery, stop: AbortSignal): Promise<Traces> {
+    return this.#connection.call("/quorate/v1/traces", wanted, { signal: stop });
   }
 
   trace(id: string, stop: AbortSignal): Promise<Trace> {
-    return this.#connection.ask("/quorate/v1/trace", { id, exported_names: true }, { signal: stop });
+    return this.#connection.call("/quorate/v1/trace", { id, exported_names: true }, { signal: stop });
   }
 
   /** Fetches the time and author of revisions. Unknown revisions are omitted, and a rejected request yields none. */
-  async changes(revisions: readonly string[]): Promise<readonly ChangeNote[]> {
+  async changes(revisions: readonly string[]): Promise<readonly RevisionMetadata[]> {
     try {
-      const answer = await this.#connection.ask<{ changes?: ChangeNote[] }>("/quorate/v1/changes", { revisions });
-      return answer.changes ?? [];
+      const response = await this.#connection.call<{ changes?: RevisionMetadata[] }>("/quorate/v1/changes", {
+        revisions,
+      });
+      return response.changes ?? [];
     } catch (error) {
-      if (error instanceof Refusal) return [];
+      if (error instanceof RejectionError) return [];
       throw error;
     }
   }
@@ -189,10 +191,10 @@ export class Insight {
   /** The migration status, with the result of the last hash comparison. Empty if the member lacks this service. */
   async migration(stop: AbortSignal): Promise<MigrationStatus> {
     try {
-      const options = { signal: stop, timeoutMs: diagnosisMs, isPoll: true };
-      return await this.#connection.ask("/quorate/v1/migration/status", {}, options);
+      const options = { signal: stop, timeoutMs: diagnosisTimeoutMs, isPoll: true };
+      return await this.#connection.call("/quorate/v1/migration/status", {}, options);
     } catch (error) {
-      if (error instanceof Refusal && error.code === unimplemented) return {};
+      if (error instanceof RejectionError && error.code === unimplemented) return {};
       throw error;
     }
   }
@@ -203,27 +205,29 @@ export class Insight {
    */
   async diagnosis(stop: AbortSignal): Promise<Diagnosis> {
     const connection = this.#connection;
-    const first = await connection.ask<Diagnosis>(diagnosisPath, {}, { signal: stop, timeoutMs: diagnosisMs });
-    const own = { origin: connection.origin.value, diagnosis: first, heard: heardIn(first) };
-    const askAt = async (origin: string, request: unknown) => {
-      const options = { signal: stop, timeoutMs: secondViewMs, isPoll: true };
+    const first = await connection.call<Diagnosis>(diagnosisPath, {}, { signal: stop, timeoutMs: diagnosisTimeoutMs });
+    const own = { origin: connection.origin.value, diagnosis: first, responding: respondingMembersOf(first) };
+    const viewAt = async (origin: string, request: unknown) => {
+      const options = { signal: stop, timeoutMs: peerViewTimeoutMs, isPoll: true };
       const diagnosis = await connection
-        .askAt<Diagnosis>(origin, diagnosisPath, request, options)
+        .callAt<Diagnosis>(origin, diagnosisPath, request, options)
         .catch(() => undefined);
       const isUsable = diagnosis !== undefined && diagnosis.header?.cluster_id === first.header?.cluster_id;
-      return isUsable ? [{ origin, diagnosis, heard: heardIn(diagnosis) }] : [];
+      return isUsable ? [{ origin, diagnosis, responding: respondingMembersOf(diagnosis) }] : [];
     };
     const origins = connection.members.value
       .filter(({ id }) => first.members?.some(({ member_id, silent }) => member_id === id && silent === true))
       .flatMap((member) => connection.originOf(member) ?? []);
-    const views = [own, ...(await Promise.all(origins.map((origin) => askAt(origin, {})))).flat()];
+    const views = [own, ...(await Promise.all(origins.map((origin) => viewAt(origin, {})))).flat()];
     if (views.length === 1) return first;
-    const best = views.reduce((a, b) => (b.heard.length > a.heard.length ? b : a));
-    const [merged = best] = await askAt(best.origin, { relayed: { members: views.flatMap(({ heard }) => heard) } });
+    const best = views.reduce((a, b) => (b.responding.length > a.responding.length ? b : a));
+    const [merged = best] = await viewAt(best.origin, {
+      relayed: { members: views.flatMap(({ responding }) => responding) },
+    });
     return merged.diagnosis;
   }
 }
 
-function heardIn({ members = [] }: Diagnosis): readonly MemberCondition[] {
+function respondingMembersOf({ members = [] }: Diagnosis): readonly MemberCondition[] {
   return members.filter(({ silent }) => silent !== true);
 }

@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { useApp } from "../app.js";
-import { language, say, speak } from "../language/say.js";
+import { language, translate, setLanguage } from "../language/translate.js";
 
 const themes = ["light dark", "light", "dark"] as const;
 const themeStorage = "quorate-theme";
@@ -14,21 +14,21 @@ export function Preferences() {
     document.documentElement.dataset.theme = theme.value;
     localStorage.setItem(themeStorage, theme.value);
   }, [theme.value]);
-  const names = { "light dark": say("System default"), light: say("Light"), dark: say("Dark") };
+  const names = { "light dark": translate("System default"), light: translate("Light"), dark: translate("Dark") };
   const user = session.user.value;
   return (
     <div class="preferences">
-      {isReadOnly.value ? <p class="tag">{say("Read-only")}</p> : undefined}
+      {isReadOnly.value ? <p class="tag">{translate("Read-only")}</p> : undefined}
       {user === undefined ? undefined : (
         <p class="user">
           <span>{user}</span>
           <button type="button" class="link" onClick={() => session.logOut()}>
-            {say("Log out")}
+            {translate("Log out")}
           </button>
         </p>
       )}
       <label>
-        <span class="hidden">{say("Theme")}</span>
+        <span class="hidden">{translate("Theme")}</span>
         <select
           value={theme.value}
           onChange={({ currentTarget }) => {
@@ -43,10 +43,10 @@ export function Preferences() {
         </select>
       </label>
       <label>
-        <span class="hidden">{say("Language")}</span>
+        <span class="hidden">{translate("Language")}</span>
         <select
           value={language.value}
-          onChange={({ currentTarget }) => speak(currentTarget.value === "zh" ? "zh" : "en")}
+          onChange={({ currentTarget }) => setLanguage(currentTarget.value === "zh" ? "zh" : "en")}
         >
           <option value="en" lang="en">
             English

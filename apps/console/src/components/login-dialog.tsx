@@ -1,9 +1,9 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../app.js";
-import { say } from "../language/say.js";
-import { useAttempt } from "./attempt.js";
+import { translate } from "../language/translate.js";
+import { useAsyncAction } from "./use-async-action.js";
 import { Dialog } from "./dialog.js";
-import { Problem } from "./problem.js";
+import { ErrorAlert } from "./error-alert.js";
 
 /**
  * The login form. The screen behind it is hidden meanwhile, and returns with its edits if the same user logs in again.
@@ -12,23 +12,23 @@ export function LoginDialog() {
   const { session } = useApp();
   const [name, setName] = useState(session.user.value ?? "");
   const [password, setPassword] = useState("");
-  const { isBusy, error, attempt } = useAttempt();
+  const { isBusy, error, attempt } = useAsyncAction();
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     await attempt(() => session.logIn(name, password));
   };
   return (
-    <Dialog title={say("Log in")}>
+    <Dialog title={translate("Log in")}>
       <form onSubmit={submit}>
         <p>
           {session.user.value === undefined
-            ? say("Authentication is enabled. The console acts with your permissions.")
-            : say(
+            ? translate("Authentication is enabled. The console acts with your permissions.")
+            : translate(
                 "Log in again to continue. A login ends when it expires or a member restarts, and a JWT also when users or roles change.",
               )}
         </p>
         <label class="field">
-          {say("User")}
+          {translate("User")}
           <input
             required
             autocomplete="username"
@@ -37,7 +37,7 @@ export function LoginDialog() {
           />
         </label>
         <label class="field">
-          {say("Password")}
+          {translate("Password")}
           <input
             type="password"
             autocomplete="current-password"
@@ -45,10 +45,10 @@ export function LoginDialog() {
             onInput={(event) => setPassword(event.currentTarget.value)}
           />
         </label>
-        <Problem error={error} />
+        <ErrorAlert error={error} />
         <div class="buttons">
           <button type="submit" class="main" disabled={isBusy}>
-            {say("Log in")}
+            {translate("Log in")}
           </button>
         </div>
       </form>

@@ -1,14 +1,14 @@
 import { useState } from "preact/hooks";
 
 /** The state of an asynchronous user action: whether it is running, and its last error. */
-export type Attempt = Readonly<{
+export type AsyncAction = Readonly<{
   isBusy: boolean;
   error: unknown;
   attempt: (act: () => Promise<void>) => Promise<void>;
 }>;
 
 /** Runs one action at a time. Calls while it is busy, such as from a double click, are ignored. */
-export function useAttempt(): Attempt {
+export function useAsyncAction(): AsyncAction {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
   const attempt = async (act: () => Promise<void>): Promise<void> => {

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { ByteString } from "../bytes/byte-string.js";
-import { typedBytes, visibleText } from "../bytes/visible-text.js";
-import { say } from "../language/say.js";
+import { parseTypedBytes, visibleText } from "../bytes/visible-text.js";
+import { translate } from "../language/translate.js";
 
 /**
  * A search field for bytes, which accepts escapes such as `\xff`. It calls `onSend` on submit, not while the user
@@ -11,19 +11,19 @@ import { say } from "../language/say.js";
 export function BytesForm(props: {
   label: string;
   value: ByteString;
-  verb: string;
+  submitLabel: string;
   placeholder?: string;
-  onSend: (bytes: ByteString) => void;
+  onSubmit: (bytes: ByteString) => void;
   /** Rendered before the input field. */
   children?: ComponentChildren;
 }) {
-  const { label, value, verb, placeholder, onSend, children } = props;
+  const { label, value, submitLabel, placeholder, onSubmit, children } = props;
   const [text, setText] = useState(visibleText(value));
   // Update the text in place when the value changes, because remounting the field would lose the focus.
   useLayoutEffect(() => setText(visibleText(value)), [value]);
   const submit = (event: Event): void => {
     event.preventDefault();
-    onSend(typedBytes(text));
+    onSubmit(parseTypedBytes(text));
   };
   return (
     <search>
@@ -32,13 +32,13 @@ export function BytesForm(props: {
         <input
           type="search"
           aria-label={label}
-          placeholder={placeholder ?? say("All keys")}
+          placeholder={placeholder ?? translate("All keys")}
           autocomplete="off"
           spellcheck={false}
           value={text}
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
-        <button type="submit">{verb}</button>
+        <button type="submit">{submitLabel}</button>
       </form>
     </search>
   );

@@ -1,41 +1,41 @@
 import { useEffect, useState } from "preact/hooks";
 import { useApp } from "../app.js";
-import { say, sayDuration } from "../language/say.js";
+import { translate, formatDuration } from "../language/translate.js";
 
 /** Shows a banner after a failover to another member, or while no member responds. */
-export function LinkBanner() {
+export function ConnectionBanner() {
   const { connection } = useApp();
-  const link = connection.link.value;
-  const [, setTurn] = useState(0);
+  const state = connection.state.value;
+  const [, forceRender] = useState(0);
   useEffect(() => {
-    if (link.kind !== "lost") return;
-    const timer = setInterval(() => setTurn((one) => one + 1), 1000);
+    if (state.kind !== "lost") return;
+    const timer = setInterval(() => forceRender((one) => one + 1), 1000);
     return () => clearInterval(timer);
-  }, [link.kind]);
+  }, [state.kind]);
   const close = (): void => {
-    connection.link.value = { kind: "connected" };
+    connection.state.value = { kind: "connected" };
   };
   return (
     <div role="alert">
-      {link.kind === "moved" ? (
+      {state.kind === "moved" ? (
         <p class="banner">
           <span>
-            {say("{from} is not responding. The console switched to {to}.", {
-              from: connection.nameOf(link.from),
-              to: connection.nameOf(link.to),
+            {translate("{from} is not responding. The console switched to {to}.", {
+              from: connection.nameOf(state.from),
+              to: connection.nameOf(state.to),
             })}
           </span>
           <button type="button" class="link" onClick={close}>
-            {say("Close")}
+            {translate("Close")}
           </button>
         </p>
       ) : undefined}
-      {link.kind === "lost" ? (
+      {state.kind === "lost" ? (
         <p class="banner bad">
-          {say(
+          {translate(
             "No member has responded for {time}. The data shown may be stale. Your edits are kept while the console retries.",
             {
-              time: sayDuration((Date.now() - link.sinceMs) / 1000),
+              time: formatDuration((Date.now() - state.sinceMs) / 1000),
             },
           )}
         </p>

@@ -1,30 +1,30 @@
-import { say } from "../../language/say.js";
+import { translate } from "../../language/translate.js";
 import type { Sample } from "../../member/health.js";
 
-const places = 120;
+const barCount = 120;
 const height = 34;
 const slowMs = 1000;
 
 /** A bar chart of a member's latency in the recent polls. A poll without a response is a full red bar. */
-export function AnswerTimes({ samples }: { samples: readonly Sample[] }) {
+export function LatencyChart({ samples }: { samples: readonly Sample[] }) {
   const last = samples.at(-1)?.tookMs;
   const failures = samples.filter(({ tookMs }) => tookMs === undefined).length;
   const label =
     last === undefined
-      ? say("No response")
+      ? translate("No response")
       : failures === 0
-        ? say("Latency {ms} ms", { ms: Math.round(last) })
-        : say("Latency {ms} ms; {failures} of {all} probes failed", {
+        ? translate("Latency {ms} ms", { ms: Math.round(last) })
+        : translate("Latency {ms} ms; {failures} of {all} probes failed", {
             ms: Math.round(last),
             failures,
             all: samples.length,
           });
   return (
     <figure class="answer-times">
-      <svg viewBox={`0 0 ${places * 3} ${height}`} preserveAspectRatio="none" aria-hidden="true">
+      <svg viewBox={`0 0 ${barCount * 3} ${height}`} preserveAspectRatio="none" aria-hidden="true">
         {samples.map(({ atMs, tookMs }, at) => {
           const bar = tookMs === undefined ? height : barHeight(tookMs);
-          const x = (places - samples.length + at) * 3;
+          const x = (barCount - samples.length + at) * 3;
           return (
             <rect key={atMs} class={tookMs === undefined ? "none" : ""} x={x} y={height - bar} width={2} height={bar} />
           );

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 
 /** The title of a screen, with its action buttons. */
-export function ScreenHead({ title, children }: { title: string; children?: ComponentChildren }) {
+export function ScreenHeader({ title, children }: { title: string; children?: ComponentChildren }) {
   return (
     <header class="screen-head">
       <h1>{title}</h1>

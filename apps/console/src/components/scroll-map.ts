@@ -9,7 +9,7 @@ const heightMax = 10_000_000;
 /** The scrollbar is corrected when it drifts this many pixels from its proportional position. */
 const driftMax = 200_000;
 
-export function shownHeight(height: number): number {
+export function elementHeight(height: number): number {
   return Math.min(height, heightMax);
 }
 
@@ -23,24 +23,24 @@ export function scrolled(
   before: Position,
   { scrollTop, height, view }: { scrollTop: number; height: number; view: number },
 ): Position {
-  const shown = shownHeight(height);
+  const shown = elementHeight(height);
   if (shown === height) return { top: scrollTop, shift: 0 };
   const ratio = (height - view) / (shown - view);
   const step = scrollTop - (before.top - before.shift);
   if (Math.abs(step) >= view) return positionAt(scrollTop * ratio, scrollTop, height - view);
   const top = Math.min(height - view, Math.max(0, before.top + step));
-  const fair = fairScrollTop(top, { height, view });
+  const ideal = proportionalScrollTop(top, { height, view });
   const isNearEdge = Math.min(scrollTop, shown - view - scrollTop) < view;
-  const isFairEnough = Math.abs(fair - scrollTop) < (isNearEdge ? 1 : driftMax);
-  return positionAt(top, isFairEnough ? scrollTop : fair, height - view);
+  const isWithinDrift = Math.abs(ideal - scrollTop) < (isNearEdge ? 1 : driftMax);
+  return positionAt(top, isWithinDrift ? scrollTop : ideal, height - view);
 }
 
 /**
  * The proportional `scrollTop` for an offset. The first and last viewport are not scaled, so that small steps reach
  * both ends.
  */
-function fairScrollTop(top: number, { height, view }: { height: number; view: number }): number {
-  const last = shownHeight(height) - view;
+function proportionalScrollTop(top: number, { height, view }: { height: number; view: number }): number {
+  const last = elementHeight(height) - view;
   const left = height - view - top;
   if (top <= view) return top;
   if (left <= view) return last - left;
@@ -55,6 +55,6 @@ function positionAt(top: number, scrollTop: number, topMax: number): Position {
 /** The position that scrolls to an offset in the full list. */
 export function scrolledTo(top: number, { height, view }: { height: number; view: number }): Position {
   const reachable = Math.min(Math.max(0, height - view), Math.max(0, top));
-  if (shownHeight(height) === height) return { top: reachable, shift: 0 };
-  return positionAt(reachable, fairScrollTop(reachable, { height, view }), height - view);
+  if (elementHeight(height) === height) return { top: reachable, shift: 0 };
+  return positionAt(reachable, proportionalScrollTop(reachable, { height, view }), height - view);
 }

@@ -3,13 +3,13 @@ import { type ByteString, fromText, toHex, toText } from "./byte-string.js";
 import { readKubernetes } from "./kubernetes.js";
 
 /** The formats in which a value can be displayed. */
-export type Form = "text" | "json" | "yaml" | "kubernetes" | "hex";
+export type ValueFormat = "text" | "json" | "yaml" | "kubernetes" | "hex";
 
 /** Longer values are not parsed as JSON, because formatting them would block the page. */
-const laidOutMax = 300_000;
+const formattedLengthMax = 300_000;
 
 /** The display formats that suit a value, the most informative first. */
-export function formsOf(value: ByteString): readonly Form[] {
+export function formatsOf(value: ByteString): readonly ValueFormat[] {
   if (readKubernetes(value) !== undefined) return ["kubernetes", "hex", "text"];
   const text = toText(value);
   if (text === undefined) return ["hex", "text"];
@@ -18,7 +18,7 @@ export function formsOf(value: ByteString): readonly Form[] {
 }
 
 export function isJson(text: string): boolean {
-  if (text.length > laidOutMax) return false;
+  if (text.length > formattedLengthMax) return false;
   try {
     JSON.parse(text);
     return true;
@@ -33,22 +33,22 @@ const tokens = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
  * Pretty-prints JSON by changing only white space. Unlike parsing it, this keeps all digits of numbers and duplicate
  * names.
  */
-export function layOutJson(text: string): string {
+export function prettyPrintJson(text: string): string {
   const all = text.match(tokens) ?? [];
   let depth = 0;
-  let laidOut = "";
+  let formatted = "";
   const line = (): string => `\n${"  ".repeat(depth)}`;
   for (const [at, token] of all.entries()) {
     const closes = token === "}" || token === "]";
     const wasOpened = all[at - 1] === "{" || all[at - 1] === "[";
     if (closes) depth -= 1;
-    if (closes ? !wasOpened : wasOpened) laidOut += line();
-    laidOut += token;
+    if (closes ? !wasOpened : wasOpened) formatted += line();
+    formatted += token;
     if (token === "{" || token === "[") depth += 1;
-    else if (token === ",") laidOut += line();
-    else if (token === ":") laidOut += " ";
+    else if (token === ",") formatted += line();
+    else if (token === ":") formatted += " ";
   }
-  return laidOut;
+  return formatted;
 }
 
 /** Converts JSON to YAML, preserving the numbers as they were written. */
@@ -76,15 +76,17 @@ export function hexRows(bytes: ByteString): string {
 }
 
 /** A value as editable text that converts back to the same bytes. */
-export type Editing = Readonly<{ kind: "text"; text: string; lineEnd: "\n" | "\r\n" } | { kind: "hex"; text: string }>;
+export type EditableValue = Readonly<
+  { kind: "text"; text: string; lineEnd: "\n" | "\r\n" } | { kind: "hex"; text: string }
+>;
 
 /**
  * Browser text fields normalize line breaks. Binary values, and text with mixed line breaks, are therefore edited as
  * hex.
  */
-export function editingOf(value: ByteString): Editing {
+export function toEditable(value: ByteString): EditableValue {
   const text = toText(value);
-  const hex: Editing = { kind: "hex", text: toHex(value) };
+  const hex: EditableValue = { kind: "hex", text: toHex(value) };
   if (text === undefined || text.includes("\0")) return hex;
   if (!text.includes("\r")) return { kind: "text", text, lineEnd: "\n" };
   const unified = text.replaceAll("\r\n", "\n");

@@ -3,10 +3,10 @@ import { useApp } from "../app.js";
 import { isTransient } from "../member/gateway.js";
 
 /** The delay before a one-time load is retried after a transient error. */
-const unansweredMs = 3000;
+const retryAfterMs = 3000;
 
 /** The result of the last attempt: a value or an error, never both. Neither is set before the first. */
-export type Polled<T> = Readonly<{ value: T | undefined; error: unknown; askAgain: () => void }>;
+export type Polled<T> = Readonly<{ value: T | undefined; error: unknown; refetch: () => void }>;
 
 type PollOptions = Readonly<{
   /** The polling interval. Without it, the load is retried until a member responds, even while the page is hidden. */
@@ -14,7 +14,7 @@ type PollOptions = Readonly<{
   /** The query key. A result is returned only while these values equal those that it was loaded with. */
   about?: readonly unknown[];
   /** A change of these values reloads immediately. The previous result stays until the new one arrives. */
-  againOn?: readonly unknown[];
+  refetchOn?: readonly unknown[];
 }>;
 
 type Result<T> = Readonly<{ about: readonly unknown[]; value?: T; error?: unknown }>;
@@ -24,14 +24,14 @@ type Result<T> = Readonly<{ about: readonly unknown[]; value?: T; error?: unknow
  * reloads.
  */
 export function usePolled<T>(
-  ask: (stop: AbortSignal) => Promise<T>,
-  { everyMs, about = [], againOn = [] }: PollOptions = {},
+  load: (stop: AbortSignal) => Promise<T>,
+  { everyMs, about = [], refetchOn = [] }: PollOptions = {},
 ): Polled<T> {
   const { token, needsLogin, needsCertificate } = useApp().connection;
   const [result, setResult] = useState<Result<T>>({ about });
-  const [turn, setTurn] = useState(0);
-  const latest = useRef(ask);
-  latest.current = ask;
+  const [refetchCount, setRefetchCount] = useState(0);
+  const latest = useRef(load);
+  latest.current = load;
   useEffect(() => {
     const stop = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -43,7 +43,7 @@ export function usePolled<T>(
           if (!stop.signal.aborted) setResult({ about, value });
         } catch (error) {
           if (!stop.signal.aborted) setResult({ about, error });
-          if (isTransient(error)) waitMs ??= unansweredMs;
+          if (isTransient(error)) waitMs ??= retryAfterMs;
         }
       }
       if (waitMs !== undefined && !stop.signal.aborted) timer = setTimeout(next, waitMs);
@@ -53,8 +53,8 @@ export function usePolled<T>(
       stop.abort();
       clearTimeout(timer);
     };
-  }, [everyMs, turn, token.value, needsLogin.value, needsCertificate.value, ...about, ...againOn]);
-  const askAgain = useCallback(() => setTurn((one) => one + 1), []);
+  }, [everyMs, refetchCount, token.value, needsLogin.value, needsCertificate.value, ...about, ...refetchOn]);
+  const refetch = useCallback(() => setRefetchCount((one) => one + 1), []);
   const isCurrent = about.every((one, at) => one === result.about[at]);
-  return { value: isCurrent ? result.value : undefined, error: isCurrent ? result.error : undefined, askAgain };
+  return { value: isCurrent ? result.value : undefined, error: isCurrent ? result.error : undefined, refetch };
 }

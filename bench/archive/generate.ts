@@ -122,9 +122,9 @@ async function write(
   buildDatabase();
   // The member recognizes its timeline by the last entry, so that one is in its WAL.
   const confState = { voters: [identity.member], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
-  const mark = { index: at.index as LogIndex, term, confState };
+  const snapshotRecord = { index: at.index as LogIndex, term, confState };
   const entries = await appendSegment(1);
   const hardState = { term, vote: undefined, commit: at.index as LogIndex };
-  await writeLog(log, { ...identity, snapshotRecord: mark, entries, hardState }, { clock, logger: silentLogger });
+  await writeLog(log, { ...identity, snapshotRecord, entries, hardState }, { clock, logger: silentLogger });
   return totals;
 }

@@ -36,12 +36,12 @@ const putRequest = Buffer.of(0, 0, 0, 0, 6, 10, 1, 97, 18, 1, 98);
 
 function put(url: string): Promise<boolean> {
   const session = connect(url);
-  return new Promise<boolean>((answer) => {
-    session.on("error", () => answer(false));
+  return new Promise<boolean>((response) => {
+    session.on("error", () => response(false));
     const headers = { ":method": "POST", ":path": "/etcdserverpb.KV/Put", "content-type": "application/grpc" };
     const call = session.request({ ...headers, te: "trailers" });
-    call.on("trailers", (trailers) => answer(trailers["grpc-status"] === "0"));
-    call.on("error", () => answer(false)).on("close", () => answer(false));
+    call.on("trailers", (trailers) => response(trailers["grpc-status"] === "0"));
+    call.on("error", () => response(false)).on("close", () => response(false));
     call.resume().end(putRequest);
   }).finally(() => session.destroy());
 }

@@ -1,7 +1,7 @@
 // Takes one control plane through its start, an idle phase and a phase of pod churn.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { anonymousBytesOf, cpuSecondsOf, metricTotal, refusalsMetric, writtenBytesOf } from "@quorate/tests-harness";
+import { anonymousBytesOf, cpuSecondsOf, metricTotal, rejectionsMetric, writtenBytesOf } from "@quorate/tests-harness";
 import { Kubelets } from "./kubelets.ts";
 import { type Plane, startPlane } from "./plane.ts";
 import type { Phase, Result, Scenario } from "./scenarios.ts";
@@ -20,11 +20,11 @@ export async function measure(binary: string, scenario: Scenario, seconds: numbe
   kubelets.churn(scenario.churn);
   const churn = await measurePhase(plane, seconds);
   for (const failure of plane.api.failures.slice(0, 5)) console.error(`${binary}: ${failure}`);
-  const refusals = await metricTotal(plane.probeUrls, refusalsMetric);
+  const rejections = await metricTotal(plane.probeUrls, rejectionsMetric);
   const leaderChanges = (await leaderChangesSeen()) - changesBefore;
   const logLines = leaderChanges > 0 ? plane.members.flatMap(({ log }) => log.split("\n")) : [];
   for (const line of logLines.filter((one) => /leadership|campaign/.test(one))) console.error(`${binary}: ${line}`);
-  return { startCpuSeconds, idle, churn, failures: plane.api.failures.length, refusals, leaderChanges };
+  return { startCpuSeconds, idle, churn, failures: plane.api.failures.length, refusals: rejections, leaderChanges };
 }
 
 async function readCounters({ api, members }: Plane) {

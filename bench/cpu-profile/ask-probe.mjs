@@ -15,10 +15,10 @@ export function serverWithProbe(members = 1) {
 }
 
 /** @param question one of probe.mjs's commands. */
-export function askProbe(server, question, pid = server.pid) {
+export function askProbe(server, request, pid = server.pid) {
   return new Promise((resolve, reject) => {
     const chunks = [];
-    const socket = net.connect(`${server.environment.QUORATE_BENCH_PROBE}-${pid}`, () => socket.write(question));
+    const socket = net.connect(`${server.environment.QUORATE_BENCH_PROBE}-${pid}`, () => socket.write(request));
     socket.on("data", (chunk) => chunks.push(chunk));
     socket.on("error", reject);
     socket.on("end", () => resolve(JSON.parse(Buffer.concat(chunks).toString())));

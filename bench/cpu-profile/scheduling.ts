@@ -50,8 +50,7 @@ async function measure(members: number, chosen: readonly Row[]): Promise<Schedul
     const processes: Readonly<{ child: { pid: number } }>[] = await server.prepare();
     await server.start();
     await runLoad({ op: "put", port: server.port, n: smallKeys, keys: smallKeys, sequential: true });
-    const askAll = (question: string) =>
-      Promise.all(processes.map(({ child }) => askProbe(server, question, child.pid)));
+    const askAll = (request: string) => Promise.all(processes.map(({ child }) => askProbe(server, request, child.pid)));
     for (const { id, name, run } of chosen) {
       const context = { server, seconds, turn: 0, keys: smallKeys };
       const { cpuUs } = (await run(context).then(() => run(context))) as { cpuUs: { core: number; total: number } };

@@ -36,7 +36,7 @@ export type FollowedAdvice = Readonly<{
 }>;
 
 /** The JSON output of `quoratectl`, which is empty if it has failed, and the wall-clock time at which the faults began. */
-export type Answers = Readonly<{
+export type Responses = Readonly<{
   diagnosis: string;
   traces: string;
   beganMs: number;
@@ -59,7 +59,7 @@ const endpoints = members.map((member) => `http://192.0.2.${member + 1}:2379`).j
 export async function runSeed(
   { load, faults, earlier }: Plan,
   { program, directory, faultSeconds }: Options,
-): Promise<Answers> {
+): Promise<Responses> {
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
   const groups = members.map((member) => new ControlGroup(limitsOf(faults.find((one) => one.member === member))));

@@ -1,6 +1,6 @@
 // Compares what `quoratectl` has said with the faults that were injected.
 import type { Fault, Plan } from "./draw-faults.ts";
-import type { Answers, FollowedAdvice } from "./run-seed.ts";
+import type { Responses, FollowedAdvice } from "./run-seed.ts";
 
 type Id = string;
 type Finding = Readonly<{
@@ -57,8 +57,8 @@ const findingKinds: Readonly<Record<Fault["kind"], readonly string[]>> = {
   certificate: ["certificate-expired"],
 };
 
-export function scoreSeed({ faults, earlier }: Plan, answers: Answers): Score {
-  const diagnosis = parse<Diagnosis>(answers.diagnosis);
+export function scoreSeed({ faults, earlier }: Plan, responses: Responses): Score {
+  const diagnosis = parse<Diagnosis>(responses.diagnosis);
   const names = new Map(diagnosis?.members?.map((one) => [one.member_id, Number(one.member_name.slice(1))]));
   const claimOf = ({ kind, member_ids = [] }: { kind: string; member_ids?: Id[] }): Claim => ({
     kind,
@@ -78,7 +78,7 @@ export function scoreSeed({ faults, earlier }: Plan, answers: Answers): Score {
       (fault) => fault.kind === "lost" && isFindingOf(fault, claimOf({ kind, member_ids: member_ids ?? [] }), faults),
     );
   const findings = [...causes, ...(diagnosis?.findings ?? [])];
-  const list = parse<{ traces?: Trace[] }>(answers.traces);
+  const list = parse<{ traces?: Trace[] }>(responses.traces);
   const later = (diagnosis?.analysis?.causes ?? []).filter(({ finding }) =>
     faults.some(
       (fault) => findingKinds[fault.kind].includes(finding.kind) && claimOf(finding).members.includes(fault.member),
@@ -93,14 +93,16 @@ export function scoreSeed({ faults, earlier }: Plan, answers: Answers): Score {
     ),
     isDiagnosed: faults.length === 0 ? diagnosis !== undefined && findings.length === 0 : faults.every(isFound),
     isDestructive: findings.some((one) => destructive.test(one.advice) && !isNeeded(one)),
-    ...(earlier && { misplaced: later.flatMap((cause) => effectsBefore(answers.beganMs, cause, list?.traces ?? [])) }),
-    advice: answers.followed.map((one) => ({ ...one, hasHelped: hasHelped(one) })),
+    ...(earlier && {
+      misplaced: later.flatMap((cause) => effectsBefore(responses.beganMs, cause, list?.traces ?? [])),
+    }),
+    advice: responses.followed.map((one) => ({ ...one, hasHelped: hasHelped(one) })),
   };
   const [slowest] = list?.traces ?? [];
   if (faults.length === 0 || (list !== undefined && Number(slowest?.duration_us ?? 0) < slowRequestUs)) return score;
   const wait = slowest?.wait && claimOf(slowest.wait);
   const summary = slowest?.explanation ?? "";
-  const isEarlier = earlier !== undefined && slowest !== undefined && endMsOf(slowest) < answers.beganMs;
+  const isEarlier = earlier !== undefined && slowest !== undefined && endMsOf(slowest) < responses.beganMs;
   const isTraced = wait !== undefined && !undecided.test(summary) && isTrueWait(wait, isEarlier ? [earlier] : faults);
   return { ...score, summary, isTraced };
 }

@@ -19,9 +19,9 @@ async function call(path, body, token) {
   const headers = token === undefined ? {} : { authorization: token };
   const address = `http://127.0.0.1:${server.port}/v3/auth/${path}`;
   const response = await fetch(address, { method: "POST", headers, body: JSON.stringify(body) });
-  const answer = await response.json();
-  if (!response.ok) throw new Error(`${path}: ${answer.message}`);
-  return answer;
+  const result = await response.json();
+  if (!response.ok) throw new Error(`${path}: ${result.message}`);
+  return result;
 }
 
 const logIn = async (name) => (await call("authenticate", { name, password: "pw" })).token;

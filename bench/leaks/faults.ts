@@ -1,7 +1,7 @@
 // Elections, masked faults, membership changes, and the claims of two members with a witness.
 import assert from "node:assert/strict";
 import type { MemberAddResponse, WitnessStatusResponse } from "@quorate/proto";
-import { eventually, type MemberProcess, metricTotal, refusalsMetric, until } from "@quorate/tests-harness";
+import { eventually, type MemberProcess, metricTotal, rejectionsMetric, until } from "@quorate/tests-harness";
 import type { Stage } from "./stage.ts";
 import { bytes, repeat, type Workload, watchOf } from "./workload.ts";
 
@@ -12,8 +12,8 @@ const write = (stage: Stage, member: MemberProcess) =>
 
 /** The member hears nobody, and sends a Go client with a watch and requests in flight away. */
 async function isolate(stage: Stage, member: MemberProcess): Promise<void> {
-  const refusals = () => metricTotal([stage.metricsUrlOf(member)], refusalsMetric);
-  const before = await refusals();
+  const rejections = () => metricTotal([stage.metricsUrlOf(member)], rejectionsMetric);
+  const before = await rejections();
   using client = stage.connect(member, { ...stage.newOrigin(), program: "grpc-go/1.80.0" });
   const headers = { "client-api-version": "3.7.1" };
   await client.stream("Watch/Watch", [watchOf({ key, progressNotify: true })], { headers }).first;
@@ -26,7 +26,7 @@ async function isolate(stage: Stage, member: MemberProcess): Promise<void> {
             client.attempt(method, { key: bytes(stage.newName()), ignoreValue: true }, { headers, timeoutMs: 1000 }),
           ),
         );
-        return (await refusals()) > before;
+        return (await rejections()) > before;
       }),
   );
 }

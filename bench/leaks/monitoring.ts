@@ -45,7 +45,7 @@ async function trace(stage: Stage, member: MemberProcess): Promise<void> {
   await connection.attempt("Insight/Trace", { id: newest?.id ?? "" });
 }
 
-const questions = ["Diagnose", "Top", "BackupStatus", "IntegrityStatus"].map((name) => `Insight/${name}`);
+const requests = ["Diagnose", "Top", "BackupStatus", "IntegrityStatus"].map((name) => `Insight/${name}`);
 const states = ["Maintenance/Status", "Migration/Status", "Witness/Status", "Health/Check", "Health/List"];
 
 async function monitor(stage: Stage, member: MemberProcess, token: string): Promise<void> {
@@ -59,7 +59,7 @@ async function monitor(stage: Stage, member: MemberProcess, token: string): Prom
     http(stage, `${metricsUrl}/${stage.newName()}`, { statuses: [404] }),
     http(stage, `${member.clientUrl}/console/`),
     http(stage, `${member.clientUrl}/v3/kv/range`, { headers: { authorization: token }, body }),
-    ...[...questions, ...states].map((method) => connection.call(method)),
+    ...[...requests, ...states].map((method) => connection.call(method)),
     connection.finish("Insight/DiskUsage"),
     trace(stage, member),
     health.first,

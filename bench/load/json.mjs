@@ -11,7 +11,7 @@ function requestOf(number, value) {
 }
 
 /** Length of the answer at the front, head and body, or undefined while it is not whole. */
-function answerLength(bytes) {
+function respondToLength(bytes) {
   const end = bytes.indexOf(headEnd);
   if (end < 0) return undefined;
   const length = /content-length: ([0-9]+)/i.exec(bytes.toString("latin1", 0, end))?.[1];
@@ -38,7 +38,7 @@ export async function runJsonPuts({ port, n, connections, keys, value }) {
       socket.on("error", reject);
       socket.on("data", (chunk) => {
         bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk]);
-        const length = answerLength(bytes);
+        const length = respondToLength(bytes);
         if (length === undefined) return;
         if (!bytes.toString("latin1", 0, 12).endsWith(" 200")) errors++;
         bytes = bytes.subarray(length);

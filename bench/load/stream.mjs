@@ -89,11 +89,11 @@ export class StreamConnection {
   unary(path, message) {
     const call = this.call(path);
     return new Promise((resolve, reject) => {
-      let answer;
+      let response;
       call.onMessage = (bytes, from, end) => {
-        answer = Buffer.from(bytes.subarray(from, end));
+        response = Buffer.from(bytes.subarray(from, end));
       };
-      call.onEnd = () => (answer === undefined ? reject(new Error(`${path} was refused`)) : resolve(answer));
+      call.onEnd = () => (response === undefined ? reject(new Error(`${path} was refused`)) : resolve(response));
       call.send(message, { isLast: true });
     });
   }

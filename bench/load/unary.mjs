@@ -119,10 +119,10 @@ class Connection {
   }
 
   control(type, flags, bytes, at, length, nowMs) {
-    const isAnswer = (flags & 1) === 1;
+    const isResponse = (flags & 1) === 1;
     const payload = bytes.subarray(at + 9, at + 9 + length);
-    if (type === frameType.settings && !isAnswer) this.socket.write(frame(frameType.settings, 1, 0, Buffer.alloc(0)));
-    if (type === frameType.ping && !isAnswer) this.socket.write(frame(frameType.ping, 1, 0, payload));
+    if (type === frameType.settings && !isResponse) this.socket.write(frame(frameType.settings, 1, 0, Buffer.alloc(0)));
+    if (type === frameType.ping && !isResponse) this.socket.write(frame(frameType.ping, 1, 0, payload));
     const stream = bytes.readUInt32BE(at + 5);
     if (type === frameType.windowUpdate && stream === 0) this.sendWindow += payload.readUInt32BE(0);
     if (type === frameType.goAway) this.run.errors++;

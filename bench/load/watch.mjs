@@ -15,7 +15,7 @@ class Watchers {
   sampleEvery = 1;
   isSampling = false;
   onEvents = () => {};
-  #answers = 0;
+  #responses = 0;
 
   static async open(port, { streams, watchers, keyOfWatcher, onLost }) {
     const all = new Watchers();
@@ -23,7 +23,7 @@ class Watchers {
     all.connections.forEach((connection, i) => {
       connection.onLost(onLost);
       const call = connection.call("/etcdserverpb.Watch/Watch");
-      call.onMessage = (bytes, from, end) => all.#answer(bytes, from, end);
+      call.onMessage = (bytes, from, end) => all.#respond(bytes, from, end);
       call.onEnd = () => onLost(new Error("a watch stream ended"));
       for (let w = i; w < watchers; w += streams) call.send(createWatchMessage(keyOf(keyOfWatcher(w))));
     });
@@ -38,8 +38,8 @@ class Watchers {
     for (const connection of this.connections) connection.close();
   }
 
-  #answer(bytes, from, end) {
-    const isSample = this.isSampling && this.#answers++ % this.sampleEvery === 0;
+  #respond(bytes, from, end) {
+    const isSample = this.isSampling && this.#responses++ % this.sampleEvery === 0;
     let events = 0;
     visitFields(bytes, from, end, (number, at, to) => {
       if (number === field.events) {

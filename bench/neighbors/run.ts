@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { metricTotal, refusalsMetric } from "@quorate/tests-harness";
+import { metricTotal, rejectionsMetric } from "@quorate/tests-harness";
 import { quorateBinary, Server } from "../server.mjs";
 import type { Noise, Outcome, Victim } from "./outcome.ts";
 import type { Flags, Scenario } from "./scenarios.ts";
@@ -97,7 +97,7 @@ export class NeighborsRun {
     const [ca, cert, key] = [authority, `${admin.certificate}.crt`, `${admin.certificate}.key`].map((file) =>
       readFileSync(file),
     );
-    return { victim, noise, named, refusals: await metricTotal(urls, refusalsMetric, { ca, cert, key }) };
+    return { victim, noise, named, refusals: await metricTotal(urls, rejectionsMetric, { ca, cert, key }) };
   }
 
   /** Starts a role of the Go program. `next` reads one line of its output. */

@@ -65,7 +65,7 @@ export class PodsRun {
   /** Runs the workload and fills `figures`. It yields where another store may take its turn. */
   async *steps(): AsyncGenerator<void> {
     const all: Member[] = await this.#server.prepare();
-    const [founders, joiner] = [all.slice(0, -1), all.at(-1) as Member];
+    const [initialMembers, joiner] = [all.slice(0, -1), all.at(-1) as Member];
     for (const one of this.#shape.isLimited ? all : []) {
       this.#groups.push(new ControlGroup({ memoryBytes: this.#shape.memoryBytes }));
       one.binary = this.#groups.at(-1)?.launcher(one.binary, `${one.directory}/launch`);
@@ -73,19 +73,19 @@ export class PodsRun {
     const { volume } = this.#shape;
     if (volume !== undefined)
       for (const one of all) this.#volumes.set(one, new Volume(`${one.directory}/data`, volume));
-    for (const one of founders) this.#spawn(one, founders);
-    await Promise.all(founders.map((one) => one.answered()));
-    if (this.#shape.isLoadedOffline) await this.#loadOffline(founders[0] as Member);
-    const sampling = setInterval(() => this.#sampleMemory(founders), 100);
+    for (const one of initialMembers) this.#spawn(one, initialMembers);
+    await Promise.all(initialMembers.map((one) => one.answered()));
+    if (this.#shape.isLoadedOffline) await this.#loadOffline(initialMembers[0] as Member);
+    const sampling = setInterval(() => this.#sampleMemory(initialMembers), 100);
     try {
-      yield* this.#runAllPhases(founders, joiner);
+      yield* this.#runAllPhases(initialMembers, joiner);
     } finally {
       clearInterval(sampling);
     }
-    const first = founders[0] as Member;
-    if (!this.#shape.phases.includes("restart")) await this.#restart(founders);
-    if (this.#shape.hasBackup && this.#server.side === "quorate") await this.#backUp(first, founders);
-    if (this.figures.joinSeconds === undefined) await this.#join(founders, joiner);
+    const first = initialMembers[0] as Member;
+    if (!this.#shape.phases.includes("restart")) await this.#restart(initialMembers);
+    if (this.#shape.hasBackup && this.#server.side === "quorate") await this.#backUp(first, initialMembers);
+    if (this.figures.joinSeconds === undefined) await this.#join(initialMembers, joiner);
     this.figures.killed = this.#groups.reduce((sum, group) => sum + group.kills, 0);
   }
 

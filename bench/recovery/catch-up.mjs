@@ -17,7 +17,7 @@ const gigabytes = Number(values.gigabytes ?? 1);
 const valueBytes = Number(values.value ?? 10_000);
 const seconds = Number(values.seconds ?? 5);
 const inflight = Number(values.inflight ?? 1);
-const pieceSeconds = 0.5;
+const chunkSeconds = 0.5;
 
 /** Bytes of a member's database, with what is only in its log yet. */
 function databaseBytes({ directory }) {
@@ -27,8 +27,8 @@ function databaseBytes({ directory }) {
 
 /** Index that each line of a member's metrics names. */
 async function metric({ port }, name) {
-  const answer = await fetch(`http://127.0.0.1:${port}/metrics`);
-  const line = (await answer.text()).split("\n").find((one) => one.startsWith(`${name} `));
+  const response = await fetch(`http://127.0.0.1:${port}/metrics`);
+  const line = (await response.text()).split("\n").find((one) => one.startsWith(`${name} `));
   return Number(line?.split(" ")[1] ?? Number.NaN);
 }
 
@@ -46,15 +46,15 @@ const rounded = (number, digits = 0) => Number(number.toFixed(digits));
 
 /** Puts at the leader in pieces until `isOver`, and the worst that was seen of each. */
 async function watchPuts(leader, isOver) {
-  const pieces = [];
+  const chunks = [];
   let memory = 0;
   let done = 0;
   const before = leader.cpuByThread();
   while (!isOver()) {
-    const piece = await put(leader.port, pieceSeconds);
-    const { p50us, p99us, perSecond, errors } = piece;
-    done += piece.done;
-    pieces.push({ p50us, p99us, perSecond, errors });
+    const chunk = await put(leader.port, chunkSeconds);
+    const { p50us, p99us, perSecond, errors } = chunk;
+    done += chunk.done;
+    chunks.push({ p50us, p99us, perSecond, errors });
     memory = Math.max(memory, leader.memory());
   }
   const cpu = leader.cpuByThread();
@@ -62,11 +62,11 @@ async function watchPuts(leader, isOver) {
     name,
     rounded((time - (before[name] ?? 0)) / 1e6, 2),
   ]);
-  const sorted = (name) => pieces.map((piece) => piece[name]).sort((a, b) => a - b);
+  const sorted = (name) => chunks.map((chunk) => chunk[name]).sort((a, b) => a - b);
   const median = (list) => list[Math.floor(list.length / 2)] ?? Number.NaN;
   return {
-    pieces: pieces.length,
-    errors: pieces.reduce((sum, piece) => sum + piece.errors, 0),
+    pieces: chunks.length,
+    errors: chunks.reduce((sum, chunk) => sum + chunk.errors, 0),
     p50us: rounded(median(sorted("p50us"))),
     p50usWorst: rounded(sorted("p50us").at(-1) ?? Number.NaN),
     p99us: rounded(median(sorted("p99us"))),

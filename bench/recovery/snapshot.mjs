@@ -16,7 +16,7 @@ const { values } = parseArgs({ options: { gigabytes: text, value: text, seconds:
 const gigabytes = Number(values.gigabytes ?? 2);
 const valueBytes = Number(values.value ?? 4000);
 const seconds = Number(values.seconds ?? 5);
-const pieceSeconds = 0.5;
+const chunkSeconds = 0.5;
 
 const rounded = (number, digits = 0) => Number(number.toFixed(digits));
 
@@ -51,7 +51,7 @@ async function watchPuts(server, isOver) {
   const times = [];
   let memoryMb = 0;
   while (!isOver()) {
-    const load = { op: "put", port: server.port, seconds: pieceSeconds, inflight: 1, connections: 1, keys: 1000 };
+    const load = { op: "put", port: server.port, seconds: chunkSeconds, inflight: 1, connections: 1, keys: 1000 };
     const { errors } = await runLoad({ ...load, value: 256, onTime: (ms) => times.push(ms) });
     if (errors > 0) throw new Error(`${errors} puts were refused`);
     memoryMb = Math.max(memoryMb, server.memory());

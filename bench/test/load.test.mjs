@@ -5,10 +5,10 @@ import { createListener, GrpcServices, systemPorts } from "@quorate/transport";
 import { runLoad } from "../load/unary.mjs";
 
 /** A server that hands each request to `answer`, which answers it. */
-async function serve(answer) {
+async function serve(response) {
   const services = new GrpcServices();
   for (const method of ["Put", "Range", "Txn"]) {
-    services.unary(`/etcdserverpb.KV/${method}`, (call, message) => answer(call, Buffer.from(message)));
+    services.unary(`/etcdserverpb.KV/${method}`, (call, message) => response(call, Buffer.from(message)));
   }
   const listener = createListener({ services, accepts: "grpcOnly" }, systemPorts());
   const { port } = await listener.listen({ host: "127.0.0.1", port: 0 });

@@ -35,7 +35,7 @@ function transfer(direction: "read" | "write", position: number, bytes: Buffer):
 }
 
 function respond(request: Buffer, ration: Ration): { response: Buffer<ArrayBuffer>; atMs: number } {
-  const answer = (bytes: number, fill: (body: Buffer) => void, atMs = 0) => {
+  const result = (bytes: number, fill: (body: Buffer) => void, atMs = 0) => {
     const response = Buffer.alloc(responseHeaderBytes + bytes);
     response.writeUInt32LE(response.length);
     request.copy(response, 8, 8, 16); // the request's ID
@@ -46,7 +46,7 @@ function respond(request: Buffer, ration: Ration): { response: Buffer<ArrayBuffe
   const [position, length] = [Number(given.readBigUInt64LE(8)), given.readUInt32LE(16)];
   switch (request.readUInt32LE(4)) {
     case opcodes.init:
-      return answer(64, (body) => {
+      return result(64, (body) => {
         body.writeUInt32LE(7, 0);
         body.writeUInt32LE(31, 4);
         body.writeUInt32LE(initFlags, 12);
@@ -55,26 +55,26 @@ function respond(request: Buffer, ration: Ration): { response: Buffer<ArrayBuffe
         body.writeUInt16LE(requestBytesMax / 4096, 28);
       });
     case opcodes.getattr:
-      return answer(104, (body) => {
+      return result(104, (body) => {
         body.writeUInt32LE(86_400, 0); // seconds for which this is valid
         body.writeBigUInt64LE(volumeBytes, 24);
         body.writeUInt32LE(0o100600, 76);
         body.writeUInt32LE(1, 80); // links
       });
     case opcodes.open:
-      return answer(16, (body) => body.writeUInt32LE(openFlags, 8));
+      return result(16, (body) => body.writeUInt32LE(openFlags, 8));
     case opcodes.read:
-      return answer(length, (body) => transfer("read", position, body), ration.completionMs(nowMs(), length));
+      return result(length, (body) => transfer("read", position, body), ration.completionMs(nowMs(), length));
     case opcodes.write: {
       const atMs = ration.completionMs(nowMs(), length);
       transfer("write", position, given.subarray(transferHeaderBytes, transferHeaderBytes + length));
-      return answer(8, (body) => body.writeUInt32LE(length), atMs);
+      return result(8, (body) => body.writeUInt32LE(length), atMs);
     }
     default: {
       // For a sync, the kernel takes this as success. On a network volume, too, a completed write is durable.
-      const refusal = answer(0, () => {});
-      refusal.response.writeInt32LE(-constants.errno.ENOSYS, 4);
-      return refusal;
+      const rejection = result(0, () => {});
+      rejection.response.writeInt32LE(-constants.errno.ENOSYS, 4);
+      return rejection;
     }
   }
 }

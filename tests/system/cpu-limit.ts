@@ -8,7 +8,14 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { bytesField, numberField } from "@quorate/bench/load/wire.mjs";
-import { check, finishChecks, memberBinary, metricTotal, ProgramProcess, refusalsMetric } from "@quorate/tests-harness";
+import {
+  check,
+  finishChecks,
+  memberBinary,
+  metricTotal,
+  ProgramProcess,
+  rejectionsMetric,
+} from "@quorate/tests-harness";
 import { Client } from "./large-data/client.ts";
 import { LimitedCluster, type Member } from "./limited-cluster.ts";
 
@@ -100,7 +107,7 @@ async function run(cluster: LimitedCluster, scenario: Scenario): Promise<void> {
   assert.equal(await term(), firstTerm, "a snapshot has changed the leader");
   await client.unary("Lease/LeaseRevoke", numberField(1, lease.id)); // fails if the lease has expired
   const urls = cluster.members.map(({ clientUrl }) => clientUrl);
-  assert.equal(await metricTotal(urls, refusalsMetric), 0, "a member has refused requests");
+  assert.equal(await metricTotal(urls, rejectionsMetric), 0, "a member has refused requests");
 }
 
 const wanted = process.argv.slice(2);

@@ -42,9 +42,9 @@ try {
   }
   // As with `kubectl exec`. Whether a snapshot fits depends on what the member uses at that moment.
   const inside = cluster.groupOf(cluster.members[0]).launcher(quoratectl, join(directory, "exec"));
-  const refusal = /could get the member in its container killed|does not fit beside the member/;
-  await assert.rejects(run(["get", "key-", "--prefix"], inside), refusal);
-  await run(save("d"), inside).catch((error: Error) => assert.match(error.message, refusal));
+  const rejection = /could get the member in its container killed|does not fit beside the member/;
+  await assert.rejects(run(["get", "key-", "--prefix"], inside), rejection);
+  await run(save("d"), inside).catch((error: Error) => assert.match(error.message, rejection));
   cluster.groupOf(cluster.members[0]).resize({ memoryBytes: 256 * 2 ** 20 });
   await run(save("d"), inside);
   assert.equal(cluster.kills, 0);

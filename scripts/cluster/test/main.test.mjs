@@ -13,11 +13,11 @@ const program = join(import.meta.dirname, "../main.mjs");
 
 async function isFree(port) {
   const server = createServer();
-  const answer = new Promise((resolve) =>
+  const response = new Promise((resolve) =>
     server.once("error", () => resolve(false)).once("listening", () => resolve(true)),
   );
   server.listen(port, "127.0.0.1");
-  if (!(await answer)) return false;
+  if (!(await response)) return false;
   server.close();
   await once(server, "close");
   return true;

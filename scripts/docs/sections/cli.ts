@@ -52,16 +52,13 @@ function runnableBelow(parent: Command, parentName: string): [string, Command][]
   });
 }
 
-function commandSection(
-  name: string,
-  { usage, short, long, flags = {}, environmentVariables: variables = [] }: Command,
-): string {
+function commandSection(name: string, { usage, short, long, flags = {}, environmentVariables = [] }: Command): string {
   const synopsis = [name, usage].filter(Boolean).join(" ");
   return paragraphs([
     `### ${name}`,
     `\`\`\`text\n${synopsis}\n\n${(long ?? short).trim()}\n\`\`\``,
     Object.keys(flags).length === 0 ? "" : flagTable(flags),
-    variables.length === 0 ? "" : `Environment: ${codeList(variables)}.`,
+    environmentVariables.length === 0 ? "" : `Environment: ${codeList(environmentVariables)}.`,
   ]);
 }
 

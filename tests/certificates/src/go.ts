@@ -14,14 +14,14 @@ export async function startGo(directory: string): Promise<{ ask(chain: Chain): P
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   const base64 = (bytes: Buffer): string => bytes.toString("base64");
   const ask = async ({ presented, trusted, key, host, isTls12 }: Chain): Promise<GoVerdict> => {
-    const question = {
+    const request = {
       presented: presented.map(base64),
       trusted: trusted.map(base64),
       key: base64(key.export({ type: "pkcs8", format: "der" })),
       host,
       tls12: isTls12,
     };
-    child.stdin.write(`${JSON.stringify(question)}\n`);
+    child.stdin.write(`${JSON.stringify(request)}\n`);
     return JSON.parse((await lines.next()).value ?? "the Go program has ended");
   };
   const { server, client } = await ask(makeChain(ordinary));

@@ -10,10 +10,10 @@ import { keyOf, listen, own } from "./listen.js";
 
 /** Passes on the client's TLS records one at a time. `edit` may change each. */
 async function relay(port: number, edit: (record: Buffer) => void): Promise<number> {
-  async function* records(pieces: AsyncIterable<Buffer>) {
+  async function* records(chunks: AsyncIterable<Buffer>) {
     let held = Buffer.alloc(0);
-    for await (const piece of pieces) {
-      held = Buffer.concat([held, piece]);
+    for await (const chunk of chunks) {
+      held = Buffer.concat([held, chunk]);
       while (held.length >= 5 && held.length >= 5 + held.readUInt16BE(3)) {
         const record = held.subarray(0, 5 + held.readUInt16BE(3));
         held = held.subarray(record.length);

@@ -1,7 +1,7 @@
 import {
   CrashModel,
   type MemberClient,
-  NoAnswer,
+  NoResponse,
   observe,
   SeededRandom,
   Worker,
@@ -110,7 +110,7 @@ export class CheckedLoad {
       try {
         return await ask();
       } catch (error) {
-        if (!(error instanceof NoAnswer) || attempt >= this.#attempts) throw error;
+        if (!(error instanceof NoResponse) || attempt >= this.#attempts) throw error;
       }
     }
   }

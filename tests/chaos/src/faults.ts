@@ -3,9 +3,9 @@ import type { ChaosCluster, ChaosMember } from "./chaos-cluster.js";
 import { replaceMember } from "./replace-member.js";
 
 /** What a fault left behind: who does not serve until all is healed, and whether a new leader has to be found. */
-export type Damage = { readonly victims: readonly ChaosMember[]; readonly needsElection: boolean };
+export type Corruption = { readonly victims: readonly ChaosMember[]; readonly needsElection: boolean };
 
-export type Fault = (cluster: ChaosCluster, random: SeededRandom) => Promise<Damage>;
+export type Fault = (cluster: ChaosCluster, random: SeededRandom) => Promise<Corruption>;
 
 /** Every kind of harm, by name. Each leaves a majority that can go on. */
 export const faults: Readonly<Record<string, Fault>> = {

@@ -3,7 +3,7 @@ import { isInstalled, MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
 
 /** A member that is told of no other, but where to find them. */
-function founder(name: string, registry: MemberProcess, flags: readonly string[] = []): Promise<MemberProcess> {
+function initialMember(name: string, registry: MemberProcess, flags: readonly string[] = []): Promise<MemberProcess> {
   const discovery = [`--discovery-endpoints=${registry.clientUrl}`, "--discovery-token=t", "--initial-cluster="];
   return MemberProcess.prepare({ name, flags: [...discovery, ...flags] });
 }
@@ -26,16 +26,16 @@ describe("discovery by another cluster", () => {
         await using registry = await MemberProcess.launch({ binary });
         await using client = createClient({ endpoints: registry.clientUrl });
         await client.text.put(sizeKey, "3");
-        await using one = await founder("one", registry);
-        await using two = await founder("two", registry);
-        await using three = await founder("three", registry);
+        await using one = await initialMember("one", registry);
+        await using two = await initialMember("two", registry);
+        await using three = await initialMember("three", registry);
         for (const member of [one, two, three]) member.start();
         // A member has no name in the list until it has published it, which it does before it serves.
         await Promise.all([namesIn(one), namesIn(two)]);
         expect(await namesIn(three)).toEqual(["one", "three", "two"]);
         expect(await namesIn(one)).toEqual(["one", "three", "two"]);
 
-        await using late = await founder("late", registry);
+        await using late = await initialMember("late", registry);
         late.start();
         expect(await late.exit).toEqual({ code: 1, signal: undefined });
         expect(late.log).toContain("failed to join discovery cluster (discovery: cluster is full)");
@@ -58,7 +58,7 @@ describe("discovery by another cluster", () => {
     await client.auth.grantRole("root", "root");
     await client.auth.enable();
     const ends = async (flags: readonly string[]): Promise<string> => {
-      await using member = await founder("one", registry, flags);
+      await using member = await initialMember("one", registry, flags);
       member.start();
       expect(await member.exit).toEqual({ code: 1, signal: undefined });
       return member.log;
@@ -67,7 +67,7 @@ describe("discovery by another cluster", () => {
     expect(await ends(["--discovery-user=root", "--discovery-password=wrong"])).toContain("authentication failed");
     expect(await ends(["--discovery-user=finder", "--discovery-password=secret"])).toContain("permission denied");
     expect(await ends(["--discovery-cacert=/nowhere"])).toContain("is not encrypted, but TLS settings are given");
-    await using member = await founder("one", registry, ["--discovery-user=root", "--discovery-password=secret"]);
+    await using member = await initialMember("one", registry, ["--discovery-user=root", "--discovery-password=secret"]);
     member.start();
     expect(await namesIn(member)).toEqual(["one"]);
   });

@@ -137,8 +137,8 @@ describe("the metrics of a member", () => {
     const [, id] =
       /^etcd_server_request_duration_seconds_bucket\{.*type="Put".* # \{trace_id="(\w+)"\}/m.exec(text) ?? [];
     const body = JSON.stringify({ id });
-    const answer = await fetch(`${member.clientUrl}/quorate/v1/trace`, { method: "POST", body });
-    expect(await answer.json()).toMatchObject({ trace: { id, method: "etcdserverpb.KV/Put" } });
+    const response = await fetch(`${member.clientUrl}/quorate/v1/trace`, { method: "POST", body });
+    expect(await response.json()).toMatchObject({ trace: { id, method: "etcdserverpb.KV/Put" } });
 
     await member.stop(); // which sends the last values
     const sent = Buffer.concat(collector.metrics);

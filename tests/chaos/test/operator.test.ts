@@ -21,11 +21,11 @@ function operatorWith(program: string, members: readonly ServiceMember[]): Opera
 }
 
 /** Asks until the answer is right: members need a moment to start, to catch up, to hear of each other. */
-function askUntil<T>(ask: () => Promise<T>, isRight: (answer: T) => boolean): Promise<T> {
+function askUntil<T>(ask: () => Promise<T>, isRight: (response: T) => boolean): Promise<T> {
   const check = async () => {
-    const answer = await ask();
-    if (!isRight(answer)) throw new Error(`the last answer was: ${String(answer)}`);
-    return answer;
+    const response = await ask();
+    if (!isRight(response)) throw new Error(`the last answer was: ${String(response)}`);
+    return response;
   };
   return eventually(check, { withinMs: 300_000, everyMs: 200 });
 }
@@ -125,7 +125,7 @@ async function walkThrough(program: string): Promise<void> {
   const everything = "fruit/a\nold a\nfruit/b\nold b\nfruit/c\nold c\n";
   await askUntil(
     () => alone("get", "--prefix", "fruit/", "--consistency=s"),
-    (answer) => answer === everything,
+    (response) => response === everything,
   );
   await askUntil(async () => rowsOf(await ask("endpoint", "status", "-w", "table")), isSettled);
   expect(await ask("put", "fruit/a", "new a")).toBe("OK\n");

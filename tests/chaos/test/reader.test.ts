@@ -25,23 +25,23 @@ const seen: Observation = {
 };
 
 /** A reader that has read once. */
-async function buildReader(answer: { revision: number; state: KeyState | undefined }, told = 0): Promise<Reader> {
+async function buildReader(response: { revision: number; state: KeyState | undefined }, told = 0): Promise<Reader> {
   const reader = new Reader();
   let reads = 0;
-  const client = { get: () => Promise.resolve(answer) } as Pick<MemberClient, "get"> as MemberClient;
+  const client = { get: () => Promise.resolve(response) } as Pick<MemberClient, "get"> as MemberClient;
   await reader.run(client, { nextKey: () => "a", told: () => told, isOver: () => reads++ > 0 });
   return reader;
 }
 
 describe("Reader", () => {
   it("accepts what history has at the revision of the read", async () => {
-    for (const answer of [
+    for (const response of [
       { revision: 1, state: undefined },
       { revision: 2, state: state("1", 2) },
       { revision: 3, state: state("2", 3) },
       { revision: 4, state: undefined },
     ]) {
-      const reader = await buildReader(answer, answer.revision);
+      const reader = await buildReader(response, response.revision);
       expect([reader.answered, reader.check(seen)]).toEqual([1, []]);
     }
   });
@@ -52,8 +52,8 @@ describe("Reader", () => {
     ["nothing where there was something", { revision: 2, state: undefined }, "at revision 2 was read as absent"],
     ["a value from another revision", { revision: 3, state: state("2", 2) }, "at revision 3 was read as"],
     ["a revision that never came to be", { revision: 9, state: undefined }, "which the store has not reached"],
-  ])("finds %s", async (_name, answer, problem) => {
-    const reader = await buildReader(answer);
+  ])("finds %s", async (_name, response, problem) => {
+    const reader = await buildReader(response);
     expect(reader.check(seen).join("\n")).toContain(problem);
   });
 

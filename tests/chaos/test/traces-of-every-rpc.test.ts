@@ -187,9 +187,9 @@ it.each([0, 1])(
     // A request that its caller does not sample must not be shown with a trace ID.
     const traceparent = `00-${"ef".repeat(16)}-${"cd".repeat(8)}-00`;
     await rawCall(process.clientUrl, "etcdserverpb.KV/Put", { key, lease: 9n }, { headers: { traceparent } });
-    const insight = async <Response>(method: string, request: object) =>
+    const diagnostics = async <Response>(method: string, request: object) =>
       (await rawCall<Response>(process.clientUrl, `quoratepb.Insight/${method}`, request)).response;
-    const { traces } = await insight<proto.TracesResponse>("Traces", { limit: 1000n });
+    const { traces } = await diagnostics<proto.TracesResponse>("Traces", { limit: 1000n });
     const sampled = traces.filter(({ clientTrace }) => !clientTrace.startsWith("ef"));
     const headers = { accept: "application/openmetrics-text" };
     const metrics = await (await fetch(`${process.clientUrl}/metrics?quorate`, { headers })).text();
@@ -217,7 +217,7 @@ it.each([0, 1])(
     }
 
     for (const { id, traceId, method, durationUs } of sampled.filter(({ code }) => code === 0)) {
-      const kept = await insight<proto.TraceResponse>("Trace", { id, exportedNames: true });
+      const kept = await diagnostics<proto.TraceResponse>("Trace", { id, exportedNames: true });
       // A lock or an election also lists the member's calls to itself. Only their work is exported.
       const isStep = ({ name, parentId }: proto.TraceSpan) =>
         /^v3(lock|election)pb\./.test(method) && parentId === kept.spans[0]?.id && name.startsWith("etcdserverpb.");

@@ -18,12 +18,12 @@ export class ConsoleCluster extends Cluster {
   }
 
   /** Calls a method of the first member through the JSON gateway. */
-  async call<Answer = unknown>(path: string, request: unknown): Promise<Answer> {
+  async call<Response = unknown>(path: string, request: unknown): Promise<Response> {
     const token = this.#token;
     const headers: Record<string, string> = token === undefined ? {} : { authorization: token };
-    const answer = await fetch(`${this.url}/v3/${path}`, { method: "POST", body: JSON.stringify(request), headers });
-    if (!answer.ok) throw new Error(`${path}: ${await answer.text()}`);
-    return (await answer.json()) as Answer;
+    const response = await fetch(`${this.url}/v3/${path}`, { method: "POST", body: JSON.stringify(request), headers });
+    if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
+    return (await response.json()) as Response;
   }
 
   async put(key: string | Buffer, value: string | Buffer): Promise<void> {

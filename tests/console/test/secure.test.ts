@@ -22,8 +22,8 @@ describe.skipIf(chromiumPath === undefined)("the console of a cluster with TLS a
     // The certificate is the member's own, so the page is what asks.
     const setUp = async ([users]: [readonly string[]]): Promise<void> => {
       const call = async (path: string, request: unknown): Promise<void> => {
-        const answer = await fetch(`/v3/${path}`, { method: "POST", body: JSON.stringify(request) });
-        if (!answer.ok) throw new Error(`${path}: ${await answer.text()}`);
+        const response = await fetch(`/v3/${path}`, { method: "POST", body: JSON.stringify(request) });
+        if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
       };
       for (const name of users) {
         await call("auth/role/add", { name });

@@ -1,7 +1,7 @@
 import { DataGenerator, valueBytesMax } from "@quorate/tests-data";
 import { generatedValue, workerKey } from "./generated-data.js";
 import type { Change } from "./history.js";
-import { type MemberClient, NoAnswer } from "./member-client.js";
+import { type MemberClient, NoResponse } from "./member-client.js";
 import type { Attempt, CrashModel } from "./model.js";
 import type { SeededRandom } from "./random.js";
 
@@ -52,7 +52,7 @@ export class Worker {
       try {
         await this.#step(client);
       } catch (error) {
-        if (error instanceof NoAnswer) return;
+        if (error instanceof NoResponse) return;
         throw error;
       }
     }
@@ -113,7 +113,7 @@ export class Worker {
       const revision = await send();
       this.#model.acknowledge(attempt, revision);
     } catch (error) {
-      if (error instanceof NoAnswer) this.#model.leaveOpen(attempt);
+      if (error instanceof NoResponse) this.#model.leaveOpen(attempt);
       throw error;
     }
   }
@@ -146,7 +146,7 @@ export class Worker {
       await client.grant(id, ttlSeconds);
       this.#model.leaseGranted(id, { ttlSeconds, sentAtMs, isAcknowledged: true });
     } catch (error) {
-      if (error instanceof NoAnswer) this.#model.leaseGranted(id, { ttlSeconds, sentAtMs, isAcknowledged: false });
+      if (error instanceof NoResponse) this.#model.leaseGranted(id, { ttlSeconds, sentAtMs, isAcknowledged: false });
       throw error;
     }
   }
@@ -167,7 +167,7 @@ export class Worker {
       else await client.revoke(id);
       this.#model.leaseRevoked(id, { isAcknowledged: true });
     } catch (error) {
-      if (error instanceof NoAnswer) this.#model.leaseRevoked(id, { isAcknowledged: false });
+      if (error instanceof NoResponse) this.#model.leaseRevoked(id, { isAcknowledged: false });
       throw error;
     }
     for (const key of keys) this.#keys.delete(key);

@@ -37,7 +37,7 @@ const callMs = 10_000;
 const historyMs = 60_000;
 
 /** The answer may have been lost on its way: the request has happened, or has not. */
-export class NoAnswer extends Error {}
+export class NoResponse extends Error {}
 
 /** What a member says of itself. Ids are decimal; "0" is nobody. */
 export type MemberStatus = { readonly member: string; readonly leader: string; readonly applied: number };
@@ -193,7 +193,7 @@ export class MemberClient {
         Buffer.from(request.encode(message)),
         { deadline: Date.now() + callMs },
         (error, reply) => {
-          if (error !== null) reject(isLost(error) ? new NoAnswer(error.message, { cause: error }) : error);
+          if (error !== null) reject(isLost(error) ? new NoResponse(error.message, { cause: error }) : error);
           else if (reply === undefined) reject(new Error("no reply and no error"));
           else resolve(reply);
         },

@@ -5,7 +5,7 @@ export type Expectations = Readonly<{ retriesRefusals: boolean; wantsProgress: b
 
 /** A watch response that has no events and neither creates nor cancels a watch. Every other kind is an error's text. */
 export const progressNotification = "progress notification";
-const refusal = "there is no connection available";
+const rejection = "there is no connection available";
 /** A restarted etcd member accepts no calls at all until it has a quorum. Quorate's keeps its port open for diagnosis, and says why. */
 const notCaughtUp = "quorate: this member serves no data until it has caught up";
 const noLeader = "etcdserver: no leader";
@@ -29,7 +29,7 @@ const faultErrors: ReadonlySet<string> = new Set([
 export function findUnexpectedMessages(client: Expectations, received: Iterable<string>): string[] {
   const isExpected = (kind: string): boolean => {
     if (kind === progressNotification) return client.wantsProgress;
-    if (kind === refusal) return client.retriesRefusals;
+    if (kind === rejection) return client.retriesRefusals;
     if (kind.startsWith(notCaughtUp)) return true;
     return kind === noLeader ? client.requiresLeader : faultErrors.has(kind);
   };

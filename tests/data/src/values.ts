@@ -31,10 +31,10 @@ function mixture(random: SeededRandom, length: number): Buffer {
   const end = length - Math.min(length, tailLength(random));
   for (let at = 0, size = 0; at < end; at += size) {
     size = Math.min(end - at, random.int(1, length));
-    const piece = random.pick(["run", "copy", "random", "random", "json", "pem", "text"] as const);
-    if (piece === "run") value.fill(random.pick([0, 0x20, 0xff]), at, at + size);
-    else if (piece === "copy" && at > 0) value.fill(Buffer.from(value.subarray(0, at)), at, at + size);
-    else value.set(makeValue(random, piece === "copy" ? "random" : piece, size), at);
+    const chunk = random.pick(["run", "copy", "random", "random", "json", "pem", "text"] as const);
+    if (chunk === "run") value.fill(random.pick([0, 0x20, 0xff]), at, at + size);
+    else if (chunk === "copy" && at > 0) value.fill(Buffer.from(value.subarray(0, at)), at, at + size);
+    else value.set(makeValue(random, chunk === "copy" ? "random" : chunk, size), at);
   }
   value.set(random.bytes(length - end), end);
   return value;

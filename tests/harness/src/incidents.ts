@@ -8,7 +8,7 @@ const incidentsMax = 20;
 const lineBytesMax = 65_536;
 const corruption = /corrupt|repair|damage|built again|different (?:data|hash)|hash mismatch/i;
 /** These repeat a refusal that the client has received, and etcd logs them too. */
-const refusals = /^(?:Health check error|rejecting promote learner)/;
+const rejections = /^(?:Health check error|rejecting promote learner)/;
 
 /** A member that exits logs why, in these lines or at level fatal or panic. */
 const reasonsForExit = /^(?:bootstrap failed|creating peer listener failed|discovery failed)/;
@@ -61,7 +61,7 @@ export class Incidents {
     if (message === "starting an etcd server" && ++this.#startLines > 1) this.#add({ kind: "restart", text: line });
     else if ((isError || level === "warn") && corruption.test(message)) this.#add({ kind: "corruption", text: line });
     else if (level === "fatal" || level === "panic" || (isError && reasonsForExit.test(message))) this.exited(line);
-    else if (isError && !refusals.test(message)) this.#add({ kind: "error", text: line });
+    else if (isError && !rejections.test(message)) this.#add({ kind: "error", text: line });
   }
 
   #add(incident: Incident): void {

@@ -22,8 +22,8 @@ export {
   MemberProcess,
   memberBinary,
 } from "./member-process.js";
-export { metricTotal, refusalsMetric } from "./metrics.js";
-export { isModelWrite, type ModelFault, ModelRefusal, type ModelRequest, ModelStore } from "./model-store.js";
+export { metricTotal, rejectionsMetric } from "./metrics.js";
+export { isModelWrite, type ModelFault, ModelRejection, type ModelRequest, ModelStore } from "./model-store.js";
 export { isolated } from "./namespaces.js";
 export { openNotifySocket } from "./notify-socket.js";
 export { openModelStore } from "./open-model-store.js";

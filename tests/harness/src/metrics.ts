@@ -3,7 +3,7 @@ import { get as httpGet } from "node:http";
 import { get as httpsGet, type RequestOptions } from "node:https";
 import { text } from "node:stream/consumers";
 
-export const refusalsMetric = "quorate_refused_requests_total";
+export const rejectionsMetric = "quorate_refused_requests_total";
 
 /** The sum of a metric's series over all these members. It is 0 where they lack the metric, as etcd may. */
 export async function metricTotal(urls: readonly string[], name: string, tls: RequestOptions = {}): Promise<number> {

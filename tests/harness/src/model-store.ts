@@ -1,5 +1,5 @@
 /** The status, code and message with which a model store refuses a request. Status 0 is a broken connection. */
-const refusals = {
+const rejections = {
   unreachable: [0, "ECONNRESET", "no route to the store"],
   denied: [403, "AccessDenied", "access was denied"],
   "unknown-key": [403, "InvalidAccessKeyId", "the access key does not exist"],
@@ -29,7 +29,7 @@ const refusals = {
  * | `web-page` | everything succeeds without an effect, a read returns a page, a listing is empty | a web server |
  */
 export type ModelFault =
-  | keyof typeof refusals
+  | keyof typeof rejections
   | "hangs"
   | "loses-response"
   | "late"
@@ -60,12 +60,12 @@ export type ModelResponse = Readonly<{
 }>;
 
 /** A request that the model has refused. */
-export class ModelRefusal extends Error {
+export class ModelRejection extends Error {
   readonly status: number;
   readonly code: string;
 
-  constructor(fault: keyof typeof refusals) {
-    const [status, code, message] = refusals[fault];
+  constructor(fault: keyof typeof rejections) {
+    const [status, code, message] = rejections[fault];
     super(message);
     this.status = status;
     this.code = code;
@@ -114,8 +114,8 @@ export class ModelStore {
     const fault = this.fault(request);
     const waiting = fault === "hangs" ? new Promise<void>(() => {}) : this.delay?.(request);
     if (waiting !== undefined) await this.#wait(waiting, signal);
-    const refusal = this.#refusal(request, fault);
-    if (refusal !== undefined) throw new ModelRefusal(refusal);
+    const rejection = this.#rejection(request, fault);
+    if (rejection !== undefined) throw new ModelRejection(rejection);
     const bytes = body instanceof Uint8Array ? body : await collect(body);
     signal?.throwIfAborted();
     if (fault === "web-page") return { isDone: true, bytes: webPage, listed: [], isWebPage: true };
@@ -123,15 +123,15 @@ export class ModelStore {
     if (fault === "late") this.#late.push(effect);
     else if (fault === "loses-response") effect();
     else return effect();
-    throw new ModelRefusal("unreachable");
+    throw new ModelRejection("unreachable");
   }
 
-  #refusal(request: ModelRequest, fault: ModelFault | undefined): keyof typeof refusals | undefined {
+  #rejection(request: ModelRequest, fault: ModelFault | undefined): keyof typeof rejections | undefined {
     const isCreation = request.operation === "create";
     if (fault === "conflict") return isCreation ? fault : undefined;
     if (fault === "full")
       return isModelWrite(request) && !(isCreation && this.objects.has(request.name)) ? fault : undefined;
-    return fault !== undefined && fault in refusals ? (fault as keyof typeof refusals) : undefined;
+    return fault !== undefined && fault in rejections ? (fault as keyof typeof rejections) : undefined;
   }
 
   #apply(request: ModelRequest, body: Uint8Array, fault: ModelFault | undefined): ModelResponse {

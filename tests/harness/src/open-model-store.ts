@@ -1,4 +1,4 @@
-import { type ModelOperation, ModelRefusal, type ModelResponse, type ModelStore } from "./model-store.js";
+import { type ModelOperation, ModelRejection, type ModelResponse, type ModelStore } from "./model-store.js";
 
 type Verb = "write" | "read" | "list" | "delete";
 type Body = Uint8Array | AsyncIterable<Uint8Array>;
@@ -29,7 +29,7 @@ export function openModelStore(model: ModelStore, StoreError: StoreErrorClass, c
     after?: string,
   ): Promise<ModelResponse> =>
     model.perform({ operation, name, client, after }, body, signal).catch((error: unknown) => {
-      if (!(error instanceof ModelRefusal)) throw error;
+      if (!(error instanceof ModelRejection)) throw error;
       throw new StoreError({ code: "store/failed", operation: verbs[operation], name, reason: error.message });
     });
   return {

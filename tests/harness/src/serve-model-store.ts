@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
-import { type ModelOperation, ModelRefusal, type ModelStore } from "./model-store.js";
+import { type ModelOperation, ModelRejection, type ModelStore } from "./model-store.js";
 
 const bucket = "bucket";
 const operations: Readonly<Record<string, ModelOperation>> = { PUT: "put", HEAD: "has", DELETE: "delete" };
@@ -17,7 +17,8 @@ export async function serveModelStore(model: ModelStore) {
   const server = createServer((request, response) => {
     if (request.method === "PUT") uploads.push(request.headers);
     respond(model, request, response).catch((error: unknown) => {
-      if (error instanceof ModelRefusal && error.status > 0) refuse(response, error.status, error.code, error.message);
+      if (error instanceof ModelRejection && error.status > 0)
+        refuse(response, error.status, error.code, error.message);
       else response.destroy();
     });
   }).listen(0, "127.0.0.1");

@@ -24,9 +24,9 @@ async function startEcho(): Promise<{ port: number; close(): void }> {
 function ask(port: number, word: string): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect(port, "127.0.0.1");
-    const end = (answer: string): void => {
+    const end = (response: string): void => {
       socket.destroy();
-      resolve(answer);
+      resolve(response);
     };
     socket.setTimeout(300, () => end("silence"));
     socket.on("data", (chunk) => end(chunk.toString()));

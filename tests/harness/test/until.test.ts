@@ -2,22 +2,22 @@ import { describe, expect, it } from "vitest";
 import { eventually, until } from "../src/index.js";
 
 /** A check that returns these values in turn, and throws those that are errors. */
-function answering(...answers: unknown[]): () => unknown {
+function responding(...responses: unknown[]): () => unknown {
   return () => {
-    const answer = answers.shift();
-    if (answer instanceof Error) throw answer;
-    return answer;
+    const response = responses.shift();
+    if (response instanceof Error) throw response;
+    return response;
   };
 }
 
 describe("until", () => {
   it.each([0, "", null, true])("waits through undefined, false and errors, and returns %j", async (value) => {
-    expect(await until("it", answering(undefined, false, new Error("early"), value), { everyMs: 1 })).toBe(value);
+    expect(await until("it", responding(undefined, false, new Error("early"), value), { everyMs: 1 })).toBe(value);
   });
 
   it("names its subject and the last error at the timeout", async () => {
     const cause = new Error("refused");
-    await expect(until(() => "a leader", answering(cause), { withinMs: 20, everyMs: 1 })).rejects.toMatchObject({
+    await expect(until(() => "a leader", responding(cause), { withinMs: 20, everyMs: 1 })).rejects.toMatchObject({
       message: "timed out after 20 ms waiting for a leader: refused",
       cause,
     });
@@ -25,13 +25,13 @@ describe("until", () => {
 
   it("ends at the first error with failsOnError", async () => {
     const error = new Error("broken");
-    await expect(until("it", answering(false, error, true), { everyMs: 1, failsOnError: true })).rejects.toBe(error);
+    await expect(until("it", responding(false, error, true), { everyMs: 1, failsOnError: true })).rejects.toBe(error);
   });
 });
 
 describe("eventually", () => {
   it.each([undefined, false])("returns %s once the check does not throw", async (value) => {
-    expect(await eventually(answering(new Error("early"), value, "late"), { everyMs: 1 })).toBe(value);
+    expect(await eventually(responding(new Error("early"), value, "late"), { everyMs: 1 })).toBe(value);
   });
 
   it("reports the assertion that keeps failing", async () => {

@@ -50,7 +50,7 @@ abstract class CallBase {
   #drained: (() => void) | undefined;
   #isOver = false;
   /** The message that is being sent in pieces, and how many of its bytes have yet to come. */
-  #pieces: Uint8Array[] = [];
+  #chunks: Uint8Array[] = [];
   #restBytes = 0;
 
   constructor(path: string, kind: CallKind, { caller, connection, from, slowReader }: Client) {
@@ -84,12 +84,12 @@ abstract class CallBase {
 
   setHead(): void {}
 
-  onCancel(run: () => void): void {
-    this.#cancelled = run;
+  onCancel(callback: () => void): void {
+    this.#cancelled = callback;
   }
 
-  onDrain(run: () => void): void {
-    this.#drained = run;
+  onDrain(callback: () => void): void {
+    this.#drained = callback;
   }
 
   sendPiece(parts: readonly Uint8Array[], restBytes: number): boolean {
@@ -98,8 +98,8 @@ abstract class CallBase {
     assert(this.#restBytes === 0 || bytes + restBytes === this.#restBytes, "a message is as long as it was announced");
     this.#restBytes = restBytes;
     // Like the transport, this keeps the parts until they are read: they must not change meanwhile.
-    for (const part of parts) this.#pieces.push(part);
-    const whole = restBytes === 0 ? this.#pieces.splice(0) : undefined;
+    for (const part of parts) this.#chunks.push(part);
+    const whole = restBytes === 0 ? this.#chunks.splice(0) : undefined;
     return this.#transmit(bytes, () => {
       if (whole !== undefined) this.received(Buffer.concat(whole));
     });
@@ -197,8 +197,8 @@ export class SimStream extends CallBase implements StreamCall {
 
   sendHead(): void {}
 
-  onMessage(run: (message: Uint8Array) => void): void {
-    this.#toServer = run;
+  onMessage(callback: (message: Uint8Array) => void): void {
+    this.#toServer = callback;
   }
 
   onHalfClose(): void {}

@@ -34,7 +34,7 @@ export function isRefused(end: CallEnd): boolean {
   return "status" in end ? definite.has(end.status.code) : "silence" in end && end.silence === "unsent";
 }
 
-type Answer = Readonly<{ revision: number; result: KeyResult }>;
+type Response = Readonly<{ revision: number; result: KeyResult }>;
 
 export const keyName = (number: number): string => `k${String(number).padStart(2, "0")}`;
 /** IDs of two to nine varint bytes. They are distinct for numbers below 16,000. */
@@ -110,7 +110,7 @@ export class ClientWork {
   putAt(at: MemberId, key: string, done: (isDone: boolean) => void): string {
     const id = this.#log.nextId();
     const request = { kind: "put", key, value: `v${id}`, lease: 0n } as const;
-    this.#ask(at, { id, path: "/etcdserverpb.KV/Put", message: encodePut(request), request, read: putAnswer, done });
+    this.#ask(at, { id, path: "/etcdserverpb.KV/Put", message: encodePut(request), request, read: putResponse, done });
     return request.value;
   }
 
@@ -123,7 +123,7 @@ export class ClientWork {
       success: [{ kind: "put", key, value: `v${id}`, lease }],
       failure: [],
     } as const;
-    const read = (message: Uint8Array): Answer => {
+    const read = (message: Uint8Array): Response => {
       const { header, succeeded, responses } = TxnResponse.decode(message);
       if (succeeded) created();
       return { revision: revisionOf(header), result: { kind: "txn", succeeded, results: responses.map(resultOf) } };
@@ -134,7 +134,7 @@ export class ClientWork {
   /** A linearizable read. @param served runs only when it succeeds. */
   readAt(at: MemberId, key: string, served: () => void): void {
     const request = { kind: "range", key } as const;
-    const read = (message: Uint8Array): Answer => {
+    const read = (message: Uint8Array): Response => {
       const { header, kvs } = RangeResponse.decode(message);
       served();
       return { revision: revisionOf(header), result: { kind: "range", keys: kvs.map(keyStateOf) } };
@@ -152,13 +152,13 @@ export class ClientWork {
       value: `v${id}`.padEnd(action.bytes, "."),
       lease,
     } as const;
-    this.#ask(at, { id, path: "/etcdserverpb.KV/Put", message: encodePut(request), request, read: putAnswer });
+    this.#ask(at, { id, path: "/etcdserverpb.KV/Put", message: encodePut(request), request, read: putResponse });
   }
 
   #delete(at: MemberId, { key, keys }: { key: number; keys: number }): void {
     const id = this.#log.nextId();
     const request = { kind: "delete", ...spanFrom(key, keys) } as const;
-    const read = (message: Uint8Array): Answer => {
+    const read = (message: Uint8Array): Response => {
       const { header, deleted } = DeleteRangeResponse.decode(message);
       return { revision: revisionOf(header), result: { kind: "delete", deleted: Number(deleted) } };
     };
@@ -173,7 +173,7 @@ export class ClientWork {
     const asked =
       revisionsBack === 0 ? 0 : Math.max(this.#world.truth.base, this.#world.truth.revision - revisionsBack);
     const compacted = this.#compacted;
-    const read = (message: Uint8Array): Answer => {
+    const read = (message: Uint8Array): Response => {
       const { header, kvs } = RangeResponse.decode(message);
       const keys = kvs.map(keyStateOf);
       // A member that lags may still have what is compacted elsewhere; only who asks the leader has to be told.
@@ -205,7 +205,7 @@ export class ClientWork {
       success: [{ kind: "put", key, value, lease: 0n }, ...second],
       failure: [range],
     } as const;
-    const read = (message: Uint8Array): Answer => {
+    const read = (message: Uint8Array): Response => {
       const { header, succeeded, responses } = TxnResponse.decode(message);
       const results = responses.map(resultOf);
       for (const result of results)
@@ -227,7 +227,7 @@ export class ClientWork {
 
   #revoke(at: MemberId, lease: bigint): void {
     const id = this.#log.nextId();
-    const read = (message: Uint8Array): Answer => {
+    const read = (message: Uint8Array): Response => {
       const { header } = LeaseRevokeResponse.decode(message);
       this.#book.revoked(lease, this.#world.nowMs());
       return { revision: revisionOf(header), result: { kind: "revoke" } };
@@ -264,7 +264,7 @@ export class ClientWork {
       path: string;
       message: Uint8Array;
       request: KeyRequest;
-      read: (message: Uint8Array) => Answer;
+      read: (message: Uint8Array) => Response;
       options?: { isSerializable?: boolean; revisionAsked?: number };
       done?: (isDone: boolean) => void;
     },
@@ -278,12 +278,12 @@ export class ClientWork {
     });
   }
 
-  #finish(id: number, end: CallEnd, read: (message: Uint8Array) => Answer): void {
+  #finish(id: number, end: CallEnd, read: (message: Uint8Array) => Response): void {
     if ("message" in end) {
       this.counts.done += 1;
-      const answer = read(end.message);
-      this.#world.note(`${id} done at ${answer.revision}: ${show(answer.result)}`);
-      return this.#log.end(id, { kind: "done", ...answer });
+      const response = read(end.message);
+      this.#world.note(`${id} done at ${response.revision}: ${show(response.result)}`);
+      return this.#log.end(id, { kind: "done", ...response });
     }
     const kind = isRefused(end) ? "refused" : "unknown";
     this.#world.note(`${id} ${kind}: ${"status" in end ? end.status.message : end.silence}`);
@@ -291,7 +291,7 @@ export class ClientWork {
   }
 }
 
-const putAnswer = (message: Uint8Array): Answer => {
+const putResponse = (message: Uint8Array): Response => {
   return { revision: revisionOf(PutResponse.decode(message).header), result: { kind: "put" } };
 };
 

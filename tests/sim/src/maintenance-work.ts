@@ -26,7 +26,7 @@ export const noOverlaps = {
 };
 
 const empty = new Uint8Array(0);
-const insight = "/quoratepb.Insight/";
+const diagnostics = "/quoratepb.Insight/";
 const everything = { range: { kind: "span", start: empty, end: undefined } } as const;
 
 /** Bursts in which one member gets a slow reader, a compaction, a defragmentation and an operator's requests at once. */
@@ -109,10 +109,10 @@ export class MaintenanceWork {
       case "search":
         return inStore((mvcc) => this.#search(mvcc));
       case "scrub":
-        return this.#ask(at, `${insight}Scrub`);
+        return this.#ask(at, `${diagnostics}Scrub`);
       case "usage": {
         const request = DiskUsageRequest.encode({ depth: 1, largestKeys: 3 });
-        return void world.stream(at, `${insight}DiskUsage`, { request, message() {}, ended() {} });
+        return void world.stream(at, `${diagnostics}DiskUsage`, { request, message() {}, ended() {} });
       }
       case "inspect":
         return this.#inspect(at);
@@ -184,19 +184,23 @@ export class MaintenanceWork {
 
   /** These only have to run beside everything else without ending the member. */
   #inspect(at: MemberId): void {
-    for (const method of ["Diagnose", "Top", "IntegrityStatus", "BackupStatus"]) this.#ask(at, insight + method);
+    for (const method of ["Diagnose", "Top", "IntegrityStatus", "BackupStatus"]) this.#ask(at, diagnostics + method);
     for (const method of ["Status", "Hash"]) this.#ask(at, `/etcdserverpb.Maintenance/${method}`);
     this.#ask(at, "/quoratepb.Migration/Status");
-    this.#ask(at, `${insight}Changes`, ChangesRequest.encode({ revisions: [2n, BigInt(this.#world.truth.revision)] }));
     this.#ask(
       at,
-      `${insight}Changes`,
+      `${diagnostics}Changes`,
+      ChangesRequest.encode({ revisions: [2n, BigInt(this.#world.truth.revision)] }),
+    );
+    this.#ask(
+      at,
+      `${diagnostics}Changes`,
       ChangesRequest.encode({ atUs: BigInt(Math.floor(this.#world.cluster.clock.wallMs())) * 1000n }),
     );
-    this.#world.unary(at, `${insight}Traces`, empty, (end) => {
+    this.#world.unary(at, `${diagnostics}Traces`, empty, (end) => {
       const traces = "message" in end ? TracesResponse.decode(end.message).traces : [];
       for (const [n, { id }] of traces.slice(0, 4).entries())
-        this.#ask(at, `${insight}Trace`, TraceRequest.encode({ id, exportedNames: n === 0 }));
+        this.#ask(at, `${diagnostics}Trace`, TraceRequest.encode({ id, exportedNames: n === 0 }));
     });
   }
 

@@ -95,7 +95,7 @@ export function makePlan(seed: number, options: PlanOptions = {}): Plan {
   steps.push(...rooms, ...mixed);
   if (disks !== "healthy") steps.push(...makeDiskSteps(diskRandom, faultsMs));
   if (disks !== "healthy" || diskRandom.chance(0.3)) steps.push(...makeRevocations(diskRandom, faultsMs));
-  if (!isHunt && disks !== "alone") steps.push(...makeRefusalSteps(seed, faultsMs));
+  if (!isHunt && disks !== "alone") steps.push(...makeRejectionSteps(seed, faultsMs));
   if (!isHunt) steps.push(...makeClosedPort(seed, faultsMs));
   const isCorrupted = options.hasCorruption === true && disks !== "alone" && setting.members > 1;
   const corruptions = isCorrupted ? makeCorruptions(seed, faultsMs) : [];
@@ -140,7 +140,7 @@ function makeDiskSteps(random: SimulatedRandom, faultsMs: number): Step[] {
 }
 
 /** In half of the runs, leaders refuse connections: because they were killed, or although they run. */
-function makeRefusalSteps(seed: number, faultsMs: number): Step[] {
+function makeRejectionSteps(seed: number, faultsMs: number): Step[] {
   const random = new SimulatedRandom(seed + 3_000_017);
   const steps: Step[] = [];
   if (!random.chance(0.5)) return steps;

@@ -123,8 +123,8 @@ export class RoomWork {
         return;
       }
       this.counts.heard += 1;
-      const answer = action.isNested ? TxnResponse.decode(end.message) : RangeResponse.decode(end.message);
-      this.#mustKnowNothing(at, valuesIn(answer));
+      const response = action.isNested ? TxnResponse.decode(end.message) : RangeResponse.decode(end.message);
+      this.#mustKnowNothing(at, valuesIn(response));
     };
     this.#world.unary(at, `/etcdserverpb.KV/${path}`, message, ended, { caller });
   }
@@ -171,8 +171,8 @@ export class RoomWork {
 }
 
 /** All values that an answer holds, at any depth. */
-function valuesIn(answer: unknown): string[] {
-  if (answer instanceof Uint8Array) return [latin1(answer)];
-  if (typeof answer !== "object" || answer === null) return [];
-  return Object.values(answer).flatMap(valuesIn);
+function valuesIn(response: unknown): string[] {
+  if (response instanceof Uint8Array) return [latin1(response)];
+  if (typeof response !== "object" || response === null) return [];
+  return Object.values(response).flatMap(valuesIn);
 }

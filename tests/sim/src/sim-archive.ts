@@ -33,14 +33,10 @@ export class SimArchive {
 
   portsOf({ clock, disk }: MemberWorld): Pick<OpenPorts, "createBackup"> {
     const store = this.#open(() => new Promise((done) => clock.after(this.#random.pick([1, 20, 300]), done)));
-    const heldBytesMax = this.#random.pick([2000, 1_000_000]);
+    const retainedBytesMax = this.#random.pick([2000, 1_000_000]);
     return {
       createBackup: (source, member, ports) =>
-        new ContinuousBackup(
-          source,
-          { ...member, ...this.#settings, retainedBytesMax: heldBytesMax },
-          { ...ports, disk, store },
-        ),
+        new ContinuousBackup(source, { ...member, ...this.#settings, retainedBytesMax }, { ...ports, disk, store }),
     };
   }
 

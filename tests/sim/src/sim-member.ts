@@ -167,11 +167,11 @@ export class SimMember implements SimulatedProcess {
   unary(call: SimUnary, message: Uint8Array): void {
     call.span = this.tracer?.startSpan(call.path);
     const clock = this.#recordingClock;
-    const { api: front } = this.member;
+    const { api } = this.member;
     const startMs = clock?.monotonicMs() ?? 0;
     call.onEnded = ({ code }) => {
-      if (clock !== undefined) front.recorder.onCallEnded(call, code, startMs, clock.monotonicMs());
-      if (code !== 0) front.abandon(call);
+      if (clock !== undefined) api.recorder.onCallEnded(call, code, startMs, clock.monotonicMs());
+      if (code !== 0) api.abandon(call);
     };
     (this.#handlerOf(call.path) as UnaryHandler)(call, message);
     this.#remember(call);
@@ -208,12 +208,12 @@ export class SimMember implements SimulatedProcess {
 export function memberOptions(
   setting: Setting,
   member: MemberId,
-  founders: readonly MemberId[],
+  initialMembers: readonly MemberId[],
 ): Partial<MemberOptions> {
   return {
     name: `m${member}`,
     identity: { member, cluster: clusterId },
-    initialMembers: founders.map(founder),
+    initialMembers: initialMembers.map(initialMember),
     clientURLs: [`http://10.0.0.${member}:2379`],
     snapshotCount: setting.snapshotCount,
     masksFaults: setting.masksFaults ?? true,
@@ -242,7 +242,7 @@ const plainPasswords = {
   matches: async (password: string, hash: string) => hash === `hash of ${password}`,
 };
 
-const founder = (id: MemberId): InitialMember => ({ id, name: `m${id}`, peerURLs: [`http://10.0.0.${id}:2380`] });
+const initialMember = (id: MemberId): InitialMember => ({ id, name: `m${id}`, peerURLs: [`http://10.0.0.${id}:2380`] });
 
 const memberDefaults: Omit<MemberOptions, "databasePath"> = {
   ...simulatedOptions,
@@ -265,10 +265,10 @@ export function guarded(
 ): PeerReceiver {
   return {
     capabilities: receiver.capabilities,
-    message: (from, frame) => {
-      watch.trace.bytes(watch.nowMs(), `${from}>${to}`, frame);
+    message: (from, payload) => {
+      watch.trace.bytes(watch.nowMs(), `${from}>${to}`, payload);
       if (watch.isRemoved(from)) watch.turnedAway(from);
-      else receiver.message(from, frame);
+      else receiver.message(from, payload);
     },
     linkLost: (member) => receiver.linkLost(member),
     connectionRefused: (member) => receiver.connectionRefused?.(member),
@@ -277,6 +277,6 @@ export function guarded(
       watch.truth.snapshotAtMs.set(to, watch.nowMs());
       return watch.isRemoved(from) ? undefined : receiver.snapshot(from, header, sizeBytes);
     },
-    answer: (from, question) => receiver.answer(from, question),
+    answer: (from, request) => receiver.answer(from, request),
   };
 }

@@ -62,7 +62,7 @@ export class SimWorld {
   readonly #joiners = new Map<MemberId, readonly MemberRecord[]>();
   /** Each process of a member has limits of its own, which do not depend on what other members do. */
   readonly #limitRandoms = new Map<MemberId, SimulatedRandom>();
-  #founders: readonly MemberId[] = [];
+  #initialMembers: readonly MemberId[] = [];
   #places = 0;
 
   /** @param options `open` starts a process. */
@@ -96,10 +96,10 @@ export class SimWorld {
       seed: options.seed,
       network: this.goodNetwork,
       createMember: (world) => {
-        this.#catchDamage(world.member);
+        this.#catchCorruption(world.member);
         this.counters?.setUptime(world.clock, this.nowMs());
         const known = this.#joiners.get(world.member);
-        const options = memberOptions(this.setting, world.member, this.#founders);
+        const options = memberOptions(this.setting, world.member, this.#initialMembers);
         const joining = known === undefined ? {} : { initialMembers: [], isJoining: true, knownMembers: known };
         const start = () =>
           open(world, { ...options, ...joining, ...this.#nextLimits(world.member) }, witness, {
@@ -110,7 +110,7 @@ export class SimWorld {
             ...this.archive?.portsOf(world),
             ...this.witness?.portsOf(world),
           });
-        return this.counters?.open(world, this.#founders, start) ?? start();
+        return this.counters?.open(world, this.#initialMembers, start) ?? start();
       },
       onDark: (member) => {
         this.connectionsLost(member);
@@ -128,10 +128,10 @@ export class SimWorld {
   /** Sets up the founders and starts them. @param limitMs for each of the two steps; a minute by default. */
   async found(limitMs?: number): Promise<void> {
     if (this.counters !== undefined) this.cluster.clock.jumpWall(this.counters.wallMs - this.cluster.clock.wallMs());
-    this.#founders = Array.from({ length: this.setting.members }, (_, at) => BigInt(at + 1) as MemberId);
-    for (const member of this.#founders) this.cluster.add(member).syncMs = { min: 0, max: this.setting.syncMs };
-    await this.cluster.finished(Promise.all(this.#founders.map((member) => this.start(member))), limitMs);
-    const ready = this.#founders.map((member) => this.cluster.get(member).member.ready);
+    this.#initialMembers = Array.from({ length: this.setting.members }, (_, at) => BigInt(at + 1) as MemberId);
+    for (const member of this.#initialMembers) this.cluster.add(member).syncMs = { min: 0, max: this.setting.syncMs };
+    await this.cluster.finished(Promise.all(this.#initialMembers.map((member) => this.start(member))), limitMs);
+    const ready = this.#initialMembers.map((member) => this.cluster.get(member).member.ready);
     await this.cluster.finished(Promise.all(ready), limitMs);
   }
 
@@ -286,7 +286,7 @@ export class SimWorld {
   }
 
   /** As the daemon's handler of uncaught exceptions, but only for corruption: any other exception fails the run. */
-  #catchDamage(member: MemberId): void {
+  #catchCorruption(member: MemberId): void {
     const { life } = this.cluster.machine(member);
     if (life === undefined) return;
     life.onUncaught = (error) => {

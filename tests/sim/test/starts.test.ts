@@ -100,14 +100,14 @@ describe(`a member (SEED=${seed})`, () => {
     await using episodes = await Episodes.begin({ seed });
     const { hosts } = episodes;
     const [, , host] = three(hosts);
-    let refusals = 0;
+    let rejections = 0;
     machineOf(hosts, host).disk.failWhen(({ kind, path }) => {
       if (kind !== "write" || !path.includes("suspect")) return undefined;
-      refusals += 1;
+      rejections += 1;
       return "ENOSPC";
     });
     await episodes.run({ host, fault: "corrupt-record" });
-    expect(refusals).toBeGreaterThan(0);
+    expect(rejections).toBeGreaterThan(0);
     expect(lastStepsOf(hosts, 5)).toEqual(["check", "read-log", "repair", "install", "open"]);
   });
 });

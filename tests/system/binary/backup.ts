@@ -5,7 +5,7 @@ import {
   Background,
   eventually,
   isModelWrite,
-  ModelRefusal,
+  ModelRejection,
   ModelStore,
   serveModelStore,
 } from "@quorate/tests-harness";
@@ -29,9 +29,9 @@ test("uploads to S3, and shows a refusal without the credentials that it quotes"
   const target = await serveModelStore(model);
   context.after(target.close);
   const message = `refused ${Object.values(credentials).join(" ")}`;
-  const refusal = Object.assign(new ModelRefusal("full"), { status: 400, code: "QuotedRequest", message });
+  const rejection = Object.assign(new ModelRejection("full"), { status: 400, code: "QuotedRequest", message });
   model.fault = (request) => {
-    if (isModelWrite(request)) throw refusal;
+    if (isModelWrite(request)) throw rejection;
     return undefined;
   };
   using work = temporaryDirectory();

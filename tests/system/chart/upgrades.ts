@@ -49,8 +49,8 @@ export async function checkUpgrades(env: Record<string, string>, enter: (pod: st
   await takeDown("quorate-0");
   await eventually(() => ctl("put", "one", "down"));
   await kubectl("wait", "--for=condition=Ready", "pod/quorate-1", "pod/quorate-2", "--timeout=2m");
-  const refusal = /would cost the quorum.*not ready: quorate-0\..*skipQuorumCheckForRevision=3/;
-  await assert.rejects(upgrade("podLabels.round=one"), refusal);
+  const rejection = /would cost the quorum.*not ready: quorate-0\..*skipQuorumCheckForRevision=3/;
+  await assert.rejects(upgrade("podLabels.round=one"), rejection);
   await upgrade("skipQuorumCheckForRevision=3");
   await assert.rejects(upgrade("podLabels.round=one"), /skipQuorumCheckForRevision=4/);
   assert.equal(await podIds(), before);

@@ -30,7 +30,7 @@ function connections(batch: number, isTls: boolean, use: (client: RawClient) => 
       );
       world.sockets.push(...clients.map(({ socket }) => socket));
       await Promise.all(clients.map(use));
-      return clients.some(({ socket, refusals }) => socket.destroyed || refusals > 0);
+      return clients.some(({ socket, refusals: rejections }) => socket.destroyed || rejections > 0);
     },
   };
 }
@@ -59,10 +59,10 @@ function requests(
       world.sockets.push(client.socket);
       let sent = 0;
       return async () => {
-        const { refusals } = client;
+        const { refusals: rejections } = client;
         for (let i = 0; i < batch; i++) request(client, sent++);
         await (isAnswered ? client.until(() => client.ended === sent) : client.sync().then(() => sleep(50)));
-        return client.socket.destroyed || client.refusals > refusals;
+        return client.socket.destroyed || client.refusals > rejections;
       };
     },
   };

@@ -9,7 +9,7 @@ import { JsonOutliner } from "./json-outliner.ts";
 import type { Outline } from "./outline.ts";
 
 /** A call ended with an error status. */
-export class Refusal extends Error {
+export class Rejection extends Error {
   readonly code: number;
 
   constructor(code: number, message: string) {
@@ -100,7 +100,7 @@ export class Client {
     const conclude = (): void => {
       const code = status["grpc-status"];
       if (code === undefined) finish(new Error(`${method.name} ended without a status`));
-      else if (code !== "0") finish(new Refusal(Number(code), decodeURIComponent(String(status["grpc-message"]))));
+      else if (code !== "0") finish(new Rejection(Number(code), decodeURIComponent(String(status["grpc-message"]))));
       else finish(outliner.isBetweenMessages ? undefined : new Error(`${method.name} ended within a message`));
     };
     stream.on("end", conclude).on("close", conclude);
@@ -115,7 +115,7 @@ export class Client {
     const request = httpRequest(target, (response) => {
       const outliner = new JsonOutliner((line) => {
         const error = response.statusCode === 200 ? (line.error as Outline | undefined) : line;
-        if (error !== undefined) finish(new Refusal(Number(error.code), String(error.message)));
+        if (error !== undefined) finish(new Rejection(Number(error.code), String(error.message)));
         else listener(method.serverStreaming ? (line.result as Outline) : line, 0);
       });
       response.setEncoding("latin1").on("error", finish);

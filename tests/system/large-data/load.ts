@@ -1,6 +1,6 @@
 // Writes many keys, in transactions that go to all members.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, Refusal } from "./client.ts";
+import { type Client, Rejection } from "./client.ts";
 import { type Outline, revisionOf } from "./outline.ts";
 import { encodeRequest, type Put, type Txn } from "./requests.ts";
 import { assertMatches, roles, type Session, together } from "./session.ts";
@@ -44,7 +44,7 @@ async function sendWithBackoff(client: Client, method: string, message: Uint8Arr
     try {
       return await client.unary(method, message);
     } catch (error) {
-      if (left === 0 || !(error instanceof Refusal) || !error.message.includes("too many requests")) throw error;
+      if (left === 0 || !(error instanceof Rejection) || !error.message.includes("too many requests")) throw error;
       await sleep(200);
     }
   }

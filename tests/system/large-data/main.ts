@@ -61,7 +61,7 @@ async function runCheck(session: Session, title: string, check: () => Promise<un
     return false;
   } finally {
     refused += session.refusals.length;
-    for (const refusal of session.refusals.splice(0)) console.log(`  refused: ${refusal}`);
+    for (const rejection of session.refusals.splice(0)) console.log(`  refused: ${rejection}`);
   }
 }
 

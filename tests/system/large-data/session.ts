@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LimitedCluster, Member } from "../limited-cluster.ts";
-import { Client, type Protocol, Refusal } from "./client.ts";
+import { Client, type Protocol, Rejection } from "./client.ts";
 import { Model } from "./model.ts";
 import { differenceOf, type Expected, type Outline, revisionOf } from "./outline.ts";
 import { encodeRequest, type Request } from "./requests.ts";
@@ -94,7 +94,7 @@ export class Session {
     try {
       await work;
     } catch (error) {
-      if (!(error instanceof Refusal) || error.code !== resourceExhausted) throw error;
+      if (!(error instanceof Rejection) || error.code !== resourceExhausted) throw error;
       if (error.message.includes("too many requests")) throw error;
       this.refusals.push(error.message);
     }

@@ -43,9 +43,9 @@ export async function assertRefused(member: MemberProcess, reason: RegExp, ...wo
 }
 
 /** With a new client each time, which has no backoff from an earlier failure. */
-export async function ask<T>({ clientUrl }: MemberProcess, question: (client: Client) => Promise<T>): Promise<T> {
+export async function ask<T>({ clientUrl }: MemberProcess, request: (client: Client) => Promise<T>): Promise<T> {
   await using client = createClient({ endpoints: clientUrl });
-  return await question(client);
+  return await request(client);
 }
 
 export const statusOf = (member: MemberProcess) => ask(member, (client) => client.call(rpcs.witnessStatus, {}));

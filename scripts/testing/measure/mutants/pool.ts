@@ -25,7 +25,7 @@ class Worker extends EventEmitter implements PoolWorker {
   readonly #child: ChildProcess;
   readonly #isNew: boolean;
   readonly #onMessage = (message: unknown): void => void this.emit("message", message);
-  readonly #onExit = (): void => this.#answer(this.#awaited);
+  readonly #onExit = (): void => this.#respond(this.#awaited);
   #awaited = "started";
 
   constructor({ project, distPath, env, execArgv }: PoolOptions) {
@@ -45,8 +45,8 @@ class Worker extends EventEmitter implements PoolWorker {
 
   send(request: WorkerRequest): void {
     if (request.type === "run") this.#awaited = "testfileFinished";
-    if (request.type === "stop") this.#answer("stopped");
-    else if (request.type === "start" && !this.#isNew) this.#answer("started");
+    if (request.type === "stop") this.#respond("stopped");
+    else if (request.type === "start" && !this.#isNew) this.#respond("started");
     else if (this.#child.connected) this.#child.send(request);
     else this.#onExit();
   }
@@ -59,7 +59,7 @@ class Worker extends EventEmitter implements PoolWorker {
     return data;
   }
 
-  #answer(type: string): void {
+  #respond(type: string): void {
     queueMicrotask(() => this.emit("message", { type, __vitest_worker_response__: true }));
   }
 }

@@ -20,7 +20,7 @@ function camelCase(name: string): string {
   return name.toLowerCase().replace(/(^|_)([a-z])/g, (_all, _before, letter: string) => letter.toUpperCase());
 }
 
-export type UnaryAnswer =
+export type UnaryResponse =
   | { readonly kind: "response"; readonly bytes: Uint8Array }
   | { readonly kind: "error"; readonly error: Status };
 
@@ -37,7 +37,7 @@ export class GrpcSession {
     });
   }
 
-  unary(rpc: string, request: Uint8Array, options: { metadata: Metadata; timeoutMs: number }): Promise<UnaryAnswer> {
+  unary(rpc: string, request: Uint8Array, options: { metadata: Metadata; timeoutMs: number }): Promise<UnaryResponse> {
     return new Promise((resolve) => {
       const deadline = Date.now() + options.timeoutMs;
       this.#client.makeUnaryRequest<Buffer, Buffer>(

@@ -10,7 +10,7 @@ export type Remembered = Map<string, Json>;
  * @param unordered paths (with dots) of lists that are compared as multisets, after everything else
  * @throws Mismatch
  */
-export function matchAnswer(
+export function matchResponse(
   expected: Json,
   actual: Json,
   remembered: Remembered,

@@ -4,7 +4,7 @@ import { Mismatch } from "../mismatch.js";
 import type { ApiCase, ApiStep, DrainStep, ExpectStep, Status } from "./api-case.js";
 import { GrpcSession, type GrpcStream } from "./grpc-session.js";
 import { isObject, type Json, type JsonObject, show } from "../json.js";
-import { fillIn, fillInText, matchAnswer, type Remembered } from "./match.js";
+import { fillIn, fillInText, matchResponse, type Remembered } from "./match.js";
 import { decodeMessage, encodeMessage } from "./message-json.js";
 import type { Schema } from "./schema.js";
 import { summarizeSnapshot } from "./snapshot-check.js";
@@ -67,14 +67,14 @@ class Replay {
     const request = encodeMessage(this.#schema, "etcdserverpb.RangeRequest", { key: "ready" });
     const until = performance.now() + readyWithinMs;
     for (;;) {
-      const answer = await this.#session.unary("etcdserverpb.KV/Range", request, {
+      const response = await this.#session.unary("etcdserverpb.KV/Range", request, {
         metadata: new Metadata(),
         timeoutMs: 5_000,
       });
       // Without rights, and with a damaged store, the question is answered all the same.
-      if (answer.kind === "response" || !["Unavailable", "DeadlineExceeded"].includes(answer.error.code)) return;
+      if (response.kind === "response" || !["Unavailable", "DeadlineExceeded"].includes(response.error.code)) return;
       if (!this.#member.isRunning || performance.now() > until) {
-        throw new Error(`the member never answered: ${answer.error.message}\n${this.#member.log.slice(-4000)}`);
+        throw new Error(`the member never answered: ${response.error.message}\n${this.#member.log.slice(-4000)}`);
       }
       await pause(50);
     }
@@ -109,19 +109,19 @@ class Replay {
     const request = fillIn(step.request, this.#remembered);
     const bytes = method === undefined ? new Uint8Array() : encodeMessage(this.#schema, method.request, request);
     const metadata = this.#metadata(step.metadata);
-    const answer = await this.#session.unary(step.rpc, bytes, {
+    const result = await this.#session.unary(step.rpc, bytes, {
       metadata,
       timeoutMs: step.timeout_ms ?? unaryTimeoutMs,
     });
-    if (answer.kind === "error") {
+    if (result.kind === "error") {
       if (step.error === undefined)
-        throw new Mismatch(`${step.rpc}: wanted an answer, is ${show(answer.error)}${this.#lastWords()}`);
-      return matchStatus(step.error, answer.error);
+        throw new Mismatch(`${step.rpc}: wanted an answer, is ${show(result.error)}${this.#lastWords()}`);
+      return matchStatus(step.error, result.error);
     }
-    const response = decodeMessage(this.#schema, method?.response ?? "", answer.bytes);
+    const response = decodeMessage(this.#schema, method?.response ?? "", result.bytes);
     if (step.error !== undefined)
       throw new Mismatch(`${step.rpc}: wanted ${show(step.error as Json)}, is ${show(response)}`);
-    matchAnswer(step.response ?? {}, response, this.#remembered, step.unordered);
+    matchResponse(step.response ?? {}, response, this.#remembered, step.unordered);
   }
 
   #open(name: string, rpc: string, metadata: Metadata, request: Json | undefined): void {
@@ -157,7 +157,7 @@ class Replay {
     }
     const [left, right] =
       step.order === "per_watch" ? [byWatch(step.messages), byWatch(came)] : [[...step.messages], came];
-    matchAnswer(left, right, this.#remembered);
+    matchResponse(left, right, this.#remembered);
   }
 
   async #silent(name: string, forMs: number): Promise<void> {
@@ -180,10 +180,10 @@ class Replay {
       else status = news.status;
     }
     if (step.check === "snapshot") {
-      matchAnswer(step.result ?? {}, summarizeSnapshot(this.#schema, type, came), this.#remembered);
+      matchResponse(step.result ?? {}, summarizeSnapshot(this.#schema, type, came), this.#remembered);
     } else {
       const decoded = came.map((bytes) => decodeMessage(this.#schema, type, bytes));
-      matchAnswer([...(step.messages ?? [])], decoded, this.#remembered);
+      matchResponse([...(step.messages ?? [])], decoded, this.#remembered);
     }
     matchStatus(step.status, status);
   }

@@ -1,5 +1,5 @@
 import { isObject, type Json, show } from "../json.js";
-import type { ScriptStep } from "./answers.js";
+import type { ScriptStep } from "./responses.js";
 
 /** Where etcd 3.4 and 3.7 differ: the answer that 3.7 gives, to be given by ours. */
 export type ClientDifference = {
@@ -18,22 +18,22 @@ export type Comparison = {
 };
 
 /** Holds the answers that a client got from us against those that it got from etcd, step by step. */
-export function compareAnswers(
+export function compareResponses(
   client: string,
   steps: readonly ScriptStep[],
-  answers: { readonly etcd: readonly Json[]; readonly ours: readonly Json[] },
+  responses: { readonly etcd: readonly Json[]; readonly ours: readonly Json[] },
   differences: readonly ClientDifference[],
 ): Comparison {
   const failures: string[] = [];
   const skipped: string[] = [];
   const passed: string[] = [];
   for (const side of ["etcd", "ours"] as const) {
-    const { length } = answers[side];
+    const { length } = responses[side];
     if (length !== steps.length) failures.push(`${client}: ${length} answers from ${side} to ${steps.length} steps`);
   }
   steps.forEach((step, index) => {
-    const theirs = answers.etcd[index];
-    const ours = answers.ours[index];
+    const theirs = responses.etcd[index];
+    const ours = responses.ours[index];
     if (theirs === undefined || ours === undefined) return; // told above
     if (isObject(theirs) && theirs.skipped !== undefined) {
       skipped.push(`${client}: ${step.title}: ${theirs.skipped}`);

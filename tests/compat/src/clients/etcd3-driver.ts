@@ -11,7 +11,7 @@ import {
   type Watcher,
 } from "etcd3";
 import type { JsonObject } from "../json.js";
-import { LeaseNames, printAnswers, type ScriptOperation, type ScriptStep } from "./answers.js";
+import { LeaseNames, printResponses, type ScriptOperation, type ScriptStep } from "./responses.js";
 
 const [url = "", scriptPath = ""] = process.argv.slice(2);
 const client = new Etcd3({ hosts: url });
@@ -183,6 +183,8 @@ async function run(step: ScriptStep): Promise<JsonObject> {
   }
 }
 
-await printAnswers(JSON.parse(readFileSync(scriptPath, "utf8")), run, (answer) => console.log(JSON.stringify(answer)));
+await printResponses(JSON.parse(readFileSync(scriptPath, "utf8")), run, (response) =>
+  console.log(JSON.stringify(response)),
+);
 client.close();
 process.exit(0); // the client keeps its connections for a while

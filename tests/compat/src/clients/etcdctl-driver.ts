@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { isObject, type Json, type JsonObject, parseJson } from "../json.js";
-import { LeaseNames, printAnswers, type ScriptOperation, type ScriptStep } from "./answers.js";
+import { LeaseNames, printResponses, type ScriptOperation, type ScriptStep } from "./responses.js";
 
 const [url = "", scriptPath = ""] = process.argv.slice(2);
 const names = new LeaseNames();
@@ -189,5 +189,7 @@ async function run(step: ScriptStep): Promise<JsonObject> {
   }
 }
 
-await printAnswers(JSON.parse(readFileSync(scriptPath, "utf8")), run, (answer) => console.log(JSON.stringify(answer)));
+await printResponses(JSON.parse(readFileSync(scriptPath, "utf8")), run, (response) =>
+  console.log(JSON.stringify(response)),
+);
 for (const { child } of watches.values()) child.kill();

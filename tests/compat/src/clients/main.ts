@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { isInstalled, MemberProcess, report, skip } from "@quorate/tests-harness";
 import { type Json, parseJson } from "../json.js";
-import type { ScriptStep } from "./answers.js";
-import { type ClientDifference, checkDifferences, compareAnswers } from "./compare.js";
+import type { ScriptStep } from "./responses.js";
+import { type ClientDifference, checkDifferences, compareResponses } from "./compare.js";
 import { type ClientDriver, clientDrivers } from "./drivers.js";
 
 const root = new URL("../../", import.meta.url);
@@ -18,7 +18,7 @@ const etcd = process.env.ETCD_BINARY ?? "etcd";
 const driverWithinMs = 120_000;
 
 /** Runs a driver against a fresh member. */
-async function answersOf(command: readonly string[], binary: string | undefined): Promise<Json[]> {
+async function responsesOf(command: readonly string[], binary: string | undefined): Promise<Json[]> {
   await using member = await MemberProcess.launch({ binary });
   const output = await new Promise<string>((resolve, reject) => {
     const [program = "", ...words] = command;
@@ -42,8 +42,11 @@ async function answersOf(command: readonly string[], binary: string | undefined)
 async function runClient({ name, prepare }: ClientDriver): Promise<void> {
   const prepared = prepare();
   if (prepared.kind === "missing") return skip(name, prepared.reason);
-  const [theirs, ours] = await Promise.all([answersOf(prepared.command, etcd), answersOf(prepared.command, undefined)]);
-  const { passed, failures, skipped } = compareAnswers(name, steps, { etcd: theirs, ours }, differences);
+  const [theirs, ours] = await Promise.all([
+    responsesOf(prepared.command, etcd),
+    responsesOf(prepared.command, undefined),
+  ]);
+  const { passed, failures, skipped } = compareResponses(name, steps, { etcd: theirs, ours }, differences);
   for (const one of passed) report(one);
   for (const one of skipped) skip(one, "not supported");
   for (const one of failures) report(name, one);

@@ -45,10 +45,10 @@ export async function startCtlCluster(
 
 /** Asks for a transfer when another member leads. @returns whether all serve and agree that the first one leads. */
 async function makeFirstLead(sessions: readonly GrpcSession[]): Promise<boolean> {
-  const answers = await Promise.all(sessions.map(askStatus));
-  const ids = answers.map((answer) => String((answer?.header as JsonObject | undefined)?.member_id));
-  const leader = String(answers[0]?.leader ?? "0");
-  if (leader === "0" || answers.some((answer) => answer === undefined || String(answer.leader) !== leader))
+  const responses = await Promise.all(sessions.map(askStatus));
+  const ids = responses.map((response) => String((response?.header as JsonObject | undefined)?.member_id));
+  const leader = String(responses[0]?.leader ?? "0");
+  if (leader === "0" || responses.some((response) => response === undefined || String(response.leader) !== leader))
     return false;
   if (leader === ids[0]) return true;
   const leading = sessions[ids.indexOf(leader)];
@@ -67,8 +67,8 @@ async function call(session: GrpcSession, rpc: string, request: Json): Promise<J
   const method = schema.methods.get(rpc);
   if (method === undefined) throw new Error(`no method ${rpc}`);
   const bytes = encodeMessage(schema, method.request, request);
-  const answer = await session.unary(rpc, bytes, { metadata: new Metadata(), timeoutMs: callWithinMs });
-  return answer.kind === "response" ? decodeMessage(schema, method.response, answer.bytes) : undefined;
+  const response = await session.unary(rpc, bytes, { metadata: new Metadata(), timeoutMs: callWithinMs });
+  return response.kind === "response" ? decodeMessage(schema, method.response, response.bytes) : undefined;
 }
 
 function tlsFlags(certificates: string, kind: "server" | "mutual"): string[] {

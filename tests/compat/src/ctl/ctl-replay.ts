@@ -152,7 +152,7 @@ class CtlReplay {
       return this.#settle(step, program, kind);
     }
     this.#foreground = program;
-    for (const [text, input] of step.dialog ?? []) await program.answer(text, input);
+    for (const [text, input] of step.dialog ?? []) await program.respond(text, input);
     const result = await program.finish(step.stop, (step.limit_s ?? defaultLimitSeconds) * 1000);
     this.#capture(step, result);
     this.#compare(step, step.tty === true ? asShown(result) : result, kind);
@@ -161,7 +161,7 @@ class CtlReplay {
   #input({ stdin }: RunStep): RunStep["stdin"] {
     if (typeof stdin === "string") return this.#names.fill(stdin);
     if (stdin === undefined || "repeat" in stdin) return stdin;
-    return stdin.map((piece) => this.#names.fill(piece));
+    return stdin.map((chunk) => this.#names.fill(chunk));
   }
 
   /** Lets a program in the background come to rest; a daemon until it is ready. */

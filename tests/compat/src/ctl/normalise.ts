@@ -43,7 +43,7 @@ export function normalise(text: string, reading: Reading): string {
   }
   if (reading.program === "etcdctl" || reading.program === "etcdutl") result = replaceReadings(result, reading);
   result = result.replace(/^[┌│├└].*$/gm, (line) => line.replace(/ +/g, " ").replace(/─+/g, "─"));
-  return reading.volatile.includes("unordered") ? sortPieces(result) : result;
+  return reading.volatile.includes("unordered") ? sortChunks(result) : result;
 }
 
 /** Step 8 for standard output. */
@@ -97,9 +97,9 @@ function replaceReadings(text: string, reading: Reading): string {
 }
 
 /** Step 7: cut at line ends and braces (those of names apart), sorted. */
-function sortPieces(text: string): string {
-  const pieces = text.split(/\n|\{(?![A-Z][A-Z0-9]*\})|(?<!\{[A-Z][A-Z0-9]*)\}/);
-  return pieces.sort().join("\n").replace(/^\n+/, "");
+function sortChunks(text: string): string {
+  const chunks = text.split(/\n|\{(?![A-Z][A-Z0-9]*\})|(?<!\{[A-Z][A-Z0-9]*)\}/);
+  return chunks.sort().join("\n").replace(/^\n+/, "");
 }
 
 /**

@@ -22,7 +22,7 @@ export type ProgramResult = {
   readonly stderr: Buffer;
 };
 
-const pieceEveryMs = 400;
+const chunkEveryMs = 400;
 const stopWithinMs = 16_000;
 const afterLinesMs = 250;
 const afterLogMs = 150;
@@ -84,7 +84,7 @@ export class RunningProgram {
   }
 
   /** Types something as soon as a text is shown, or gives up after a while. */
-  async answer(text: string, input: string): Promise<void> {
+  async respond(text: string, input: string): Promise<void> {
     const before = this.#answered;
     const isShown = await this.until(() => this.stdout.indexOf(text, before) >= 0, stopWithinMs);
     if (!isShown) return; // what was shown instead says what is wrong
@@ -142,11 +142,11 @@ export class RunningProgram {
     if (typeof input === "string") stdin?.end(input);
     else if ("repeat" in input) stdin?.end(input.repeat.repeat(input.times));
     else {
-      for (const [index, piece] of input.entries()) {
-        if (index > 0) await settle(pieceEveryMs);
-        stdin?.write(piece);
+      for (const [index, chunk] of input.entries()) {
+        if (index > 0) await settle(chunkEveryMs);
+        stdin?.write(chunk);
       }
-      await settle(pieceEveryMs);
+      await settle(chunkEveryMs);
       stdin?.end();
     }
   }

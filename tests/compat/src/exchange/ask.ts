@@ -20,9 +20,9 @@ export class Asked {
     request: Partial<Q>,
   ): Promise<A> {
     const rpc = `etcdserverpb.${method}`;
-    const answer = await this.#session.unary(rpc, codecs[0].encode(request), { metadata: new Metadata(), timeoutMs });
-    if (answer.kind === "error") throw new Error(`${method}: ${answer.error.message}`);
-    return codecs[1].decode(answer.bytes);
+    const response = await this.#session.unary(rpc, codecs[0].encode(request), { metadata: new Metadata(), timeoutMs });
+    if (response.kind === "error") throw new Error(`${method}: ${response.error.message}`);
+    return codecs[1].decode(response.bytes);
   }
 
   close(): void {

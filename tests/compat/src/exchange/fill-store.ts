@@ -64,8 +64,12 @@ export async function fillStore(member: Asked): Promise<void> {
       const request = { key: keyOf(number), rangeEnd: keyOf(number + (i % 3)) };
       await member.must("KV/DeleteRange", [DeleteRangeRequest, DeleteRangeResponse], request);
     } else {
-      const answer = await member.must("KV/Put", [PutRequest, PutResponse], put(number, `change ${i}`, leases[i % 7]));
-      if (i === changes - kept) revision = answer.header?.revision ?? 0n;
+      const response = await member.must(
+        "KV/Put",
+        [PutRequest, PutResponse],
+        put(number, `change ${i}`, leases[i % 7]),
+      );
+      if (i === changes - kept) revision = response.header?.revision ?? 0n;
     }
   }
   await member.must("KV/Compact", [CompactionRequest, CompactionResponse], { revision, physical: true });

@@ -116,18 +116,18 @@ export function incidents({ etcd, etcdctl, quorateutl }: Programs): Record<strin
       const alarm = JSON.stringify({ action: "ACTIVATE", memberID: String(BigInt(`0x${learner}`)), alarm: "NOSPACE" });
       assert.ok((await fetch(`${member.clientUrl}/v3/maintenance/alarm`, { method: "POST", body: alarm })).ok);
       await must(ctl(member, "auth", "enable"));
-      const questions = [
+      const requests = [
         ["member", "list"],
         ["lease", "list"],
         ["alarm", "list"],
         ["get", "colour"],
       ];
-      const answers = () => Promise.all(questions.map((words) => must(ctl(member, "--user=root:secret", ...words))));
-      const wanted = await answers();
+      const responses = () => Promise.all(requests.map((words) => must(ctl(member, "--user=root:secret", ...words))));
+      const wanted = await responses();
       await member.stop("SIGKILL");
       await takeOver(member);
       await serving(member);
-      assert.deepEqual(await answers(), wanted);
+      assert.deepEqual(await responses(), wanted);
       await mustFail(ctl(member, "get", "colour"), /user name is empty/);
     },
 

@@ -89,14 +89,14 @@ class Exchange {
     };
     this.#ctl(member, "auth", "enable");
     const key = "key/0000001";
-    const answers = [
+    const responses = [
       asAlice(passwordOf("alice"), "get", key, "--print-value-only"),
       asAlice(passwordOf("alice"), "put", key, "x"),
       asAlice("wrong", "get", key),
     ];
     const wanted = [/^(value|change) \d+\n$/, /permission denied/, /invalid user ID or password/];
-    const isRight = wanted.every((text, i) => text.test(answers[i] ?? ""));
-    report(`${title}: logging in`, ...(isRight ? [] : answers));
+    const isRight = wanted.every((text, i) => text.test(responses[i] ?? ""));
+    report(`${title}: logging in`, ...(isRight ? [] : responses));
     await member.stop();
   }
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { findFreePort, MemberProcess } from "@quorate/tests-harness";
 import { isObject, type Json, parseJson, show } from "../json.js";
 import { Mismatch } from "../mismatch.js";
-import type { Headers } from "./answer-reader.js";
+import type { Headers } from "./response-reader.js";
 import { parseExposition } from "./exposition.js";
 import type { HttpCase, HttpStep, ReadStep, RequestStep, Wanted } from "./http-case.js";
 import { Http1Exchange, type TlsOptions } from "./http1-exchange.js";
@@ -12,7 +12,7 @@ import { requestHttp2 } from "./http2-request.js";
 import { matchBody, matchValue, substitute, type Variables } from "./pattern.js";
 import { readMessages, textFrame } from "./websocket-frames.js";
 
-const answerWithinMs = 60_000;
+const responseWithinMs = 60_000;
 const readyWithinMs = 300_000;
 
 export type HttpReplayOptions = {
@@ -81,7 +81,7 @@ async function waitUntilReady(one: HttpCase, member: MemberProcess, port: number
   }
 }
 
-type Answer = {
+type Response = {
   readonly status: number;
   readonly headers: Headers;
   readonly trailers: Headers;
@@ -118,21 +118,21 @@ class HttpReplay {
     if (step.wait !== undefined) await new Promise((resolve) => setTimeout(resolve, step.wait));
     if (step.http === "2") return this.#check(step, { ...(await this.#http2(step)), interim: [] });
     const exchange = step.raw === undefined ? await this.#http1(step) : await this.#raw(step);
-    const { answer } = exchange;
+    const { answer: response } = exchange;
     if (step.open !== undefined) {
       this.#streams.set(step.open, { exchange, isWebSocket: step.http === "ws", linesRead: 0 });
       if (step.status === undefined) return;
-      await exchange.until(() => answer.hasHead, answerWithinMs);
-      return this.#check(step, answer);
+      await exchange.until(() => response.hasHead, responseWithinMs);
+      return this.#check(step, response);
     }
-    await exchange.until(() => answer.isComplete, answerWithinMs);
+    await exchange.until(() => response.isComplete, responseWithinMs);
     exchange.close();
-    if (!answer.isComplete && !(step.status === 0 && answer.hasHead)) {
+    if (!response.isComplete && !(step.status === 0 && response.hasHead)) {
       throw new Mismatch(
-        `no ${answer.hasHead ? "end of the answer" : "answer"} within ${answerWithinMs} ms: ${show(answer.text, 300)}`,
+        `no ${response.hasHead ? "end of the answer" : "answer"} within ${responseWithinMs} ms: ${show(response.text, 300)}`,
       );
     }
-    this.#check(step, answer);
+    this.#check(step, response);
   }
 
   async #http1(step: RequestStep): Promise<Http1Exchange> {
@@ -165,17 +165,17 @@ class HttpReplay {
         headers: this.#headers(step),
         body: this.#text(step.body, step.repeat),
       },
-      answerWithinMs,
+      responseWithinMs,
     );
   }
 
   async #read(step: ReadStep): Promise<void> {
     const stream = this.#stream(step.read);
-    const { answer } = stream.exchange;
+    const { answer: response } = stream.exchange;
     const wanted = stream.linesRead + step.n;
-    await stream.exchange.until(() => linesOf(stream).length >= wanted, answerWithinMs);
+    await stream.exchange.until(() => linesOf(stream).length >= wanted, responseWithinMs);
     if (step.status !== undefined)
-      this.#check({ status: step.status, response_headers: step.response_headers ?? {} }, answer);
+      this.#check({ status: step.status, response_headers: step.response_headers ?? {} }, response);
     const lines = linesOf(stream).slice(stream.linesRead);
     if (lines.length < step.n) throw new Mismatch(`${step.read}: wanted ${step.n} lines, came ${show(lines)}`);
     if (step.lines !== undefined)
@@ -186,7 +186,7 @@ class HttpReplay {
       if (isMore)
         throw new Mismatch(`${step.read}: nothing more was wanted, came ${show(linesOf(stream).slice(wanted))}`);
     }
-    if (step.end === true && !(await stream.exchange.until(() => answer.isComplete, answerWithinMs))) {
+    if (step.end === true && !(await stream.exchange.until(() => response.isComplete, responseWithinMs))) {
       throw new Mismatch(`${step.read}: does not end`);
     }
   }
@@ -194,14 +194,14 @@ class HttpReplay {
   /** Nothing at all may come: no head, no message, no end. */
   async #silent(name: string, ms: number): Promise<void> {
     const stream = this.#stream(name);
-    const { answer } = stream.exchange;
+    const { answer: response } = stream.exchange;
     const before = linesOf(stream).length;
-    const hadHead = answer.hasHead;
-    await stream.exchange.until(() => linesOf(stream).length > before || answer.hasHead !== hadHead, ms);
+    const hadHead = response.hasHead;
+    await stream.exchange.until(() => linesOf(stream).length > before || response.hasHead !== hadHead, ms);
     if (linesOf(stream).length > before)
       throw new Mismatch(`${name}: wanted silence, came ${show(linesOf(stream).slice(before))}`);
-    if (answer.hasHead !== hadHead) throw new Mismatch(`${name}: wanted silence, came status ${answer.status}`);
-    if (answer.isComplete) throw new Mismatch(`${name}: wanted silence, the stream ended`);
+    if (response.hasHead !== hadHead) throw new Mismatch(`${name}: wanted silence, came status ${response.status}`);
+    if (response.isComplete) throw new Mismatch(`${name}: wanted silence, the stream ended`);
   }
 
   #send(name: string, text: string): void {
@@ -209,26 +209,27 @@ class HttpReplay {
     exchange.send(isWebSocket ? textFrame(text) : chunkOf(Buffer.from(text)));
   }
 
-  #check(wanted: Wanted, answer: Answer): void {
-    if (wanted.status !== undefined && answer.status !== wanted.status) {
-      throw new Mismatch(`status: wanted ${wanted.status}, is ${answer.status} ${show(answer.text, 300)}`);
+  #check(wanted: Wanted, response: Response): void {
+    if (wanted.status !== undefined && response.status !== wanted.status) {
+      throw new Mismatch(`status: wanted ${wanted.status}, is ${response.status} ${show(response.text, 300)}`);
     }
     for (const [name, value] of Object.entries(wanted.response_headers ?? {})) {
       const isTrailer = /^grpc-(status|message)$/i.test(name);
       const actual =
-        answer.headers.get(name.toLowerCase()) ?? (isTrailer ? answer.trailers.get(name.toLowerCase()) : undefined);
+        response.headers.get(name.toLowerCase()) ?? (isTrailer ? response.trailers.get(name.toLowerCase()) : undefined);
       if (value !== null) matchValue(value, actual, this.#variables, `header ${name}`);
       else if (actual !== undefined) throw new Mismatch(`header ${name}: not wanted, but is ${show(actual)}`);
     }
-    if (wanted.interim !== undefined) matchValue([...wanted.interim], [...answer.interim], this.#variables, "interim");
-    if (wanted.response !== undefined) matchBody(wanted.response, answer.text, this.#variables);
+    if (wanted.interim !== undefined)
+      matchValue([...wanted.interim], [...response.interim], this.#variables, "interim");
+    if (wanted.response !== undefined) matchBody(wanted.response, response.text, this.#variables);
     if (wanted.response_lines !== undefined) {
-      const lines = answer.text.split("\n").filter((line) => line !== "");
+      const lines = response.text.split("\n").filter((line) => line !== "");
       matchValue([...wanted.response_lines], lines.map(parseJson), this.#variables, "lines");
     }
     if (wanted.metrics !== undefined)
-      matchValue(wanted.metrics, parseExposition(answer.text).families, this.#variables, "metrics");
-    if (wanted.values !== undefined) this.#checkSamples(wanted.values, answer.text);
+      matchValue(wanted.metrics, parseExposition(response.text).families, this.#variables, "metrics");
+    if (wanted.values !== undefined) this.#checkSamples(wanted.values, response.text);
   }
 
   #checkSamples(values: Record<string, Json>, text: string): void {

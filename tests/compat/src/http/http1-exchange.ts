@@ -1,18 +1,18 @@
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { AnswerReader } from "./answer-reader.js";
+import { ResponseReader } from "./response-reader.js";
 
 /** How to use TLS: nothing is verified; with `certificate` and `key` (PEM) the client shows who it is. */
 export type TlsOptions = { readonly certificate?: Buffer; readonly key?: Buffer };
 
 /** One request and its answer on a connection of its own, over a raw socket: what is sent is exactly what the case says. */
 export class Http1Exchange {
-  readonly answer: AnswerReader;
+  readonly answer: ResponseReader;
   readonly #socket: Socket;
   #wake: (() => void) | undefined;
 
   private constructor(socket: Socket, isHead: boolean) {
-    this.answer = new AnswerReader({ isHead });
+    this.answer = new ResponseReader({ isHead });
     this.#socket = socket;
     socket.on("data", (bytes) => {
       try {

@@ -1,5 +1,5 @@
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from "node:http2";
-import type { Headers } from "./answer-reader.js";
+import type { Headers } from "./response-reader.js";
 import type { TlsOptions } from "./http1-exchange.js";
 
 export type Http2Request = {
@@ -11,7 +11,7 @@ export type Http2Request = {
   readonly body: string | undefined;
 };
 
-export type Http2Answer = {
+export type Http2Response = {
   readonly status: number;
   readonly headers: Headers;
   readonly trailers: Headers;
@@ -19,7 +19,7 @@ export type Http2Answer = {
 };
 
 /** One request over HTTP/2, by prior knowledge or by ALPN; status 0 when the connection ends without an answer. */
-export async function requestHttp2(request: Http2Request, withinMs: number): Promise<Http2Answer> {
+export async function requestHttp2(request: Http2Request, withinMs: number): Promise<Http2Response> {
   const { tls } = request;
   const session = connect(`${tls === undefined ? "http" : "https"}://127.0.0.1:${request.port}`, {
     rejectUnauthorized: false,
@@ -36,7 +36,7 @@ export async function requestHttp2(request: Http2Request, withinMs: number): Pro
   }
 }
 
-function exchange(session: ClientHttp2Session, request: Http2Request, withinMs: number): Promise<Http2Answer> {
+function exchange(session: ClientHttp2Session, request: Http2Request, withinMs: number): Promise<Http2Response> {
   return new Promise((resolve) => {
     const chunks: Buffer[] = [];
     let status = 0;

@@ -97,15 +97,15 @@ function matchText(expected: string, actual: Json | undefined, variables: Variab
 
 /** Patterns and known names inside a longer text; each unknown name becomes a group, listed in `captured`. */
 function toRegularExpression(expected: string, variables: Variables, captured: string[]): string {
-  const pieces = expected.split(/\{\{(\w+)\}\}/);
-  return pieces
-    .map((piece, index) => {
-      if (index % 2 === 0) return escapeText(piece);
-      const fixed = fixedPatterns.get(piece);
+  const chunks = expected.split(/\{\{(\w+)\}\}/);
+  return chunks
+    .map((chunk, index) => {
+      if (index % 2 === 0) return escapeText(chunk);
+      const fixed = fixedPatterns.get(chunk);
       if (fixed !== undefined) return fixed;
-      const known = variables.get(piece);
+      const known = variables.get(chunk);
       if (known !== undefined) return escapeText(String(known));
-      captured.push(piece);
+      captured.push(chunk);
       return "([\\s\\S]+?)";
     })
     .join("");

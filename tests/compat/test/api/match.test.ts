@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { fillIn, fillInText, matchAnswer, type Remembered } from "../../src/api/match.js";
+import { fillIn, fillInText, matchResponse, type Remembered } from "../../src/api/match.js";
 import type { Json } from "../../src/json.js";
 
 const match = (expected: Json, actual: Json, unordered: string[] = [], remembered: Remembered = new Map()) => {
-  matchAnswer(expected, actual, remembered, unordered);
+  matchResponse(expected, actual, remembered, unordered);
   return remembered;
 };
 

@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { etcdWords, LeaseNames, printAnswers, type ScriptStep } from "../../src/clients/answers.js";
-import { checkDifferences, compareAnswers } from "../../src/clients/compare.js";
+import { etcdWords, LeaseNames, printResponses, type ScriptStep } from "../../src/clients/responses.js";
+import { checkDifferences, compareResponses } from "../../src/clients/compare.js";
 import type { Json } from "../../src/json.js";
 
 const steps: ScriptStep[] = [
   { title: "put", op: "put", key: "a" },
   { title: "get", op: "get", key: "a" },
 ];
-const compare = (etcd: Json[], ours: Json[], differences: Parameters<typeof compareAnswers>[3] = []) =>
-  compareAnswers("go", steps, { etcd, ours }, differences);
+const compare = (etcd: Json[], ours: Json[], differences: Parameters<typeof compareResponses>[3] = []) =>
+  compareResponses("go", steps, { etcd, ours }, differences);
 
 describe("compareAnswers", () => {
   it("counts equal answers, whatever the order of their fields", () => {
@@ -79,7 +79,7 @@ describe("printAnswers", () => {
       if (op === "put") throw new Error("etcdserver: no");
       return { ok: true };
     };
-    await printAnswers(steps, run, (answer) => printed.push(answer));
+    await printResponses(steps, run, (response) => printed.push(response));
     expect(printed).toEqual([{ error: "etcdserver: no" }, { ok: true }]);
   });
 });

@@ -90,9 +90,9 @@ class Replay {
       this.#waiting.set(name, { controller, isOver: false, leaders, answer: new Promise(() => {}) });
       return;
     }
-    const answer = this.#ask(rpc, request, signal).catch((error: unknown) => error as ClientError);
-    const waiting: Waiting = { controller, answer, isOver: false };
-    void answer.then(() => {
+    const response = this.#ask(rpc, request, signal).catch((error: unknown) => error as ClientError);
+    const waiting: Waiting = { controller, answer: response, isOver: false };
+    void response.then(() => {
       waiting.isOver = true;
     });
     this.#waiting.set(name, waiting);
@@ -105,19 +105,19 @@ class Replay {
   }
 
   async #drain(name: string, { messages = [], status }: Step): Promise<void> {
-    const answer = await this.#waiting.get(name)?.answer;
-    if (status?.message === "") expect(answer).toMatchObject(withoutHeader(messages[0] ?? {}));
+    const response = await this.#waiting.get(name)?.answer;
+    if (status?.message === "") expect(response).toMatchObject(withoutHeader(messages[0] ?? {}));
     // "mutex: session is expired"
-    else expect(answer).toMatchObject({ code: "client/lock-lost" });
+    else expect(response).toMatchObject({ code: "client/lock-lost" });
   }
 
   async #call({ rpc = "", request = {}, response, error }: Step): Promise<void> {
-    const answer = await this.#ask(rpc, request, undefined).catch((caught: unknown) => caught);
-    if (answer === notOurs) return;
-    if (error?.message === "election: no leader") expect(answer).toEqual({});
-    else if (error !== undefined) expect(answer).toMatchObject({ code: "client/not-leader" });
-    else if (rpc.endsWith("/Range")) expect(answer).toEqual(withoutHeader(response ?? {}));
-    else expect(answer).toMatchObject(withoutHeader(response ?? {}));
+    const result = await this.#ask(rpc, request, undefined).catch((caught: unknown) => caught);
+    if (result === notOurs) return;
+    if (error?.message === "election: no leader") expect(result).toEqual({});
+    else if (error !== undefined) expect(result).toMatchObject({ code: "client/not-leader" });
+    else if (rpc.endsWith("/Range")) expect(result).toEqual(withoutHeader(response ?? {}));
+    else expect(result).toMatchObject(withoutHeader(response ?? {}));
   }
 
   /** @returns the fields of the recorded answer that the library has; `notOurs` for what it cannot be asked. */

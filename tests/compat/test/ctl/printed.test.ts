@@ -28,7 +28,7 @@ function stepsOf(subject: string, form: string): readonly Step[] {
 const recordedHeader = /^<header revision=(\d+)>([0-9a-f]*)$/;
 
 /** The answer that the protobuf form has printed, with ids of our own in its header. */
-function answerOf({ stdout_hex: hex = "" }: Step): Uint8Array | undefined {
+function responseOf({ stdout_hex: hex = "" }: Step): Uint8Array | undefined {
   const [, revision, rest = ""] = recordedHeader.exec(hex) ?? [];
   if (revision === undefined) return undefined;
   const ids = { clusterId: 14841639068965178418n, memberId: 10276657743932975437n, raftTerm: 2n };
@@ -36,7 +36,7 @@ function answerOf({ stdout_hex: hex = "" }: Step): Uint8Array | undefined {
   return Buffer.concat([Buffer.of(0x0a, header.length), header, Buffer.from(rest, "hex")]);
 }
 
-async function print(argv: readonly string[], stdin: string, answer: Uint8Array) {
+async function print(argv: readonly string[], stdin: string, response: Uint8Array) {
   const out: Buffer[] = [];
   const err: Buffer[] = [];
   const into = (list: Buffer[]) => ({ write: (chunk: string | Uint8Array) => void list.push(Buffer.from(chunk)) });
@@ -54,7 +54,7 @@ async function print(argv: readonly string[], stdin: string, answer: Uint8Array)
     stdout: into(out),
     stderr: into(err),
     openTransport: () => ({
-      unary: async () => ({ kind: "answer", message: answer }),
+      unary: async () => ({ kind: "answer", message: response }),
       serverStream: () => silent,
       bidi: () => silent,
       close() {},
@@ -66,14 +66,14 @@ async function print(argv: readonly string[], stdin: string, answer: Uint8Array)
 
 describe("an answer is printed as etcdctl prints it", () => {
   for (const subject of subjects.filter((one) => !streams.has(one))) {
-    const answers = stepsOf(subject, "protobuf").map(answerOf);
+    const responses = stepsOf(subject, "protobuf").map(responseOf);
     for (const form of forms) {
       for (const [index, step] of stepsOf(subject, form).entries()) {
-        const answer = answers[index];
-        if (answer === undefined || step.argv === undefined) continue;
+        const response = responses[index];
+        if (response === undefined || step.argv === undefined) continue;
         const [, ...argv] = step.argv.filter((word) => !word.startsWith("--endpoints="));
         it(`${argv.join(" ")} (step ${index} of ${subject}-${form})`, async () => {
-          const printed = await print(argv, step.stdin ?? "", answer);
+          const printed = await print(argv, step.stdin ?? "", response);
           const reading = { program: "etcdctl", volatile: step.volatile ?? [], names: new Names() } as const;
           expect({
             exit: printed.exit,

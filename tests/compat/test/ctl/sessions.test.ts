@@ -101,8 +101,8 @@ b
               [again, `${second}\n`],
             ],
           );
-        const [refusal, refused] = await add("other");
-        expect([refusal.split("\n").at(-2), refused]).toEqual(["Error: given passwords are different", 128]);
+        const [rejection, refused] = await add("other");
+        expect([rejection.split("\n").at(-2), refused]).toEqual(["Error: given passwords are different", 128]);
         const [screen, code] = await add("secret");
         expect([screen.split("\n").at(-2), code]).toEqual([`User ${user} created`, 0]);
         // etcdctl asks before it has switched the echo off.

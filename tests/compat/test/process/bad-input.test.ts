@@ -23,8 +23,11 @@ afterAll(async () => {
 
 /** The member still answers a linearizable range. */
 async function expectAlive(): Promise<void> {
-  const answer = await session.unary("etcdserverpb.KV/Range", range, { metadata: new Metadata(), timeoutMs: 300_000 });
-  expect(answer.kind).toBe("response");
+  const response = await session.unary("etcdserverpb.KV/Range", range, {
+    metadata: new Metadata(),
+    timeoutMs: 300_000,
+  });
+  expect(response.kind).toBe("response");
   expect(member.isRunning).toBe(true);
 }
 
@@ -75,11 +78,11 @@ describe("a running member", () => {
       "Maintenance/Alarm",
       "Cluster/MemberList",
     ]) {
-      const answer = await session.unary(`etcdserverpb.${rpc}`, Buffer.from([0x0a, 0xff, 0x01]), {
+      const response = await session.unary(`etcdserverpb.${rpc}`, Buffer.from([0x0a, 0xff, 0x01]), {
         metadata: new Metadata(),
         timeoutMs: 300_000,
       });
-      expect(answer, rpc).toMatchObject({ kind: "error", error: { code: "Internal" } });
+      expect(response, rpc).toMatchObject({ kind: "error", error: { code: "Internal" } });
     }
     await expectAlive();
   });

@@ -53,7 +53,7 @@ async function buildCluster(...sources: readonly (string | undefined)[]) {
   return { members, restore, cluster, [Symbol.asyncDispose]: dispose };
 }
 
-async function expectRefusal(member: MemberProcess, cause: RegExp): Promise<void> {
+async function expectRejection(member: MemberProcess, cause: RegExp): Promise<void> {
   expect(await member.exit).toMatchObject({ code: 1 });
   const last = member.log.split("\n").findLast((line) => line.includes('"level":"fatal"'));
   expect(last).toMatch(cause);
@@ -75,7 +75,7 @@ describe("members after a restore", { timeout: 180_000 }, () => {
     await using built = await buildCluster("red", "blue", "blue");
     const [odd, second, third] = built.members;
     for (const member of built.members) member.start();
-    await expectRefusal(odd, /this member, m0 .* at revision 2 .* but member m[12] .* at revision 3/);
+    await expectRejection(odd, /this member, m0 .* at revision 2 .* but member m[12] .* at revision 3/);
     expect(await colourAt(second)).toBe("blue");
     await built.restore(odd, "blue");
     odd.start();
@@ -98,7 +98,7 @@ describe("members after a restore", { timeout: 180_000 }, () => {
     await using built = await buildCluster(undefined, "blue", "blue");
     const [first, second, left] = built.members;
     for (const member of built.members) member.start();
-    await expectRefusal(first, /this member, m0 .* was bootstrapped empty/);
+    await expectRejection(first, /this member, m0 .* was bootstrapped empty/);
     await ctl(left, "put", "colour", "discarded");
 
     await Promise.all([second.stop("SIGKILL"), left.stop("SIGKILL")]);
@@ -106,7 +106,7 @@ describe("members after a restore", { timeout: 180_000 }, () => {
     for (const member of [first, second]) member.start();
     expect(await Promise.all([colourAt(first), colourAt(second)])).toEqual(["blue", "blue"]);
     left.start();
-    await expectRefusal(left, /this member, m2 .* cluster generation \w+, but member m[01] .* cluster generation/);
+    await expectRejection(left, /this member, m2 .* cluster generation \w+, but member m[01] .* cluster generation/);
     expect(await colourAt(first)).toBe("blue");
   });
 });

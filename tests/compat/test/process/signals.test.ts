@@ -7,7 +7,7 @@ import { Http1Exchange } from "../../src/http/http1-exchange.js";
 const notified = "successfully notified init daemon";
 
 /** Whether the member answers a GET on one of its ports. */
-async function answers(port: number, path = "/health"): Promise<boolean> {
+async function responses(port: number, path = "/health"): Promise<boolean> {
   const exchange = await Http1Exchange.open(port, {}).catch(() => undefined);
   if (exchange === undefined) return false;
   exchange.send(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n`);
@@ -38,9 +38,9 @@ describe("a signal that etcd does not listen to", () => {
     const signals = ["SIGUSR1", "SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGIO", "SIGPIPE", "SIGWINCH", "SIGCONT"] as const;
     for (const signal of signals) {
       send(member, signal);
-      expect([signal, await answers(member.clientPort)]).toEqual([signal, true]);
+      expect([signal, await responses(member.clientPort)]).toEqual([signal, true]);
     }
-    expect(await answers(debuggerPort, "/json/version")).toBe(false);
+    expect(await responses(debuggerPort, "/json/version")).toBe(false);
   });
 });
 
@@ -67,7 +67,7 @@ describe("a signal that ends the member", () => {
     await using member = await launchBy(`trap '' HUP; exec "$binary" "$@"`);
     await member.waitForLog(notified);
     send(member, "SIGHUP");
-    expect(await answers(member.clientPort)).toBe(true);
+    expect(await responses(member.clientPort)).toBe(true);
     expect(member.log).not.toContain("shutting down");
   });
 });
@@ -76,22 +76,22 @@ describe("a log that cannot be written", () => {
   // Linux alone has a device that is always full.
   it.runIf(existsSync("/dev/full"))("does not keep a member from serving: a full disk", async () => {
     await using member = await launchBy(`exec "$binary" "$@" >/dev/full 2>&1`);
-    expect(await answers(member.clientPort)).toBe(true);
+    expect(await responses(member.clientPort)).toBe(true);
   });
 
   // Linux alone has a device that is always full.
   it.runIf(existsSync("/dev/full"))("does not keep a member from serving: a full disk for its files", async () => {
     await using member = await MemberProcess.launch({ flags: ["--log-outputs=/dev/full,stdout"] });
-    expect(await answers(member.clientPort)).toBe(true);
+    expect(await responses(member.clientPort)).toBe(true);
   });
 
   it("does not keep a member from serving: closed outputs", async () => {
     await using member = await launchBy(`exec "$binary" "$@" >&- 2>&-`);
-    expect(await answers(member.clientPort)).toBe(true);
+    expect(await responses(member.clientPort)).toBe(true);
   });
 
   it("does not keep a member from serving: a reader that has gone", async () => {
     await using member = await launchBy(`mkfifo pipe; exec 3<>pipe 4>pipe 3<&-; exec "$binary" "$@" >&4 2>&4`);
-    expect(await answers(member.clientPort)).toBe(true);
+    expect(await responses(member.clientPort)).toBe(true);
   });
 });

@@ -19,7 +19,7 @@ function run(member: MemberProcess, ...words: string[]): string {
 }
 
 /** The answers that are recorded for each release, as the member gives them. */
-function answersOf(member: MemberProcess, expected: string): Record<string, string> {
+function responsesOf(member: MemberProcess, expected: string): Record<string, string> {
   const [, login] = /^login (.*)$/m.exec(expected) ?? [];
   const ask = (...words: string[]): string => run(member, ...(login ? [`--user=${login}`] : []), ...words);
   const everything = ["get", "", "--prefix", "-w", "json"];
@@ -56,7 +56,7 @@ const commits = readdirSync(releases, { withFileTypes: true }).flatMap((entry) =
 );
 
 /** The recorded answers of a release, by file name. */
-function recordedAnswers(commit: string): Record<string, string> {
+function recordedResponses(commit: string): Record<string, string> {
   const read = (name: string): string => readFileSync(join(releases, commit, name), "utf8");
   const names = ["all.json", "at-70.json", "expected.txt"];
   return Object.fromEntries(names.map((name) => [name, read(name).replace(/"raft_term":\d+/, '"raft_term":0')]));
@@ -64,7 +64,7 @@ function recordedAnswers(commit: string): Record<string, string> {
 
 describe("a data directory that a released version has written", () => {
   it.each(commits)("of %s opens whole, and again after a stop", async (commit) => {
-    const recorded = recordedAnswers(commit);
+    const recorded = recordedResponses(commit);
     await using member = await MemberProcess.prepare();
     const data = join(member.directory, "data");
     mkdirSync(data);
@@ -72,7 +72,7 @@ describe("a data directory that a released version has written", () => {
     for (let start = 0; start < 2; start++) {
       member.start();
       await member.waitForPort(member.clientPort);
-      expect(answersOf(member, recorded["expected.txt"] as string)).toEqual(recorded);
+      expect(responsesOf(member, recorded["expected.txt"] as string)).toEqual(recorded);
       if (/^login /m.test(recorded["expected.txt"] as string)) expectPermissions(member);
       await member.stop();
     }
@@ -82,11 +82,11 @@ describe("a data directory that a released version has written", () => {
 describe("a continuous backup that a released version has written", () => {
   const archiveOf = (commit: string): string => join(releases, commit, "archive.tar.gz");
   /** A restored cluster has new IDs. */
-  const withoutIds = (answers: Record<string, string>): string[] =>
-    Object.values(answers).map((text) => text.replace(/"cluster_id":\d+,"member_id":\d+,/, ""));
+  const withoutIds = (responses: Record<string, string>): string[] =>
+    Object.values(responses).map((text) => text.replace(/"cluster_id":\d+,"member_id":\d+,/, ""));
 
   it.each(commits.filter((commit) => existsSync(archiveOf(commit))))("of %s restores whole", async (commit) => {
-    const recorded = recordedAnswers(commit);
+    const recorded = recordedResponses(commit);
     await using member = await MemberProcess.prepare();
     const { directory, peerUrl } = member;
     execFileSync("tar", ["xzf", archiveOf(commit), "-C", directory]);
@@ -100,7 +100,7 @@ describe("a continuous backup that a released version has written", () => {
     execFileSync(offlineCommand, ["backup", "restore", "--bump-revision=0", ...source, ...target], { stdio: "pipe" });
     member.start();
     await member.waitForPort(member.clientPort);
-    expect(withoutIds(answersOf(member, recorded["expected.txt"] as string))).toEqual(withoutIds(recorded));
+    expect(withoutIds(responsesOf(member, recorded["expected.txt"] as string))).toEqual(withoutIds(recorded));
     if (/^login /m.test(recorded["expected.txt"] as string)) expectPermissions(member);
   });
 });

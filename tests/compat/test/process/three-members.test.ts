@@ -28,9 +28,9 @@ async function call(member: MemberProcess, method: string, request: Json, timeou
   const session = new GrpcSession(`127.0.0.1:${member.clientPort}`);
   try {
     const bytes = encodeMessage(schema, shape.request, request);
-    const answer = await session.unary(rpc, bytes, { metadata: new Metadata(), timeoutMs });
-    if (answer.kind === "error") throw new Error(`${answer.error.code}: ${answer.error.message}`);
-    return decodeMessage(schema, shape.response, answer.bytes);
+    const response = await session.unary(rpc, bytes, { metadata: new Metadata(), timeoutMs });
+    if (response.kind === "error") throw new Error(`${response.error.code}: ${response.error.message}`);
+    return decodeMessage(schema, shape.response, response.bytes);
   } finally {
     session.close();
   }

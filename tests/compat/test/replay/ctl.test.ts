@@ -41,11 +41,11 @@ describe("the command line does as recorded", () => {
   if (names.includes("ctl/user-add")) {
     it("ctl/user-add, apart from the three users whose passwords are refused", async () => {
       const recorded = parseCtlCase(readCase(testdata, "ctl/user-add"));
-      const refusal = (message: string) => ({ exit: 128, stdout: "", stderr: `Error: ${message}\n` });
+      const rejection = (message: string) => ({ exit: 128, stdout: "", stderr: `Error: ${message}\n` });
       const differences: Readonly<Record<string, object>> = {
-        "user add e --interactive=false": refusal("empty password"),
-        "user add f:": refusal("empty password"),
-        "user add i --no-password --new-user-password=q": refusal(
+        "user add e --interactive=false": rejection("empty password"),
+        "user add f:": rejection("empty password"),
+        "user add i --no-password --new-user-password=q": rejection(
           "--no-password and --new-user-password exclude each other",
         ),
         "user list": { stdout: "a\nb\nc\nd\ng:pw\nh:pw\n" },

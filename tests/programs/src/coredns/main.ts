@@ -20,9 +20,9 @@ import {
 const run = promisify(execFile);
 const commandWithinMs = 60_000;
 /** Node repeats a question sooner than after `timeout` when earlier answers were fast. Six tries outlast an election. */
-const question = { timeout: 5_000, tries: 6 };
+const request = { timeout: 5_000, tries: 6 };
 const startWithinMs = 60_000;
-const answersWanted = 100;
+const responsesWanted = 100;
 
 if (isInstalled("coredns")) await main();
 else skip("coredns");
@@ -36,7 +36,7 @@ async function main(): Promise<void> {
     const program = startCoreDns(cluster, directory, port);
     try {
       await program.waitForPort(port, startWithinMs);
-      const resolver = new Resolver(question);
+      const resolver = new Resolver(request);
       resolver.setServers([`127.0.0.1:${port}`]);
       await checkRecords(cluster, resolver);
       await checkChanges(cluster, resolver);
@@ -164,9 +164,9 @@ async function checkLeader(cluster: SecureCluster, resolver: Resolver): Promise<
   const ask = async () => deepStrictEqual(await resolver.resolve4("a.web.quorate.test"), ["10.0.0.1"]);
   await check("every question is answered while the leader is killed", async () => {
     const killed = (await leaderOf(cluster)).stop("SIGKILL");
-    for (let answers = 0; answers < answersWanted; answers++) await ask();
+    for (let responses = 0; responses < responsesWanted; responses++) await ask();
     await killed;
-    for (let answers = 0; answers < answersWanted; answers++) await ask();
+    for (let responses = 0; responses < responsesWanted; responses++) await ask();
   });
 }
 

@@ -14,7 +14,12 @@ const components = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-s
 const restartMs = 10_000;
 
 /** Sends a request through `kubectl proxy`. A PATCH is a merge patch. @throws unless it succeeds or has a tolerated status. */
-export async function api<Answer>(method: string, path: string, body?: object, tolerated?: number): Promise<Answer> {
+export async function api<Response>(
+  method: string,
+  path: string,
+  body?: object,
+  tolerated?: number,
+): Promise<Response> {
   const response = await fetch(`http://127.0.0.1:8001/api/v1/${path}`, {
     method,
     headers: { "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json" },
@@ -22,7 +27,7 @@ export async function api<Answer>(method: string, path: string, body?: object, t
     signal: AbortSignal.timeout(20_000),
   });
   if (!response.ok && response.status !== tolerated) throw new Error(`${method} ${path}: ${await response.text()}`);
-  return (await response.json()) as Answer;
+  return (await response.json()) as Response;
 }
 
 /**

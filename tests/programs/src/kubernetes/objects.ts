@@ -154,8 +154,8 @@ export async function checkSizes(client: ApiClient): Promise<void> {
     // The API server itself bounds a ConfigMap, but not the text in a template.
     const container = { name: "a", image: "a", env: [{ name: "A", value: "0123456789".repeat(180_000) }] };
     const body = { metadata: { name: "too-large" }, template: { spec: { containers: [container] } } };
-    const refusal = await client.askText("POST", "/api/v1/namespaces/sizes/podtemplates", { body });
-    ok(refusal.text.includes("etcdserver: request is too large"), refusal.text.slice(0, 500));
+    const rejection = await client.askText("POST", "/api/v1/namespaces/sizes/podtemplates", { body });
+    ok(rejection.text.includes("etcdserver: request is too large"), rejection.text.slice(0, 500));
     await client.ask("GET", "/api/v1/namespaces/sizes/podtemplates/too-large", { status: 404 });
   });
 }

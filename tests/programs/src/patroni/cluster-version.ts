@@ -8,8 +8,8 @@ import { readText } from "../read-text.js";
  */
 export async function versionAgreed({ members, certificates }: SecureCluster): Promise<void> {
   await until("a version of the cluster", async () => {
-    const answers = await Promise.all(members.map(({ clientUrl }) => readText(`${clientUrl}/version`, certificates)));
-    const early = answers.find((answer) => /"etcdcluster":"(?:3\.0\.0|not_decided)"/.test(answer));
+    const responses = await Promise.all(members.map(({ clientUrl }) => readText(`${clientUrl}/version`, certificates)));
+    const early = responses.find((response) => /"etcdcluster":"(?:3\.0\.0|not_decided)"/.test(response));
     if (early !== undefined) throw new Error(`a member answers ${early}`);
     return true;
   });

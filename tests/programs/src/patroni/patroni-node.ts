@@ -7,7 +7,7 @@ import type { User } from "./installation.js";
 import { type NodeSettings, patroniConfiguration, superuser } from "./settings.js";
 
 const run = promisify(execFile);
-const answerWithinMs = 10_000;
+const responseWithinMs = 10_000;
 
 /** A member of the PostgreSQL cluster, as far as it is looked at. */
 export type ListedMember = {
@@ -56,8 +56,8 @@ export class PatroniNode {
   /** What this Patroni knows of the PostgreSQL cluster. @throws when it does not run, or cannot reach Quorate */
   async members(): Promise<readonly ListedMember[]> {
     const url = `http://127.0.0.1:${this.#settings.restPort}/cluster`;
-    const answer = await fetch(url, { signal: AbortSignal.timeout(answerWithinMs) });
-    const { members = [] } = (await answer.json()) as { readonly members?: readonly ListedMember[] };
+    const response = await fetch(url, { signal: AbortSignal.timeout(responseWithinMs) });
+    const { members = [] } = (await response.json()) as { readonly members?: readonly ListedMember[] };
     return members;
   }
 
@@ -68,7 +68,7 @@ export class PatroniNode {
     const plainly = ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--set=ON_ERROR_STOP=1"];
     const { stdout } = await run(join(postgresPrograms, "psql"), [...to, ...plainly, `--command=${statement}`], {
       env: { ...process.env, PGPASSWORD: superuser.password, PGCONNECT_TIMEOUT: "5" },
-      timeout: answerWithinMs,
+      timeout: responseWithinMs,
     });
     return stdout.trim();
   }
@@ -89,7 +89,7 @@ export class PatroniNode {
     const { directory, postgresPrograms } = this.#settings;
     const words = ["stop", "--mode=immediate", `--pgdata=${join(directory, "data")}`];
     // "Immediate" is without a checkpoint: what is not in the files yet is recovered from the log.
-    spawnSync(join(postgresPrograms, "pg_ctl"), words, { ...this.#user, cwd: directory, timeout: answerWithinMs });
+    spawnSync(join(postgresPrograms, "pg_ctl"), words, { ...this.#user, cwd: directory, timeout: responseWithinMs });
     await ended;
   }
 }

@@ -20,10 +20,10 @@ export class Handshakes {
     return {
       capabilities: receiver.capabilities,
       linkLost: (peer) => receiver.linkLost(peer),
-      message: (from, frame) => void (admits(from) && receiver.message(from, frame)),
+      message: (from, payload) => void (admits(from) && receiver.message(from, payload)),
       snapshot: (from, header, bytes) => (admits(from) ? receiver.snapshot(from, header, bytes) : undefined),
-      answer: (from, question) =>
-        admits(from) ? receiver.answer(from, question) : Promise.reject(new Error("data origin mismatch")),
+      answer: (from, request) =>
+        admits(from) ? receiver.answer(from, request) : Promise.reject(new Error("data origin mismatch")),
     };
   }
 }

@@ -57,7 +57,7 @@ export type HostsOptions = Readonly<{
 
 const restartMs = 200;
 
-const isRefusal = (host: Host, error: unknown): boolean =>
+const isRejection = (host: Host, error: unknown): boolean =>
   host.mayRefuse === true && /log-lost|second-store|has seen this ID run/.test(String(error));
 
 /** A cluster whose members start as the daemon does with `--join`, under a supervisor. */
@@ -81,7 +81,7 @@ export class Hosts implements AsyncDisposable {
     };
     this.world.onFatal = (machine, error) => {
       if (error instanceof RestartForRepair) this.#restart(machine);
-      return error instanceof RestartForRepair || isRefusal(this.#hostAt(machine), error);
+      return error instanceof RestartForRepair || isRejection(this.#hostAt(machine), error);
     };
     const log = { segmentsKept: isLogWhole ? 100_000 : 1, segmentBytesMax: 4096 };
     for (let number = 1; number <= members; number++) this.#addHost(number, { ...log, ...options?.(number) });
@@ -108,7 +108,7 @@ export class Hosts implements AsyncDisposable {
 
   start(host: Host): void {
     this.world.start(host.machine).catch((error: unknown) => {
-      if (!isRefusal(host, error)) this.#failure ??= error;
+      if (!isRejection(host, error)) this.#failure ??= error;
     });
   }
 

@@ -42,12 +42,12 @@ function expectEqual(is: unknown, wanted: unknown): void {
   if (is !== wanted) throw new Error(`${is} instead of ${wanted}`);
 }
 
-async function expectRefusal(call: Promise<unknown>, words: string): Promise<void> {
-  const answer = await call.then(
+async function expectRejection(call: Promise<unknown>, words: string): Promise<void> {
+  const response = await call.then(
     () => "no error",
     (error) => String(error),
   );
-  if (!answer.includes(words)) throw new Error(`${answer} instead of ${words}`);
+  if (!response.includes(words)) throw new Error(`${response} instead of ${words}`);
 }
 
 /** The client leaves it to its user to try again when the member that it asked is gone. */
@@ -76,15 +76,15 @@ await check("txn", async () => {
     expectEqual(succeeded, isFirst);
   }
 });
-await check("permission denied", () => expectRefusal(client.put("elsewhere").value("1").exec(), "permission denied"));
+await check("permission denied", () => expectRejection(client.put("elsewhere").value("1").exec(), "permission denied"));
 await check("wrong password", async () => {
   const stranger = connect("wrong");
-  await expectRefusal(stranger.get(`${prefix}a`).exec(), "authentication failed, invalid user ID or password");
+  await expectRejection(stranger.get(`${prefix}a`).exec(), "authentication failed, invalid user ID or password");
   stranger.close();
 });
 await check("lock", async () => {
   const held = await client.lock(`${prefix}lock`).acquire();
-  await expectRefusal(client.lock(`${prefix}lock`).acquire(), "lock");
+  await expectRejection(client.lock(`${prefix}lock`).acquire(), "lock");
   await held.release();
   await (await client.lock(`${prefix}lock`).acquire()).release();
 });

@@ -12,16 +12,16 @@ export function missing(tools: readonly string[]): Preparation | undefined {
 
 export function prepareGo(name = "cluster"): Preparation {
   const program = join(root, ".go", name);
-  const refusal = missing(["go"]);
-  if (refusal !== undefined) return refusal;
+  const rejection = missing(["go"]);
+  if (rejection !== undefined) return rejection;
   mustRun("go", ["build", "-o", program, `./${name}`], join(root, "go"));
   return { kind: "ready", command: [program] };
 }
 
 /** The crates are compiled once for all checkouts of a user: cargo itself knows when one has to be built again. */
 export function prepareRust(name = "quorate-tests-compat"): Preparation {
-  const refusal = missing(["cargo", "protoc"]);
-  if (refusal !== undefined) return refusal;
+  const rejection = missing(["cargo", "protoc"]);
+  if (rejection !== undefined) return rejection;
   const target = join(process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "quorate/cargo");
   mustRun("cargo", ["build", "--locked", "--quiet"], join(root, "rust"), { CARGO_TARGET_DIR: target });
   const program = join(root, ".rust", name);
@@ -31,8 +31,8 @@ export function prepareRust(name = "quorate-tests-compat"): Preparation {
 }
 
 export function prepareJava(mainClass = "Cluster"): Preparation {
-  const refusal = missing(["java", "javac", "mvn"]);
-  if (refusal !== undefined) return refusal;
+  const rejection = missing(["java", "javac", "mvn"]);
+  if (rejection !== undefined) return rejection;
   const directory = join(root, "java");
   const libraries = ["dependency:copy-dependencies", "-DoutputDirectory=target/lib"];
   mustRun("mvn", ["--quiet", "--batch-mode", "compile", ...libraries], directory);

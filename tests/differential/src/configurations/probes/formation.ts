@@ -7,7 +7,7 @@ import { peerOptions } from "../flags.js";
 import type { Subject } from "../subject.js";
 
 /** So many certificate errors in the members' logs mean that they refuse each other. */
-const refusalsMin = 2;
+const rejectionsMin = 2;
 const refusedSettings = "--peer-auto-tls cannot be combined";
 
 /** The last probe of each program. If many clusters start at once, their handshakes time out and are repeated without end. */
@@ -40,9 +40,9 @@ async function formCluster(subject: Subject, program: MemberOptions): Promise<vo
     const ended = cluster.members.filter((member) => !member.isRunning && member.log.includes(refusedSettings));
     for (const member of ended) member.explain(new RegExp(`${refusedSettings}|exited by itself: status 1$`));
     if (log.includes(refusedSettings)) return ended.length === 2 ? "the settings are refused" : undefined;
-    const refusals = log.match(/"error":".*(x509:|revoked|certificate authentication failed|bad certificate)/g) ?? [];
+    const rejections = log.match(/"error":".*(x509:|revoked|certificate authentication failed|bad certificate)/g) ?? [];
     // New members call each other before they refuse these settings, so failed handshakes are not yet the outcome.
-    if (refusals.length >= refusalsMin && setup.peerTls !== "auto-with-cert-auth")
+    if (rejections.length >= rejectionsMin && setup.peerTls !== "auto-with-cert-auth")
       return "the members refuse each other";
     if (!log.includes("published local member")) return undefined;
     const request = { method: "POST", body: '{"key":"YQ=="}', signal: AbortSignal.timeout(30_000) };

@@ -73,10 +73,10 @@ export function etcdWords(text: string): JsonObject {
 }
 
 /** Runs a driver's steps and prints an answer a line. An error of one step is its answer; the next step goes on. */
-export async function printAnswers(
+export async function printResponses(
   steps: readonly ScriptStep[],
   run: (step: ScriptStep) => Promise<JsonObject>,
-  print: (answer: Json) => void,
+  print: (response: Json) => void,
 ): Promise<void> {
   for (const step of steps) {
     try {

@@ -1,11 +1,11 @@
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { AnswerReader } from "../../src/http/answer-reader.js";
+import { ResponseReader } from "../../src/http/response-reader.js";
 import { parseExposition } from "../../src/http/exposition.js";
 import { readMessages, textFrame } from "../../src/http/websocket-frames.js";
 
-function read(text: string, options: { isHead?: boolean; step?: number } = {}): AnswerReader {
-  const reader = new AnswerReader({ isHead: options.isHead ?? false });
+function read(text: string, options: { isHead?: boolean; step?: number } = {}): ResponseReader {
+  const reader = new ResponseReader({ isHead: options.isHead ?? false });
   const bytes = Buffer.from(text, "latin1");
   const step = options.step ?? bytes.length;
   for (let at = 0; at < bytes.length; at += step) reader.push(bytes.subarray(at, at + step));

@@ -4,7 +4,7 @@ import { gunzipSync } from "node:zlib";
 export type Headers = ReadonlyMap<string, string>;
 
 /** Reads one HTTP/1.1 answer as it comes: interim answers, head, body (chunked, counted, or up to the end), trailers. */
-export class AnswerReader {
+export class ResponseReader {
   readonly interim: number[] = [];
   status = 0;
   headers: Headers = new Map();

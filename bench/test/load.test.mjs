@@ -4,7 +4,7 @@ import { PutRequest, PutResponse, RangeRequest, TxnRequest } from "@quorate/prot
 import { createListener, GrpcServices, systemPorts } from "@quorate/transport";
 import { runLoad } from "../load/unary.mjs";
 
-/** A server that hands each request to `answer`, which answers it. */
+/** A server that hands each request to `response`, which answers it. */
 async function serve(response) {
   const services = new GrpcServices();
   for (const method of ["Put", "Range", "Txn"]) {

@@ -233,7 +233,7 @@ export class AuthStore {
   }
 
   /**
-   * Returns the identity of a token, or undefined if the token is invalid or this member has not applied `entryOfToken`
+   * Returns the identity of a token, or undefined if the token is invalid or this member has not applied `logIndexOfToken`
    * yet.
    */
   identify(token: string): Identity | undefined {

@@ -30,7 +30,7 @@ export class PageOutput {
   }
 
   /**
-   * Allocates enough consecutive, zeroed pages for `bytes`. The caller must fill them before the next call. `room` is
+   * Allocates enough consecutive, zeroed pages for `bytes`. The caller must fill them before the next call. `buffer` is
    * undefined if only the layout is computed.
    */
   allocate(bytes: number): { page: number; overflow: number; buffer: Buffer | undefined } {

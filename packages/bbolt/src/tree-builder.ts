@@ -69,7 +69,7 @@ export class TreeBuilder {
   /** Writes the rest. @returns the page of the root. */
   finish(): number {
     let top = this.#writeLeaf();
-    // `#raise` may add a level, so the length is read in each iteration.
+    // `#addToBranch` may add a level, so the length is read in each iteration.
     for (let level = 0; level < this.#branches.length; level++) {
       this.#addToBranch(level, top);
       top = this.#writeBranch(level);

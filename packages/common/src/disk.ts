@@ -22,7 +22,7 @@ export interface Disk {
 export interface DiskFile {
   /** Bytes from the beginning to the end of the file. */
   size(): number;
-  /** Reads up to `length` bytes, fewer at the end of the file. The result may use `spare` if that is large enough. */
+  /** Reads up to `length` bytes, fewer at the end of the file. The result may use `reusableBuffer` if that is large enough. */
   read(position: number, length: number, reusableBuffer?: Uint8Array): Uint8Array;
   /** Writes the chunks one after the other from `position`. Either all are written or it throws. */
   write(position: number, chunks: readonly Uint8Array[]): void;

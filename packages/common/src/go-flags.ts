@@ -1,7 +1,7 @@
 /** The flags of a command, as far as their syntax depends on them. */
 export type GoFlagSyntax = Readonly<Record<string, Readonly<{ kind: string; short?: string }>>>;
 
-/** One item of a command line. `word` is how a flag was written; `short` is the rest of a cluster of short flags. */
+/** One item of a command line. `arg` is how a flag was written; `short` is the rest of a cluster of short flags. */
 export type GoFlagItem =
   | Readonly<{ kind: "argument"; arg: string }>
   /** `--`: only arguments follow. */

@@ -30,7 +30,7 @@ const averagedSyncs = 16;
  * work runs in slices: at full speed while the WAL's syncs stay fast, and with pauses between slices otherwise.
  */
 export class Pacing {
-  /** For other threads, which pass it to `restAfter`. */
+  /** For other threads, which pass it to `pauseMsAfter`. */
   readonly memory = new SharedArrayBuffer(8);
   readonly #shared = new Int32Array(this.memory);
   readonly #clock: Clock;

@@ -100,7 +100,7 @@ export interface PeerReceiver {
    * At most 64 names, each of at most 32 lower-case letters, digits and hyphens. Others may be dropped.
    */
   readonly capabilities?: readonly string[] | undefined;
-  /** Handles a message. `frame` is valid only during the call. Must not throw, since the bytes are untrusted input. */
+  /** Handles a message. `payload` is valid only during the call. Must not throw, since the bytes are untrusted input. */
   message(from: MemberId, payload: Uint8Array): void;
   /** Messages on their way to that member may be lost. */
   linkLost(member: MemberId): void;

@@ -77,7 +77,7 @@ export function checkEmptyTarget(target: MemberTarget): readonly string[] {
 }
 
 /**
- * As `checkVacant`. Like etcd's tool it also refuses an empty log directory, unless that cannot
+ * As `checkEmptyTarget`. Like etcd's tool it also refuses an empty log directory, unless that cannot
  * simply be left out: a volume, a link, or one inside the data directory.
  * @throws DatadirError "datadir/not-empty", "datadir/exists".
  */

@@ -1,8 +1,8 @@
 import { assert } from "@quorate/common";
 
-/** An item of a `Schedule`. It can be in only one at a time. */
+/** An item of a `DeadlineHeap`. It can be in only one at a time. */
 export interface DeadlineItem {
-  /** When it is due, in milliseconds of the caller's monotonic clock. Changed only by `Schedule.set`. */
+  /** When it is due, in milliseconds of the caller's monotonic clock. Changed only by `DeadlineHeap.set`. */
   dueMs: number;
   /** The item's index in the heap array, or undefined while it is in no heap. */
   heapIndex: number | undefined;

@@ -96,7 +96,7 @@ export class Lessor {
   }
 
   /**
-   * For apply: true if an entry that was proposed at the applied index `seen` cannot refer to the current lease with
+   * For apply: true if an entry that was proposed at the applied index `appliedIndex` cannot refer to the current lease with
    * this ID, because there is none or it was granted later.
    */
   isStale(id: LeaseId, appliedIndex: LogIndex): boolean {
@@ -432,7 +432,7 @@ export class Lessor {
     while (taken.length < this.#options.checkpointsPerLookMax) {
       const next = this.#checkpoints.first();
       if (next === undefined || next.dueMs > nowMs) break;
-      // Schedule a retry in case the proposal is lost. If it is applied, `#planCheckpoint` replaces this time.
+      // Schedule a retry in case the proposal is lost. If it is applied, `#scheduleCheckpoint` replaces this time.
       this.#checkpoints.set(next, nowMs + this.#options.retryMs);
       const checkpoint = this.#checkpointOf(next.lease, nowMs);
       if (checkpoint !== undefined) taken.push(checkpoint);

@@ -5,7 +5,7 @@
 // caller replays its log from that index.
 //
 // A "record" is an encoded `mvccpb.KeyValue`. The "history" has one row for each change, in revision order, and a row
-// ID (`seq`) is the number of that row. A method that returns `Steps` is a generator that yields between short steps,
+// ID (`rowId`) is the number of that row. A method that returns `Steps` is a generator that yields between short steps,
 // so that other work can run on the same thread.
 import type {
   Clock,
@@ -278,7 +278,7 @@ export interface Snapshot {
   deleteRange(range: KeyRange): void;
   /** Reads the next revision from now on, which is equivalent to replaying all writes of its committed transaction. */
   readNextRevision(): void;
-  /** Undoes `put`, `deleteRange` and `skipWrites`. */
+  /** Undoes `put`, `deleteRange` and `readNextRevision`. */
   discardWrites(): void;
   close(): void;
 }
@@ -363,7 +363,7 @@ export interface RevisionReader {
    */
   readonly hasPrevious: boolean;
   /**
-   * The changes whose `seq` lies from `first` to `last`, in order. Valid until the store changes.
+   * The changes whose `rowId` lies from `first` to `last`, in order. Valid until the store changes.
    * @throws MvccError "mvcc/replaced", "mvcc/closed".
    */
   changes(first: number, last: number): Iterable<Change & Readonly<{ rowId: number }>>;

@@ -17,7 +17,7 @@ export type ConfigurationStep =
   | Readonly<{ kind: "enter-joint"; changes: readonly MemberChange[]; autoLeave: boolean }>
   | Readonly<{ kind: "leave-joint" }>;
 
-/** `renewed` lists the members that were added, or removed and added again. The leader resets their progress. */
+/** `newMembers` lists the members that were added, or removed and added again. The leader resets their progress. */
 export type ConfigurationResult =
   | Readonly<{ kind: "changed"; confState: ConfState; newMembers: readonly MemberId[] }>
   | Readonly<{ kind: "refused"; reason: InvalidConfChange }>;

@@ -104,7 +104,7 @@ export function releaseWaitingReads(raft: RaftState, leader: Leader): void {
   for (const request of leader.reads.takeWaiting()) startRead(raft, leader, request);
 }
 
-/** A member has confirmed that this leader leads, for all reads up to `number`. */
+/** A member has confirmed that this leader leads, for all reads up to `readNumber`. */
 export function confirmReads(raft: RaftState, leader: Leader, from: MemberId, readNumber: number): void {
   for (const { request, index } of leader.reads.acknowledge(from, readNumber, quorumVoters(raft, leader))) {
     respondToRead(raft, request, index);

@@ -1,7 +1,7 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { jointCommitted, type VoterHalves } from "./quorum.js";
 
-/** A ReadIndex request. `from` is the requester, and `askedIn` its term at the time of the request, if known. */
+/** A ReadIndex request. `from` is the requester, and `requestTerm` its term at the time of the request, if known. */
 export type ReadRequest = Readonly<{ from: MemberId; context: Uint8Array; requestTerm?: Term | undefined }>;
 
 /** A request whose index is fixed, and which waits for a quorum to confirm the leadership. */

@@ -37,7 +37,7 @@ const sliceMs = 5;
 const entryOverheadBytes = 128;
 const snapshotRetryTicks = 5 * electionTicks;
 /**
- * A snapshot stops waiting for the `SnapshotTurn` once the log has grown by this much more, or has doubled if that is
+ * A snapshot stops waiting for the `SnapshotMutex` once the log has grown by this much more, or has doubled if that is
  * more.
  */
 const overdueBytes = 64 * mebibyte;

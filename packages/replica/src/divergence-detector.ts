@@ -7,7 +7,7 @@ import { ReplicaError } from "./replica-error.js";
 import type { MemberListChange } from "./member-list.js";
 
 /**
- * Detects a nondeterministic state machine by comparing this member's hash of command outcomes (see `Outcomes`) with
+ * Detects a nondeterministic state machine by comparing this member's hash of command outcomes (see `OutcomeHasher`) with
  * those of the other members. It reports a divergence, but never decides which member is right.
  */
 export class DivergenceDetector {

@@ -12,7 +12,7 @@ type Signal = AbortSignal | undefined;
 const catchUpMs = 3_600_000;
 
 /**
- * Implements `addMember` and `removeMember`. The checks here protect availability; `changeRoster` validates each change
+ * Implements `addMember` and `removeMember`. The checks here protect availability; `changeMemberList` validates each change
  * again at apply.
  */
 export class Membership {

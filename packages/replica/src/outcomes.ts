@@ -17,7 +17,7 @@ type Hashes = Readonly<{
 export type OutcomeDigest = Hashes & Readonly<{ index: number }>;
 
 /**
- * The hash state in a snapshot, from which a restored member continues. See `Outcomes.#debt`. Only version 0.3 sets
+ * The hash state in a snapshot, from which a restored member continues. See `OutcomeHasher.#debt`. Only version 0.3 sets
  * `isDiverged`.
  */
 export type SavedOutcomes = Hashes & Readonly<{ debt: number; resolvedAt?: number; isDiverged: boolean }>;

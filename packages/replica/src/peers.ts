@@ -12,7 +12,7 @@ import type { SnapshotReader, SnapshotWriter } from "./snapshot-files.js";
 import { decodeSnapshot, type StoredSnapshot } from "./storage.js";
 
 /**
- * A pending request for the `SnapshotTurn`. The member with the lowest `last` snapshot index goes first. `isClaimed` is
+ * A pending request for the `SnapshotMutex`. The member with the lowest `last` snapshot index goes first. `isClaimed` is
  * its intent flag.
  */
 export type SnapshotMutexRequest = Readonly<{ last: number; isClaimed: boolean }>;

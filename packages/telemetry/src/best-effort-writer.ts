@@ -32,7 +32,7 @@ export class BestEffortWriter {
   #lostLines = 0;
   #retry: NodeJS.Timeout | undefined;
 
-  /** @param options `isOwn`: `close` closes the descriptor. `isDeferred`: see `LogOutputPorts`. */
+  /** @param options `ownsDescriptor`: `close` closes the descriptor. `isDeferred`: see `LogOutputPorts`. */
   constructor(descriptor: number, options: { ownsDescriptor: boolean; isDeferred?: (() => boolean) | undefined }) {
     this.#isDeferred = options.isDeferred !== undefined && isFile(descriptor) ? options.isDeferred : undefined;
     const reopened = options.ownsDescriptor ? undefined : reopenNonBlocking(descriptor);

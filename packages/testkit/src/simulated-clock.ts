@@ -71,7 +71,7 @@ export class SimulatedClock implements Clock {
   }
 
   /**
-   * Fires timers until `isOver` returns true.
+   * Fires timers until `isDone` returns true.
    * @throws AssertionError if that takes more than `stepsMax` timers, or no timer is left.
    */
   async runUntil(isDone: () => boolean, options: { stepsMax?: number } = {}): Promise<void> {

@@ -68,7 +68,7 @@ export class SimulatedDisk implements Disk {
   }
 
   /**
-   * Injects errors: `judge` returns an error code ("EIO", "ENOSPC") for an operation, or undefined. As on Linux, a
+   * Injects errors: `injectError` returns an error code ("EIO", "ENOSPC") for an operation, or undefined. As on Linux, a
    * failed sync marks its pages as clean. Reads still return them, but no later sync writes them, and `crash` loses
    * them.
    */

@@ -18,9 +18,9 @@ export type ScannedBatch = Readonly<{
 
 /**
  * Reads the batches of a log that may be in use, in bounded memory. It begins in the segment that
- * holds entry `from`, at `place` if that is in this segment, and ends before the first batch that is
+ * holds entry `from`, at `position` if that is in this segment, and ends before the first batch that is
  * incomplete. It yields nothing if that segment has been deleted.
- * Entries are views into pieces of `pieceBytes`, 4 MiB by default.
+ * Entries are views into pieces of `chunkBytes`, 4 MiB by default.
  * @throws WalError, and the disk's errors.
  */
 export function* scanEntries(

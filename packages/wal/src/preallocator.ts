@@ -59,7 +59,7 @@ export class Preallocator {
     this.#disk = disk;
   }
 
-  /** Switches to the segment `file` at `path`, which is preallocated at least up to `spaceUpTo`. */
+  /** Switches to the segment `file` at `path`, which is preallocated at least up to `preallocatedUpTo`. */
   begin(file: DiskFile, path: string, preallocatedUpTo: number): void {
     const isPrepared = file === this.#nextFile;
     this.#fillFile?.close();

@@ -24,7 +24,7 @@ export type SegmentPosition = Readonly<{ offset: number; checksum: number }>;
 
 /**
  * `isWhole` requests the complete log, including entries that a snapshot covers. If the first entries have been
- * deleted, it returns only those after the snapshot, whereas `wantsCovered` returns all that remain.
+ * deleted, it returns only those after the snapshot, whereas `includesCovered` returns all that remain.
  */
 type ReadOptions = Readonly<{
   directory: string;

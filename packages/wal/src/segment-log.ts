@@ -15,7 +15,7 @@ export type Segment = Readonly<{ sequence: number; firstIndex: LogIndex }>;
  */
 export type LogTail = Readonly<{
   segments: readonly Segment[];
-  /** `salt`, `offset` and the running checksum `chain` belong to the last segment. */
+  /** `salt`, `offset` and the running checksum `checksum` belong to the last segment. */
   salt: number;
   offset: number;
   checksum: number;
@@ -80,7 +80,7 @@ export class SegmentLog {
   #fileIdentity: string | undefined;
   #pathCheckedMs = Number.NEGATIVE_INFINITY;
 
-  /** `last.file` is the last segment. It is synced up to `tail.offset` and preallocated up to `last.spaceUpTo`. */
+  /** `last.file` is the last segment. It is synced up to `tail.offset` and preallocated up to `last.preallocatedUpTo`. */
   constructor(
     options: SegmentLogOptions,
     ports: SegmentLogPorts,

@@ -72,7 +72,7 @@ export class SegmentReader {
     return new WalError({ code: "wal/corrupt", file: this.path, offset, reason });
   }
 
-  /** Reads the batch at `at`, which must continue the running checksum `chain`, and adds its records to `found`. */
+  /** Reads the batch at `at`, which must continue the running checksum `checksum`, and adds its records to `records`. */
   readBatch(at: number, checksum: number, records: VerifiedRecords): ReadBatch {
     const headerBytes = this.#bytes(at, batchRecordBytes);
     if (headerBytes.length < batchRecordBytes) return this.#endOrBroken(at, "the batch ends before its front does");
@@ -201,7 +201,7 @@ export class SegmentReader {
     return this.#chunk.subarray(from, from + length);
   }
 
-  /** Loads `length` bytes at `at`, or the rest of the file, into `#piece`. @returns their offset in it. */
+  /** Loads `length` bytes at `at`, or the rest of the file, into `#chunk`. @returns their offset in it. */
   #load(at: number, length: number): number {
     const from = at - this.#chunkStart;
     if (from >= 0 && from + length <= this.#chunk.length) return from;

@@ -5,7 +5,7 @@ import type { WalBatch, WalSnapshot } from "./wal.js";
 
 /**
  * Indexes into the shared control array. The WAL thread waits on `signal`. `filling` is the slot that the appender
- * fills, `takes` counts the batches taken, and `waiting` counts the threads that wait for `lock`.
+ * fills, `takeCount` counts the batches taken, and `waiting` counts the threads that wait for `lock`.
  */
 const Word = { signal: 0, lock: 1, filling: 2, takeCount: 3, waiting: 4, slots: 8 } as const;
 const SlotWord = { used: 0, appends: 1, mustSync: 2, generation: 3, size: 4 } as const;

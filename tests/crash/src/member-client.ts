@@ -42,7 +42,7 @@ export class NoResponse extends Error {}
 /** What a member says of itself. Ids are decimal; "0" is nobody. */
 export type MemberStatus = { readonly member: string; readonly leader: string; readonly applied: number };
 
-/** The few calls that the load and the check need, on one connection. Refusals are thrown as they come, lost answers as `NoAnswer`. */
+/** The few calls that the load and the check need, on one connection. Refusals are thrown as they come, lost answers as `NoResponse`. */
 export class MemberClient {
   readonly #client: Client;
 

@@ -46,14 +46,14 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "vote-with-new-log": {
     file: "/apps/server/dist/origin/statement.js",
-    from: "its.isFresh === true",
+    from: "memberStatement.isFresh === true",
     to: "false",
     why: "a member that was wiped or restored again votes under its old ID",
     needsVolumeFaults: true,
   },
   "serve-second-store": {
     file: "/apps/server/dist/origin/verdict.js",
-    from: "isStranger && isSecondStore(own, call)",
+    from: "isUnknownCaller && isSecondStore(own, call)",
     to: "false",
     why: "the emptied first member of a grown cluster keeps serving an empty store",
     firstSeed: 52,
@@ -67,7 +67,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "trust-the-cache": {
     file: "/packages/wal/dist/open-wal.js",
-    from: "!rewriteTail(file, reading.synced, tail)",
+    from: "!rewriteTail(file, readResult.synced, tail)",
     to: "false",
     why: "a start after a failed sync believes what only the system's cache still has",
   },
@@ -79,7 +79,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "read-without-index": {
     file: "/apps/server/dist/core/read/reads.js",
-    from: "gate.wait(read);",
+    from: "readIndexQueue.wait(read);",
     to: "read.serve();",
     why: "a linearizable read is served from what this member has, without asking the leader",
   },
@@ -103,7 +103,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "renew-when-deposed": {
     file: "/apps/server/dist/core/lead/leader-lease.js",
-    from: "this.#raft.loneReadIndex !== undefined",
+    from: "this.#raft.singleVoterReadIndex !== undefined",
     to: "true",
     why: "a leader serves leases without knowing that it still leads",
     firstSeed: 71,
@@ -117,7 +117,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "lead-while-stalled": {
     file: "/apps/server/dist/core/availability/decide-leader.js",
-    from: "forStall(view, own) ??",
+    from: "changeForStall(view, leaderView) ??",
     to: "",
     why: "a stalled leader keeps leading although a quorum is healthy",
     firstSeed: 99,
@@ -131,13 +131,13 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "watch-skips-revision": {
     file: "/packages/mvcc/dist/watch/watcher-state.js",
-    from: "request.startRevision ?? after(present)",
-    to: "request.startRevision === undefined ? after(present) : request.startRevision + 1",
+    from: "request.startRevision ?? nextRevision(present)",
+    to: "request.startRevision === undefined ? nextRevision(present) : request.startRevision + 1",
     why: "a watch that goes on at another member begins one revision too late",
   },
   "watch-outlives-right": {
     file: "/apps/server/dist/core/access/watch-access.js",
-    from: "revision === this.#seenRevision",
+    from: "revision === this.#checkedRevision",
     to: "true",
     why: "a watcher goes on when its user may not read the keys any more",
   },
@@ -149,7 +149,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "never-refuse": {
     file: "/apps/server/dist/api/grpc/failover/client-failover.js",
-    from: "this.#shouldRefuse(call, message, addsData) &&",
+    from: "this.#shouldReject(call, encodedRequest, addsData) &&",
     to: "false &&",
     why: "a member that cannot serve keeps the requests of clients that know other members",
     needsLiveness: true,
@@ -164,15 +164,15 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "refuse-unknown-client": {
     file: "/apps/server/dist/api/grpc/failover/client-failover.js",
-    from: 'return habit === "moves";',
-    to: 'return habit === "moves" || this.#refusals.service.level === ServiceLevel.refusingAll;',
+    from: 'return retryBehavior === "moves";',
+    to: 'return retryBehavior === "moves" || this.#rejections.service.level === ServiceLevel.refusingAll;',
     why: "a member that could serve refuses a client that does not retry",
     firstSeed: 11,
     needsComparison: true,
   },
   "move-plain-watch": {
     file: "/apps/server/dist/core/watch/watch-streams.js",
-    from: "!hasAsked && !expectsProgress(watches, stream.hasRequestedProgress)",
+    from: "!hasOptedIn && !expectsProgress(watches, stream.hasRequestedProgress)",
     to: "false",
     why: "a watch is moved although it cannot be told where to resume",
     firstSeed: 17,
@@ -188,7 +188,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "append-in-another-term": {
     file: "/apps/server/dist/core/driver.js",
-    from: "this.#parts.forwarded.isOutdated(input)",
+    from: "this.#dependencies.forwarded.isOutdated(input)",
     to: "false",
     why: "a forwarded write reaches the log in a later term, although its sender has proposed it again",
     needsLiveness: true,
@@ -202,8 +202,8 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "proposal-twice": {
     file: "/apps/server/dist/core/peers/peer-messenger.js",
-    from: ".window.take(head.life, head.number))",
-    to: ".window.take(head.life, head.number) && false)",
+    from: ".duplicateFilter.take(header.incarnation, header.number))",
+    to: ".duplicateFilter.take(header.incarnation, header.number) && false)",
     why: "a forwarded write that the network repeats is carried out twice",
     firstSeed: 33,
   },

@@ -22,7 +22,7 @@ const escapes = /(\\x[0-9a-fA-F]{2}|\\u\{[0-9a-fA-F]{1,6}\})/;
 
 /**
  * Converts any bytes to visible text. Control bytes and invalid UTF-8 become `\xff`, and invisible characters become
- * `\u{202e}`. In the "line" layout, a backslash that would begin such an escape becomes `\x5c`, so that `typedBytes` is
+ * `\u{202e}`. In the "line" layout, a backslash that would begin such an escape becomes `\x5c`, so that `parseTypedBytes` is
  * the exact inverse.
  */
 export function visibleSegments(bytes: ByteString, layout: Layout = "line"): readonly TextSegment[] {
@@ -50,7 +50,7 @@ export function visibleSegments(bytes: ByteString, layout: Layout = "line"): rea
   return segments;
 }
 
-/** Like `visiblePieces`, but returns one string, which is safe to paste into a terminal, a log or a file. */
+/** Like `visibleSegments`, but returns one string, which is safe to paste into a terminal, a log or a file. */
 export function visibleText(bytes: ByteString, layout: Layout = "line"): string {
   return visibleSegments(bytes, layout)
     .map(({ text }) => text)

@@ -7,7 +7,7 @@ const printable = /^[^\p{C}\p{Zl}\p{Zp}]+$/u;
 
 /**
  * Quotes bytes as one word for bash, zsh or ksh: unquoted, in single quotes, or with escapes. A word cannot contain a
- * zero byte, so check `isWord` first.
+ * zero byte, so check `isShellWord` first.
  */
 export function quoteWord(bytes: ByteString): string {
   if (bytes === "") return "''";

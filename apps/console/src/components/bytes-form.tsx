@@ -5,7 +5,7 @@ import { parseTypedBytes, visibleText } from "../bytes/visible-text.js";
 import { translate } from "../language/translate.js";
 
 /**
- * A search field for bytes, which accepts escapes such as `\xff`. It calls `onSend` on submit, not while the user
+ * A search field for bytes, which accepts escapes such as `\xff`. It calls `onSubmit` on submit, not while the user
  * types.
  */
 export function BytesForm(props: {

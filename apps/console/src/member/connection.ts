@@ -107,7 +107,7 @@ export class Connection {
 
   /**
    * Exchanges a password for a token. That needs a quorum.
-   * @throws as `ask`
+   * @throws as `call`
    */
   async authenticate(name: string, password: string): Promise<string> {
     return (await this.call<{ token: string }>("auth/authenticate", { name, password }, { token: null })).token;

@@ -117,7 +117,7 @@ export class Store {
   }
 
   /**
-   * Writes a key if its `modRevision` is still `seen`, which is "0" for an absent key. If a response is lost, the retry
+   * Writes a key if its `modRevision` is still `expectedRevision`, which is "0" for an absent key. If a response is lost, the retry
    * finds the key changed by the first attempt, so a key that already has the new value counts as success.
    */
   async put(
@@ -130,7 +130,7 @@ export class Store {
     return isOurs ? { kind: "done", revision: change.current?.modRevision ?? "0" } : change;
   }
 
-  /** Deletes a key if its `modRevision` is still `seen`. */
+  /** Deletes a key if its `modRevision` is still `expectedRevision`. */
   async delete(key: ByteString, expectedRevision: string): Promise<WriteResult> {
     const change = await this.#compareAndSwap(key, expectedRevision, { request_delete_range: { key: toBase64(key) } });
     return change.kind === "overtaken" && change.current === undefined ? { kind: "done", revision: "0" } : change;

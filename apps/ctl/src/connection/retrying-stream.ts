@@ -9,7 +9,7 @@ export type StreamTimeouts = {
   readonly timeoutMs: number | undefined;
   /** The timeout for the first message, which applies if `timeoutMs` is undefined. */
   readonly fallbackTimeoutMs: number;
-  /** Set if the member may need long to prepare the response. `patienceMs` then limits only the attempts to connect. */
+  /** Set if the member may need long to prepare the response. `fallbackTimeoutMs` then limits only the attempts to connect. */
   readonly allowsSlowStart: boolean;
   readonly signal: AbortSignal | undefined;
 };

@@ -56,7 +56,7 @@ export class Session {
   /**
    * Sends a unary request, and retries it until it succeeds, is rejected or times out. A failure is logged on standard
    * error unless `isQuiet` is set.
-   * @param options without `timeoutMs`, `patienceMs` applies, and a timeout error names the endpoints that did not
+   * @param options without `timeoutMs`, `fallbackTimeoutMs` applies, and a timeout error names the endpoints that did not
    * respond.
    * @throws ClientError. If the command does not catch it, `runCommandLine` prints it with `errorText`.
    */
@@ -90,8 +90,8 @@ export class Session {
   }
 
   /**
-   * Yields the messages of a stream. Without `timeoutMs`, the first must arrive within `patienceMs`. See
-   * `patientStream`.
+   * Yields the messages of a stream. Without `timeoutMs`, the first must arrive within `fallbackTimeoutMs`. See
+   * `retryingStream`.
    * @throws ClientError
    */
   async *stream<T>(

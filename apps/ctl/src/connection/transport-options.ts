@@ -26,7 +26,7 @@ export type TransportOptions = {
   readonly pings: KeepAlivePings;
   readonly requestBytesMax: number;
   readonly responseBytesMax: number;
-  /** True if `answerBytesMax` was derived from the container's memory limit. */
+  /** True if `responseBytesMax` was derived from the container's memory limit. */
   readonly isLimitedByMemory?: boolean;
   readonly guard?: ResponseGuard | undefined;
 };

@@ -63,7 +63,7 @@ export interface EtcdPeers {
   route(path: string, route: Route): void;
   /** Resolves with any status. @throws PeerError when there is no response. */
   call(to: MemberId, request: PeerRequest): Promise<PeerResponse>;
-  /** @param kind a value of `PeerQuestion`. Without a translator, a request of that kind to etcd fails at once. */
+  /** @param kind a value of `PeerRequestKind`. Without a translator, a request of that kind to etcd fails at once. */
   translateRequest(kind: number, translator: RequestTranslator): void;
   translateSnapshots(translator: SnapshotTranslator): void;
   /** Posts a MsgSnap and a finished bbolt file. @throws unless etcd answers 204. */

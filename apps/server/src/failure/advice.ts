@@ -31,7 +31,7 @@ export function replaceOrRestoreAdvice(member: AdvisedMember, condition?: string
   return `${replaceOrForceAdvice(member, condition)} If no member has intact data, restore the latest snapshot into a new data directory with "quorateutl snapshot restore".`;
 }
 
-/** Like `replaceOrRestore`, for a member whose database is intact while its WAL is not. */
+/** Like `replaceOrRestoreAdvice`, for a member whose database is intact while its WAL is not. */
 export function replaceOrSalvageAdvice(member: AdvisedMember, database: string, condition?: string): string {
   return `${replaceOrForceAdvice(member, condition)} If no member has intact data, run "quorateutl snapshot restore ${database} --skip-hash-check" with a new --data-dir; the latest writes may be missing from it.`;
 }

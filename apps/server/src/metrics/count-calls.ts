@@ -4,7 +4,7 @@ import type { GrpcServices } from "@quorate/transport";
 /** Adds to a counter the increase of a running total since the last call with that name. */
 export type AddDelta = (name: string, cell: { add(amount: number): void }, value: number) => void;
 
-/** Creates a `Grow`, which remembers the last value of each running total. */
+/** Creates a `AddDelta`, which remembers the last value of each running total. */
 export function createDeltaTracker(): AddDelta {
   const lastTotals = new Map<string, number>();
   return (name, cell, value) => {

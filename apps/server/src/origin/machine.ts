@@ -163,7 +163,7 @@ export type MemberIds = Readonly<{
 export type OriginEvent =
   /** Entries were applied. This event must come before the log drops them, and before each statement. */
   | Readonly<{ kind: "applied"; position: LogPosition }>
-  /** `judgeCall` has admitted a peer. `own` is the statement that was passed to it. */
+  /** `decideCall` has admitted a peer. `own` is the statement that was passed to it. */
   | Readonly<{ kind: "admitted"; self: string; own: OriginStatement; theirs: OriginStatement | undefined }>
   /** A member of this cluster runs etcd, or has run it. */
   | Readonly<{ kind: "met-etcd" }>

@@ -296,7 +296,7 @@ async function findMembers(
   const isInsecure = flags["insecure-discovery"] && tls === undefined;
   const serviceDomain = { domain, suffix: flags["discovery-srv-name"], isInsecure };
   const endpoints = (await discoverMembers(serviceDomain, world.resolveService)).map(({ url }) => url);
-  // Without a configured CA, certificates must be valid for the domain, as for the gateway: see `provenMembers`.
+  // Without a configured CA, certificates must be valid for the domain, as for the gateway: see `verifyMembers`.
   return { endpoints, tls: isInsecure || tls?.ca !== undefined ? tls : { ...tls, serverName: domain } };
 }
 

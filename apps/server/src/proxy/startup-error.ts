@@ -21,7 +21,7 @@ export function readAll<Values extends readonly unknown[]>(
   return values as unknown as Values;
 }
 
-/** Runs `read`, and converts any error into a `CannotStart`, which is shown to the user. */
+/** Runs `read`, and converts any error into a `StartupError`, which is shown to the user. */
 export function orStartupError<T>(read: () => T): T {
   try {
     return read();

@@ -18,7 +18,7 @@ export type VerifiedArchive = Readonly<{
 
 type Ports = Omit<ReplayPorts, "onProgress"> &
   Readonly<{
-    /** `share` is the part of the log that has been verified, from 0 to 1. */
+    /** `fraction` is the part of the log that has been verified, from 0 to 1. */
     onProgress?: ((progress: ReplayProgress, fraction: number) => void) | undefined;
   }>;
 
@@ -49,7 +49,7 @@ export async function verifyArchive(
     };
     const verified = await verifyTimeline(archive, { timeline, directory }, { ...ports, onProgress });
     finished += timeline.end.index - startOf(timeline);
-    // Each branch of a fork can be restored by name. `refusals` has the fork if a restore would meet it without one.
+    // Each branch of a fork can be restored by name. `planErrors` has the fork if a restore would meet it without one.
     const problems = verified.problems.filter(({ error }) => error.fault.code !== "archive/no-such-point");
     timelines.push({ id: timeline.id, ...verified, problems });
     basesToReplace.push(...baseToReplace(timeline, verified));

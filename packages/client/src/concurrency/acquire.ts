@@ -30,7 +30,7 @@ export async function acquire({ caller, leases }: WaitQueuePorts, request: Acqui
       : caller.ports.clock.after(checkedMs("timeoutMs", timeoutMs), () => timeoutAbort.abort());
   const callerSignal = follow(signal);
   try {
-    // Once the lock is held, `Tenure` reports a loss of the call's own lease. Before that, the loss fails the wait.
+    // Once the lock is held, `Ownership` reports a loss of the call's own lease. Before that, the loss fails the wait.
     const lease =
       "ownTtlSeconds" in request.lease
         ? await leases.hold({ ttlSeconds: request.lease.ownTtlSeconds, signal, timeoutMs, onLost: () => {} })

@@ -9,7 +9,7 @@ import type { WatchOptions } from "../watch/watch.js";
 const watchRetryMs = 1_000;
 const finalErrorCodes: ReadonlySet<ErrorCode> = new Set(["client/closed", "etcd/permission-denied"]);
 
-/** The dependencies of a `WaitingLine`. */
+/** The dependencies of a `WaitQueue`. */
 export type WaitQueuePorts = KeyspacePorts & { readonly leases: Leases };
 
 /** A waiter's key, relative to the queue's prefix, and its create revision, which is its position. */

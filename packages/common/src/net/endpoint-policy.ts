@@ -282,7 +282,7 @@ export class EndpointPolicy<Endpoint> {
   }
 
   /**
-   * Gives a running probe a deadline, after another endpoint has completed a quorum read in `rivalMs`. The probe gets
+   * Gives a running probe a deadline, after another endpoint has completed a quorum read in `otherProbeMs`. The probe gets
    * that much extra time, because latency varies widely under overload.
    */
   #setRelativeDeadline(health: EndpointHealth<Endpoint>, probe: Probe, otherProbeMs: number): void {

@@ -89,7 +89,7 @@ function shouldInherit(created: Stats, directory: Stats): boolean {
   return hasNoOtherLinks && created.uid === 0 && (directory.mode & stickyBit) === 0;
 }
 
-/** A service can use root's files through their group. An explicit `model` counts only if root does not own it. */
+/** A service can use root's files through their group. An explicit `reference` counts only if root does not own it. */
 function mayBelongToService(owner: Stats, reference: string | undefined): boolean {
   return owner.uid !== 0 || (reference === undefined && otherWritersOf(owner) !== 0);
 }

@@ -81,7 +81,7 @@ export type RewriteState = Readonly<
 
 /**
  * The size of a compaction, estimated from the superseding rows. `leafBytes` excludes overflow pages, which are freed
- * without being written. `runs` counts the groups of adjacent rows.
+ * without being written. `batches` counts the groups of adjacent rows.
  */
 export type RemovalEstimate = Readonly<{ bytes: number; leafBytes: number; batches: number }>;
 
@@ -183,5 +183,5 @@ export interface Backend {
 /** A copy or a verification. It yields after each slice. In a thread of its own, it may yield a promise to wait for. */
 export type Slices<Result> = Generator<unknown, Result>;
 
-/** `report` receives the completed fraction. `rest` blocks for pacing, so only a job in its own thread has it. */
+/** `report` receives the completed fraction. `pause` blocks for pacing, so only a job in its own thread has it. */
 export type JobHost = Readonly<{ report(fraction: number): void; pause?: () => void }>;

@@ -25,7 +25,7 @@ const rewriteShare = 1 / 8;
 const largeShare = 3 / 4;
 
 /**
- * The cache state of one partition. A block is current if its row ID (`blockSeq`, `slotSeq`) is at least `changedSeq`.
+ * The cache state of one partition. A block is current if its row ID (`blockRowId`, `slotRowId`) is at least `changedRowId`.
  * `score` counts recently read rows.
  */
 type CacheEntry = {
@@ -67,9 +67,9 @@ export class BlockCache {
   readonly #loadThreshold: number;
 
   /**
-   * @param parts `want` requests that the store thread prefetch a partition's block. It is called repeatedly until
+   * @param parts `requestPrefetch` requests that the store thread prefetch a partition's block. It is called repeatedly until
    * `keep` receives that block.
-   * @param options `lastSeq` is the backend's last row ID. `worthLoading` is the score, as a fraction of a partition's
+   * @param options `lastRowId` is the backend's last row ID. `loadThreshold` is the score, as a fraction of a partition's
    * keys, from which this thread builds a block itself: 1 by default, and less if no thread prefetches.
    */
   constructor(
@@ -188,7 +188,7 @@ export class BlockCache {
     this.#moveToFile(entry, block);
   }
 
-  /** Applies the partition edits of a flush that ends at `lastSeq`. The caller applies the same edits to `fences`. */
+  /** Applies the partition edits of a flush that ends at `lastRowId`. The caller applies the same edits to `partitions`. */
   apply(edits: PartitionEdits, lastRowId: number): void {
     this.#lastRowId = lastRowId;
     for (const partitionIndex of edits.touched) {

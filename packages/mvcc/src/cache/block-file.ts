@@ -120,7 +120,7 @@ export class BlockFile {
 
   /**
    * The block of a slot, if the file still has it.
-   * @param options `isLent`: the block is valid only until the next `load`, which reuses its buffer. Allocating a
+   * @param options `isBorrowed`: the block is valid only until the next `load`, which reuses its buffer. Allocating a
    * buffer takes twice as long as the read.
    */
   load(slot: Slot, options: { isBorrowed: boolean }): Block | undefined {

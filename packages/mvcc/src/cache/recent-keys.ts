@@ -112,7 +112,7 @@ export class RecentKeys {
     this.#buckets = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(this.#capacity, 1))));
   }
 
-  /** True if every key that changed after row `seq` is cached. */
+  /** True if every key that changed after row `rowId` is cached. */
   coversAllSince(rowId: number): boolean {
     return this.#uncachedRowId <= rowId;
   }
@@ -196,7 +196,7 @@ export class RecentKeys {
     this.#lastKey = undefined;
   }
 
-  /** Removes all keys. Changes up to row `seq` count as not cached. */
+  /** Removes all keys. Changes up to row `rowId` count as not cached. */
   clear(rowId: number): void {
     this.#buckets.fill(0);
     this.#oldest = 0;

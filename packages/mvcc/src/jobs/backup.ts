@@ -11,7 +11,7 @@ import type { FileUse, FileOwner } from "../owner/file-owner.js";
 import { StreamedCopy } from "./streamed-copy.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
-/** `bytes` is an estimate. `whenQuiet` resolves when the job that may still be changing rows has ended. */
+/** `bytes` is an estimate. `afterRunningJob` resolves when the job that may still be changing rows has ended. */
 export type CopyJobOptions = Pick<FileUse, "purpose" | "client" | "bytes"> &
   Readonly<{ signal: AbortSignal | undefined; afterRunningJob(): Promise<void> }>;
 
@@ -121,7 +121,7 @@ export class Backups {
   }
 
   /**
-   * The steps that all copies share: the tracing span, and acquiring the file. `claim` stays held unless the copy
+   * The steps that all copies share: the tracing span, and acquiring the file. `fileUse` stays held unless the copy
    * fails.
    */
   #copy<T>(

@@ -36,7 +36,7 @@ export class LiveFile implements LiveBackup {
   readonly #readChecksums: number[] = [];
 
   /**
-   * SQLite's log must be empty, and stay so until `begun` is called.
+   * SQLite's log must be empty, and stay so until `onCheckStarted` is called.
    * @param stopping aborting it closes the backup, and readers throw its reason.
    */
   constructor(parts: LiveFileParts, stopping: AbortController, onCheckStarted: () => void) {

@@ -224,7 +224,7 @@ export class Scheduler {
     const done = (result: BackendResult): void => {
       if (pacedJobs.has(job.kind)) this.pauseAfter(result.workMs);
       if (!this.#tasks.includes(task)) return; // The task was aborted while its job ran.
-      // `take` may add another task, which must not start before `take` has returned.
+      // `handleResult` may add another task, which must not start before `handleResult` has returned.
       const wasDispatching = this.#isDispatching;
       this.#isDispatching = true;
       const isOver = task.handleResult(result);

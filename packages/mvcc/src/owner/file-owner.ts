@@ -15,7 +15,7 @@ export type FileUse = rules.UseDescriptor &
     /** For a watcher: how long its client has read nothing. */
     stalledMs?: (() => number) | undefined;
     /**
-     * `cancel` demands that the use end soon. `press` asks a slow client's use to spill to a file, or to end. Both may
+     * `cancel` demands that the use end soon. `applyPressure` asks a slow client's use to spill to a file, or to end. Both may
      * be called repeatedly.
      */
     cancel?(error: Error): void;

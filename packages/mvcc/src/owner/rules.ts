@@ -64,7 +64,7 @@ type Conflict = "wait" | "refuse" | "cancel";
 export const spillAfterMs = 2000;
 /** A transfer may hold the file this long, and for the time that its size takes at 10 MB/s. */
 const heldMsMin = 30_000;
-/** After this delay, new copies for clients wait for the delayed work, but at most for `turnMsMax`. */
+/** After this delay, new copies for clients wait for the delayed work, but at most for `maintenancePriorityMsMax`. */
 const starvedMs = 60_000;
 export const maintenancePriorityMsMax = 300_000;
 /** No further spill file is begun beyond either of these. */

@@ -7,7 +7,7 @@ import { decodeUpdate } from "./replica-update.js";
 /**
  * A read replica of a store, which lets another thread of the same process serve ranges. It reads the same database
  * file through its own connection, and keeps a copy of the unflushed changes. Before it reads, the thread sends `state`
- * to `Mvcc.news` and passes the resulting update to `take`.
+ * to `Mvcc.update` and passes the resulting update to `applyUpdate`.
  */
 export class Mirror {
   readonly #options: { path: string; cacheBytes: number };
@@ -32,7 +32,7 @@ export class Mirror {
 
   /**
    * Applies the update that the store has returned for `state`.
-   * @returns true if the replica can be read now, until `rest`. Otherwise the caller must request another update.
+   * @returns true if the replica can be read now, until `releaseSnapshot`. Otherwise the caller must request another update.
    * @throws MvccError or SQLite's error if the file cannot be read. The replica remains usable.
    */
   applyUpdate(bytes: Uint8Array): boolean {

@@ -18,7 +18,7 @@ export type ReplicaUpdate = Readonly<{
   /** False if there were too many changes for one message, so the replica must request another update. */
   isComplete: boolean;
   averageRecordBytes: number;
-  /** The row ID of the first change in `run`. */
+  /** The row ID of the first change in `batch`. */
   firstRowId: number;
   /** The row IDs at which the store's memtables end. */
   memtableEnds: readonly number[];
@@ -53,7 +53,7 @@ export function encodeUpdate(update: ReplicaUpdate): Uint8Array[] {
   return parts;
 }
 
-/** Decodes the concatenated output of `encodeNews`. The changes are not copied. */
+/** Decodes the concatenated output of `encodeUpdate`. The changes are not copied. */
 export function decodeUpdate(bytes: Uint8Array): ReplicaUpdate {
   const numbers = new Float64Array(numbersCount);
   const numbersEnd = numbers.byteLength;

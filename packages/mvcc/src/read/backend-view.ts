@@ -50,7 +50,7 @@ export type RecordOrAbsentKey = Uint8Array | string;
 export type WalkOptions = Readonly<{ rows: number; keysOnly: boolean }>;
 
 /**
- * A key that may have been deleted since a revision. `seq`, if known, is the row of its first sparse index entry after
+ * A key that may have been deleted since a revision. `rowId`, if known, is the row of its first sparse index entry after
  * that.
  */
 type DeletedKey = Readonly<{ key: string; rowId?: number }>;
@@ -71,7 +71,7 @@ export class BackendView {
   readonly #counts: KeyCountLog;
   readonly #inFlight = new InFlightRecords();
   readonly #slab = new ByteSlab();
-  /** Caches the last lookup in the file. It is valid while `lastSeq` is unchanged. */
+  /** Caches the last lookup in the file. It is valid while `lastRowId` is unchanged. */
   #lastLookup: Readonly<{ key: string; lastRowId: number; found: KeyState | undefined }> = {
     key: "",
     lastRowId: -1,
@@ -146,7 +146,7 @@ export class BackendView {
     return rowId === undefined ? undefined : this.#blocks.largeRecord(rowId);
   }
 
-  /** The row ID of the first change at or after a revision, or `lastSeq + 1` if there is none. */
+  /** The row ID of the first change at or after a revision, or `lastRowId + 1` if there is none. */
   rowIdOf(revision: Revision): number {
     const end = { lastRowId: this.lastRowId, lastRevision: this.revision };
     return rowIdOfRevision(end, revision, (rowId) => this.#reader.probeRevision(rowId));
@@ -166,7 +166,7 @@ export class BackendView {
     return row === undefined ? undefined : this.#reader.recordOf(key, row.rowId);
   }
 
-  /** The row of a key as of a revision. `latestSeq` is its latest row, or 0. */
+  /** The row of a key as of a revision. `latestRowId` is its latest row, or 0. */
   #rowAt(key: Uint8Array, latestRowId: number, revision: Revision): BackendRow | undefined {
     const row = this.#rowBefore(this.#reader.sparseIndexEntryAfter(key, revision) ?? latestRowId, revision);
     // Any later row leads to the right one, unless the key was deleted in between.

@@ -29,7 +29,7 @@ export class IndexSearch implements HistorySearch {
   readonly #limits: HistorySearchLimits;
   readonly #steps: Steps<boolean>;
   #state: ReturnType<HistorySearch["step"]> = "searching";
-  /** Changes from `#firstSeq` on and before `#endSeq` are wanted. The end moves down when there are too many. */
+  /** Changes from `#firstRowId` on and before `#endRowId` are wanted. The end moves down when there are too many. */
   #firstRowId = 0;
   #endRowId = 0;
   #rowIds: number[] = [];

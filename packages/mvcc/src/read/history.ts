@@ -180,7 +180,7 @@ function* changesFrom(store: HistorySource, from: Revision): Generator<Change> {
   yield* store.writeBuffer.changesFrom(from);
 }
 
-/** The backend's changes with row IDs from `firstSeq` to `last`. */
+/** The backend's changes with row IDs from `firstRowId` to `last`. */
 export function* backendChanges(store: RowSource, firstRowId: number, last: number): Generator<StoredChange> {
   const slab = new ByteSlab();
   const lastRowId = Math.min(last, store.view.backend.lastRowId);

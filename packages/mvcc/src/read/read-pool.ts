@@ -9,7 +9,7 @@ import { latin1FromBytes } from "../record/key-range.js";
 export interface PendingChunk {
   /** Undefined once there is nothing to wait for. */
   readonly wait: Wait | undefined;
-  /** Returns the thread's result, or reads in the calling thread if there is none. @throws as `PieceReader.read`. */
+  /** Returns the thread's result, or reads in the calling thread if there is none. @throws as `ChunkReader.read`. */
   take(): Chunk;
   drop(): void;
 }

@@ -219,7 +219,7 @@ export class ReadView {
     return this.backend.count(span) + this.#writeBuffer.countDelta(span);
   }
 
-  /** The number of keys in a span as of a revision, or undefined if the `CountLog` no longer covers it. */
+  /** The number of keys in a span as of a revision, or undefined if the `KeyCountLog` no longer covers it. */
   countRecent(span: Latin1Span, revision: Revision): number | undefined {
     const { counts } = this.#writeBuffer;
     return counts.covers(revision) ? this.count(span) - counts.changeAfter(span, revision) : undefined;

@@ -45,7 +45,7 @@ export class StoreSnapshot implements Snapshot {
   readonly #base: RangeSource;
   readonly #release: () => void;
   #overlay: OverlaySource | undefined;
-  /** The source of reads without a revision: `#base`, `#draft`, or the next revision after `skipWrites`. */
+  /** The source of reads without a revision: `#base`, `#overlay`, or the next revision after `readNextRevision`. */
   #source: RangeSource;
 
   /** @param pin `oldest` is kept from physical compaction until `release` is called. */

@@ -40,7 +40,7 @@ export class Block {
 
   /**
    * @param starts the result of `recordStarts`, if it is already known.
-   * @param options `isLent`: the buffer will soon be reused, so the block returns copies and must not be retained.
+   * @param options `isBorrowed`: the buffer will soon be reused, so the block returns copies and must not be retained.
    */
   constructor(
     bytes: Uint8Array,

@@ -17,7 +17,7 @@ export class RecordArena {
   #used = chunkBytes;
 
   /**
-   * Reserves space for a header of `runHeadBytes` and a record. The caller fills both. @returns the record's offset in
+   * Reserves space for a header of `changeHeaderBytes` and a record. The caller fills both. @returns the record's offset in
    * `bytes`.
    */
   reserve(length: number): number {

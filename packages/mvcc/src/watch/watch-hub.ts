@@ -373,7 +373,7 @@ export class WatchHub<Handle> {
     if (first.status === "behind") this.#continueFrom(first, first.next);
   }
 
-  /** Does one history read, and delivers it to every watcher in `round` whose next revision lies within it. */
+  /** Does one history read, and delivers it to every watcher in `readGroup` whose next revision lies within it. */
   #read(
     source: WatchSource,
     from: Revision,

@@ -22,7 +22,7 @@ export function watchedRangeOf(range: KeyRange): WatchedRange {
   return { kind: "span", start: latin1FromBytes(range.start), end };
 }
 
-/** The inverse of `interestOf`. */
+/** The inverse of `watchedRangeOf`. */
 export function rangeOf(watchedRange: WatchedRange): KeyRange {
   if (watchedRange.kind === "key") return { kind: "key", key: bytesFromLatin1(watchedRange.key) };
   const end = watchedRange.end === undefined ? undefined : bytesFromLatin1(watchedRange.end);

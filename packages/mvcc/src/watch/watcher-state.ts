@@ -9,7 +9,7 @@ import { type IndexItem, type WatchedRange, watchedRangeOf } from "./watcher-ind
  * - "synced": it is in the live index, and has all events up to the current revision or starts in the future;
  * - "behind": it is queued to catch up from the history, like an unsynced watcher in etcd;
  * - "blocked": its sink was full, like a victim in etcd, and it resumes at `next` once the sink has drained;
- * - "large": revision `next` does not fit into memory, and the watcher waits for a `Survey` to measure it;
+ * - "large": revision `next` does not fit into memory, and the watcher waits for a `RevisionMeasurement` to measure it;
  * - "compacted": it has been notified that its revisions are compacted, and waits to be removed;
  * - "removed": it has ended.
  */

@@ -156,10 +156,10 @@ export const versionOverheadBytes = 200;
 
 /**
  * One generation of the write buffer. Only the newest memtable takes writes; sealed ones wait for their flush. A write
- * only appends to `log`. The index by key is built lazily by the next lookup, so a write-only load never sorts.
+ * only appends to `versions`. The index by key is built lazily by the next lookup, so a write-only load never sorts.
  */
 export class Memtable {
-  /** All versions in order of `seq`. */
+  /** All versions in order of `rowId`. */
   readonly versions: BufferedVersion[] = [];
   readonly bucketChanges: BucketChange[] = [];
   /** The compactions applied in this memtable. Their physical work may start once it has been flushed. */
@@ -171,7 +171,7 @@ export class Memtable {
   /** The state after the memtable's last entry. */
   state: MemtableState;
   #keyIndex = new SortedKeyIndex<MemtableKey>();
-  /** The number of versions in `log` that `#order` has indexed. */
+  /** The number of versions in `versions` that `#keyIndex` has indexed. */
   #indexedVersions = 0;
   /**
    * A lazy index of the keys that were put with a lease, each prefixed by `leasePrefix`, and the number of versions it

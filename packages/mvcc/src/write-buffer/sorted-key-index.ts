@@ -1,10 +1,10 @@
 import { countBefore } from "../record/count-before.js";
 import { isEmptySpan, type Latin1Span } from "../record/key-range.js";
 
-/** An entry of a `KeyOrder`. */
+/** An entry of a `SortedKeyIndex`. */
 export interface OrderedKey {
   readonly key: string;
-  /** The entry's net effect on the number of keys. It starts at 0, and only `KeyOrder` changes it. */
+  /** The entry's net effect on the number of keys. It starts at 0, and only `SortedKeyIndex` changes it. */
   netCount: number;
 }
 
@@ -81,7 +81,7 @@ export class SortedKeyIndex<Entry extends OrderedKey> {
   }
 }
 
-/** A forward iterator over a span of a `KeyOrder`. */
+/** A forward iterator over a span of a `SortedKeyIndex`. */
 export class KeyIterator<Entry extends OrderedKey> {
   readonly #blocks: readonly Block<Entry>[];
   readonly #end: string | undefined;

@@ -161,7 +161,7 @@ export class WriteBuffer {
     return changes;
   }
 
-  /** The last row ID of each sealed memtable that ends at or after `seq`. */
+  /** The last row ID of each sealed memtable that ends at or after `rowId`. */
   sealedEndsFrom(rowId: number): number[] {
     const ends: number[] = [];
     for (const { state } of this.#memtables) if (state.lastRowId >= rowId) ends.push(state.lastRowId);

@@ -38,7 +38,7 @@ export interface VersionHost {
 export class VersionWriter {
   /** The revision of the next change. */
   revision: Revision;
-  /** The `seq` of the last change. */
+  /** The `rowId` of the last change. */
   rowId: number;
   readonly #host: VersionHost;
   #sub = 0;
@@ -106,7 +106,7 @@ export class VersionWriter {
     return this.#versionInArena(memtable, start, end, numbers, found.rowId);
   }
 
-  /** Creates the version for a record in `RecordMemory`, and fills in the change header before the record. */
+  /** Creates the version for a record in `RecordArena`, and fills in the change header before the record. */
   #versionInArena(
     memtable: Memtable,
     start: number,

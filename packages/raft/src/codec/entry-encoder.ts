@@ -7,7 +7,7 @@ export function encodedEntryBytes(entry: Entry): number {
   return 2 + varintLength(entry.term) + varintLength(entry.index) + entry.data.length;
 }
 
-/** Writes an entry at `at`. The caller ensures that it fits. @returns the offset after the entry. */
+/** Writes an entry at `offset`. The caller ensures that it fits. @returns the offset after the entry. */
 export function putEntry(bytes: Uint8Array, offset: number, entry: Entry): number {
   const header = putEntryHeader(bytes, offset, entry);
   bytes.set(entry.data, header);

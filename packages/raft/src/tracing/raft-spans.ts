@@ -84,7 +84,7 @@ export class RaftSpans<Key = string> {
     return this.#reads.contextsOf(context);
   }
 
-  /** Traces a read that `RaftNode.loneReadIndex` has allowed without a request. */
+  /** Traces a read that `RaftNode.singleVoterReadIndex` has allowed without a request. */
   traceSingleVoterRead(parent: SpanContext, index: LogIndex): void {
     this.#reads.start(parent, { "raft.index": index }).end();
   }

@@ -48,7 +48,7 @@ export function applyConfChange(
   return { kind: "done", response: encodeMembersResponse(header, membership, changes[0]), committed };
 }
 
-/** Applies a change that `findMemberFault` has accepted. */
+/** Applies a change that `findMemberChangeError` has accepted. */
 export function applyToMembership(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
   // Only a race or version 0.5.0 proposes a third voter beside a witness. That version applies it, so this one must too.
   if (membership.witness !== undefined && (addsThirdVoter(membership, change) || membership.voters().length > 2))

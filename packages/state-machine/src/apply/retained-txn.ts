@@ -10,7 +10,7 @@ import { planTxn, sizeOfTxn, type TxnPlan } from "./txn-plan.js";
 export class RetainedTxn {
   readonly snapshot: Snapshot;
   readonly operations: number;
-  /** Undefined until `choose` has run, and again after `release`. */
+  /** Undefined until `chooseBranches` has run, and again after `release`. */
   protected plan: TxnPlan | undefined;
   #request: TxnRequest | undefined;
   #encoded: Uint8Array | undefined;

@@ -160,7 +160,7 @@ export class CallConnection {
     const id = this.#nextId;
     this.#nextId += 2;
     this.#calls.set(id, call);
-    // The call must be registered first, because `#fill` closes a connection that has no calls.
+    // The call must be registered first, because `#startDraining` closes a connection that has no calls.
     if (this.#nextId > streamIdMax) this.#startDraining("the connection has no numbers left");
     this.#writeHeaders(id, this.#options.headerEncoder.encode(path, metadata, timeoutMs));
     return id;

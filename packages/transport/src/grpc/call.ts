@@ -97,7 +97,7 @@ export type ServerStreamHandler = (call: StreamCall, message: Uint8Array) => voi
 export type StreamHandler = (call: StreamCall) => void;
 /** Runs before a call's handler, and rejects the call by returning a status. */
 export type Interceptor = (call: CallInfo) => Status | undefined;
-/** Called when a call ends. `answer` holds the parts of the response message of a successful unary call. */
+/** Called when a call ends. `response` holds the parts of the response message of a successful unary call. */
 export type HandledListener = (
   call: CallInfo,
   code: number,

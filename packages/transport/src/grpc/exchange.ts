@@ -67,7 +67,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   /** The request message of a unary or server-streaming call, held until the client half-closes. */
   private message: Uint8Array | undefined = undefined;
   private isDispatched = false;
-  /** Its share of `Counts.handledBytes`. */
+  /** Its share of `ListenerCounters.handledBytes`. */
   private handledBytes = 0;
   private reader: MessageReader | undefined = undefined;
   private responseMetadata: Metadata | undefined = undefined;

@@ -33,7 +33,7 @@ export type LocalOrigin = Readonly<{
 export interface LocalReplies {
   /** Receives one message in immutable parts. @returns false to pause the handler until `LocalCall.resume`. */
   message(parts: readonly Uint8Array[]): boolean;
-  /** Receives a chunk from `CallEnd.sendPiece`. If absent, the chunks are collected and passed to `message`. */
+  /** Receives a chunk from `ServerCall.sendPiece`. If absent, the chunks are collected and passed to `message`. */
   piece?(parts: readonly Uint8Array[], restBytes: number): boolean;
   /** The call is over; nothing comes after this. Not called after `cancel`. */
   end(status: Status): void;

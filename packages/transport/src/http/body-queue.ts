@@ -33,7 +33,7 @@ export class BodyQueue {
     );
   }
 
-  /** Queues a chunk. The source must account for its memory until `taken` is called. */
+  /** Queues a chunk. The source must account for its memory until `onConsumed` is called. */
   push(chunk: Uint8Array): void {
     if (this.isEnded) return;
     if (this.isCancelled) return this.source.onConsumed(chunk.length);

@@ -26,7 +26,7 @@ export class Http1Exchange implements BodySource, ResponseSink {
       if (!response.writableFinished) this.onDisconnect();
     });
     response.on("error", () => {}); // "close" follows
-    request.on("error", () => {}); // Reported through `bodyFailed` or `gone`.
+    request.on("error", () => {}); // Reported through `bodyFailed` or `onDisconnect`.
   }
 
   /** True while the body is incomplete. */

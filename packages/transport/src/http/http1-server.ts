@@ -107,7 +107,7 @@ export class Http1Server {
       requestTimeout: 0, // a watch through HTTP may last
       keepAliveTimeout: limits.idleMs,
       connectionsCheckingInterval: 1000,
-      requireHostHeader: false, // Checked in `refusalOf`.
+      requireHostHeader: false, // Checked in `rejectionOf`.
       IncomingMessage: requestsUpgradedIf((request) => this.mayUpgrade(request)),
     });
     server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) =>

@@ -15,7 +15,7 @@ export class AbuseGuard {
   private readonly resets: LeakyBucket;
   private readonly idleFrames: LeakyBucket;
   private readonly recentlyResetIds: Set<number> = new Set();
-  /** The highest id that has left `recent`. */
+  /** The highest id that has left `recentlyResetIds`. */
   private highestEvictedId = 0;
   /** Follow-up frames that the peer may still send. A slow reader sends them much later, all at once. */
   private followUpAllowance = 0;

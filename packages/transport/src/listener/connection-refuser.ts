@@ -90,7 +90,7 @@ export class ConnectionRefuser {
   }
 }
 
-/** The payload of a GOAWAY frame. `last` is the ID of the stream that got a response, or 0. */
+/** The payload of a GOAWAY frame. `lastStreamId` is the ID of the stream that got a response, or 0. */
 function goawayPayload(lastStreamId: number, reason: string): Buffer {
   const payload = Buffer.alloc(8 + reason.length);
   payload.writeUInt32BE(lastStreamId, 0);

@@ -15,7 +15,7 @@ type Reported = {
 const codeNames: readonly string[] = Object.keys(Code);
 
 /**
- * Copies a listener's counters to a meter. The hot path only increments plain numbers, and `run` adds their increase to
+ * Copies a listener's counters to a meter. The hot path only increments plain numbers, and `report` adds their increase to
  * the meter before metrics are read. Calls are labelled with `type` (unary, client_stream, server_stream, bidi_stream),
  * `service`, `method` and the name of the status `code`.
  */

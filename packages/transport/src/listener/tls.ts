@@ -130,7 +130,7 @@ export class TlsAcceptor {
       isServer: true,
       secureContext: initial,
       requestCert: this.asksForCertificate,
-      rejectUnauthorized: false, // Checked in `refusalOf`, which can report the reason.
+      rejectUnauthorized: false, // Checked in `rejectionReason`, which can report the reason.
       ALPNProtocols: this.settings.prefersHttp1 ? ["http/1.1", "h2"] : ["h2", "http/1.1"],
     });
     // Node has passed the list to OpenSSL. Its own copy would keep a whole slab of the buffer pool alive.
@@ -151,7 +151,7 @@ export class TlsAcceptor {
     );
   }
 
-  /** Calls `refusalOf`, and treats an exception as a rejection. */
+  /** Calls `rejectionReason`, and treats an exception as a rejection. */
   private checkClientOrError(socket: TLSSocket): string | undefined | Promise<string | undefined> {
     try {
       return this.rejectionReason(socket);

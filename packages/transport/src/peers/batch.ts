@@ -29,7 +29,7 @@ export function sealBatch(batch: Buffer): Buffer {
 }
 
 /**
- * Passes each message of a batch to `run`, as a view of the batch.
+ * Passes each message of a batch to `onMessage`, as a view of the batch.
  * @returns false, without passing any message, if the checksum or the lengths are wrong.
  */
 export function readFrames(batch: Uint8Array, onMessage: (message: Uint8Array) => void): boolean {

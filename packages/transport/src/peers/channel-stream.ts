@@ -23,7 +23,7 @@ export const peerMethods = {
 /** The header that names a stream's channel: "ordered" or "urgent". */
 export const channelHeader = "quorate-lane";
 
-/** The reason why a stream has ended. `refusal` is set if the peer rejected the handshake. */
+/** The reason why a stream has ended. `rejection` is set if the peer rejected the handshake. */
 export type StreamEnd = Readonly<{
   rejection: RejectionReason | undefined;
   reason: string;

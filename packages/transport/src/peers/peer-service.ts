@@ -205,7 +205,7 @@ export class PeerService {
       if (left === 0) this.pendingRequests.delete(from);
       else this.pendingRequests.set(from, left);
     };
-    call.onCancel(() => {}); // The request runs to completion anyway, and counts in `questions` until then.
+    call.onCancel(() => {}); // The request runs to completion anyway, and counts in `pendingRequests` until then.
     // Copy the request, because the view is valid only during this callback.
     receiver.answer(from, Uint8Array.prototype.slice.call(request)).then(
       (response) => {

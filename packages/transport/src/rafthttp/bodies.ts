@@ -1,7 +1,7 @@
 import type { Clock } from "@quorate/common";
 import { withCode } from "@quorate/common/internal";
 
-/** A pending read of the next chunk. `giveUp` fails the read, unless the chunk has already arrived. */
+/** A pending read of the next chunk. `abort` fails the read, unless the chunk has already arrived. */
 export type BodyWait = Readonly<{ sinceMs: number; abort(): void }>;
 
 /** Yields the chunks of a body. @throws if no chunk arrives for `stallMs`. */

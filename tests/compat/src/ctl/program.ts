@@ -10,7 +10,7 @@ export type ProgramOptions = {
   readonly directory: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly input?: CtlInput | undefined;
-  /** On a terminal: both outputs are then one, and input is given by `answer`. */
+  /** On a terminal: both outputs are then one, and input is given by `respond`. */
   readonly isTerminal?: boolean | undefined;
 };
 

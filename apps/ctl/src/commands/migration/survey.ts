@@ -27,7 +27,7 @@ export type ClusterSurvey = Readonly<{
   unreached: readonly Readonly<{ member: Member; reason: string }>[];
   /** The body of an HTTP GET to a member, or undefined if the request fails. */
   fetchText(member: ReachedMember, path: string): Promise<string | undefined>;
-  /** Like `page`, but with the response headers and an optional timeout. */
+  /** Like `fetchText`, but with the response headers and an optional timeout. */
   fetch(member: ReachedMember, path: string, timeoutMs?: number): Promise<HttpResponse | undefined>;
   /** The certificates that are presented at a URL. @throws Error if the handshake fails. */
   certificatesAt(url: string): Promise<readonly X509Certificate[]>;

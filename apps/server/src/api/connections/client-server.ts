@@ -37,7 +37,7 @@ const divertGraceMs = 500;
 const pageCostMs = 1;
 const probePaths = /^\/(health|livez|readyz)\b/;
 
-/** The injected dependencies of `ClientSide`. */
+/** The injected dependencies of `ClientServer`. */
 export type ClientServerPorts = Readonly<{
   clock: Clock;
   random: Random;

@@ -33,7 +33,7 @@ export function errorResponseOf({ code, message }: Status): ErrorResponse {
   return { status: httpStatuses[code] ?? 500, headers, body: errorJson({ code, message }) };
 }
 
-/** Like `refusalOf`, for a server-streaming call: the body has the format of a line of the stream. */
+/** Like `errorResponseOf`, for a server-streaming call: the body has the format of a line of the stream. */
 export function streamErrorResponseOf(status: Status): ErrorResponse {
   return { status: httpStatuses[status.code] ?? 500, headers: [jsonType], body: errorLine(status) };
 }

@@ -6,7 +6,7 @@ const containers: ReadonlySet<string> = new Set(
   ["ResponseOp", "TxnResponse", "RangeResponse", "DeleteRangeResponse"].map((name) => `etcdserverpb.${name}`),
 );
 
-/** A message whose JSON object is still open. `last` is 0 before its first field. */
+/** A message whose JSON object is still open. `lastFieldNumber` is 0 before its first field. */
 type OpenMessage = { readonly type: string; remainingBytes: number; lastFieldNumber: number; isInList: boolean };
 
 /** An encoded field. Its content lies from `start` to `end`, which may be beyond the bytes received so far. */

@@ -96,7 +96,7 @@ export class UnaryBodyReader implements BodyReader {
   #isFinished = false;
 
   /**
-   * Calls either `done` or `failed`, once. A large body is delivered through `turn`, so that it is scheduled fairly.
+   * Calls either `done` or `failed`, once. A large body is delivered through `defer`, so that it is scheduled fairly.
    */
   constructor(
     http: HttpCall,

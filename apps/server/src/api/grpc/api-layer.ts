@@ -44,7 +44,7 @@ export interface ChunkReader {
 
 /** Receives the responses of a watch stream from the core. */
 export interface WatchReader {
-  /** Delivers a complete message or, if `restBytes` is defined, the next chunk of one. */
+  /** Delivers a complete message or, if `remainingBytes` is defined, the next chunk of one. */
   message(parts: readonly Uint8Array[], remainingBytes: number | undefined): void;
   /** Ends the stream with an error. */
   end(errorDetail: ErrorDetail): void;
@@ -168,13 +168,13 @@ export class ApiLayer {
     return serial;
   }
 
-  /** Like `expect`, with a request ID that the caller has already allocated. */
+  /** Like `register`, with a request ID that the caller has already allocated. */
   registerWithId(serial: number, call: PendingCall): void {
     this.#calls.set(serial, call);
     this.#deadlines.add(serial);
   }
 
-  /** Like `expect`, without the server's request timeout. Only the client's own deadline ends the wait. */
+  /** Like `register`, without the server's request timeout. Only the client's own deadline ends the wait. */
   registerWithoutTimeout(call: PendingCall): number {
     const serial = this.ids.next();
     this.#calls.set(serial, call);

@@ -39,7 +39,7 @@ export type EndedCall = Readonly<{
 export interface TraceStore {
   isSlow(path: string, endMs: number, tookMs: number): boolean;
   retain(call: EndedCall): void;
-  /** Passes the stage timings of a call that is about to be answered to `take`, possibly asynchronously. */
+  /** Passes the stage timings of a call that is about to be answered to `callback`, possibly asynchronously. */
   getStages(call: EndedCall, callback: (stages: RequestStages) => void): void;
 }
 

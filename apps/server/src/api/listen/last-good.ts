@@ -1,7 +1,7 @@
 import { messageOf } from "@quorate/common/internal";
 
 /**
- * Wraps a function that reloads a value, so that the last good value is returned when a reload fails. `complain` is
+ * Wraps a function that reloads a value, so that the last good value is returned when a reload fails. `onError` is
  * called once for each new error.
  * @param read receives its previous result, which it can return if nothing has changed.
  * @returns a function that throws only if no read has ever succeeded.

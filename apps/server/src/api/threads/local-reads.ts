@@ -16,7 +16,7 @@ export type LocalReadsPorts = Readonly<{
   ids: { next(): number };
   /** Sends a request to the core at the end of this event loop iteration. */
   sendToCore(message: ToCore): void;
-  /** Schedules a call of `leave` at the end of this iteration. */
+  /** Schedules a call of `flush` at the end of this iteration. */
   scheduleFlush(): void;
   respond(message: FromCore): void;
   /** Whether authentication is disabled. Only the core can check permissions. */

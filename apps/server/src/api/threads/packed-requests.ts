@@ -10,7 +10,7 @@ import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 import { StringTableDecoder, StringTableEncoder } from "./string-table.js";
 
 /**
- * The type tag of a request. `pull` asks for the next chunk of a response, and `storeNews` for the changes that the
+ * The type tag of a request. `pull` asks for the next chunk of a response, and `replicaUpdate` for the changes that the
  * thread's read replica lacks. `other` is encoded with `v8.serialize`, which costs the core a few microseconds.
  */
 const Kind = { other: 0, propose: 1, range: 2, leaseRenew: 3, pull: 4, watchDrained: 5, replicaUpdate: 6 } as const;
@@ -141,7 +141,7 @@ export class RequestPacker {
   }
 }
 
-/** Reads what `QuestionPacker` has packed. */
+/** Reads what `RequestPacker` has packed. */
 export class RequestUnpacker {
   readonly #strings = new StringTableDecoder();
   readonly #slab = new ByteSlab();

@@ -15,7 +15,7 @@ const Kind = {
   watchChunk: 7,
 } as const;
 
-/** The flag bits of an encoded `FrontState`. */
+/** The flag bits of an encoded `ApiState`. */
 const StateFlag = {
   leader: 1,
   learner: 2,
@@ -91,7 +91,7 @@ export class ResponsePacker {
   }
 }
 
-/** Reads what `AnswerPacker` has packed, and hands each message to `take`, in order. */
+/** Reads what `ResponsePacker` has packed, and hands each message to `take`, in order. */
 export function readResponses(packed: ArrayBuffer, onMessage: (message: FromCore) => void): void {
   const unpacker = new ByteUnpacker(packed);
   while (!unpacker.isAtEnd) onMessage(nextResponse(unpacker));

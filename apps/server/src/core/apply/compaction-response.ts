@@ -11,7 +11,7 @@ import type { PendingRequests } from "../contract/pending-requests.js";
 const ownerWithoutTimeout = { timeOut: () => {} };
 
 /**
- * Calls `tell` when a compaction request may get its response. With `physical` that is once all compactions so far have
+ * Calls `respond` when a compaction request may get its response. With `physical` that is once all compactions so far have
  * freed their space, however long it takes, and even if this request was rejected.
  */
 export function whenCompacted(

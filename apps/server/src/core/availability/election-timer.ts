@@ -53,7 +53,7 @@ export class ElectionTimer {
     this.#emit = emit;
   }
 
-  /** False while `drops` would let every message pass. */
+  /** False while `shouldDrop` would let every message pass. */
   get isFiltering(): boolean {
     return this.#abstains || this.#attempt !== undefined;
   }

@@ -168,7 +168,7 @@ export class MemberConditions {
   }
 
   /**
-   * The conditions of all members, this one's first. With `isPatient`, it waits longer if a peer is short of CPU time.
+   * The conditions of all members, this one's first. With `waitsForStarvedPeers`, it waits longer if a peer is short of CPU time.
    */
   async all({ isPatient: waitsForStarvedPeers = false } = {}): Promise<readonly MemberCondition[]> {
     const { otherMembers, state, availability } = this.#dependencies;

@@ -17,7 +17,7 @@ export class ApplyProgress {
   /** Bytes that this member's own requests have added to the write buffer. `quotaUsage` lowers it after a flush. */
   ownBufferedBytes = 0;
   /**
-   * Set once corruption keeps this member from applying entries. It still stores them, and votes. `refusesReads` means
+   * Set once corruption keeps this member from applying entries. It still stores them, and votes. `rejectsReads` means
    * that the state applied so far cannot be trusted either.
    */
   halt: Readonly<{ errorDetail: ErrorDetail; rejectsReads: boolean }> | undefined;

@@ -54,7 +54,7 @@ export type ToCore =
   /** The request has timed out after `waitedMs`. The core responds with an error that gives the cause. */
   | { kind: "give-up"; serial: number; waitedMs: number }
   | { kind: "raise-no-space" }
-  /** `logsInAgain`: if the stream is ended, its client gets a new token and resumes its watches. */
+  /** `reauthenticates`: if the stream is ended, its client gets a new token and resumes its watches. */
   | { kind: "watch-open"; stream: number; caller: Caller; reauthenticates?: boolean }
   | { kind: "watch-request"; stream: number; request: Uint8Array; trace: SpanContext | undefined }
   /** Flow control: the API layer has written this many bytes of the stream to its socket. */
@@ -151,13 +151,13 @@ export type FromCore =
   /** One message of a server stream, which `last` ends. The core waits for a `pull` before it sends the next. */
   | { kind: "chunk"; serial: number; parts: readonly Uint8Array[]; last: boolean }
   /**
-   * The next chunk of one large response, of which `restBytes` follow. The first chunk is empty. The core waits for a
+   * The next chunk of one large response, of which `remainingBytes` follow. The first chunk is empty. The core waits for a
    * `pull` before it sends the next.
    */
   | { kind: "piece"; serial: number; parts: readonly Uint8Array[]; remainingBytes: number }
   /** Ends a request, or the watch stream with that number, with an error. */
   | { kind: "fail"; serial: number; errorDetail: ErrorDetail }
-  /** One encoded `WatchResponse` or, with `restBytes`, the next chunk of one. */
+  /** One encoded `WatchResponse` or, with `remainingBytes`, the next chunk of one. */
   | { kind: "watch"; stream: number; parts: readonly Uint8Array[]; remainingBytes?: number | undefined }
   | { kind: "state"; state: ApiState };
 

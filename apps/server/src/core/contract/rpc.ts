@@ -28,7 +28,7 @@ export type Rpc = Readonly<{
 
 export type Rpcs = Readonly<Record<string, Rpc>>;
 
-/** A permitted call. The handler ends it through `Requests`, by its serial. */
+/** A permitted call. The handler ends it through `PendingRequests`, by its serial. */
 export type RpcCall<Request> = Readonly<{
   serial: number;
   caller: Caller;

@@ -12,7 +12,7 @@ import { readContextBytes } from "../wire/read-index-context.js";
 const retryMs = 500;
 const incarnationBytes = 8;
 
-/** A read that must see everything that was committed when it arrived. Either `serve` or `refuse` is called, once. */
+/** A read that must see everything that was committed when it arrived. Either `serve` or `reject` is called, once. */
 export interface WaitingRead {
   /** The serial of the client's request, by which `find` looks it up. */
   readonly serial?: number;

@@ -3,7 +3,7 @@ import type { MemberId } from "@quorate/common";
 /** Queues a report behind the entries for that peer, or sends it at once on the other connection. */
 export type SendReport = (to: MemberId, report: Uint8Array, route: "behind-entries" | "separately") => void;
 
-/** Measures the links to the peers, from the message batches and link reports that `PeerMail` carries. */
+/** Measures the links to the peers, from the message batches and link reports that `PeerMessenger` carries. */
 export interface LinkObserver {
   attach(send: SendReport): void;
   /** Whether urgent messages are to avoid the connection that carries entries to that peer. */

@@ -27,7 +27,7 @@ const spanIdBytes = 8;
 const traceRecordBytes = 4 + traceIdBytes + spanIdBytes + 1;
 
 /**
- * `life` is the sender's incarnation, and `to` the receiver's, or 0 while that is unknown. Batches are numbered per
+ * `incarnation` is the sender's incarnation, and `to` the receiver's, or 0 while that is unknown. Batches are numbered per
  * receiver and incarnation.
  */
 export type BatchHeader = Readonly<{ incarnation: number; to: number; number: number }>;

@@ -63,7 +63,7 @@ export class OtherMembers {
   };
 
   /**
-   * @param kind a value of `PeerQuestion`.
+   * @param kind a value of `PeerRequestKind`.
    * @param codec decodes the responses.
    * @returns the responses that arrived in time. A member without one is unreachable, or does not know the request.
    */

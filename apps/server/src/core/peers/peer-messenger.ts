@@ -54,7 +54,7 @@ const returnedProposalsMax = 1024;
  */
 const checkedBytesMax = 1024;
 
-/** The components that `PeerMail` depends on. */
+/** The components that `PeerMessenger` depends on. */
 export type MessengerDependencies = Readonly<{
   member: MemberId;
   network: RoutedNetwork;

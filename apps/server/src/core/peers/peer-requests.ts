@@ -45,7 +45,7 @@ export class PeerRequests {
   readonly #handlers = new Map<number, PeerRequestHandler>();
 
   /**
-   * @param kind a value of `PeerQuestion`.
+   * @param kind a value of `PeerRequestKind`.
    * @param answer gets the request without its first byte. If it rejects, the sender gets a `PeerError`.
    */
   register(kind: number, handle: PeerRequestHandler): void {

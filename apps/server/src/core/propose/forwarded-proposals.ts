@@ -115,7 +115,7 @@ export class ForwardedProposals {
   }
 
   /**
-   * An entry of this member is about to leave in `frame`, for a leader that honors `onlyInTerm`.
+   * An entry of this member is about to leave in `batch`, for a leader that honors `onlyInTerm`.
    * @returns true if it must be sent for the current term only.
    */
   bind(entry: ProposedEntry, batch: SentBatch): boolean {

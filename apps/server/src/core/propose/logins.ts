@@ -24,7 +24,7 @@ import type { WriteQueue } from "./write-queue.js";
 type LoginOutcome = { response: Uint8Array } | { errorDetail: ErrorDetail };
 
 type LoginRequest = Extract<ToCore, { kind: "login" }>;
-/** A login in progress. `comparedWith` is the hash that its password was found to match. */
+/** A login in progress. `matchedHash` is the hash that its password was found to match. */
 type Login = LoginRequest & {
   matchedHash: string | undefined;
   readonly readIndexWait: WaitingRead;

@@ -107,7 +107,7 @@ export class Proposals {
     return id;
   }
 
-  /** Like `proposeOwn`, for an entry that is not an `InternalRaftRequest`. */
+  /** Like `proposeInternal`, for an entry that is not an `InternalRaftRequest`. */
   proposeEncoded(encode: (id: RequestId) => Uint8Array): void {
     const id = this.#dependencies.ids.nextId();
     this.#dependencies.inputQueue.push({ kind: "propose", data: encode(id), proposalId: id.serial });

@@ -22,7 +22,7 @@ export class WriteBufferThrottle {
     this.#onDrained = onDrained;
   }
 
-  /** Whether writes must wait. Call it again after the next apply, after `drained`, and at each tick. */
+  /** Whether writes must wait. Call it again after the next apply, after `onDrained`, and at each tick. */
   isThrottling(inFlightBytes: number, nowMs: number): boolean {
     const bytes = this.#store.writeBufferBytes();
     if (bytes + inFlightBytes < queuedShare * this.#bufferBytes || bytes <= drainedShare * this.#bufferBytes)

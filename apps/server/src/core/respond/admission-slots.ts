@@ -34,7 +34,7 @@ export class AdmissionSlots<Job extends Readonly<{ account: WorkAccount }>> {
     return this.#waiting.keys();
   }
 
-  /** @returns true if the job has a slot, which it keeps until `leave`. */
+  /** @returns true if the job has a slot, which it keeps until `release`. */
   tryAcquire(job: Job): boolean {
     return this.#holders.has(job) || (!this.isContended && this.#admit(job));
   }

@@ -75,7 +75,7 @@ export class Scheduler {
   #hasAccepted = false;
   #acceptUntilMs = 0;
 
-  /** @param ports `waited` is called when a task leaves the queue. */
+  /** @param ports `recordWait` is called when a task leaves the queue. */
   constructor(
     options: SchedulingOptions,
     ports: {

@@ -16,7 +16,7 @@ export type ReadSpan = Readonly<{
   end(errorDetail: ErrorDetail | undefined): void;
 }>;
 
-/** A read that may not be served yet. `forApply` starts once its read index is known. */
+/** A read that may not be served yet. `applyWaitSpan` starts once its read index is known. */
 type Waiting = WaitingRequest & { readonly span: Span; applyWaitSpan: Span | undefined };
 
 /**

@@ -12,7 +12,7 @@ export interface LargeDeliverySink {
   readonly hasCapacity: boolean;
   /** For how long the client has read nothing. */
   stalledMs(): number;
-  /** Sends the next events, after which `restBytes` remain. */
+  /** Sends the next events, after which `remainingBytes` remain. */
   send(events: readonly Uint8Array[], remainingBytes: number): void;
   /** @param fault is set if the stream has to end, because the partly sent revision cannot be completed. */
   ended(errorDetail: ErrorDetail | undefined): void;

@@ -2,7 +2,7 @@ import type { Term } from "@quorate/common";
 import type { RaftMessage } from "@quorate/raft";
 import { readFixed, writeFixed } from "./fixed-number.js";
 
-/** The length of the context that `ReadGate` gives its ReadIndex requests. */
+/** The length of the context that `ReadIndexQueue` gives its ReadIndex requests. */
 export const readContextBytes = 16;
 const termBytes = 8;
 

@@ -71,7 +71,7 @@ export class WitnessClient {
     if ((await create(1)) && (await create(2))) throw new Error("it does not refuse a second creation of one name");
   }
 
-  /** Updates `marks`. The loss of the first record fails the check, but must not prevent a claim. */
+  /** Updates `fingerprints`. The loss of the first record fails the check, but must not prevent a claim. */
   async identify(): Promise<void> {
     const fingerprints = await this.#call((store, signal) => store.identify(recordName(this.address.id, 0), signal));
     if (fingerprints.length > 0) this.fingerprints = fingerprints;

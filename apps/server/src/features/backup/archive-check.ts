@@ -85,7 +85,7 @@ export class ArchiveCheck {
     } catch (error) {
       const code = error instanceof ArchiveError ? error.fault.code : undefined;
       if (code === "archive/corrupt") this.#isCorrupt = true;
-      // Retention may have deleted the object. A real loss is detected by `requireEnd`.
+      // Retention may have deleted the object. A real loss is detected by `assertEndExists`.
       if (code !== "archive/missing") throw error;
     }
     this.#lastRead[kind] = { name, dueMs: this.#nowMs() + rereadIntervalMs[kind] };

@@ -32,7 +32,7 @@ export type ArchiveState = {
   checkpoint: WriterCheckpoint | undefined;
   /** When the checkpoint was current, on the monotonic clock. */
   checkpointMs: number;
-  /** The segment name that `RecordedEnd` has saved on disk, possibly before a restart. */
+  /** The segment name that `ArchiveEndFile` has saved on disk, possibly before a restart. */
   recordedEnd: string | undefined;
   /** The last entry that can be restored; 0 if that is unknown. */
   restorableIndex: number;

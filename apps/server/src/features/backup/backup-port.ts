@@ -18,7 +18,7 @@ export type BackupSource = Readonly<{
   catchUp(): Promise<boolean>;
   /** Called when making a copy finds the database corrupt. */
   onCorruption?: ((error: Error) => void) | undefined;
-  /** Calls `MemberBackup.answer` at another member. Undefined if it does not respond, or has no backup configured. */
+  /** Calls `MemberBackup.handlePeerRequest` at another member. Undefined if it does not respond, or has no backup configured. */
   sendPeerRequest(member: MemberId, request: Uint8Array): Promise<Uint8Array | undefined>;
 }>;
 

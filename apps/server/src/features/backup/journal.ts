@@ -34,7 +34,7 @@ const jumpMsMin = 1000;
  * entries themselves, up to a limit.
  */
 export class Journal {
-  /** Entries up to here are known to need no upload, although `changed` may say so. */
+  /** Entries up to here are known to need no upload, although `lastChangeIndex` may say so. */
   unchangedThroughIndex = 0;
   readonly #source: Pick<BackupSource, "state" | "log" | "leadership">;
   readonly #clock: Clock;

@@ -17,7 +17,7 @@ import { type Evidence, findProblems } from "./find-problems.js";
 import { mergeConditions, mergeLeaderChanges, mergeLinks } from "./merge-views.js";
 import type { TracesHandler } from "./traces-handler.js";
 
-/** A diagnosis reports requests that took at least this long and began within `mentionedMs`. */
+/** A diagnosis reports requests that took at least this long and began within `reportWindowMs`. */
 const slowRequestUs = 300_000n;
 const reportWindowMs = 600_000;
 

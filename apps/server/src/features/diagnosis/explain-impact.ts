@@ -14,7 +14,7 @@ type Members = readonly MemberCondition[];
 /** The reason for a reaction, as a clause, and the kinds of findings that can cause it. */
 type Trigger = readonly [words: string, kinds: readonly FindingKind[]];
 /**
- * An automatic action of the cluster: a leader change, or a member sending its clients elsewhere. `mayBeVictim` is set
+ * An automatic action of the cluster: a leader change, or a member sending its clients elsewhere. `mayBeCausedByOthers` is set
  * if its cause may be the absence of other members. `timeMs` is absent while the reaction continues.
  */
 type Reaction = Readonly<{

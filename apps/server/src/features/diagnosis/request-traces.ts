@@ -39,7 +39,7 @@ const pendingMax = 256;
 const logSearchEntriesMax = 10_000;
 /** For a request that took this long, the peers' interruptions are collected even if it has no log entry. */
 const interruptionQueryMinMs = 100;
-/** Collection is retried for this many requests that lack a peer's report, within `askedAgainMs` of their end. */
+/** Collection is retried for this many requests that lack a peer's report, within `retryWindowMs` of their end. */
 const retriedRequestsMax = 16;
 const retryWindowMs = 30_000;
 /** Shortest time between two log lines about slow requests. */
@@ -57,7 +57,7 @@ type Dependencies = Readonly<{
 
 /**
  * Retains slow and failed requests, with the spans of every member that worked on them. Such requests cannot be sampled
- * in advance, so each member records stage timestamps for all requests in fixed-size buffers (`Stages`). A request is
+ * in advance, so each member records stage timestamps for all requests in fixed-size buffers (`StageRecorder`). A request is
  * selected when it has ended, and the peers' timestamps are collected before they are overwritten.
  */
 export class RequestTraces {

@@ -153,7 +153,7 @@ export class CorruptionHandler {
 
   /**
    * Handles a store that can no longer write. The member can still vote, which needs only the WAL.
-   * @returns false if the member cannot continue, and the caller must call `failed`.
+   * @returns false if the member cannot continue, and the caller must call `onFatalError`.
    */
   onStoreFailure(error: Error): boolean {
     const isLeaving = this.#restartCause !== undefined || this.#stopping.signal.aborted;
@@ -209,7 +209,7 @@ export class CorruptionHandler {
   }
 
   /**
-   * Checks that the cluster can spare this member, before every voluntary restart. The caller must call `#leaveNote`
+   * Checks that the cluster can spare this member, before every voluntary restart. The caller must call `#writeMarker`
    * before it awaits anything else, so that peers see this member as restarting without a gap.
    */
   async #mayLeave(departure: OutagePolicy): Promise<boolean> {

@@ -1,4 +1,4 @@
-// What members exchange during a repair. The member that needs a copy repeats `PeerQuestion.repairCopy`
+// What members exchange during a repair. The member that needs a copy repeats `PeerRequestKind.repairCopy`
 // until the copy has arrived on a snapshot stream, or the source refuses.
 import { PeerError } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";

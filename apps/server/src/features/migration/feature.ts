@@ -120,7 +120,7 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
     this.#work?.snapshotDelivered(to);
   }
 
-  /** This and `#status` respond while no migration is in progress. */
+  /** This and `#statusWhenIdle` respond while no migration is in progress. */
   #finishWhenIdle(serial: number): void {
     const { state, requests, headers } = this.#dependencies;
     if (state.compatibility.isFinished)

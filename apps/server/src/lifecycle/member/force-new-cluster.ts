@@ -33,7 +33,7 @@ import { RecoverError } from "./recover-error.js";
  */
 export const staleFlagMarker = "left over\n";
 
-/** A member's opened WAL and database. `mark` is the WAL's snapshot record. */
+/** A member's opened WAL and database. `snapshotRecord` is the WAL's snapshot record. */
 type StoredState = Readonly<{ wal: Wal; mvcc: Mvcc; recovered: Recovered; snapshotRecord: LogMark | undefined }>;
 type Survivor = Readonly<{ member: MemberId; cluster: ClusterId; peerURLs: readonly string[] | undefined }>;
 

@@ -1,5 +1,5 @@
 // Crash recovery. The WAL is authoritative, and the database is a snapshot of it at the database's applied index. So
-// the applied index must lie between the WAL's snapshot record (`mark`) and its last entry, with a matching term. Raft
+// the applied index must lie between the WAL's snapshot record (`snapshotRecord`) and its last entry, with a matching term. Raft
 // then delivers the committed entries after that index again, and they are applied as usual.
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
 import { type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";

@@ -23,7 +23,7 @@ const embeddedRequireFile = "embedded-require.js";
  * Prepares the calling thread to run the bundle from memory. Nothing that it or a thread of it
  * loads later comes from the bundle's directory.
  * @param directory of the bundle.
- * @param isEarly this thread was started ahead of its use by `EarlyThreads`.
+ * @param isEarly this thread was started ahead of its use by `PrestartedThreads`.
  * @returns the runner of the bundle's files, a `require` for modules outside the bundle, and the pool of prestarted
  * threads.
  */

@@ -1,5 +1,5 @@
 // The life cycle of a member's process: it reads the settings, opens the logger, starts the member, and supervises it
-// until a signal or a failure. All access to the OS goes through `ProcessWorld`, so tests can simulate the process.
+// until a signal or a failure. All access to the OS goes through `ProcessContext`, so tests can simulate the process.
 import { type Clock, CodedError } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
 import type { Resolve } from "@quorate/datadir/internal";

@@ -23,7 +23,7 @@ const probeName = "space-probe";
 
 type MonitorPorts = Readonly<{ clock: Clock; logger: Logger; spaceFiles?: SpaceFiles }>;
 
-/** The result of a test write of `roomBytesMin`, and the reported free space that caused it. */
+/** The result of a test write of `freeBytesMin`, and the reported free space that caused it. */
 type Probe = Readonly<{ isFull: boolean; freeBytes: number; validUntilMs: number }>;
 
 /**

@@ -16,7 +16,7 @@ import { exitImmediately } from "./exit-immediately.js";
 import { afterPendingSignals, restartProcess } from "./restart-process.js";
 import { systemdNotify } from "./systemd-notify.js";
 
-/** The `ProcessWorld` of the running Node process. */
+/** The `ProcessContext` of the running Node process. */
 export function realProcessContext(): ProcessContext {
   return {
     argv: process.argv.slice(2),

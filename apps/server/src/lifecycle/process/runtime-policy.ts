@@ -28,7 +28,7 @@ export type LoadSample = Readonly<{
   bytesPerKey: number;
 }>;
 
-/** `opening` includes the replay of the log. */
+/** `wrapperPrefix` includes the replay of the log. */
 export type Phase = "opening" | "receiving-snapshot" | "running";
 
 export type RuntimeSettings = Readonly<{

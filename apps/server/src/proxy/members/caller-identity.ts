@@ -26,7 +26,7 @@ export function identityOf(metadata: Metadata): Readonly<Record<string, string>>
   );
 }
 
-/** Whether a call has none of the `telling` metadata. */
+/** Whether a call has none of the `identityHeaders` metadata. */
 export function isAnonymous(metadata: Metadata): boolean {
   return identityHeaders.every((name) => metadata.get(name) === undefined);
 }

@@ -16,7 +16,7 @@ export function tryDecode<T>(codec: Decoder<T>, bytes: Uint8Array): T | undefine
   }
 }
 
-/** Decodes a client's message. If it is malformed, calls `refuse` with the error and returns undefined. */
+/** Decodes a client's message. If it is malformed, calls `reject` with the error and returns undefined. */
 export function decodeOrReject<T>(
   codec: Decoder<T>,
   bytes: Uint8Array,

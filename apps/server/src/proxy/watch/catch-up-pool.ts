@@ -18,7 +18,7 @@ export class CatchUpPool {
     this.#ports = ports;
   }
 
-  /** Reads history from `reader.next` until the watcher's shared watcher can take over. */
+  /** Reads history from `watcher.nextWatcher` until the watcher's shared watcher can take over. */
   catchUp(watcher: ClientWatcher): void {
     watcher.state = "reading";
     for (const catchUpStream of this.#running) if (catchUpStream.canServe(watcher)) return catchUpStream.join(watcher);

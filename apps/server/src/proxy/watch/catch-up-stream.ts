@@ -13,7 +13,7 @@ import type { ClientWatcher } from "./client-watcher.js";
 import { isAuthRejection, memberLostStatus } from "./rejection.js";
 import { type CoalescingStats, UpstreamWatcher } from "./upstream-watcher.js";
 
-/** The dependencies of a `History`. */
+/** The dependencies of a `CatchUpStream`. */
 export type CatchUpPorts = Readonly<{
   clock: Clock;
   open: OpenWatchStream;

@@ -27,7 +27,7 @@ const positionRefreshMs = { moving: 2_000, staying: 30_000 };
 /** The watch id of answers that belong to no watcher. */
 const noWatcher = -1n;
 
-/** A watcher that waits for the member's `created` response. Members respond in the order of the requests. */
+/** A watcher that waits for the member's `onCreated` response. Members respond in the order of the requests. */
 type Creation = {
   readonly upstream: UpstreamWatcher;
   readonly id: bigint;

@@ -15,7 +15,7 @@ export class UpstreamWatcher implements SharedWatcher {
   nextRevision: bigint;
   /**
    * No event of this or a later revision has been delivered yet, so a client watcher that has all earlier ones can
-   * join. It is lower than `next` if the revisions in between had no matching events.
+   * join. It is lower than `nextRevision` if the revisions in between had no matching events.
    */
   coversFrom: bigint;
   /** True between the fragments of a response. */
@@ -29,13 +29,13 @@ export class UpstreamWatcher implements SharedWatcher {
     this.#coalescingStats = coalescingStats;
   }
 
-  /** The request that creates this watcher at a member, starting at `next`. */
+  /** The request that creates this watcher at a member, starting at `nextRevision`. */
   request(watchId: bigint): Partial<WatchCreateRequest> {
     const { key, rangeEnd, prevKv, fragment } = this.spec;
     return { key, rangeEnd, prevKv, fragment, watchId, startRevision: this.nextRevision, progressNotify: true };
   }
 
-  /** Delivers a response's events to the client watchers that `isFor` selects. */
+  /** Delivers a response's events to the client watchers that `isRecipient` selects. */
   deliver(response: WatchResponse, isRecipient: (watcher: ClientWatcher) => boolean): void {
     const { events, fragment, header } = response;
     const last = events.at(-1)?.kv?.modRevision ?? 0n;

@@ -1,6 +1,6 @@
 // SQLite replays any log that lies beside a database, even a "foreign" one that belongs to another state of the file,
 // as after an operator has replaced only the database. That would corrupt it. These functions detect such a log before
-// SQLite opens it, by the stamps that each commit writes to the table `meta` (see `BodyState.stamp`).
+// SQLite opens it, by the stamps that each commit writes to the table `meta` (see `BackendState.stamp`).
 // They drop SQLite's locks, so this process must not have the database open.
 import { closeSync, openSync, readSync, renameSync } from "node:fs";
 import type { Logger } from "@quorate/common";

@@ -5,7 +5,7 @@ import type { Clock } from "@quorate/common";
 import { loadSystemCalls } from "@quorate/common/internal";
 
 /**
- * The bytes freed in one step. After each, the disk is left to other work for `restFactor` times the step's duration.
+ * The bytes freed in one step. After each, the disk is left to other work for `pauseFactor` times the step's duration.
  */
 export const freedStepBytes = 16 * 1024 * 1024;
 const pauseFactor = 2;

@@ -52,7 +52,7 @@ export function stateOf(meta: ReadonlyMap<string, number>): BackendState {
 }
 
 /**
- * Advances the chained checksum that identifies a commit (see `BodyState.stamp`). @param content a checksum of the
+ * Advances the chained checksum that identifies a commit (see `BackendState.stamp`). @param content a checksum of the
  * commit's other writes.
  */
 export function advanceStamp(meta: Map<string, number>, content: number): Map<string, number> {

@@ -141,7 +141,7 @@ export class RecordDecoder {
   }
 
   #corrupt(stored: Uint8Array): Error {
-    // The SQL of `joinedRecord` returns a zero byte instead of a record whose row fails its check.
+    // The SQL of `recordOrPlaceholderSql` returns a zero byte instead of a record whose row fails its check.
     if (stored[0] !== keyTag) return corruption(this.#path, "a record, its row or its index entry is corrupt");
     return corruption(this.#path, "a record does not match its checksum", keyOf(stored));
   }

@@ -38,7 +38,7 @@ export type RowSql = Readonly<{
   size: string;
   /** The checksum of `l`. */
   latestChecksum: string;
-  /** True unless the `seq` of `l` contradicts its checksum. */
+  /** True unless the `rowId` of `l` contradicts its checksum. */
   hasIntactRowId: string;
   /** True when `h` is the row that `l` was written for. */
   isLatest: string;

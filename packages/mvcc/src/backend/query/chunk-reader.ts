@@ -10,7 +10,7 @@ import { type Connection, limitParameter, unplannedParameter } from "../format/s
 
 /**
  * A read whose result is the same on any connection, as long as a pin keeps its rows. Each of `rows` is
- * a `seq` of the history, or the negated length of a record that the caller has in memory.
+ * a `rowId` of the history, or the negated length of a record that the caller has in memory.
  */
 export type ChunkRequest = Readonly<
   /** Ends early after `bytesMax`. */

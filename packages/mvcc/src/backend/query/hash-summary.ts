@@ -13,7 +13,7 @@ const chunksPerSegment = 1024;
 const two32 = 0x1_0000_0000;
 
 /**
- * The CRC and hashed length of consecutive history rows, from the end of the previous chunk to just before `endSeq`.
+ * The CRC and hashed length of consecutive history rows, from the end of the previous chunk to just before `endRowId`.
  */
 export type HashChunk = {
   endRowId: number;
@@ -21,7 +21,7 @@ export type HashChunk = {
   bytes: number;
   /** It has a row that the compaction removes, so the next hash has to read it again. */
   isOutdated: boolean;
-  /** Its only row is the one before `endSeq`. */
+  /** Its only row is the one before `endRowId`. */
   isOneRow: boolean;
 };
 

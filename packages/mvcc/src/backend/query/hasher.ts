@@ -141,7 +141,7 @@ export class Hasher {
     return true;
   }
 
-  /** Whether a row between the previous call's `endSeq` and this one is superseded. */
+  /** Whether a row between the previous call's `endRowId` and this one is superseded. */
   #hasSupersededRowBefore(endRowId: number): boolean {
     if (this.#supersededCursor === undefined) {
       const rest = this.#superseded.ascending();

@@ -48,7 +48,7 @@ export class HistoryScan {
     this.#record = db.prepare("SELECT record FROM history WHERE seq = ?").pluck();
   }
 
-  /** The next rows from `fromSeq` on and before `endSeq`: at most `limit`, and one at least if there is any. */
+  /** The next rows from `fromRowId` on and before `endRowId`: at most `limit`, and one at least if there is any. */
   *slice(fromRowId: number, endRowId: number, limit: number, bytesMax = sliceBytesMax): Generator<ScannedRow> {
     let rows = Math.min(limit, Math.ceil(bytesMax / this.#averageBytes));
     const isShort = (endRowId - fromRowId) * joinedRecordBytesMax <= bytesMax;

@@ -108,7 +108,7 @@ export class IndexBoundaryChecks {
     return next === undefined ? undefined : this.verifiedSparseIndexEntry(next);
   }
 
-  /** Verifies a row of `selectSignposts`. A compaction may have removed the record that it names. */
+  /** Verifies a row of `selectSparseIndex`. A compaction may have removed the record that it names. */
   verifiedSparseIndexEntry(row: unknown): SparseIndexPosition {
     const [key, revision, rowId, record, isCompacted] = row as [unknown, number, number, unknown, number | null];
     if (areBytes(key) && (record === null ? isCompacted === 1 : areBytes(record) && equalBytes(keyOf(record), key))) {

@@ -18,7 +18,7 @@ export const placeholderBytes = placeholderPrefix.length / 2 + digits;
 
 /**
  * SQL for the record of the `history` row `h` in a concatenation: the record, or a placeholder if its stored or
- * original `size` is large. A row that fails the condition `isRight` yields a zero byte, which `RecordDecoder` rejects.
+ * original `size` is large. A row that fails the condition `isValid` yields a zero byte, which `RecordDecoder` rejects.
  */
 export function recordOrPlaceholderSql({ size }: Pick<RowSql, "size">, isValid: string): string {
   return `CASE WHEN (${isValid}) IS NOT 1 THEN x'00'
@@ -33,7 +33,7 @@ export function recordOrPlaceholderSql({ size }: Pick<RowSql, "size">, isValid: 
 export const scannedLength =
   "iif(octet_length(record) BETWEEN 4000 AND 65536, length(CAST(record AS BLOB)), octet_length(record))";
 
-/** SQL that concatenates the `joinedRecord` expression `name` over all rows. The casts change no byte. */
+/** SQL that concatenates the `recordOrPlaceholderSql` expression `name` over all rows. The casts change no byte. */
 export function concatenateSql(name: string): string {
   return `CAST(group_concat(CAST(${name} AS TEXT), '') AS BLOB)`;
 }

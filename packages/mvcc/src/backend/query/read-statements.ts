@@ -22,7 +22,7 @@ export type ReadStatements = Readonly<
     }
 >;
 
-/** The statements of `BodyReader`, for the format that the file has now. */
+/** The statements of `BackendReader`, for the format that the file has now. */
 export function prepareReads(db: Connection): ReadStatements {
   const sparseIndexEntryMatches = "versions.main IS (SELECT h.main FROM history h WHERE h.seq = versions.seq)";
   const format = formatOf(db);

@@ -40,7 +40,7 @@ export type BackendKey = Readonly<{
   lease: LeaseId | undefined;
 }>;
 
-/** A row of the history. A large record is represented by a placeholder: see `BodyReader.whole`. */
+/** A row of the history. A large record is represented by a placeholder: see `BackendReader.resolvePlaceholder`. */
 export type HistoryRow = Readonly<{
   rowId: number;
   main: number;
@@ -207,7 +207,7 @@ export class BackendReader {
     };
   }
 
-  /** Up to `limit` records of the latest state, in key order. Large ones are placeholders: see `whole`. */
+  /** Up to `limit` records of the latest state, in key order. Large ones are placeholders: see `resolvePlaceholder`. */
   latest(span: Latin1Span, limit: number): Block {
     const block = this.#decoder.decodeAll(runSpan(this.#sql.latest, span, limit) as Uint8Array | null);
     this.scannedRows += block.length;
@@ -215,7 +215,7 @@ export class BackendReader {
     return this.#inSpan(block, span);
   }
 
-  /** The latest records of a span that were written after `seq`, in key order, and how many others there are. */
+  /** The latest records of a span that were written after `rowId`, in key order, and how many others there are. */
   changedSince(span: Latin1Span, rowId: number): { changed: Block; unchanged: number } {
     const start = bytesFromLatin1(span.start);
     const { bounded, open } = this.#sql.changedSince;
@@ -336,7 +336,7 @@ export class BackendReader {
     return row === undefined ? undefined : this.#verifiedSparseIndexEntry(key, row[0], row[1]);
   }
 
-  /** Verifies that `signpostAfter` has not missed an entry. */
+  /** Verifies that `sparseIndexEntryAfter` has not missed an entry. */
   verifySparseIndexEntryAfter(key: Uint8Array, revision: number): void {
     this.lookups += 2;
     this.#boundaries.verifySparseIndex({ key, revision: revision + 1, rowId: 0 });
@@ -396,7 +396,7 @@ export class BackendReader {
     throw corruption(this.#db.name, "an index entry differs from its record's key", keyOf(record));
   }
 
-  /** The error for rows that are missing from the history after `seq`. */
+  /** The error for rows that are missing from the history after `rowId`. */
   missingRowsError(rowId: number): Error {
     return corruption(this.#db.name, `the history lacks the change after number ${rowId}`);
   }
@@ -410,7 +410,7 @@ export class BackendReader {
     return block;
   }
 
-  /** Up to `limit` rows of the history from `seq` on. */
+  /** Up to `limit` rows of the history from `rowId` on. */
   history(rowId: number, limit: number, options?: DecodeOptions): HistoryRow[] {
     return this.#historyRows(this.#sql.history.get(rowId, limit), limit, options);
   }
@@ -458,7 +458,7 @@ export class BackendReader {
     }
   }
 
-  /** The row ID and revision of the first row at or after `seq`. */
+  /** The row ID and revision of the first row at or after `rowId`. */
   probeRevision(rowId: number): { rowId: number; main: number } | undefined {
     return this.#sql.probeRevision(rowId);
   }

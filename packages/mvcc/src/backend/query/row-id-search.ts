@@ -20,7 +20,7 @@ export function prepareProbe(db: Connection): RowProbe {
   };
 }
 
-/** The row ID of the first change at or after a revision, or `lastSeq + 1` if there is none. */
+/** The row ID of the first change at or after a revision, or `lastRowId + 1` if there is none. */
 export function rowIdOfRevision(end: HistoryEnd, revision: number, rowAt: RowProbe): number {
   if (revision > end.lastRevision) return end.lastRowId + 1;
   // Each revision has at least one change, so counting back from the end gives an upper bound, which is exact if every

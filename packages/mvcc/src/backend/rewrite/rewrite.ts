@@ -67,7 +67,7 @@ export class Rewrite {
   /** The end of the history when `catchUp` last ran. */
   #seenRowId: number | undefined;
   /**
-   * Counts for the copy. `signposts` is the number of sparse index entries minus the number that the history requires.
+   * Counts for the copy. `sparseIndexEntries` is the number of sparse index entries minus the number that the history requires.
    */
   readonly #counts = { keys: 0, rows: 0, omitted: 0, sparseIndexEntries: 0 };
 
@@ -136,7 +136,7 @@ export class Rewrite {
     syncFile(this.path);
   }
 
-  /** Call it after `finish`. The size of the new file's history, as a `SizeSurvey` would measure it. */
+  /** Call it after `finish`. The size of the new file's history, as a `SizeMeasurement` would measure it. */
   copiedRows(pageBytes: number): MeasuredRows {
     const bytes = this.#recordBytes + this.#counts.rows * rowNumberBytes;
     return { bytes, pages: (this.#started[1] - this.#indexEnd) / pageBytes, lastRowId: this.#copiedRowId };

@@ -18,7 +18,7 @@ export type ContentCounters = Readonly<{
 }>;
 
 /**
- * Extrapolates the last `SizeSurvey`, because a new one would read the whole file. As long as updates and compactions
+ * Extrapolates the last `SizeMeasurement`, because a new one would read the whole file. As long as updates and compactions
  * replace rows by similar ones, a rewrite needs the same number of pages, however many the file uses. Similar rows must
  * also fill their pages equally well, because a few more bytes can leave space for one row per page instead of two.
  */
@@ -27,7 +27,7 @@ export class SizeEstimate {
   readonly #content: ContentCounters;
   readonly #pagesPerByte: number;
   /**
-   * The pages that the newer rows up to `#surveyedSeq` need beyond what the same bytes needed in the first measurement.
+   * The pages that the newer rows up to `#measuredRowId` need beyond what the same bytes needed in the first measurement.
    */
   #surplusPages = 0;
   #measuredRowId: number;
@@ -44,7 +44,7 @@ export class SizeEstimate {
     return this.#measuredRowId;
   }
 
-  /** Adds the measurement of the rows after `surveyedSeq`. */
+  /** Adds the measurement of the rows after `measuredRowId`. */
   add({ bytes, pages, lastRowId }: MeasuredRows): void {
     this.#surplusPages += pages - bytes * this.#pagesPerByte;
     this.#measuredRowId = lastRowId;

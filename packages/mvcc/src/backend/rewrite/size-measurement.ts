@@ -25,7 +25,7 @@ function rowBytes(blob: string, integers: readonly string[]): string {
  */
 const trailingBytes = `iif(octet_length(record) > 4000, 7, ${integerBytes("size")} + ${integerBytes("checksum")})`;
 
-/** The measured history rows up to `lastSeq`: their bytes, and the pages that they need. */
+/** The measured history rows up to `lastRowId`: their bytes, and the pages that they need. */
 export type MeasuredRows = Readonly<{ bytes: number; pages: number; lastRowId: number }>;
 
 /**

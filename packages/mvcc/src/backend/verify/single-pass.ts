@@ -32,7 +32,7 @@ export function checkInOnePass(
   return isValid ? Array.from(checksums) : undefined;
 }
 
-/** The walk has checked the types. The first value stands for `seq`, and is null. */
+/** The walk has checked the types. The first value stands for `rowId`, and is null. */
 function isHistoryRowValid(decoder: RecordDecoder, rowId: number, values: readonly RowValue[]): boolean {
   const number = (column: number): number => (values[column] ?? 0) as number;
   const numbers = { main: number(1), sub: number(2), kind: number(3), previous: number(4) };

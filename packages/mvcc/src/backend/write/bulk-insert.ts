@@ -46,7 +46,7 @@ export class BulkInsert {
   /** By column: the last number, and the step between the first two rows. */
   readonly #last: Float64Array;
   readonly #steps: Float64Array;
-  /** The blob length of the last row. `#isEven` is true if all blobs have that length and are equally spaced. */
+  /** The blob length of the last row. `#isEvenlySpaced` is true if all blobs have that length and are equally spaced. */
   #length = 0;
   #stride = 0;
   #isEvenlySpaced = true;
@@ -196,7 +196,7 @@ function extractSql(layout: { word: number; rowWords: number }, words: number): 
   return `CAST(substr(@digits, ${start}, ${words * wordBytes}) AS INTEGER)`;
 }
 
-/** Like `cut`, but extrapolates from the first two rows, whose numbers SQLite extracts only once. */
+/** Like `extractSql`, but extrapolates from the first two rows, whose numbers SQLite extracts only once. */
 function extrapolate({ word, rowWords }: { word: number; rowWords: number }, words: number): string {
   const [first, second] = [
     extractSql({ word, rowWords: 0 }, words),

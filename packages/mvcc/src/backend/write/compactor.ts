@@ -10,7 +10,7 @@ import type { RemovalEstimate } from "../jobs.js";
 import { RowIdSet } from "./row-id-set.js";
 
 /**
- * One slice of a compaction to revision `to`. It resumes after `afterSeq` (0 at the start), and removes up to `rows`
+ * One slice of a compaction to revision `to`. It resumes after `afterRowId` (0 at the start), and removes up to `rows`
  * rows.
  */
 export type CompactionSlice = Readonly<{ from: number; to: number; afterRowId: number; rows: number }>;
@@ -60,7 +60,7 @@ type Progress = {
   doomed: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
   /** The approximate size of a row. */
   averageBytes: number;
-  /** As in `Removal`, for `found`. */
+  /** As in `RemovalEstimate`, for `found`. */
   bytes: number;
   leafBytes: number;
 };
@@ -128,7 +128,7 @@ export class Compactor {
 
   /**
    * Does one slice. Call it in a transaction. If that fails, continue with a new compactor, which starts over.
-   * @returns `afterSeq` for the next slice, which is undefined once the compaction has finished.
+   * @returns `afterRowId` for the next slice, which is undefined once the compaction has finished.
    */
   advance(
     slice: CompactionSlice,

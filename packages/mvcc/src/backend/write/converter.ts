@@ -38,7 +38,7 @@ export class Converter {
   }
 
   /**
-   * Converts up to `rows` rows from `fromSeq` on. Call it in a transaction.
+   * Converts up to `rows` rows from `fromRowId` on. Call it in a transaction.
    * @returns where the next slice begins, or 0 after the last row of format 1.
    */
   advance(fromRowId: number, rows: number): { unconvertedRowId: number; savings: CompressionSavings } {

@@ -16,7 +16,7 @@ const waitingBytes = 16_000;
 /** Why a wait is aborted: the client has cancelled, or the member is stopping. */
 export type AbortReason = "gone" | "stopped";
 
-/** Handles one call, and returns the encoded response or an error. `signal` aborts with a `WaitEnd` as its reason. */
+/** Handles one call, and returns the encoded response or an error. `signal` aborts with a `AbortReason` as its reason. */
 export type ConcurrencyHandler = (client: LocalClient, signal: AbortSignal) => Promise<Uint8Array | ErrorDetail>;
 
 /**
@@ -79,7 +79,7 @@ export class ConcurrencyCalls {
     });
   }
 
-  /** Serves a server-streaming call, which ends when `run` does. */
+  /** Serves a server-streaming call, which ends when `handler` does. */
   stream(call: StreamCall, handler: (client: LocalClient, signal: AbortSignal) => Promise<void>): void {
     this.#serve(call, this.#share, async (client, signal) => {
       await handler(client, signal);

@@ -11,7 +11,7 @@ const {
 /** The limit on tracked requests. Beyond it, requests are accepted instead of rejected. */
 const requestsMax = 16_384;
 
-/** One attempt of a Go client's request. `content` is a checksum of its method and message. */
+/** One attempt of a Go client's request. `checksum` is a checksum of its method and message. */
 export type Attempt = Readonly<{
   checksum: number;
   deadlineMs: number | undefined;

@@ -22,7 +22,7 @@ const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
  */
 const renewalCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "slow-link"]);
 const sweepMs = 1000;
-/** Keep-alive streams are sent away for `lastsMs`, which is two retries of the Go client, and at most once in `restMs`. */
+/** Keep-alive streams are sent away for `durationMs`, which is two retries of the Go client, and at most once in `cooldownMs`. */
 const keepAliveMove = { durationMs: 1200, cooldownMs: 30_000 };
 const noMove = { outageNumber: -1, atMs: Number.NEGATIVE_INFINITY };
 /** With more addresses to remember, the streams of further ones are accepted. */
@@ -66,7 +66,7 @@ export class StreamFailover {
     return (call.path !== watchPath || retryBehaviorOf(call) === "moves") && this.#reject(call);
   }
 
-  /** Like `refuse`, for a watch stream whose first watch asks for progress notifications. */
+  /** Like `reject`, for a watch stream whose first watch asks for progress notifications. */
   rejectWatch(call: RejectableCall): boolean {
     return this.#reject(call);
   }

@@ -8,7 +8,7 @@ import { type JoinAccess, TransientJoinError, JoinRefused, type PeerUrlOwner } f
 import { checkMigrationOnJoin } from "./etcd-cluster.js";
 import { type HttpGet, fetchVersions, isCompatible, hasClusterVersion } from "./remote-cluster.js";
 
-/** `instance` is the random ID that this process reports on its peer port, by which it recognizes itself. */
+/** `instanceId` is the random ID that this process reports on its peer port, by which it recognizes itself. */
 type JoinDependencies = Readonly<{ httpGet: HttpGet; instanceId: string }>;
 
 /** How `--join` reaches the cluster over real sockets. Only a member that joins loads this, and with it the client library. */

@@ -8,7 +8,7 @@ export type RegistryEntry = Readonly<{ key: string; value: string; createRevisio
 
 /**
  * etcd's v3 discovery service: another cluster, in which the initial members of this one register their peer URLs. Any
- * call may fail. A `RegistryRefusal` means that a retry cannot help.
+ * call may fail. A `PermanentDiscoveryError` means that a retry cannot help.
  */
 export interface Registry {
   read(key: string): Promise<string | undefined>;

@@ -23,7 +23,7 @@ export default sharedConfig({
     // Real processes and threads.
     "test/api/threads/api-threads.test.ts",
     "test/lifecycle/join/processes.test.ts",
-    "test/lifecycle/start/advice/{refusals,remedies}.test.ts",
+    "test/lifecycle/start/advice/{rejections,remedies}.test.ts",
     "test/lifecycle/start/{beginnings,foreign-files,identity,leftovers,outcomes,ownership,peer-paths,processes,s3-endpoint,signals,start-errors}.test.ts",
     "test/embed/{cluster,host-process}.test.ts",
     "test/lifecycle/process/{start-cost,without-quorum}.test.ts",
@@ -34,7 +34,7 @@ export default sharedConfig({
     "test/origin/{start-decisions,running-decisions,search}.test.ts",
     "test/features/backup/faulty-target.test.ts",
     "test/features/diagnosis/link-faults.test.ts",
-    "test/cluster/{migrating,catch-up,insight,change-times,masking-latency}.test.ts",
+    "test/cluster/{migrating,catch-up,diagnostics,change-times,masking-latency}.test.ts",
     // These measure the memory of their own process, so they cannot share it with other files.
     "test/ports/memory-locked-file.test.ts",
     "test/lifecycle/process/real-runtime.test.ts",

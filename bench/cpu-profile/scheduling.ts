@@ -18,7 +18,7 @@ const defaultRows = [
 ];
 /** The files of both features. The clock counts for the file that reads it. */
 const counted =
-  /\/(core\/schedule\/|core\/propose\/(write-|buffer-hold)|features\/usage\/|clients\/connection-work|listener\/scheduled-input)/;
+  /\/(core\/schedule\/|core\/propose\/write-|features\/usage\/|connections\/connection-scheduler|listener\/scheduled-input)/;
 const shared = /^node:internal\/(perf|process\/per_thread)|\/(real-clock|id-map)\./;
 
 const text = { type: "string" } as const;

@@ -1,3 +1,3 @@
 import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
-export default sharedConfig({ long: ["test/direct-socket-io.test.ts", "test/peers/{refusal,trouble}.test.ts"] });
+export default sharedConfig({ long: ["test/direct-socket-io.test.ts", "test/peers/{rejection,trouble}.test.ts"] });

@@ -14,7 +14,7 @@ mkdirSync(directory);
 
 /** The commands are clients: nothing of the server in `packages/transport` may come along and be loaded by each of them. */
 function checkTransport(modules) {
-  const ofClient = /\/dist\/(calls|hpack)\/|\/dist\/(http2\/(protocol|frame-rules)|grpc\/status|bare-socket)\.js$/;
+  const ofClient = /\/dist\/(calls|hpack)\/|\/dist\/(http2\/(protocol|frame-rules)|grpc\/status|direct-socket-io)\.js$/;
   const strange = modules.filter((id) => id.includes("/packages/transport/") && !ofClient.test(id));
   if (strange.length > 0) throw new Error(`the bundle has a part of the server in it: ${strange.join(", ")}`);
 }

@@ -72,7 +72,7 @@ export function limitsTable(repository: Repository): string {
       ["Concurrent password authentications", count(server("core/propose/logins", "loginsMax")), overloaded],
       [
         "Waiting Lock and Campaign calls",
-        count(server("api/grpc/concurrency/waiting-calls", "waitingMaxDefault")),
+        count(server("api/grpc/concurrency/concurrency-calls", "waitingMaxDefault")),
         "The call is refused",
       ],
       [
@@ -108,7 +108,7 @@ export function snapshotLimitsTable(repository: Repository): string {
       ],
       [
         `Copies have delayed a compaction by ${seconds("starvedMs")}, or by that growth`,
-        `New snapshots wait for it, up to ${seconds("turnMsMax")}`,
+        `New snapshots wait for it, up to ${seconds("maintenancePriorityMsMax")}`,
       ],
       [
         "More snapshots than the [memory limit allows](thresholds.md#memory-shares), or `--format=sqlite`",

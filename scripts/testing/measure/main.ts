@@ -12,11 +12,11 @@ import { Workspace } from "./workspace.ts";
 
 const packages = ["mvcc", "state-machine"];
 const readAndWritePaths = [
-  "packages/mvcc/src/{read,write,head,record,cache,watch}/*.ts",
-  "packages/mvcc/src/backend/*/{reader,writer,change-writer,bulk-insert,compactor,sorted-keys,seq-search,fence*,record-*}.ts",
-  "packages/state-machine/src/apply/{apply-kv,apply-lease,apply-request,held-txn,txn-*}.ts",
+  "packages/mvcc/src/{read,write,write-buffer,record,cache,watch}/*.ts",
+  "packages/mvcc/src/backend/*/{reader,writer,change-writer,bulk-insert,compactor,sorted-keys,row-id-search,partition*,record-*}.ts",
+  "packages/state-machine/src/apply/{apply-kv,apply-lease,apply-request,retained-txn,txn-*}.ts",
   "packages/state-machine/src/checks/{kv-checks,txn-overlap}.ts",
-  "packages/state-machine/src/wire/{entry-codec,from-wire,message-builder,range-reply,response-writer}.ts",
+  "packages/state-machine/src/wire/{entry-codec,from-wire,message-builder,range-response,response-writer}.ts",
 ];
 const compile = packages.map((name) => `tsc -p packages/${name} --noCheck`).join(" && ");
 const bundle = `${compile} && (cd apps/server && node scripts/bundle.mjs) && (cd apps/ctl && node scripts/bundle.mjs)`;

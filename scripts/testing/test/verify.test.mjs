@@ -40,7 +40,7 @@ test("verify takes a folder of the server, and runs only its tests", (context) =
     const { status, output } = verify(context, "nothing", name);
     assert.equal(status, 0);
     const files = /^--dir apps\/server run --if-present test (.*)/m.exec(output[3])[1].split(" ");
-    for (const file of ["core/lease/lease-key-list", "cluster/leases", "etcd-peers/questions"])
+    for (const file of ["core/lease/lease-key-list", "cluster/leases", "etcd-peers/requests"])
       assert.ok(files.includes(`test/${file}.test.ts`), file);
     assert.ok(!files.includes("test/cluster/reads.test.ts"));
   }

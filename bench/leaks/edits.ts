@@ -14,7 +14,7 @@ const plant = (kind: string, place: RegExp): Edit => [place, `$& globalThis.plan
 export const edits: readonly Edit[] = [
   plant("requests", /received\(request\) \{(?=\s+this\.#countLatest)/),
   plant("connections", /this\.options\.scheduler\?\.accepted\?\.\(\);/),
-  plant("elections", /#record\(leader, term, previous, known\) \{/),
+  plant("elections", /#record\(leader, term, previous, knownReason\) \{/),
 
   // Claims in quick succession would otherwise delay each release by a minute.
   [/this\.#releaseDelayMs = [^;]*backoffFactorMax[^;]*;/, ""],
@@ -26,14 +26,14 @@ export const edits: readonly Edit[] = [
   // The slow, failed and traced requests of the last hour.
   constant("slowMax", "16", 1),
   [/requests\[15\]\.tookMs/, "requests[0].tookMs"],
-  [/const hourMs(\S*) = 36e5;(?=\s+const pieceMs)/, "const hourMs$1 = 0;"],
+  [/const retentionMs(\S*) = 36e5;(?=\s+const windowMs)/, "const retentionMs$1 = 0;"],
   [
-    /(?<=shelf\.failed\.length > )2 \* failedMax\) shelf\.failed = shelf\.failed\.slice\(-300\)/,
-    "1) shelf.failed.shift()",
+    /(?<=methodRequests\.failed\.length > )2 \* failedMax\) methodRequests\.failed = methodRequests\.failed\.slice\(-300\)/,
+    "1) methodRequests.failed.shift()",
   ],
   [
-    /(?<=this\.#asked\.length > )2 \* askedMax\S*\) this\.#asked = this\.#asked\.slice\(-300\)/,
-    "1) this.#asked.shift()",
+    /(?<=this\.#explicitlyTraced\.length > )2 \* explicitlyTracedMax\S*\) this\.#explicitlyTraced = this\.#explicitlyTraced\.slice\(-300\)/,
+    "1) this.#explicitlyTraced.shift()",
   ],
   // When and by whom revisions were made, in memory and in a file.
   constant("runsMax", "131072", 8),
@@ -46,7 +46,7 @@ export const edits: readonly Edit[] = [
   // The copy of the database that a leader keeps after it has sent a snapshot.
   constant("releaseDelayMs", "3e4", 1000),
   // The terms of compacted log entries.
-  constant("runsMax", "16384", 4),
+  constant("batchesMax", "16384", 4),
   // What is remembered of recent connections, refused clients and certificates.
   constant("flowsMax", "16384", 4),
   constant("requestsMax", "16384", 2),
@@ -65,13 +65,13 @@ export const edits: readonly Edit[] = [
   constant("rememberedResets", "256", 4),
   [/(?<=this\.#seen\.size >= )messagesMax\S*(?=\))/, "4"],
   // Header blocks that have been encoded or decoded before.
-  [/(?<=this\.#kept\.size >= )keptMax\S*(?=\) this\.#kept = new Map)/, "2"],
+  [/(?<=this\.#cache\.size >= )cacheEntriesMax\S*(?=\) this\.#cache = new Map)/, "2"],
   [/(?<=slots = new Array\()slotCount\S*(?=\))/, "1"],
   [/(?<=hash >>> 12\) & )63/, "0"],
   // The spare output buffers of a listener.
-  [/(?<=constructor\(keepMax = )32/, "1"],
+  [/(?<=constructor\(pooledMax = )32/, "1"],
   // The weak references to large records that responses have held.
-  constant("notedMin", "128", 2),
+  constant("sweepThresholdMin", "128", 2),
   // The last leaders.
   [/(?<=this\.changes\.slice\(0, )7/, "1"],
   [/(?<=this\.leaders\.slice\(-)7/, "1"],

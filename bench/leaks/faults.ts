@@ -85,9 +85,9 @@ async function awaitRedundancy(stage: Stage, member: MemberProcess): Promise<voi
 export const keptOfRemovedMembers: readonly RegExp[] = [
   /(Membership\.#removed|Buckets\.#buckets|Family\.#series|HistogramCell\.#counts)$/,
   // These hold the last handshake, whose header lists the removed members up to a limit.
-  /(Metadata\.wireFields|HpackDecoder\.scratch|BlockCache\.slots)$/,
+  /(Metadata\.wireFields|HpackDecoder\.scratch|HeaderBlockCache\.slots)$/,
   // A leader keeps one number for each peer in these until its term ends.
-  /(HeartbeatWatch\.#sentAtMs|ReadQueue\.#acknowledged)$/,
+  /(HeartbeatMonitor\.#sentAtMs|ReadQueue\.#acknowledged)$/,
   /^metric series$/,
   /^bytes of bucket.*\/base\//,
 ];

@@ -12,17 +12,21 @@ import { after, test } from "node:test";
 const defects = [
   [
     "packages/wal/src/format.ts",
-    "!== crc32c(bytes, at + 4, at + batchRecordBytes, previousChain)",
-    "=== -previousChain - 1",
+    "!== crc32c(bytes, at + 4, at + batchRecordBytes, previousChecksum)",
+    "=== -previousChecksum - 1",
   ],
   ["packages/raft/src/election.ts", "raft.log.isUpToDate(request.last)", "request.last.index >= 0"],
   ["packages/auth/src/auth-store.ts", "!root.roles.includes(rootName)", 'root.roles.includes("")'],
   [
     "packages/state-machine/src/apply/apply-request.ts",
-    "isGuarded ? checkPermission(state, context, findLeaseRefusal",
-    "!isGuarded ? checkPermission(state, context, findLeaseRefusal",
+    "checksPermissions\n        ? checkPermission(state, context, checkLeasePermission",
+    "!checksPermissions\n        ? checkPermission(state, context, checkLeasePermission",
   ],
-  ["apps/server/src/proxy/calls/range-calls.ts", "written(spans, revision)", "written(spans.slice(0, 0), revision)"],
+  [
+    "apps/server/src/proxy/calls/range-calls.ts",
+    "invalidate(spans, revision)",
+    "invalidate(spans.slice(0, 0), revision)",
+  ],
 ] as const;
 
 const { path: clone, remove } = mkdtempDisposableSync(join(tmpdir(), "planted-"));

@@ -23,46 +23,46 @@ export const safetyRules: readonly SafetyRule[] = [
     rule: "A failed sync is fatal, and is never acknowledged.",
     file: "packages/wal/src/segment-log.ts",
     breach: [
-      'this.#fail("sync", this.#fileName(), failure);',
-      'done(); this.#fail("sync", this.#fileName(), failure);',
+      'this.#fail("sync", this.#lastSegmentPath(), failure);',
+      'done(); this.#fail("sync", this.#lastSegmentPath(), failure);',
     ],
     test: "failures",
   },
   {
     rule: "A start rewrites the log's tail, which a failed sync may have left in the page cache alone.",
     file: "packages/wal/src/open-wal.ts",
-    breach: ["!rewriteTail(file, reading.synced, tail)", "false"],
+    breach: ["!rewriteTail(file, readResult.synced, tail)", "false"],
     test: "failures",
   },
   {
     rule: "A batch with a wrong checksum is never replayed.",
     file: "packages/wal/src/format.ts",
-    breach: ["!== crc32c(bytes, at + 4, at + batchRecordBytes, previousChain)", "=== -1"],
-    test: "damage",
+    breach: ["!== crc32c(bytes, at + 4, at + batchRecordBytes, previousChecksum)", "=== -1"],
+    test: "corruption",
   },
   {
     rule: "A member votes once in a term.",
     file: "packages/raft/src/election.ts",
     breach: ["raft.vote === candidate ||", "raft.vote !== undefined ||"],
-    test: "elect",
+    test: "election",
   },
   {
     rule: "A member votes only for a candidate whose log is at least as up to date.",
     file: "packages/raft/src/election.ts",
     breach: ["raft.log.isUpToDate(request.last)", "true"],
-    test: "elect",
+    test: "election",
   },
   {
     rule: "A vote is sent only after it is durable.",
     file: "packages/raft/src/election.ts",
     breach: ["raft.outbox.sendOncePersisted(raft.id, candidate,", "raft.outbox.send(raft.id, candidate,"],
-    test: "elect",
+    test: "election",
   },
   {
     rule: "A leader commits by counting replicas only entries of its own term.",
     file: "packages/raft/src/commit.ts",
     breach: ["raft.log.term(index) !== raft.term", "false"],
-    test: "lead",
+    test: "leader",
   },
   {
     rule: "Only one membership change is pending at a time.",
@@ -74,7 +74,7 @@ export const safetyRules: readonly SafetyRule[] = [
     rule: "A stored record with a wrong checksum is never returned.",
     file: "packages/mvcc/src/backend/format/record-decoder.ts",
     breach: [" || crc32c(stored) !== 0) throw", ") throw"],
-    test: "body/record-format",
+    test: "backend/record-format",
   },
   {
     rule: "A snapshot file with a wrong hash is not restored.",
@@ -115,15 +115,15 @@ export const safetyRules: readonly SafetyRule[] = [
   {
     rule: "An expired JWT identifies nobody.",
     file: "packages/auth/src/jwt-tokens.ts",
-    breach: ["nowSeconds < known.endsSeconds", "true"],
+    breach: ["nowSeconds < known.expiresAtSeconds", "true"],
     test: "tokens",
   },
   {
     rule: "A user needs a permission for the whole range of a request.",
     file: "packages/auth/src/auth-store.ts",
     breach: [
-      "rights[wanted].hasRange(range)",
-      'rights[wanted].hasRange({ kind: "key", key: range.key ?? range.start })',
+      "permissions[access].hasRange(range)",
+      'permissions[access].hasRange({ kind: "key", key: range.key ?? range.start })',
     ],
     test: "auth-store",
   },
@@ -131,10 +131,10 @@ export const safetyRules: readonly SafetyRule[] = [
     rule: "Apply checks a write against the permissions of that moment.",
     file: "packages/state-machine/src/apply/apply-request.ts",
     breach: [
-      "isGuarded ? checkPermission(state, context, findTxnRefusal",
-      "false ? checkPermission(state, context, findTxnRefusal",
+      "checksPermissions ? checkPermission(state, context, checkTxnPermission",
+      "false ? checkPermission(state, context, checkTxnPermission",
     ],
-    test: "apply/refusals",
+    test: "apply/rejections",
   },
   {
     rule: "A client certificate that fails verification is refused.",
@@ -158,7 +158,7 @@ export const safetyRules: readonly SafetyRule[] = [
     rule: "A linearizable read waits until its read index is applied.",
     file: "apps/server/src/core/lead/read-index-queue.ts",
     breach: [" || batch.index > index) return;", ") return;"],
-    test: "core/lead/read-gate",
+    test: "core/lead/read-index-queue",
   },
   {
     rule: "A leader stops relying on a quorum's confirmation when its leader lease expires.",
@@ -169,7 +169,7 @@ export const safetyRules: readonly SafetyRule[] = [
   {
     rule: "A member that has lost its log is not admitted under its old ID.",
     file: "apps/server/src/origin/verdict.ts",
-    breach: ["hasLostLog(call.from, theirs, own.claim)", "false"],
+    breach: ["hasLostLog(call.from, theirs, own.originStatement)", "false"],
     test: "origin/verdict",
   },
   {
@@ -184,7 +184,7 @@ export const safetyRules: readonly SafetyRule[] = [
   {
     rule: "A watcher ends when its user loses the permission to read its keys.",
     file: "apps/server/src/core/access/watch-access.ts",
-    breach: ["revision === this.#seenRevision", "true"],
+    breach: ["revision === this.#checkedRevision", "true"],
     test: "core/access/access",
   },
   {
@@ -220,13 +220,13 @@ export const safetyRules: readonly SafetyRule[] = [
   {
     rule: "A member that is known to see another store than its peer does not claim.",
     file: "apps/server/src/core/witness/claim-keeper.ts",
-    breach: ['if (this.#differs) return "different-stores";', ""],
+    breach: ['if (this.#storesDiffer) return "different-stores";', ""],
     test: "core/witness/store-check",
   },
   {
     rule: "A member claims only at a store that it has verified with its peer.",
     file: "apps/server/src/core/witness/store-check.ts",
-    breach: ["this.#verified.is(client.marks)", "true"],
+    breach: ["this.#verified.matches(client.fingerprints)", "true"],
     test: "core/witness/store-check",
   },
   {

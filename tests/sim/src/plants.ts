@@ -85,7 +85,7 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "read-behind-foretold": {
     file: "/packages/raft/dist/early-commit.js",
-    from: "return Math.max(log.committed, foretold);",
+    from: "return Math.max(log.committed, earlyCommit);",
     to: "return log.committed;",
     why: "a read does not see what a member was told ahead to be committed, and has shown",
   },
@@ -202,8 +202,8 @@ export const plants: Readonly<Record<string, Plant>> = {
   },
   "proposal-twice": {
     file: "/apps/server/dist/core/peers/peer-messenger.js",
-    from: ".duplicateFilter.take(header.incarnation, header.number))",
-    to: ".duplicateFilter.take(header.incarnation, header.number) && false)",
+    from: ".duplicateFilter.accept(header.incarnation, header.number))",
+    to: ".duplicateFilter.accept(header.incarnation, header.number) && false)",
     why: "a forwarded write that the network repeats is carried out twice",
     firstSeed: 33,
   },

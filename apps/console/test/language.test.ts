@@ -5,11 +5,11 @@ import { chinese } from "../src/language/chinese.js";
 
 const sources = join(import.meta.dirname, "../src");
 
-/** Every text that the page can say. */
+/** Every text that the page can show. */
 function textsInSources(): readonly string[] {
   const files = readdirSync(sources, { recursive: true, encoding: "utf8" }).filter((name) => /\.tsx?$/.test(name));
   const texts = files.flatMap((name) =>
-    [...readFileSync(join(sources, name), "utf8").matchAll(/\bsay\(\s*("(?:[^"\\]|\\.)*")/g)].map(
+    [...readFileSync(join(sources, name), "utf8").matchAll(/\btranslate\(\s*("(?:[^"\\]|\\.)*")/g)].map(
       ([, text = ""]) => text,
     ),
   );

@@ -31,7 +31,7 @@ describe("visibleText", () => {
     expect(visibleText(fromText("\\x41\t\n\r"), "block")).toBe("\\x41\t\n\\x0d");
   });
 
-  it("shows any bytes as a visible text that typedBytes reads back", () => {
+  it("shows any bytes as a visible text that parseTypedBytes reads back", () => {
     const property = fc.property(anyBytes, (bytes) => {
       const text = visibleText(bytes);
       expect(text).not.toMatch(/[\p{C}\p{Zl}\p{Zp}]/u);

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { type LogFields, silentLogger } from "../src/index.js";
 import { RejectionLog } from "../src/rejection-log.js";
 
-it("a RefusalLog tells the first refusal at once, and those of the next ten seconds together", () => {
+it("a RejectionLog tells the first refusal at once, and those of the next ten seconds together", () => {
   const lines: unknown[] = [];
   let nowMs = 0;
   const clock = { monotonicMs: () => nowMs, wallMs: () => 0, after: () => ({ cancel: () => {} }) };

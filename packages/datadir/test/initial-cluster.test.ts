@@ -84,7 +84,7 @@ describe("clusterOfOne", () => {
   });
 });
 
-describe("missingLocal, sharedUrl, describeMismatch", () => {
+describe("findMissingLocalError, findDuplicateUrlError, describeMismatch", () => {
   it("name what does not fit, as etcd does", () => {
     const cluster = mustParse("a=http://h:1,b=http://h:1");
     expect(findMissingLocalError(cluster, "d")).toBe(

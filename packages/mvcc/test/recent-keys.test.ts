@@ -226,7 +226,7 @@ describe("the limits of RecentKeys", () => {
   });
 });
 
-it("RecordMemory fills a chunk to its last byte, and gives a record above 16 KiB a chunk of its own", () => {
+it("RecordArena fills a chunk to its last byte, and gives a record above 16 KiB a chunk of its own", () => {
   const memory = new RecordArena();
   const head = memory.reserve(0);
   const first = memory.bytes;

@@ -148,7 +148,7 @@ it("a slice of a rewrite ends with the row that reaches 4 MiB", () => {
 
 it("a rewrite that has not begun, or cannot, says why", () => {
   const path = scratchDirectory();
-  const size = { pages: 10, freePages: 2, slackPages: 0, pageBytes: 1000 } as never;
+  const size = { pages: 10, freePages: 2, unusedPages: 0, pageBytes: 1000 } as never;
   const noSpace = { kind: "no-space", neededBytes: expect.toSatisfy((needed) => needed > 8000) };
   const failWith = (code: string) => () => {
     throw errorWith(code);

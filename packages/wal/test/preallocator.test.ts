@@ -86,7 +86,7 @@ function buildRecorded(bytesMax = segmentBytesMax, preallocates = true) {
   return { ahead, begin, failures, taken: () => calls.splice(0) };
 }
 
-describe("the calls of SpaceAhead", () => {
+describe("the calls of Preallocator", () => {
   it("fill a short segment page by page behind the batches, and then the next one", () => {
     const { ahead, taken } = buildRecorded(10_000);
     expect(prepareAll(ahead, 5000)).toBe(1);
@@ -129,7 +129,7 @@ describe("the calls of SpaceAhead", () => {
     expect([ahead.isBehind(11 * mib), ahead.isBehind(11 * mib + 1)]).toEqual([false, true]);
   });
 
-  it("stop while batches are long on average, and without `fillAhead`", () => {
+  it("stop while batches are long on average, and without `preallocates`", () => {
     const { ahead } = buildRecorded();
     const after = (batchBytes: number): boolean => {
       ahead.recordBatch(batchBytes);

@@ -40,8 +40,8 @@ export async function openRoles(checkout: string, directory: string) {
   const { memberTarget } = await load("apps/ctl/dist/connection/member-target.js");
   const { tlsOptionsOf } = await server("api/listen/open-listeners");
   const { peerTlsOf } = await server("api/listen/peer-tls");
-  const { listenerTls, pagesTls } = await server("proxy/client-tls");
-  const { provenMembers } = await server("proxy/discover");
+  const { listenerTls, memberHttpTls } = await server("proxy/client-tls");
+  const { verifyMembers } = await server("proxy/discover");
   const { MemberTransport } = await server("proxy/members/member-transport");
   const { connectEndpoint } = await server("lifecycle/join/connect-endpoint");
   const ports = { ...systemPorts(), logger };
@@ -67,7 +67,7 @@ export async function openRoles(checkout: string, directory: string) {
 
   const listeners: Listener[] = [];
   async function listening(name: string, settings: unknown, allows = (_: GoVerdict) => true): Promise<Role> {
-    const tls = tlsOptionsOf(settings, { takesPlain: false }, { logger });
+    const tls = tlsOptionsOf(settings, { acceptsPlain: false }, { logger });
     const http = (_: Request, info: { commonName?: string }) => new Response(`<${info.commonName ?? ""}>`);
     const listener: Listener = createListener({ tls, http }, ports);
     listeners.push(listener);
@@ -157,7 +157,7 @@ export async function openRoles(checkout: string, directory: string) {
       transport.unary("/etcdserverpb.KV/Range", new Uint8Array(), { metadata: new Map() }).catch(ignore);
       return () => transport.close();
     }),
-    dialing("gRPC proxy's pages", (port, host, ca) => send(port, peerTarget(urlOf(host, port), pagesTls({ ca })))),
+    dialing("gRPC proxy's pages", (port, host, ca) => send(port, peerTarget(urlOf(host, port), memberHttpTls({ ca })))),
     {
       name: "gateway's discovery",
       verifies: "server",
@@ -167,7 +167,7 @@ export async function openRoles(checkout: string, directory: string) {
       async run(chain, presenter) {
         const { port, onlyFor } = await serveOnce(presenter);
         const options = { domain: chain.host, tls: { ca: trust(chain) } };
-        const proven: Promise<unknown> = onlyFor(() => provenMembers([{ host: chain.host, port }], options));
+        const proven: Promise<unknown> = onlyFor(() => verifyMembers([{ host: chain.host, port }], options));
         return proven.then(
           () => accepted,
           () => refused,

@@ -10,7 +10,7 @@ import { isMemberName } from "../../src/process/available-memory.js";
 import { FakeServer } from "../fake-server.js";
 import { runFake } from "../fake-world.js";
 
-const withSpare = (mebibytes: number) => ({ spareBytes: () => mebibytes * 2 ** 20 }) as never;
+const withSpare = (mebibytes: number) => ({ availableMemoryBytes: () => mebibytes * 2 ** 20 }) as never;
 
 it("refuses a command only if it does not fit beside the member", () => {
   expect(() => requireMemory(withSpare(20), 20 * 2 ** 20)).not.toThrow();

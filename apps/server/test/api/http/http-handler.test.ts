@@ -150,7 +150,7 @@ describe("health", () => {
 
   it("is not ready while the client ports are closed, which is not reported as corruption", async () => {
     const { member, handler } = build();
-    Object.assign(member, { closedPorts: async () => "the member is stopping" });
+    Object.assign(member, { whyClientPortsClosed: async () => "the member is stopping" });
     const response = await ask(handler, { target: "/readyz" });
     expect(response.status).toBe(503);
     expect(await response.text()).toContain("[-]client_ports failed: the member is stopping\n");

@@ -2,11 +2,11 @@ import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
 
 const script = `
-  const { batchBackgroundThreads } = require("../../../dist/lifecycle/process/background-thread-policy.js");
+  const { useBatchSchedulingForBackgroundThreads } = require("../../../dist/lifecycle/process/background-thread-policy.js");
   const start = (name) => events.once(new worker_threads.Worker("setInterval(() => {}, 1000)", { eval: true, name }), "online");
   (async () => {
     await Promise.all([start("wal"), start("mvcc-store")]);
-    batchBackgroundThreads({ after: (_, run) => run() });
+    useBatchSchedulingForBackgroundThreads({ after: (_, run) => run() });
     await start("mvcc-read");
     await timers.promises.setImmediate();
     for (const thread of fs.readdirSync("/proc/self/task")) fs.writeSync(1, fs.readFileSync("/proc/self/task/" + thread + "/stat"));

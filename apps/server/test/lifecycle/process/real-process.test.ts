@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import { describe, expect, it } from "vitest";
 
 const built = new URL("../../../dist/lifecycle/process/real-process.js", import.meta.url);
-const program = `import { realProcess } from ${JSON.stringify(built.href)};
-realProcess().onUncaught((error) => console.log(error.message));
+const program = `import { realProcessContext } from ${JSON.stringify(built.href)};
+realProcessContext().onUncaught((error) => console.log(error.message));
 void Promise.reject(new Error("broken"));`;
 
 describe("an error in a callback of a promise", () => {

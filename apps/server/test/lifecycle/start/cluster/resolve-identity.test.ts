@@ -46,7 +46,7 @@ async function found(argv: readonly string[], hosts: Readonly<Record<string, str
 
 const advertise = "--initial-advertise-peer-urls=http://127.0.0.1:2380";
 
-describe("foundCluster", () => {
+describe("resolveIdentity", () => {
   it("gives a member of default settings the ids it has in etcd", async () => {
     expect(await found([])).toMatchObject({ member: 0x8e9e05c52164694dn, cluster: 0xcdf818194e3a8c32n });
   });
@@ -125,7 +125,7 @@ describe("foundCluster", () => {
   });
 });
 
-describe("foundCluster, joining", () => {
+describe("resolveIdentity, joining", () => {
   const argv = [
     "--name=b",
     "--initial-cluster=a=http://127.0.0.1:2380,b=http://127.0.0.1:2382",

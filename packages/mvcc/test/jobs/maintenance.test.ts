@@ -17,10 +17,11 @@ function build(size: Partial<BackendSize> = {}, given: Partial<CompactionSetting
     compactionBatchLimit: 7,
     compactionSleepMs: 0,
     compactionRewriteBytes: 1,
+    compactionBacklogBytes: Number.POSITIVE_INFINITY,
     quotaBytes: 1e9,
     ...given,
   };
-  const own = { settings, onFinished: vi.fn(), chargedBytes: () => jobs.size.pages * 1000 };
+  const own = { settings, onFinished: vi.fn(), chargedBytes: () => jobs.size.pages * 1000, isAnyAwaited: () => false };
   const compactions = new Compactions({ ...jobs.parts, ...own }, { finished: undefined, requested });
   jobs.scheduler.add(compactions);
   const defragmentations = new Defragmentations({ ...jobs.parts, compactions });

@@ -17,7 +17,7 @@ function build(size: Partial<BackendSize> = {}, given: Partial<CompactionSetting
     compactionBatchLimit: 7,
     compactionSleepMs: 0,
     compactionRewriteBytes: 1,
-    compactionBacklogBytes: Number.POSITIVE_INFINITY,
+    compactionBacklogBytes: 0,
     quotaBytes: 1e9,
     ...given,
   };

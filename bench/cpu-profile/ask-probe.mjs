@@ -14,7 +14,7 @@ export function serverWithProbe(members = 1) {
   return server;
 }
 
-/** @param question one of probe.mjs's commands. */
+/** @param request one of probe.mjs's commands. */
 export function askProbe(server, request, pid = server.pid) {
   return new Promise((resolve, reject) => {
     const chunks = [];

@@ -1,7 +1,7 @@
 import { SourceMap } from "node:module";
 
 /**
- * A source map by whole lines: enough for stack traces, a hundredth of its size. Its form is BundlePlaces of src/lifecycle/process/bundle-line-map.ts.
+ * A source map by whole lines: enough for stack traces, a hundredth of its size. Its form is LineMap of src/lifecycle/process/bundle-line-map.ts.
  * @param code the bundled text. @param map its source map.
  */
 export function placesOf(code, map) {

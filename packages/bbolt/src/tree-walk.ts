@@ -19,7 +19,7 @@ export class TreeWalk {
   readonly #root: TreeRoot;
   readonly #onPage: (page: number, pages: number) => void;
 
-  /** @param seen is called for every page that is read, with its length in pages. */
+  /** @param onPage is called for every page that is read, with its length in pages. */
   constructor(pages: Pages, root: TreeRoot, onPage: (page: number, pages: number) => void = () => {}) {
     this.#pages = pages;
     this.#root = root;

@@ -122,7 +122,7 @@ export function closedError(): ClientError {
 
 /**
  * Whether the same request may succeed later, or at another member.
- * @param others whether the client has another endpoint, which helps if this one is a learner.
+ * @param hasOtherEndpoints whether the client has another endpoint, which helps if this one is a learner.
  */
 export function isRetryable(error: ClientError, hasOtherEndpoints: boolean): boolean {
   if (error.code === "etcd/learner") return hasOtherEndpoints;

@@ -69,7 +69,7 @@ export class EndpointSet {
   /**
    * Picks the endpoint for the next attempt.
    * @param url forces this endpoint.
-   * @param not the endpoint that has just failed.
+   * @param previous the endpoint that has just failed.
    * @param excluded endpoints that do not implement the method.
    * @throws ClientError "client/bad-endpoint" for a URL that is not among the client's.
    */

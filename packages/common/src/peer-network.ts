@@ -78,7 +78,7 @@ export interface OriginChecker {
   /** The origin statement that this member sends with each call to a peer, in printable ASCII. */
   claim(): string;
   /**
-   * @param claim the caller's origin statement, or undefined if its release sends none.
+   * @param originStatement the caller's origin statement, or undefined if its release sends none.
    * @returns why the caller is rejected, or undefined to admit it.
    */
   refusal(from: MemberId, originStatement: string | undefined): string | undefined;

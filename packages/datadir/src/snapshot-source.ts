@@ -42,7 +42,7 @@ function isWritable(directory: string): boolean {
 /**
  * Checks the structure of a whole database file. A copy of a file that was being written to may be
  * readable and still mix two states.
- * @param at where it is opened, see `readablePath`.
+ * @param readable where it is opened, see `readablePath`.
  * @throws DatadirError "datadir/corrupt", "datadir/in-use", and what opening it throws.
  */
 export function checkStructure(path: string, readable: string): void {

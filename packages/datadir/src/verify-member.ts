@@ -14,7 +14,7 @@ export type Finding = Readonly<{ isOk: boolean; text: string }>;
 
 /**
  * Verifies the log and the database of a stopped member, and that they belong together. It changes nothing.
- * @param inWords formats an error for the user.
+ * @param describeError formats an error for the user.
  */
 export function verifyMember(
   paths: MemberPaths,

@@ -13,7 +13,7 @@ export type LogCaller = Readonly<{
 
 /**
  * Finds the source location of a log call from the stack.
- * @param below the logging function. Its frame, and those of the functions that it called, are omitted.
+ * @param loggingFunction the logging function. Its frame, and those of the functions that it called, are omitted.
  */
 export function callerOf(loggingFunction: (...values: never[]) => void, options: { withStack: boolean }): LogCaller {
   const limit = Error.stackTraceLimit;

@@ -60,7 +60,7 @@ export class SimulatedMachine {
 
   /**
    * Prepares the database files that the next process will find. Call it at the moment of the crash.
-   * @param mark the database's progress, or undefined if it was not open.
+   * @param progress the database's progress, or undefined if it was not open.
    */
   loseDatabase(kind: "process" | "power", progress: DatabaseProgress | undefined): void {
     this.#durable = Math.max(this.#durable, progress?.durable ?? 0);

@@ -58,7 +58,7 @@ export function getUint53(bytes: Uint8Array, at: number): number {
 /**
  * Writes a record except for its checksum, which the thread that writes the file adds.
  * Padding bytes are never zero, so a complete record ends with a nonzero byte and a torn one with zero.
- * @param head a prefix of the record's data, written before `data`.
+ * @param header a prefix of the record's data, written before `data`.
  * @returns the offset after the record.
  */
 export function putRecord(

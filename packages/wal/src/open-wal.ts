@@ -33,7 +33,7 @@ const defaultPendingBytesMax = 256 * 1024 * 1024;
 /**
  * Opens or creates the log in a directory. A torn batch at the end is truncated. Recovered records that may not have
  * been synced are rewritten and synced, so that they cannot be lost after the caller has acted on them.
- * @param given omitted ports default to the real implementations. The default `fatal` ends the process.
+ * @param givenPorts omitted ports default to the real implementations. The default `fatal` ends the process.
  * @throws WalError "wal/corrupt", "wal/missing-segment", "wal/foreign", "wal/newer-version", "wal/no-space", "wal/io";
  * "wal/locked" when the log is already open.
  */

@@ -19,7 +19,7 @@ function variableOf(flag: string): string {
 /**
  * Sets flags from their environment variables. As in etcdctl, an unknown or empty variable is logged as a warning, and
  * a value that does not parse is ignored.
- * @param own the variables that the command reads itself, which cause no warning.
+ * @param commandVariables the variables that the command reads itself, which cause no warning.
  * @throws CommandFailure when a flag and its variable are both set.
  */
 export function applyEnvironment(

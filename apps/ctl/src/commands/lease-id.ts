@@ -4,7 +4,7 @@ import { parseInt64, ValueError } from "../cli/go-values.js";
 
 /**
  * Reads the id of a lease, in hexadecimal.
- * @param what the name of the argument in the error message, such as "lease ID".
+ * @param argumentName the name of the argument in the error message, such as "lease ID".
  * @throws CommandFailure, exit code 128
  */
 export function parseLeaseId(text: string, argumentName: string): bigint {

@@ -52,7 +52,7 @@ export function badArguments(message: string): CommandFailure {
 
 /**
  * Reads the id of a member, in hexadecimal.
- * @param words builds the error message from Go's parse error.
+ * @param formatError builds the error message from Go's parse error.
  * @throws CommandFailure, exit code 128
  */
 export function parseMemberId(

@@ -60,7 +60,7 @@ The directory must be empty or absent; lost+found may be in it. Nothing is overw
 /**
  * Delegates a command to `quorateutl`, because etcdctl had these commands itself up to 3.5. Connection flags and
  * variables are not passed on.
- * @param words the command's path in `quorateutl`.
+ * @param commandPath the command's path in `quorateutl`.
  * @param flags the flags to pass on if they were given.
  * @throws CommandFailure if `quorateutl` is not installed.
  */

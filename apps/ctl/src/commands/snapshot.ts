@@ -170,7 +170,7 @@ async function fetchInto(
 }
 
 /**
- * Runs a file operation. @param words the error message up to the system's reason. @throws CommandFailure, exit code 5
+ * Runs a file operation. @param messagePrefix the error message up to the system's reason. @throws CommandFailure, exit code 5
  */
 function tryFileOperation<T>(run: () => T, messagePrefix: string): T {
   try {

@@ -37,7 +37,7 @@ export function readWatchVariables(world: World): readonly string[] {
 
 /**
  * Splits the arguments into the key range and the program that follows `--`.
- * @param given the key and range end from the environment. If there are any, the command line must have none.
+ * @param envKeys the key and range end from the environment. If there are any, the command line must have none.
  * @throws CommandFailure, exit code 128
  */
 export function parseWatchArguments(

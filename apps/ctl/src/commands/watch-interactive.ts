@@ -15,7 +15,7 @@ type ActiveWatch = { readonly watch: Watch<Uint8Array, Uint8Array>; pendingProgr
 
 /**
  * Reads lines `watch [options] <key> [range_end] [-- program]` and `progress` until the input ends, or something fails.
- * @param given the key and range end from environment variables.
+ * @param envKeys the key and range end from environment variables.
  * @throws CommandFailure always, because the end of the input is an error too.
  */
 export async function watchInteractively(context: Context, envKeys: readonly string[]): Promise<never> {

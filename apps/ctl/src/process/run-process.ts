@@ -9,7 +9,7 @@ import { availableMemoryBesideMember } from "./available-memory.js";
 /**
  * Runs a program with the arguments of this process, and then exits the process.
  * @param program builds the command tree. It may omit commands that the arguments do not name.
- * @param usualName the program name to use if the launcher passes none.
+ * @param defaultName the program name to use if the launcher passes none.
  */
 export function runProcess(
   program: (name: string, argv: readonly string[]) => Command,

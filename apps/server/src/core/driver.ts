@@ -315,7 +315,7 @@ export class Driver {
 
   /**
    * Appends to the WAL.
-   * @param after the messages to send once the write is durable.
+   * @param afterPersist the messages to send once the write is durable.
    */
   #persist(request: PersistRequest, afterPersist: readonly Envelope[]): void {
     const { log, wal, spans, stages, stall, installSnapshot } = this.#dependencies;

@@ -110,7 +110,7 @@ function createStarter(writeCodeCache: () => Promise<void>): StartMember {
     })(context);
 }
 
-/** @param keepCode writes the code cache, unless it is there. */
+/** @param writeCodeCache writes the code cache, unless it is there. */
 export function runMember(writeCodeCache: () => Promise<void>): void {
   host.on("message", (message: ToThread) => {
     if (message.kind === "stop") return stop();

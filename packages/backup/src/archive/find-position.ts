@@ -52,7 +52,7 @@ export type FoundPosition = Readonly<{
 
 /**
  * Lists the archive to find the end of the timeline that a history continues.
- * @param fresh the name of the new timeline, if there is none.
+ * @param newTimeline the name of the new timeline, if there is none.
  * @throws ArchiveError for an archive of another cluster, key or format; the store's error.
  */
 export async function findPosition(

@@ -139,7 +139,7 @@ export class DirectoryStore implements ConditionalStore {
     );
   }
 
-  /** @param entered the IDs of the folders above this one, which prevent a cycle of links. */
+  /** @param ancestors the IDs of the folders above this one, which prevent a cycle of links. */
   async *#walk(folder: string, query: Query, ancestors: readonly string[]): AsyncGenerator<ObjectInfo> {
     const { prefix, after, signal } = query;
     const path = join(this.#root, folder);

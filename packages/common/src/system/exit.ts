@@ -7,7 +7,7 @@ const shell = "/bin/sh";
 
 /**
  * Ends this process without waiting for its other threads. Returns if this system offers no way to.
- * @param from as for `loadSystemCalls`.
+ * @param moduleUrl as for `loadSystemCalls`.
  */
 export function tryExitAtOnce(code: number, moduleUrl: string): void {
   ifAvailable(() => loadSystemCalls(moduleUrl).call("void _exit(int status)")(code));

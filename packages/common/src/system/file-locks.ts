@@ -24,14 +24,14 @@ const flock = { shared: 1, exclusive: 2, none: 8, withoutWaiting: 4 } as const;
 export class FileLocks {
   readonly #moduleUrl: string;
 
-  /** @param from see `loadSystemCalls`. */
+  /** @param moduleUrl see `loadSystemCalls`. */
   constructor(moduleUrl: string) {
     this.#moduleUrl = moduleUrl;
   }
 
   /**
    * Locks an empty file of Quorate's, and creates it if necessary.
-   * @param substitute takes a conflicting lock where the call is unavailable.
+   * @param fallback takes a conflicting lock where the call is unavailable.
    */
   lockOwn(path: string, fallback?: (path: string) => Unlock | undefined): Unlock | undefined {
     let unlock: Unlock | undefined;

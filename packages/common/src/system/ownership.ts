@@ -97,7 +97,7 @@ function mayBelongToService(owner: Stats, reference: string | undefined): boolea
 /**
  * Gives a file or directory that root has just created to the owner of its directory, if that user has a member's data there.
  * It does nothing for other users. It does not open the file, so locks on it stay. Never throws.
- * @param model a file or directory that is known to be the service's. Its owner then gets the new one.
+ * @param reference a file or directory that is known to be the service's. Its owner then gets the new one.
  */
 export function inheritOwner(path: string, reference?: string): void {
   if (!isRoot()) return;

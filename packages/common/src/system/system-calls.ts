@@ -49,7 +49,7 @@ export function ifAvailable<Result>(calls: () => Result): Result | undefined {
 
 /**
  * Loads the C library, which takes about 20 ms the first time.
- * @param from the URL of a module whose package depends on koffi. This package does not, because clients use it too.
+ * @param moduleUrl the URL of a module whose package depends on koffi. This package does not, because clients use it too.
  * @throws an error for which `isUnavailable` holds.
  */
 export function loadSystemCalls(moduleUrl: string): SystemCalls {

@@ -83,7 +83,7 @@ export function findDuplicateUrlError(cluster: InitialCluster): string | undefin
 
 /**
  * Says how the URLs of this member in the cluster differ from the ones it advertises, when they do.
- * @param resolved why they are not equal after names have been resolved; undefined when they are.
+ * @param differenceReason why they are not equal after names have been resolved; undefined when they are.
  */
 export function describeMismatch(
   ours: Readonly<{ name: string; listed: readonly MemberUrl[]; advertised: readonly MemberUrl[] }>,

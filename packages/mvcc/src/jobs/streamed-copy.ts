@@ -41,7 +41,7 @@ export class StreamedCopy implements StoreCopy {
     return this.#stopping.signal;
   }
 
-  /** Resolves once the size is known. @param making settles when the thread has ended. */
+  /** Resolves once the size is known. @param writing settles when the thread has ended. */
   async start(writing: Promise<void>): Promise<void> {
     const end = (outcome: { error: unknown } | "made"): void => {
       this.#outcome = outcome;

@@ -39,7 +39,7 @@ export class Searches<Handle> {
 
   /**
    * Does one step of the search for `first`.
-   * @param round the watchers that could share a scan with it.
+   * @param readGroup the watchers that could share a scan with it.
    * @returns the search when it can be read.
    */
   step(

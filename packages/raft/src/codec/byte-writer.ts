@@ -11,7 +11,7 @@ export class ByteWriter {
   #bytes: Uint8Array;
   #length = 0;
 
-  /** @param room the initial capacity in bytes, or the buffer to write into. */
+  /** @param capacityOrBuffer the initial capacity in bytes, or the buffer to write into. */
   constructor(capacityOrBuffer: number | Uint8Array = initialBytes) {
     this.#bytes = typeof capacityOrBuffer === "number" ? new Uint8Array(capacityOrBuffer) : capacityOrBuffer;
   }

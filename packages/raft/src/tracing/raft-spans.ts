@@ -65,7 +65,7 @@ export class RaftSpans<Key = string> {
     return this.#entries.get(key)?.contextFor(peer);
   }
 
-  /** The driver gives a proposal up. @param fault becomes `error.type`. */
+  /** The driver gives a proposal up. @param errorType becomes `error.type`. */
   dropped(key: Key, errorType: string): void {
     this.#entries.get(key)?.abandon(errorType);
     this.#entries.delete(key);

@@ -22,7 +22,7 @@ export class RetainedTxn {
     this.#request = request;
   }
 
-  /** @see ResponseBody.release */
+  /** @see DeferredResponse.release */
   release(): void {
     this.#encoded ??= TxnRequest.encode(this.#request as TxnRequest);
     this.#request = undefined;

@@ -80,8 +80,8 @@ const wrappingBytesMax = 32;
 
 /**
  * Wraps an encoded request in an `InternalRaftRequest`.
- * @param body the request as the client sent it. It is copied unless there is enough padding around it.
- * @param room how many bytes on each side of `request` in its buffer may be overwritten.
+ * @param request the request as the client sent it. It is copied unless there is enough padding around it.
+ * @param paddingBytes how many bytes on each side of `request` in its buffer may be overwritten.
  * @returns the bytes that a protobuf encoder would produce. Nothing else writes to them.
  */
 export function encodeEntry(field: number, request: Uint8Array, id: RequestId, paddingBytes = 0): Uint8Array {

@@ -52,7 +52,7 @@ export class ResponseWriter {
   #openedCount = 0;
   #expectedLength = 0;
 
-  /** @param measured the writer of the first pass over the same response, which knows the nested lengths. */
+  /** @param firstPass the writer of the first pass over the same response, which knows the nested lengths. */
   constructor(firstPass?: ResponseWriter) {
     this.#isSecondPass = firstPass !== undefined;
     this.#lengths = firstPass === undefined ? [] : firstPass.#lengths;

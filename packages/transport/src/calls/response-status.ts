@@ -8,8 +8,8 @@ function headerValue(fields: readonly HeaderField[], name: string): string | und
 
 /**
  * The gRPC status of a response that has ended.
- * @param last the header block that ended the stream. Empty if a DATA frame ended it.
- * @param first the initial headers. Empty for a trailers-only response.
+ * @param trailers the header block that ended the stream. Empty if a DATA frame ended it.
+ * @param headers the initial headers. Empty for a trailers-only response.
  */
 export function statusOf(trailers: readonly HeaderField[], headers: readonly HeaderField[]): Status {
   const fields = headerValue(trailers, "grpc-status") === undefined ? headers : trailers;

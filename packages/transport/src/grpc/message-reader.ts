@@ -7,7 +7,7 @@ import { tooMuchUnfinished } from "./violations.js";
 /** Receives complete messages. */
 export interface MessageSink {
   /**
-   * @param isOwn true if the message has its own buffer, which the sink may retain. Otherwise it is a view that is
+   * @param isOwned true if the message has its own buffer, which the sink may retain. Otherwise it is a view that is
    *   valid only during the call.
    * @returns false to pause reading.
    */

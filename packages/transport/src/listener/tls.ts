@@ -30,7 +30,7 @@ export interface TlsOptions {
   /**
    * An additional check of a verified client certificate's names. Returning a string rejects the client, and the string
    * is logged. Nothing is read from the client until the check completes.
-   * @param deviates tells whether the chain passed only because OpenSSL accepts it, and Go would not.
+   * @param isValidOnlyForOpenSsl tells whether the chain passed only because OpenSSL accepts it, and Go would not.
    */
   readonly checkClient?: (
     socket: TLSSocket,

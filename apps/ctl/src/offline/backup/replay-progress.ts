@@ -22,7 +22,7 @@ export class StepProgress {
     this.#terminal = new Progress(world);
   }
 
-  /** @param share the completed fraction of the work, from 0 to 1. If it is given, a progress bar is shown. */
+  /** @param fraction the completed fraction of the work, from 0 to 1. If it is given, a progress bar is shown. */
   readonly onReplayProgress = (progress: ReplayProgress, fraction?: number): void => {
     const text =
       progress.kind === "base"

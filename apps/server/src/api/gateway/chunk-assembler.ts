@@ -18,7 +18,7 @@ export class ChunkAssembler implements Pick<HttpCall, "write"> {
   #buffered = "";
   #isSplit = false;
 
-  /** @param mayHold a further condition for assembling that much of a message, which is checked at each part. */
+  /** @param mayBuffer a further condition for assembling that much of a message, which is checked at each part. */
   constructor(http: HttpCall, budget: ChunkBudget, mayBuffer: (bytes: number) => boolean = () => true) {
     this.#mayBuffer = mayBuffer;
     this.#http = http;

@@ -51,7 +51,7 @@ export class Gateway implements HttpCalls {
   readonly #parsedHeaders = new WeakMap<HeaderPairs, ParsedHeaders>();
 
   /**
-   * @param ports.needsCallers whether authentication is enabled.
+   * @param ports.isAuthEnabled whether authentication is enabled.
    * @param ports.unsentBytes the memory of all responses that wait for their clients.
    */
   constructor(

@@ -176,7 +176,7 @@ export class StreamBodyReader implements BodyReader {
   #bytesSinceYield = 0;
   #handlerWantsMore = true;
 
-  /** @param turn yields to the scheduler, so that a long body is read no faster than its messages are handled. */
+  /** @param defer yields to the scheduler, so that a long body is read no faster than its messages are handled. */
   constructor(route: Route, http: HttpCall, call: LocalCall, budget: BodyBudget, defer: (run: () => void) => void) {
     this.#defer = defer;
     this.#route = route;

@@ -96,7 +96,7 @@ export class CallRecorder {
 
   /**
    * Builds the trailers with the stage timings of a call that is about to be answered.
-   * @param refusal the error message if the call fails, or else an empty string.
+   * @param rejection the error message if the call fails, or else an empty string.
    */
   getTraceTrailers(call: object, rejection: string, callback: (trailers: Metadata) => void): void {
     const endMs = this.#clock.monotonicMs();

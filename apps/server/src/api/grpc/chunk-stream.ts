@@ -10,7 +10,7 @@ function fail(call: StreamCall, errorDetail: ErrorDetail): void {
 /**
  * Serves a server-streaming call with chunks that the core produces one at a time. The next chunk is pulled only when
  * the socket's buffer has space, so a slow client holds one chunk in memory and not the whole response.
- * @param ask sends the request to the core, under the given request ID.
+ * @param sendRequest sends the request to the core, under the given request ID.
  */
 function open(api: ApiLayer, call: StreamCall, sendRequest: (serial: number) => void): void {
   const serial = api.registerChunkReader({

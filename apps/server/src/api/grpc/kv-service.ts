@@ -136,7 +136,7 @@ function compact(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): vo
 /**
  * Wraps a request in a log entry, with its bytes as the client sent them, and proposes the entry.
  * @param field the type of the request, a value of `EntryField`.
- * @param room spare bytes on either side of `encodedRequest`, in which the entry can be built without a copy.
+ * @param paddingBytes spare bytes on either side of `encodedRequest`, in which the entry can be built without a copy.
  * @param coversRange whether applying the request may touch much more data than the request holds.
  */
 export function propose(

@@ -38,7 +38,7 @@ export class LargeResponses {
 
   /**
    * Receives a chunk from the core. The first chunk of a response is empty.
-   * @param ended is called when the whole response has been written, or the client has cancelled.
+   * @param onEnded is called when the whole response has been written, or the client has cancelled.
    */
   receiveChunk(
     call: ChunkedResponseCall,

@@ -20,9 +20,9 @@ export type ConnectionLimits = Readonly<Record<Kind, ConnectionRoom>>;
 /**
  * Divides the process's file descriptors so that connections cannot exhaust them: a member that cannot create a WAL
  * segment has to exit.
- * @param filesMax the limit on open files, or 0 if unknown.
+ * @param descriptorsMax the limit on open files, or 0 if unknown.
  * @param ports the number of listening ports of each kind.
- * @param frontThreads threads that serve clients, each with its own listener for each port.
+ * @param apiThreads threads that serve clients, each with its own listener for each port.
  */
 export function connectionLimits(
   descriptorsMax: number,

@@ -175,7 +175,7 @@ export class LocalReads {
     return undefined;
   }
 
-  /** @param news a length byte, the encoded response header, and then the update for the replica. */
+  /** @param update a length byte, the encoded response header, and then the update for the replica. */
   #serveBatch(ranges: readonly RangeRequest[], update: Uint8Array): void {
     const headerEnd = 1 + (update[0] as number);
     const header = update.subarray(1, headerEnd);

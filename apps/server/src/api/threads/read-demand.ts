@@ -14,7 +14,7 @@ export class ReadDemand {
   #sinceMs = 0;
   #isHigh = false;
 
-  /** @param over is called when demand changes from high to low. */
+  /** @param onQuiet is called when demand changes from high to low. */
   constructor(clock: Clock, onQuiet: () => void) {
     this.#clock = clock;
     this.#onQuiet = onQuiet;

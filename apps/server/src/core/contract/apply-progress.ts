@@ -35,7 +35,7 @@ export class ApplyProgress {
 
   /**
    * Waits until an entry is applied, but no longer than `timeoutMs`.
-   * @param run is called once: immediately if the entry is already applied, and with false after a timeout.
+   * @param callback is called once: immediately if the entry is already applied, and with false after a timeout.
    */
   whenApplied(index: LogIndex, timeoutMs: number, callback: (isApplied: boolean) => void): void {
     if (this.applied.index >= index) return callback(true);

@@ -29,7 +29,7 @@ export class InputQueue {
 
   /**
    * Connects the Raft driver, which is built after this queue.
-   * @param take steps the inputs and processes the resulting `Ready`. It returns false if there was none.
+   * @param stepInputs steps the inputs and processes the resulting `Ready`. It returns false if there was none.
    * @param mayStepEarly whether inputs may be stepped before the iteration ends.
    */
   open(stepInputs: (inputs: readonly RaftInput[]) => boolean, mayStepEarly = (): boolean => false): void {

@@ -78,7 +78,7 @@ export class LeaderLease {
 
   /**
    * Finds out whether this member was the only leader at some moment since the call.
-   * @param tell runs once: immediately when that is known, and with false after an election timeout at the latest.
+   * @param callback runs once: immediately when that is known, and with false after an election timeout at the latest.
    */
   confirm(callback: Waiter): void {
     if (this.isValid()) callback(true);

@@ -97,7 +97,7 @@ export class Leadership {
     return { code: hasQuorum ? "server/timed-out" : "server/timed-out-connection-lost" };
   }
 
-  /** Transfers the leadership. @param tell is called once, with an error if the transfer fails. */
+  /** Transfers the leadership. @param done is called once, with an error if the transfer fails. */
   transfer(
     to: MemberId,
     done: (errorDetail?: ErrorDetail) => void,

@@ -115,7 +115,7 @@ export class LeaseForwarding {
     return this.#pending.size;
   }
 
-  /** Renews a lease. @param tell gets the granted TTL in seconds, or 0 for an unknown or expired lease. */
+  /** Renews a lease. @param respond gets the granted TTL in seconds, or 0 for an unknown or expired lease. */
   renew(
     { serial, lease, caller }: Readonly<{ serial: number; lease: LeaseId; caller: Caller }>,
     trace: SpanContext | undefined,
@@ -145,8 +145,8 @@ export class LeaseForwarding {
 
   /**
    * Looks up a lease's remaining TTL.
-   * @param asked its `sinceMs` is when the request's timeout began, if not now.
-   * @param tell gets the encoded `LeaseTimeToLiveResponse` without its header.
+   * @param pendingRequest its `sinceMs` is when the request's timeout began, if not now.
+   * @param respond gets the encoded `LeaseTimeToLiveResponse` without its header.
    */
   timeToLive(
     pendingRequest: TimeToLiveRequest & Readonly<{ serial: number; sinceMs?: number | undefined }>,

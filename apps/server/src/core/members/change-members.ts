@@ -103,7 +103,7 @@ export class ChangeMembers implements RequestOwner {
     this.propose(serial, change, (outcome) => this.respond(serial, outcome), trace);
   }
 
-  /** Proposes a change that has been checked. @param tell gets the outcome when the change is applied. */
+  /** Proposes a change that has been checked. @param onOutcome gets the outcome when the change is applied. */
   propose(serial: number, change: MemberChange, onOutcome: (outcome: Outcome) => void, trace?: SpanContext): void {
     const { membership } = this.#state;
     if (membership.witness !== undefined && addsThirdVoter(membership, change))

@@ -116,7 +116,7 @@ export function decodeTrace(bytes: Uint8Array): SpanContext | undefined {
   return bytes.length === traceRecordBytes ? decodeTraces(bytes).get(0) : undefined;
 }
 
-/** Decodes a batch's header, and returns the offset of its first section. @throws FrameError. */
+/** Decodes a batch's header, and returns the offset of its first section. @throws BatchFormatError. */
 export function decodeBatchHeader(bytes: Uint8Array): { header: BatchHeader; start: number } {
   if (bytes.length <= numberOffset || bytes[0] !== formatVersion) throw new BatchFormatError("not a frame");
   const reader = new SectionReader(bytes, numberOffset);
@@ -130,7 +130,7 @@ export function decodeBatchHeader(bytes: Uint8Array): { header: BatchHeader; sta
 
 /**
  * Decodes the messages of a batch from `sender`. Their entries are views of `bytes`.
- * @throws FrameError or RaftError "raft/malformed", and nothing else for any input.
+ * @throws BatchFormatError or RaftError "raft/malformed", and nothing else for any input.
  */
 export function decodeBatchMessages(bytes: Uint8Array, start: number, sender: MemberId): DecodedMessage[] {
   const reader = new SectionReader(bytes, start);

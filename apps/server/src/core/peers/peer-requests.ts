@@ -46,7 +46,7 @@ export class PeerRequests {
 
   /**
    * @param kind a value of `PeerRequestKind`.
-   * @param answer gets the request without its first byte. If it rejects, the sender gets a `PeerError`.
+   * @param handle gets the request without its first byte. If it rejects, the sender gets a `PeerError`.
    */
   register(kind: number, handle: PeerRequestHandler): void {
     this.#handlers.set(kind, handle);

@@ -96,8 +96,8 @@ export class Proposals {
   /**
    * Proposes an internal request for which no client waits: expired leases, checkpoints, alarms, the member's name.
    * @param field the request type, a value of `EntryField`.
-   * @param body the encoded request.
-   * @param root a span that ends when the entry is applied.
+   * @param request the encoded request.
+   * @param rootSpan a span that ends when the entry is applied.
    */
   proposeInternal(field: number, request: Uint8Array, rootSpan?: Span): RequestId {
     const { ids, inputQueue, spans } = this.#dependencies;

@@ -14,7 +14,7 @@ export interface LargeDeliverySink {
   stalledMs(): number;
   /** Sends the next events, after which `remainingBytes` remain. */
   send(events: readonly Uint8Array[], remainingBytes: number): void;
-  /** @param fault is set if the stream has to end, because the partly sent revision cannot be completed. */
+  /** @param errorDetail is set if the stream has to end, because the partly sent revision cannot be completed. */
   ended(errorDetail: ErrorDetail | undefined): void;
 }
 

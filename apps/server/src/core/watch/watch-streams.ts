@@ -677,7 +677,7 @@ export class WatchStreams {
     else if (stream.held.push(parts) > heldMax) stream.largeDelivery.abort({ code: "server/too-many-requests" });
   }
 
-  /** @param restBytes is given when `parts` are only a chunk of a message. */
+  /** @param remainingBytes is given when `parts` are only a chunk of a message. */
   #send(stream: Stream, parts: readonly Uint8Array[], remainingBytes?: number): void {
     const bytes = lengthOf(parts);
     stream.inFlightBytes += bytes;

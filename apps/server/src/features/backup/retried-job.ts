@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
 
-/** @param progressed restarts the time limit. */
+/** @param onProgress restarts the time limit. */
 type Work = (signal: AbortSignal, onProgress: () => void) => Promise<void>;
 
 type JobOptions = Readonly<{

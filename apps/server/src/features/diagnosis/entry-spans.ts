@@ -24,7 +24,7 @@ export type MemberSpans = Readonly<{
 /**
  * Builds this member's spans for an entry from its recorded stage timestamps. They match the spans that `ProposalSpans`
  * and `FollowerSpans` create for sampled requests, which `test/cluster/diagnostics.test.ts` checks.
- * @param isAlone the cluster has no other member to replicate to.
+ * @param isOnlyMember the cluster has no other member to replicate to.
  * @returns undefined if the entry's timestamps have been overwritten.
  */
 export function memberSpansOf(

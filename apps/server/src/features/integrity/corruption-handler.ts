@@ -138,7 +138,7 @@ export class CorruptionHandler {
 
   /**
    * Clears the corruption after a complete scrub has found none: a compaction or a snapshot has removed the cause.
-   * @param findings the number of detections when the scrub began.
+   * @param detectionCount the number of detections when the scrub began.
    */
   onScrubPassed(detectionCount: number): void {
     if (

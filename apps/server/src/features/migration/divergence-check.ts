@@ -69,7 +69,7 @@ export class DivergenceCheck {
 
   /**
    * Makes every member scan its store, so it is only for an operator's command. Concurrent callers share one comparison.
-   * @param isWanted once it is false for all callers, no further member is asked.
+   * @param isCallerWaiting once it is false for all callers, no further member is asked.
    */
   async compareAll(isCallerWaiting: () => boolean): Promise<Comparison> {
     this.#callers.add(isCallerWaiting);

@@ -31,7 +31,7 @@ export type JoinAccess = Readonly<{
   /** @throws JoinRefused for credentials that cannot be read. */
   connect(url: string): JoinEndpoint;
   ownerOf(peerUrl: string): Promise<PeerUrlOwner>;
-  /** Checks that this member could replicate with the other members. @throws JoinDelayed, JoinRefused. */
+  /** Checks that this member could replicate with the other members. @throws TransientJoinError, JoinRefused. */
   checkPeers(others: readonly MemberRecord[]): Promise<void>;
 }>;
 

@@ -15,7 +15,7 @@ export class ApiRouter {
     this.#ids = ids;
   }
 
-  /** @param front 0 for the main thread, or the number of an API thread. Each request ID encodes it. */
+  /** @param threadIndex 0 for the main thread, or the number of an API thread. Each request ID encodes it. */
   attach(threadIndex: number, receive: Receive): void {
     this.#receivers[threadIndex] = receive;
     if (this.#state !== undefined) receive(this.#state);

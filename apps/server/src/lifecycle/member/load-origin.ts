@@ -23,7 +23,7 @@ export async function loadOrigin(
   return { found: record, abandon: (code, reason) => ports.fatal(new RecoverError({ code, reason })) };
 }
 
-/** @param mark the snapshot record of the log, which only the fingerprint needs. */
+/** @param snapshotRecord the snapshot record of the log, which only the fingerprint needs. */
 export function directoryOf(files: MemberFiles, snapshotRecord?: LogMark): DataDirectoryView {
   const { database } = files.places;
   return {

@@ -11,7 +11,7 @@ export type NotifyInit = (notice: InitNotice) => Promise<void>;
  * Notifies the init system that the member serves clients. A unit of type `notify` waits for this, and otherwise times
  * out. A failure is only logged.
  * @param notify absent if the init system has not asked for notifications.
- * @param life `isEnding` tells whether the member has ended meanwhile, and closed its logger.
+ * @param lifecycle `isEnding` tells whether the member has ended meanwhile, and closed its logger.
  */
 export async function notifyReady(
   notify: NotifyInit | undefined,

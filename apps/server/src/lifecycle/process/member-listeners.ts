@@ -100,7 +100,7 @@ export class MemberListeners {
     this.threads = new ApiThreads(config, { ...ports, logger, metrics, pages, connectionLimit, fatal, recordClient });
   }
 
-  /** @throws FailedStart. */
+  /** @throws StartFailureError. */
   async open(): Promise<void> {
     const failure = (await this.#makeCertificates()) ?? (await this.#listen());
     if (failure !== undefined) throw new StartFailureError(failure);
@@ -113,7 +113,7 @@ export class MemberListeners {
     return (await this.#makeCertificates()) ?? checkMigration(config, { ...this.#ports, logger, meter: silentMeter });
   }
 
-  /** The checks of a migration for a member without data, which learns only from its peers that they run etcd. @throws FailedStart. */
+  /** The checks of a migration for a member without data, which learns only from its peers that they run etcd. @throws StartFailureError. */
   async checkBeforeJoiningEtcd(): Promise<void> {
     await this.stopClients({ graceMs: 0 });
     await this.stopPeerAndMetrics();
@@ -124,7 +124,7 @@ export class MemberListeners {
     if (failure !== undefined) throw new StartFailureError(failure);
   }
 
-  /** Closes the listeners, runs a repair that uses their addresses, and opens them again. @throws FailedStart. */
+  /** Closes the listeners, runs a repair that uses their addresses, and opens them again. @throws StartFailureError. */
   async serveRepair(
     repair: PeerRepair,
     connect: (onRemoved: (by: MemberId) => void) => GrpcPeerNetwork,

@@ -99,7 +99,7 @@ const spareMemoryFromBytes = 192 * mebibyte;
 /** Below this fraction of the limit, the heap may grow faster. It is well below the memory guard's first threshold. */
 const lowUsageFraction = 0.45;
 
-/** @param history the state that the previous decision returned, or undefined for the first. */
+/** @param state the state that the previous decision returned, or undefined for the first. */
 export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadSample, state?: PolicyState): Decision {
   const next = withLoad(state ?? initialState(sample), sample);
   const isHeavy = sample.atMs < next.heavyUntilMs;

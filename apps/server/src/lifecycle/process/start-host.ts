@@ -22,7 +22,7 @@ type Parts = Pick<StartHost, "lock" | "createLogDirectory" | "repair"> &
     files: MemberFiles;
     /** The random ID that this process reports on its peer port. */
     instanceId: string;
-    /** @throws FailedStart. */
+    /** @throws StartFailureError. */
     checkBeforeJoiningEtcd(): Promise<void>;
   }>;
 

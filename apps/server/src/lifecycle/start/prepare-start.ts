@@ -53,7 +53,7 @@ export function postponeLogDirectory({ directories, isLogDirectoryNew }: LockedD
   }
 }
 
-/** @throws FailedStart. */
+/** @throws StartFailureError. */
 export function createLogDirectory(directories: Directories): void {
   if (existsSync(directories.log)) return;
   const result = prepareDirectories(directories);

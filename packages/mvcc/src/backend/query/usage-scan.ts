@@ -41,7 +41,7 @@ export class UsageScan {
   }
 
   /**
-   * Does one slice on the present connection, whose history ends at `lastSeq`.
+   * Does one slice on the present connection, whose history ends at `lastRowId`.
    * @returns the report, or until then the progress from 0 to 1.
    */
   advance(db: Connection, lastRowId: number): UsageReport | number {

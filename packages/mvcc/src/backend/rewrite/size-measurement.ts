@@ -42,7 +42,7 @@ export class SizeMeasurement {
   /** The first page, and half an empty page for each table. */
   #pages = 6;
 
-  /** @param afterSeq limits it to the later rows of the history. Only `rows` has a meaning then. */
+  /** @param afterRowId limits it to the later rows of the history. Only `rows` has a meaning then. */
   constructor(db: Connection, size: BackendSize, afterRowId?: number) {
     this.afterRowId = afterRowId;
     this.rows = { bytes: 0, pages: 0, lastRowId: size.lastRowId };

@@ -44,7 +44,7 @@ export type ContentCheck = Readonly<{
 /**
  * Checks SQLite's B-tree pages and column types like `integrity_check`, but in slices. That statement reads the whole
  * file and cannot be interrupted or paced. SQLite's log must be empty for `db`.
- * @param rest is called after each slice.
+ * @param pause is called after each slice.
  * @returns false also when a page is unreadable, or the file has a layout that the store does not write.
  * @see https://sqlite.org/fileformat2.html
  */

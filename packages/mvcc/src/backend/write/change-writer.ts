@@ -47,7 +47,7 @@ export class ChangeWriter {
 
   /**
    * Call it in a transaction.
-   * @param firstSeq the row ID of the first change.
+   * @param firstRowId the row ID of the first change.
    * @param step is called before each `stepBytes` of stored records.
    * @returns what compression has saved.
    */

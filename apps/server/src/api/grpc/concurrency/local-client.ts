@@ -95,7 +95,7 @@ export class LocalClient {
     });
   }
 
-  /** @param take receives each response, and returns false to apply backpressure. */
+  /** @param onResponse receives each response, and returns false to apply backpressure. */
   watch(create: Partial<WatchCreateRequest>, onResponse: (response: WatchResponse) => boolean): LocalWatch {
     let end: () => void = () => {};
     const ended = new Promise<void>((resolve) => {

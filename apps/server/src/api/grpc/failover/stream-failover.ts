@@ -87,7 +87,7 @@ export class StreamFailover {
   /**
    * Starts tracking a new stream.
    * @param end ends the stream and releases its resources.
-   * @param askToMove for a watch stream, asks the core whether it can move. If so, the stream's owner calls `moved`.
+   * @param requestMove for a watch stream, asks the core whether it can move. If so, the stream's owner calls `moved`.
    */
   track(call: RejectableCall, end: (errorDetail: ErrorDetail) => void, requestMove?: () => void): void {
     if (!requiresLeader(call) && retryBehaviorOf(call) === "unknown") return;

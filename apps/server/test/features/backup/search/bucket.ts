@@ -36,7 +36,7 @@ export class Bucket {
   readonly #pageSize: number;
   readonly #responses404: ObjectStore;
 
-  /** @param answers404 gets the deletions of missing objects. */
+  /** @param responses404 gets the deletions of missing objects. */
   constructor(time: Time, pageSize: number, responses404: ObjectStore) {
     this.#time = time;
     this.#pageSize = pageSize;

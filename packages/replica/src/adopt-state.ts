@@ -2,6 +2,7 @@ import type { Adoption, AdoptionSource } from "./adoption.js";
 import { jsonCodec } from "./codec.js";
 import type { Context } from "./context.js";
 import type { Driver } from "./driver.js";
+import { isTooOld, upgradeAdvice } from "./peers.js";
 import { ReplicaError } from "./replica-error.js";
 import type { Requests } from "./requests.js";
 import { currentMembers, votersIn } from "./member-list.js";
@@ -51,6 +52,8 @@ async function findSource(driver: Driver, name: string, signal: Signal): Promise
   let voters = 0;
   for (const { id, role, report, ...member } of membersWithReports) {
     if (typeof report === "string" || report.id !== id || report.cluster === undefined) continue;
+    // Such a member would stop at the first entry of the adoption.
+    if (isTooOld(report)) throw failed(upgradeAdvice(member.name));
     if (member.name === name) source = { id, name, epoch: report.epoch };
     if (role === "voter") voters++;
   }

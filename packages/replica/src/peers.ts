@@ -43,6 +43,11 @@ export type PeerReport = Readonly<{
 
 export type MemberReport = PeerReport & Readonly<{ name: string }>;
 
+/** Versions before 0.4 report no incarnation. Later ones have the protocol of 0.6.0. */
+export const isTooOld = (report: PeerReport): boolean => !("epoch" in report);
+
+export const upgradeAdvice = (name: string): string => `"${name}" runs a version before 0.6.0; upgrade through 0.6.0`;
+
 export type PeerHost = Readonly<{
   message(from: MemberId, message: RaftMessage): void;
   /** The snapshot's file is on this member's disk. */
@@ -71,6 +76,8 @@ export class Peers {
   readonly #encoder = new MessageEncoder();
   /** Addresses of processes that `addMember` is talking to. */
   readonly #joiningPeers = new Map<string, string>();
+  /** The members whose old version has been reported. */
+  readonly #oldPeers = new Set<string>();
 
   constructor(context: Context, host: PeerHost) {
     this.#context = context;
@@ -149,7 +156,12 @@ export class Peers {
     const reports = others.map(async ({ id, name }) => {
       const report = await this.requestReport(name, digestIndex);
       const isMember = typeof report !== "string" && report.id === id && report.cluster === storage.snapshot?.cluster;
-      return isMember ? [{ ...report, name }] : [];
+      if (!isMember) return [];
+      if (isTooOld(report) && !this.#oldPeers.has(name)) {
+        this.#oldPeers.add(name);
+        this.#context.warn(new ReplicaError("replica/old-peer", upgradeAdvice(name)));
+      }
+      return [{ ...report, name }];
     });
     return (await Promise.all(reports)).flat();
   }

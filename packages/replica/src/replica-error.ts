@@ -19,6 +19,7 @@ export type ReplicaErrorCode =
   | "replica/data-lost"
   | "replica/snapshot-failed"
   | "replica/other-cluster"
+  | "replica/old-peer"
   | "replica/adoption-failed"
   | "replica/members-differ"
   | "replica/restore-differs"

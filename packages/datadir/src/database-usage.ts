@@ -1,6 +1,7 @@
 import { DatabaseReader, type UsageQuery, type UsageReport } from "@quorate/mvcc";
 import { UsageTally } from "@quorate/mvcc/internal";
-import { type DiskUsageReport, KeyValue, type PrefixUsage } from "@quorate/proto";
+import { KeyValue } from "@quorate/proto";
+import type { DiskUsageReport, PrefixUsage } from "@quorate/proto/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { isQuorateDatabase } from "./database-file.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";

@@ -1,4 +1,4 @@
-import { StoredLease } from "@quorate/proto";
+import { StoredLease } from "@quorate/proto/internal";
 import { type BucketEntry, type EtcdDatabase, metaNames, readMeta } from "./etcd-database.js";
 import { clusterVersionKey, clusterVersionOf, minorOf } from "./etcd-version.js";
 

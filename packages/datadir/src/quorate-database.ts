@@ -1,6 +1,6 @@
 import type { DeferredValue } from "@quorate/bbolt";
 import { type DatabaseFacts, DatabaseReader } from "@quorate/mvcc";
-import { StoredLease } from "@quorate/proto";
+import { StoredLease } from "@quorate/proto/internal";
 import { confStateFromJson, confStateToEtcdJson } from "./conf-state-json.js";
 import { asDatadirError } from "./datadir-error.js";
 import {

@@ -1,6 +1,7 @@
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import type { LogIndex, MemberId, Term } from "@quorate/common";
-import { KeyValue, StoredLease } from "@quorate/proto";
+import { KeyValue } from "@quorate/proto";
+import { StoredLease } from "@quorate/proto/internal";
 import { changeBuckets } from "@quorate/mvcc/internal";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";

@@ -1,7 +1,8 @@
 import { expect, it } from "vitest";
-import * as door from "../src/index.js";
+import * as entry from "../src/index.js";
+import * as internal from "../src/internal.js";
 
-const { codecOf, enums, messages } = door;
+const { codecOf, enums, messages } = entry;
 
 /** Packages whose names are too general carry the package's name in front. */
 const prefixed = new Set(["raftpb", "walpb", "snappb", "leasepb", "membershippb"]);
@@ -15,18 +16,26 @@ function exportedName(fullName: string): string {
     : local;
 }
 
+/** Only Quorate's own messages may be internal. */
+function exported(fullName: string): unknown {
+  const exports: Readonly<Record<string, unknown>> = fullName.startsWith("quoratepb.")
+    ? { ...internal, ...entry }
+    : entry;
+  return exports[exportedName(fullName)];
+}
+
 it.each([...messages.keys()])("exports the codec of %s", (name) => {
-  expect((door as Readonly<Record<string, unknown>>)[exportedName(name)]).toBe(codecOf(name));
+  expect(exported(name)).toBe(codecOf(name));
 });
 
 it.each([...enums.values()])("exports the values of $name", ({ name, values }) => {
   const expected = Object.fromEntries(values.map((one) => [one.name, one.number]));
-  expect((door as Readonly<Record<string, unknown>>)[exportedName(name)]).toEqual(expected);
+  expect(exported(name)).toEqual(expected);
 });
 
 it("exports nothing else but what the README names", () => {
   const names = new Set([...messages.keys(), ...enums.keys()].map(exportedName));
-  const others = Object.keys(door).filter((name) => !names.has(name));
+  const others = Object.keys(entry).filter((name) => !names.has(name));
   expect(others.sort()).toEqual([
     "ProtoError",
     "Writer",

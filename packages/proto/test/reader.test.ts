@@ -5,7 +5,6 @@ import {
   codecOf,
   InternalRaftRequest,
   KeyValue,
-  LeaseWork,
   messages,
   ProtoError,
   PutRequest,
@@ -18,6 +17,7 @@ import {
   WatchRequest,
   Writer,
 } from "../src/index.js";
+import { LeaseWork } from "../src/gen/quoratepb.js";
 import { messageArbitrary } from "./message-arbitrary.js";
 
 const names = [...messages.keys()];

@@ -3,7 +3,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { rpcs } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common/internal";
-import { type BackupCondition, BackupResponse, type MemberCondition } from "@quorate/proto";
+import { BackupResponse } from "@quorate/proto";
+import type { BackupCondition, MemberCondition } from "@quorate/proto/internal";
 import { defineCommand } from "../cli/command.js";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";

@@ -1,4 +1,5 @@
-import { CauseAnalysis, type DiagnoseResponse, type Finding, Finding_Severity as Severity } from "@quorate/proto";
+import { type DiagnoseResponse, Finding_Severity as Severity } from "@quorate/proto";
+import { CauseAnalysis, type Finding } from "@quorate/proto/internal";
 import type { OutputWriter } from "../output/output-writer.js";
 import { sanitizeForTerminal } from "../output/terminal-text.js";
 

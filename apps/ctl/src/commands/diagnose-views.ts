@@ -1,7 +1,8 @@
 // Each endpoint reports the cluster as its member sees it, and these views differ during a network partition. Endpoints
 // can even serve different stores, which are independent copies of the data with separate histories. This file groups
 // the views by store and ranks them.
-import { type DiagnoseResponse, Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { type DiagnoseResponse, Finding_Severity as Severity } from "@quorate/proto";
+import { Finding, type MemberCondition } from "@quorate/proto/internal";
 
 /** The diagnosis from one endpoint. The first entry of `response.members` is the member that responded. */
 export type View = Readonly<{ endpoint: string; response: DiagnoseResponse }>;

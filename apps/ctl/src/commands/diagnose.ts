@@ -1,11 +1,6 @@
 import { ClientError, rpcs } from "@quorate/client";
-import {
-  type DiagnoseRequest,
-  DiagnoseResponse,
-  type Finding,
-  Finding_Severity as Severity,
-  type MemberCondition,
-} from "@quorate/proto";
+import { type DiagnoseRequest, DiagnoseResponse, Finding_Severity as Severity } from "@quorate/proto";
+import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { CommandFailure } from "../command-failure.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";

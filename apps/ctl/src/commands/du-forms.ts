@@ -1,5 +1,6 @@
 import { formatGoBytes } from "@quorate/common/internal";
-import { DiskUsageReport, type DiskUsageRequest, PrefixUsage } from "@quorate/proto";
+import type { DiskUsageRequest } from "@quorate/proto";
+import { DiskUsageReport, PrefixUsage } from "@quorate/proto/internal";
 import { argumentBytes } from "../cli/argument-bytes.js";
 import type { FlagTable, FlagValues } from "../cli/flag-table.js";
 import type { Forms } from "../output/forms.js";

@@ -1,6 +1,6 @@
 import { ClientError, streamRpcs } from "@quorate/client";
 import { StatusCode } from "@quorate/client/internal";
-import type { DiskUsageReport } from "@quorate/proto";
+import type { DiskUsageReport } from "@quorate/proto/internal";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../cli/command.js";

@@ -5,11 +5,11 @@ import { StatusCode } from "@quorate/client/internal";
 import {
   type TraceRequest,
   type TraceResponse,
-  type TraceSummary,
   TracesRequest,
   TracesRequest_Order as Order,
   type TracesResponse,
 } from "@quorate/proto";
+import type { TraceSummary } from "@quorate/proto/internal";
 import { CommandFailure } from "../command-failure.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";

@@ -1,6 +1,7 @@
 import { ClientError, rpcs } from "@quorate/client";
 import { StatusCode } from "@quorate/client/internal";
-import { Finding, Finding_Severity as Severity } from "@quorate/proto";
+import { Finding_Severity as Severity } from "@quorate/proto";
+import { Finding } from "@quorate/proto/internal";
 import type { Session } from "../connection/session.js";
 
 /** The state of an endpoint as an unauthenticated client can see it. It reveals no more than /health. */

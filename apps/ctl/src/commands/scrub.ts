@@ -1,7 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { ClientError, rpcs } from "@quorate/client";
 import { formatGoDuration } from "@quorate/common/internal";
-import { type IntegrityCondition, IntegrityResponse, type MemberCondition } from "@quorate/proto";
+import { IntegrityResponse } from "@quorate/proto";
+import type { IntegrityCondition, MemberCondition } from "@quorate/proto/internal";
 import { errorText, isLoginFailure } from "../connection/go-error.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";

@@ -1,5 +1,6 @@
 import { formatGoBytes } from "@quorate/common/internal";
-import { type ClientLoad, Load, type MemberLoad, TopResponse } from "@quorate/proto";
+import { TopResponse } from "@quorate/proto";
+import { type ClientLoad, Load, type MemberLoad } from "@quorate/proto/internal";
 import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { printableText } from "../output/printable-text.js";

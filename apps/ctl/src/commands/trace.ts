@@ -1,4 +1,5 @@
-import { TraceResponse, type TraceSummary, TracesRequest_Order as Order, TracesResponse } from "@quorate/proto";
+import { TraceResponse, TracesRequest_Order as Order, TracesResponse } from "@quorate/proto";
+import type { TraceSummary } from "@quorate/proto/internal";
 import { defineCommand } from "../cli/command.js";
 import type { FlagTable } from "../cli/flag-table.js";
 import { messageJson } from "../output/json.js";

@@ -3,7 +3,8 @@
 // replaced that record with one that names only itself.
 import { ClientError, type Rpc, rpcs } from "@quorate/client";
 import { StatusCode } from "@quorate/client/internal";
-import { type MemberCondition, WitnessAddResponse, WitnessRemoveResponse, WitnessStatusResponse } from "@quorate/proto";
+import { WitnessAddResponse, WitnessRemoveResponse, WitnessStatusResponse } from "@quorate/proto";
+import type { MemberCondition } from "@quorate/proto/internal";
 import { CommandFailure } from "../command-failure.js";
 import type { Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";

@@ -1,5 +1,6 @@
 import { ClientError, rpcs } from "@quorate/client";
-import type { TraceResponse, TraceSpan } from "@quorate/proto";
+import type { TraceResponse } from "@quorate/proto";
+import type { TraceSpan } from "@quorate/proto/internal";
 import type { Session } from "../connection/session.js";
 import { unresponsiveMemberLines } from "./unresponsive-members.js";
 import { sanitizeForTerminal } from "./terminal-text.js";

@@ -2,12 +2,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import {
   DiagnoseRequest,
   DiagnoseResponse,
-  Finding,
   Member as ListedMember,
-  MemberCondition,
   MemberListResponse,
   ResponseHeader,
 } from "@quorate/proto";
+import { Finding, MemberCondition } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { runFake } from "../fake-world.js";
 

@@ -1,4 +1,5 @@
-import { DiskUsageReport, DiskUsageResponse } from "@quorate/proto";
+import { DiskUsageResponse } from "@quorate/proto";
+import { DiskUsageReport } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { type FakeSettings, runFake } from "../fake-world.js";
 

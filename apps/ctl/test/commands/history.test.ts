@@ -1,5 +1,4 @@
 import {
-  ChangeNote,
   ChangesRequest,
   ChangesResponse,
   KeyValue,
@@ -9,6 +8,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from "@quorate/proto";
+import { ChangeNote } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { authorText, timeText } from "../../src/commands/history/authors.js";
 import { diffValues } from "../../src/commands/history/text-diff.js";

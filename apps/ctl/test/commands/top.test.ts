@@ -1,4 +1,5 @@
-import { Load, MemberLoad, TopRequest, TopResponse } from "@quorate/proto";
+import { TopRequest, TopResponse } from "@quorate/proto";
+import { Load, MemberLoad } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { topLines } from "../../src/commands/top-forms.js";
 import { type FakeResponse, type FakeSettings, runFake } from "../fake-world.js";
@@ -10,7 +11,7 @@ const report = TopResponse.create({
   windowUs: 60_000_000n,
   members: [
     MemberLoad.create({ memberName: "a", load, timelinePpm: [0, 0, 0, 0, 1_000_000, 0] }),
-    MemberLoad.create({ memberName: "b", notReporting: "etcd or an older release" }),
+    MemberLoad.create({ memberName: "b", notReporting: "etcd or a member under repair" }),
   ],
   clients: [client],
   prefixes: [{ prefix, load }],
@@ -28,7 +29,7 @@ describe("top", () => {
  TIME  REQ/S  IN/S   OUT/S  WATCHERS  MEMBER  LAST 15 MINUTES
 42.5%     20   0 B  3.0 kB         3  a       ▁█
     -      -     -       -         -  b
-    not reporting: etcd or an older release
+    not reporting: etcd or a member under repair
 
  TIME  REQ/S  IN/S   OUT/S  WATCHERS  MEMBER  CLIENT
 42.5%     20   0 B  3.0 kB         3  a

@@ -1,17 +1,14 @@
 import {
   DiagnoseResponse,
-  Finding,
-  MemberCondition,
   MemberListResponse,
   PutResponse,
   ResponseHeader,
   TraceRequest,
   TraceResponse,
-  TraceSpan,
   TracesRequest,
   TracesResponse,
-  TraceSummary,
 } from "@quorate/proto";
+import { Finding, MemberCondition, TraceSpan, TraceSummary } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { type FakeSettings, runFake } from "../fake-world.js";
 

@@ -1,12 +1,5 @@
-import {
-  Finding,
-  MemberCondition,
-  WitnessAddRequest,
-  WitnessCondition,
-  WitnessRecord,
-  WitnessRemoveResponse,
-  WitnessStatusResponse,
-} from "@quorate/proto";
+import { WitnessAddRequest, WitnessRemoveResponse, WitnessStatusResponse } from "@quorate/proto";
+import { Finding, MemberCondition, WitnessCondition, WitnessRecord } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { type FakeResponse, runFake } from "../fake-world.js";
 import { hastyClock } from "../hasty-clock.js";

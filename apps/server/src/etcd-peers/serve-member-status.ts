@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { MemberCondition } from "@quorate/proto";
+import { MemberCondition } from "@quorate/proto/internal";
 import { PeerRequestKind } from "../core/peers/peer-requests.js";
 import { methodNotAllowed, textResponse } from "../api/http/responses.js";
 import type { EtcdPeers } from "./etcd-peers.js";

@@ -1,4 +1,4 @@
-import type { BackupCondition } from "@quorate/proto";
+import type { BackupCondition } from "@quorate/proto/internal";
 import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
 import type { MemberBackup } from "../features/backup/backup-port.js";

@@ -1,4 +1,4 @@
-import type { IntegrityCondition } from "@quorate/proto";
+import type { IntegrityCondition } from "@quorate/proto/internal";
 import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
 

@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { EventEmitter } from "node:events";
-import { MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
+import { Finding_Severity as Severity } from "@quorate/proto";
+import { MemberCondition } from "@quorate/proto/internal";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { type CertificateExpiry, dayMs, expiriesIn, warningTimeMs } from "../../src/certificates/expiry.js";

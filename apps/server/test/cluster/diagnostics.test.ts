@@ -1,7 +1,8 @@
 import { ROOT_CONTEXT, SpanKind } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import { type MemberId, silentLogger } from "@quorate/common";
-import { DiagnoseResponse, type Finding, TraceResponse, type TraceSpan, TracesResponse } from "@quorate/proto";
+import { DiagnoseResponse, TraceResponse, TracesResponse } from "@quorate/proto";
+import type { Finding, TraceSpan } from "@quorate/proto/internal";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";

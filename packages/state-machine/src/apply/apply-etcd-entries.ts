@@ -3,9 +3,9 @@ import { translateV2Request } from "@quorate/datadir/internal";
 import {
   type LeaseCheckpointRequest,
   MembershippbClusterMemberAttrSetRequest as ClusterMemberAttrSetRequest,
-  type MigrationFinish,
   MigrationFinishResponse,
 } from "@quorate/proto";
+import type { MigrationFinish } from "@quorate/proto/internal";
 import { type ApplyContext, headerAt, type MemberState, type Outcome, reject } from "../state/replicated-state.js";
 import { saveLease } from "../state/stored-leases.js";
 import { MessageBuilder } from "../wire/message-builder.js";

@@ -1,7 +1,8 @@
 import type { LeaseId, LogIndex, Term, WaitingSteps } from "@quorate/common";
 import { type LeaseEntry, LeaseError } from "@quorate/lease";
 import type { Write } from "@quorate/mvcc";
-import type { LeaseGrantRequest, LeaseRevokeRequest, LeaseWork } from "@quorate/proto";
+import type { LeaseGrantRequest, LeaseRevokeRequest } from "@quorate/proto";
+import type { LeaseWork } from "@quorate/proto/internal";
 import { type ApplyContext, headerAt, type MemberState, type Outcome, reject } from "../state/replicated-state.js";
 import { removeLeaseWrite, saveLeaseWrite, saveLease } from "../state/stored-leases.js";
 import { MessageBuilder } from "../wire/message-builder.js";

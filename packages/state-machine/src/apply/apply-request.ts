@@ -2,19 +2,18 @@ import { AssertionError, type LeaseId, type WaitingSteps } from "@quorate/common
 import {
   AlarmRequest,
   AlarmType,
-  MembershippbClusterMemberAttrSetRequest as ClusterMemberAttrSetRequest,
-  MembershippbClusterVersionSetRequest as ClusterVersionSetRequest,
-  MembershippbDowngradeInfoSetRequest as DowngradeInfoSetRequest,
   CompactionRequest,
   DeleteRangeRequest,
   LeaseCheckpointRequest,
   LeaseGrantRequest,
   LeaseRevokeRequest,
-  LeaseWork,
-  MigrationFinish,
+  MembershippbClusterMemberAttrSetRequest as ClusterMemberAttrSetRequest,
+  MembershippbClusterVersionSetRequest as ClusterVersionSetRequest,
+  MembershippbDowngradeInfoSetRequest as DowngradeInfoSetRequest,
   PutRequest,
   TxnRequest,
 } from "@quorate/proto";
+import { LeaseWork, MigrationFinish } from "@quorate/proto/internal";
 import {
   checkDeletePermission,
   checkLeasePermission,

@@ -2,7 +2,7 @@ import type { LeaseId, LogIndex } from "@quorate/common";
 import type { SideTable } from "@quorate/datadir/internal";
 import type { LeaseRecord } from "@quorate/lease";
 import type { Write, WriteTransaction } from "@quorate/mvcc";
-import { StoredLease } from "@quorate/proto";
+import { StoredLease } from "@quorate/proto/internal";
 
 const bucket: SideTable = "lease";
 

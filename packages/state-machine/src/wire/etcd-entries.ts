@@ -1,6 +1,7 @@
 import type { AuthRevision } from "@quorate/auth";
 import type { MemberId } from "@quorate/common";
-import { InternalRaftRequest, MigrationFinish, Writer } from "@quorate/proto";
+import { InternalRaftRequest, Writer } from "@quorate/proto";
+import { MigrationFinish } from "@quorate/proto/internal";
 import { EntryField, type RequestId } from "./entry-codec.js";
 
 /**

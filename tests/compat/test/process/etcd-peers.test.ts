@@ -146,7 +146,7 @@ describe.skipIf(!isInstalled(etcdProgram))("a member beside etcd (needs etcd)", 
     expect(diagnosis).toContain('"connected":true');
     expect(diagnosis).not.toMatch(/member-away|member-behind|cut-link|"silent":true/);
     const top = await fetch(`${quorate.process.clientUrl}/quorate/v1/usage/top`, { method: "POST", body: "{}" });
-    expect(await top.text()).toContain('"not_reporting":"etcd or an older release"');
+    expect(await top.text()).toContain('"not_reporting":"etcd or a member under repair"');
 
     await handOver(quorate, etcd);
     await etcd.process.stop("SIGKILL");

@@ -1,6 +1,7 @@
 // Actions that stop, start, replace or maintain members of Quorate. etcd takes no part in them.
 import { setTimeout as sleep } from "node:timers/promises";
-import { Compare, Compare_CompareResult, Compare_CompareTarget, type MemberCondition } from "@quorate/proto";
+import { Compare, Compare_CompareResult, Compare_CompareTarget } from "@quorate/proto";
+import type { MemberCondition } from "@quorate/proto/internal";
 import { memberBinary, until } from "@quorate/tests-harness";
 import { hangMs } from "../connection.js";
 import { type Pair, password } from "../pair.js";

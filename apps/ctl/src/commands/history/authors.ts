@@ -1,5 +1,5 @@
 import { ClientError, rpcs } from "@quorate/client";
-import type { ChangeNote } from "@quorate/proto";
+import type { ChangeNote } from "@quorate/proto/internal";
 import type { Session } from "../../connection/session.js";
 import { printableText } from "../../output/printable-text.js";
 

@@ -1,9 +1,6 @@
 import { ClientError, rpcs } from "@quorate/client";
-import {
-  type ChangeNote,
-  RangeRequest_SortOrder as SortOrder,
-  RangeRequest_SortTarget as SortTarget,
-} from "@quorate/proto";
+import { RangeRequest_SortOrder as SortOrder, RangeRequest_SortTarget as SortTarget } from "@quorate/proto";
+import type { ChangeNote } from "@quorate/proto/internal";
 import type { Session } from "../../connection/session.js";
 import { type CommandContext, defineCommand } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";

@@ -2,10 +2,10 @@ import { rpcs } from "@quorate/client";
 import {
   MigrationMember_Hash as Hash,
   MigrationMember_Kind as Kind,
-  MigrationMember,
   MigrationStatusResponse,
   MigrationStatusResponse_Phase as Phase,
 } from "@quorate/proto";
+import { MigrationMember } from "@quorate/proto/internal";
 import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
 import { type CommandContext, defineCommand } from "../../cli/command.js";

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/common";
-import type { TraceSpan } from "@quorate/proto";
+import type { TraceSpan } from "@quorate/proto/internal";
 import { Code, Metadata } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
 import type { ToCore } from "../../core/contract/core-link.js";

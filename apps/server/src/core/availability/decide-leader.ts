@@ -2,7 +2,7 @@
 // pure functions of the member's view. Each demands a clearly better successor, so that the leadership stays in place
 // when all members have the same problem. A member "reaches" the voters to which its links have a given grade.
 import type { MemberId } from "@quorate/common";
-import type { MemberCondition } from "@quorate/proto";
+import type { MemberCondition } from "@quorate/proto/internal";
 import { findFasterDisk } from "../condition/disk-speed.js";
 import { isQuorum } from "../contract/quorum.js";
 import { thresholds } from "../contract/thresholds.js";

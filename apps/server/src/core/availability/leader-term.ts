@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import type { MemberCondition } from "@quorate/proto";
+import type { MemberCondition } from "@quorate/proto/internal";
 import { thresholds } from "../contract/thresholds.js";
 import type { Emit } from "./action.js";
 import { decideLeader, type LeaderChange, type LeaderView } from "./decide-leader.js";

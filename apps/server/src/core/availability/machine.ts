@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import type { MemberCondition } from "@quorate/proto";
+import type { MemberCondition } from "@quorate/proto/internal";
 import type { RaftEvent } from "@quorate/raft";
 import { fullService, type ServiceStatus, ServiceLevel } from "../contract/service-level.js";
 import { thresholds } from "../contract/thresholds.js";

@@ -1,5 +1,5 @@
 // Compares the members' disks from their status reports, and separates a slow disk from a shortage of CPU time.
-import type { MemberCondition } from "@quorate/proto";
+import type { MemberCondition } from "@quorate/proto/internal";
 import { isLinkFault } from "../contract/link-state.js";
 import { isQuorum, reportedVoters } from "../contract/quorum.js";
 

@@ -1,4 +1,4 @@
-import { type Fact, Finding, type MemberCondition } from "@quorate/proto";
+import { type Fact, Finding, type MemberCondition } from "@quorate/proto/internal";
 
 /** The kinds of problem that a diagnosis of the cluster can report. */
 export const findingKinds = [

@@ -1,5 +1,5 @@
 import type { Clock, MemberId } from "@quorate/common";
-import { LeaderChange } from "@quorate/proto";
+import { LeaderChange } from "@quorate/proto/internal";
 import type { RaftEvent } from "@quorate/raft";
 
 /** A member's condition should fit into one packet, so that it passes a link that drops large ones. */

@@ -1,6 +1,6 @@
 import type { PeerNetwork } from "@quorate/common";
 import type { WatchStats } from "@quorate/mvcc";
-import { MemberCondition, PeerCondition } from "@quorate/proto";
+import { MemberCondition, PeerCondition } from "@quorate/proto/internal";
 import { databaseBytesOf, type MemberState } from "@quorate/state-machine";
 import { buildVersion } from "../../ports/build-version.js";
 import { isLinkFault } from "../contract/link-state.js";

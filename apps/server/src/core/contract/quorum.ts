@@ -1,7 +1,7 @@
 // The only place in the server that counts a majority. It answers two questions, which must not be confused:
 // whether members can commit and elect (a quorum), and whether most copies of the data agree.
 import type { MemberId } from "@quorate/common";
-import type { MemberCondition } from "@quorate/proto";
+import type { MemberCondition } from "@quorate/proto/internal";
 import type { RaftNode } from "@quorate/raft";
 import { reportedSoloVoter } from "./reported-witness.js";
 

@@ -1,6 +1,6 @@
 import type { Clock, LeaseId, Logger, LogIndex } from "@quorate/common";
 import { type LeaseEntry, LeaseExpiry, type LeaseLog } from "@quorate/lease";
-import { LeaseWork } from "@quorate/proto";
+import { LeaseWork } from "@quorate/proto/internal";
 import type { Entry, MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, type MemberState, viewEntry } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";

@@ -1,7 +1,7 @@
 import type { Clock, Logger, MemberId, PeerNetwork, SpanContext } from "@quorate/common";
 import { formatId } from "@quorate/common/internal";
 import { type MemberRecord, memberIdOf } from "@quorate/datadir";
-import { MemberCondition } from "@quorate/proto";
+import { MemberCondition } from "@quorate/proto/internal";
 import type { ConfChange } from "@quorate/raft";
 import {
   addsThirdVoter,

@@ -1,7 +1,7 @@
 import type { Tracer } from "@opentelemetry/api";
 import type { Clock, Logger, MemberId } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
-import type { BackupCondition } from "@quorate/proto";
+import type { BackupCondition } from "@quorate/proto/internal";
 import type { MemoryLog } from "@quorate/raft";
 import type { EtcdDeviationLog, MemberState } from "@quorate/state-machine";
 import type { PeerCopies } from "@quorate/mvcc/internal";

@@ -1,7 +1,7 @@
 import type { WriterCheckpoint } from "@quorate/backup";
 import { hasObject, probeWrite, readObjectMetadata } from "@quorate/backup/internal";
 import type { Timer } from "@quorate/common";
-import { BackupCondition } from "@quorate/proto";
+import { BackupCondition } from "@quorate/proto/internal";
 import { type BackupSource, backupStopMsMax, type MemberBackup } from "./backup-port.js";
 import { AppliedLog } from "./applied-log.js";
 import {

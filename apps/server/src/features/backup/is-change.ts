@@ -1,4 +1,4 @@
-import { LeaseWork } from "@quorate/proto";
+import { LeaseWork } from "@quorate/proto/internal";
 import type { Entry } from "@quorate/raft";
 import { EntryField, viewEntry } from "@quorate/state-machine";
 

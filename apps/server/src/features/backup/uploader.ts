@@ -3,7 +3,7 @@ import { collectGarbage } from "@quorate/common";
 import { isCorruptionError } from "@quorate/mvcc/internal";
 import { ArchiveWriter, type Mark, type RecordedHash, type Written } from "@quorate/backup";
 import { restoredFromKey, restoredRevisionKey } from "@quorate/backup/internal";
-import type { BackupCondition } from "@quorate/proto";
+import type { BackupCondition } from "@quorate/proto/internal";
 import { withoutCredentials } from "@quorate/state-machine";
 import type { EntryBatch } from "./applied-log.js";
 import { ArchiveCheck, competitorMessage } from "./archive-check.js";

@@ -1,5 +1,6 @@
 import type { Clock, MemberId } from "@quorate/common";
-import { ChangeNote as WireNote, ChangesRequest, ChangesResponse } from "@quorate/proto";
+import { ChangesRequest, ChangesResponse } from "@quorate/proto";
+import { ChangeNote as WireNote } from "@quorate/proto/internal";
 import type { MemberState } from "@quorate/state-machine";
 import type { RpcResult } from "../../core/contract/rpc.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";

@@ -1,5 +1,5 @@
 import type { LogIndex, MemberId } from "@quorate/common";
-import { EntryPart, type Fact, TraceSpan } from "@quorate/proto";
+import { EntryPart, type Fact, TraceSpan } from "@quorate/proto/internal";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import type { EntryStages } from "../../core/tracing/stages.js";
 

@@ -1,4 +1,5 @@
-import { ExpiringCertificate, type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
+import { Finding_Severity as Severity } from "@quorate/proto";
+import { ExpiringCertificate, type Finding, type MemberCondition } from "@quorate/proto/internal";
 import { type CertificateExpiry, clientSource, warningTimeMs } from "../../certificates/expiry.js";
 import { finding } from "../../core/condition/finding.js";
 

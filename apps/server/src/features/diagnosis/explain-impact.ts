@@ -1,4 +1,4 @@
-import type { ClusterLink, ClusterNetwork, Finding, LeaderChange, MemberCondition } from "@quorate/proto";
+import type { ClusterLink, ClusterNetwork, Finding, LeaderChange, MemberCondition } from "@quorate/proto/internal";
 import type { Cause, FindingKind } from "../../core/condition/finding.js";
 import { isLinkFault } from "../../core/contract/link-state.js";
 import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";

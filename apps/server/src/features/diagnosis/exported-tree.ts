@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import type { TraceSpan } from "@quorate/proto";
+import type { TraceSpan } from "@quorate/proto/internal";
 import { type MemberSpans, findSpan } from "./entry-spans.js";
 import type { RetainedRequest } from "./retained-request.js";
 import { addApply, addRequest, type NameOf, SpanTree } from "./span-tree.js";

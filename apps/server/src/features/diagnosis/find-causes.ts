@@ -1,4 +1,4 @@
-import type { Finding } from "@quorate/proto";
+import type { Finding } from "@quorate/proto/internal";
 import { type Cause, type FindingKind, factOf } from "../../core/condition/finding.js";
 import { findCommonMembers, findSharedShortages } from "./find-common-causes.js";
 import { hadBegun, timeOfSymptom } from "./fault-timeline.js";

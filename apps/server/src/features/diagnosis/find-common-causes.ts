@@ -1,4 +1,5 @@
-import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { Finding_Severity as Severity } from "@quorate/proto";
+import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { type Cause, type FindingKind, factOf, finding } from "../../core/condition/finding.js";
 import { type LinkFault, linkFaults } from "../../core/contract/link-state.js";
 import { isDown, formatMemberList } from "./find-absent.js";

@@ -1,4 +1,5 @@
-import { type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { Finding_Severity as Severity } from "@quorate/proto";
+import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { formatDuration } from "./explain-request.js";
 import { type FindingKind, finding } from "../../core/condition/finding.js";
 

@@ -1,4 +1,5 @@
-import { type ClusterLink, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { Finding_Severity as Severity } from "@quorate/proto";
+import type { ClusterLink, Finding, MemberCondition } from "@quorate/proto/internal";
 import { finding } from "../../core/condition/finding.js";
 import { isLinkFault, type LinkFault } from "../../core/contract/link-state.js";
 import { formatDuration } from "./explain-request.js";

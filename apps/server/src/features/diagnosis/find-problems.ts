@@ -1,12 +1,5 @@
-import {
-  type AlarmMember,
-  AlarmType,
-  type Finding,
-  Finding_Severity as Severity,
-  type MemberCondition,
-  type PeerCondition,
-  type TraceSummary,
-} from "@quorate/proto";
+import { type AlarmMember, AlarmType, Finding_Severity as Severity } from "@quorate/proto";
+import type { Finding, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto/internal";
 import {
   findFasterDisk,
   isShortOfCpu,

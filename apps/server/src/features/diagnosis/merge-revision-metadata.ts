@@ -1,4 +1,5 @@
-import type { ChangeNote, ChangesResponse } from "@quorate/proto";
+import type { ChangesResponse } from "@quorate/proto";
+import type { ChangeNote } from "@quorate/proto/internal";
 import { lagMaxMs } from "../../core/condition/apply-monitor.js";
 import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 

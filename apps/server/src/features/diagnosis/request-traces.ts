@@ -1,6 +1,12 @@
 import type { Clock, Logger, LogIndex, MemberId, Timer } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
-import { EntryPartsRequest, EntryPartsResponse, LeaderChange, type TraceSpan, TraceSummary } from "@quorate/proto";
+import {
+  EntryPartsRequest,
+  EntryPartsResponse,
+  LeaderChange,
+  type TraceSpan,
+  TraceSummary,
+} from "@quorate/proto/internal";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { type MemberState, viewEntry } from "@quorate/state-machine";
 import type { Limits } from "../../core/contract/core-options.js";

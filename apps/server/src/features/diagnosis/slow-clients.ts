@@ -1,5 +1,6 @@
 import type { MemberStore } from "@quorate/mvcc/internal";
-import { type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
+import { Finding_Severity as Severity } from "@quorate/proto";
+import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { finding } from "../../core/condition/finding.js";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import { formatDuration } from "./explain-request.js";

@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { TraceSpan } from "@quorate/proto";
+import { TraceSpan } from "@quorate/proto/internal";
 import { microseconds } from "../../core/tracing/microseconds.js";
 import { type MemberSpans, type SpanRecord, findSpan } from "./entry-spans.js";
 import type { RetainedRequest } from "./retained-request.js";

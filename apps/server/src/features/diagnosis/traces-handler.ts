@@ -5,8 +5,8 @@ import {
   TracesRequest,
   TracesRequest_Order as Order,
   TracesResponse,
-  type TraceSummary,
 } from "@quorate/proto";
+import type { TraceSummary } from "@quorate/proto/internal";
 import type { RpcResult } from "../../core/contract/rpc.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";

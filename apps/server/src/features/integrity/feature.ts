@@ -1,5 +1,6 @@
 import type { MemberId } from "@quorate/common";
-import { IntegrityCondition, IntegrityResponse } from "@quorate/proto";
+import { IntegrityResponse } from "@quorate/proto";
+import { IntegrityCondition } from "@quorate/proto/internal";
 import type { Feature } from "../../core/contract/feature.js";
 import { unaryHandler, routesOf, type RpcResult } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";

@@ -1,7 +1,7 @@
 import type { Clock, Logger } from "@quorate/common";
 import { productVersion } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
-import type { IntegrityCondition } from "@quorate/proto";
+import type { IntegrityCondition } from "@quorate/proto/internal";
 import { microseconds } from "../../core/tracing/microseconds.js";
 
 /** One completed repair. */

@@ -1,7 +1,7 @@
 // The checks that a running member makes before it restarts for a repair: whether a peer can provide a copy of the
 // database, and whether the cluster can do without the member meanwhile.
 import type { MemberId } from "@quorate/common";
-import { type IntegrityCondition, MemberCondition } from "@quorate/proto";
+import { type IntegrityCondition, MemberCondition } from "@quorate/proto/internal";
 import { isQuorum, listedVoters } from "../../core/contract/quorum.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";

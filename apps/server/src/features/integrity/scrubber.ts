@@ -2,7 +2,7 @@ import type { SpanContext, Timer } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
 import type { ScrubResult } from "@quorate/mvcc";
 import { isCorruptionError } from "@quorate/mvcc/internal";
-import type { IntegrityCondition } from "@quorate/proto";
+import type { IntegrityCondition } from "@quorate/proto/internal";
 import { WalError } from "@quorate/wal";
 import type { KernelView } from "../../core/kernel.js";
 import { type CorruptionHandler, describeCorruption } from "./corruption-handler.js";

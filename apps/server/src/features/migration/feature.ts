@@ -1,11 +1,11 @@
 import type { LogIndex, MemberId, Wait, SpanContext } from "@quorate/common";
 import {
   MigrationFinishResponse,
-  MigrationMember,
   MigrationMember_Kind as Kind,
   MigrationStatusResponse,
   MigrationStatusResponse_Phase as Phase,
 } from "@quorate/proto";
+import { MigrationMember } from "@quorate/proto/internal";
 import type { Entry } from "@quorate/raft";
 import { EtcdDeviationLog, type EtcdApplyOverrides } from "@quorate/state-machine";
 import type { ToCore } from "../../core/contract/core-link.js";

@@ -1,5 +1,6 @@
 import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
-import { MigrationFinishResponse, type MigrationMember } from "@quorate/proto";
+import { MigrationFinishResponse } from "@quorate/proto";
+import type { MigrationMember } from "@quorate/proto/internal";
 import { encodeMigrationFinish, type ErrorDetail } from "@quorate/state-machine";
 import { type Comparison, emptyComparison } from "./latest-comparisons.js";
 import type { MigrationDependencies } from "./feature.js";

@@ -1,5 +1,6 @@
 import type { MemberId } from "@quorate/common";
-import { MigrationMember_Hash as Hash, MigrationMember_Kind as Kind, type MigrationMember } from "@quorate/proto";
+import { MigrationMember_Hash as Hash, MigrationMember_Kind as Kind } from "@quorate/proto";
+import type { MigrationMember } from "@quorate/proto/internal";
 import type { MemberState } from "@quorate/state-machine";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";

@@ -1,4 +1,5 @@
-import { type Finding, type MemberCondition, TopResponse } from "@quorate/proto";
+import { TopResponse } from "@quorate/proto";
+import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import type { Feature } from "../../core/contract/feature.js";
 import { unaryHandler, routesOf } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";

@@ -1,6 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
-import { DiagnoseResponse, type Finding, type MemberCondition, Finding_Severity as Severity } from "@quorate/proto";
+import { DiagnoseResponse, Finding_Severity as Severity } from "@quorate/proto";
+import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { finding } from "../../core/condition/finding.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";

@@ -1,6 +1,7 @@
 import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
 import type { UsageReport } from "@quorate/mvcc";
-import { AlarmType, type Finding, Finding_Severity as Severity, type MemberCondition } from "@quorate/proto";
+import { AlarmType, Finding_Severity as Severity } from "@quorate/proto";
+import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { finding, isNearQuota } from "../../core/condition/finding.js";
 import type { KernelView } from "../../core/kernel.js";
 import { prefixOf } from "./key-prefix.js";

@@ -1,5 +1,6 @@
 import type { MemberId } from "@quorate/common";
-import { Load, MemberLoad, TopRequest, TopResponse } from "@quorate/proto";
+import { TopRequest, TopResponse } from "@quorate/proto";
+import { Load, MemberLoad } from "@quorate/proto/internal";
 import type { RpcResult } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
@@ -38,8 +39,8 @@ export class TopReports {
     const own = this.#localReport(request);
     const absent: MemberLoad[] = [];
     const onFailure = (memberId: MemberId): void => {
-      const isOlder = capabilities.of(memberId, "load-reports") === "no";
-      const notReporting = isOlder ? "etcd or an older release" : "no response";
+      const isUnable = capabilities.of(memberId, "load-reports") === "no";
+      const notReporting = isUnable ? "etcd or a member under repair" : "no response";
       absent.push(MemberLoad.create({ memberId, memberName: otherMembers.nameOf(memberId), notReporting }));
     };
     const responses = await otherMembers.requestAll(PeerRequestKind.load, TopRequest.encode(request), TopResponse, {

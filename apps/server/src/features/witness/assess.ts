@@ -2,13 +2,8 @@
 // failed may serve alone after a claim: a new record that names only itself. This file explains what would prevent such
 // a claim.
 import { formatGoDuration } from "@quorate/common/internal";
-import {
-  type Finding,
-  type MemberCondition,
-  Finding_Severity as Severity,
-  type WitnessRecord,
-  WitnessStatusResponse,
-} from "@quorate/proto";
+import { Finding_Severity as Severity, WitnessStatusResponse } from "@quorate/proto";
+import type { Finding, MemberCondition, WitnessRecord } from "@quorate/proto/internal";
 import { type FindingKind, finding } from "../../core/condition/finding.js";
 import { canClaim, newestRecord, reportedWitness, supportsWitness } from "../../core/contract/reported-witness.js";
 

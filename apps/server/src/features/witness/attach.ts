@@ -1,6 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import { formatGoDuration, messageOf } from "@quorate/common/internal";
-import { MemberCondition, WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
+import { WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
+import { MemberCondition } from "@quorate/proto/internal";
 import { type ErrorDetail, findWitnessError, type WitnessAddress } from "@quorate/state-machine";
 import type { RpcCall } from "../../core/contract/rpc.js";
 import type { KernelView } from "../../core/kernel.js";

@@ -1,4 +1,5 @@
-import { type Finding, MemberCondition, WitnessCondition, type WitnessStatusResponse } from "@quorate/proto";
+import type { WitnessStatusResponse } from "@quorate/proto";
+import { type Finding, MemberCondition, WitnessCondition } from "@quorate/proto/internal";
 import { canClaim } from "../../core/contract/reported-witness.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";

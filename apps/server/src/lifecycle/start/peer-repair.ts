@@ -3,7 +3,7 @@ import { type MemberId, type PeerNetwork, type PeerReceiver, silentMeter } from 
 import { formatGoBytes, formatGoDuration } from "@quorate/common/internal";
 import { databaseFilesOf, latestCorruptPath } from "@quorate/datadir/internal";
 import { isProbableBug, openMvcc } from "@quorate/mvcc";
-import { IntegrityCondition, MemberCondition } from "@quorate/proto";
+import { IntegrityCondition, MemberCondition } from "@quorate/proto/internal";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { spaceForCopy } from "@quorate/mvcc/internal";
 import { FileOperationQueue } from "../../core/snapshot/file-operation-queue.js";

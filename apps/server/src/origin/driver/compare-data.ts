@@ -1,6 +1,6 @@
 import { type Clock, type LogIndex, type MemberId, PeerError, type Revision } from "@quorate/common";
 import { type Mvcc, MvccError } from "@quorate/mvcc";
-import { MemberCondition } from "@quorate/proto";
+import { MemberCondition } from "@quorate/proto/internal";
 import type { ApplyProgress } from "../../core/contract/apply-progress.js";
 import { compareHashes, type HistoryHash, ownHash, peerHashes } from "../../core/peers/history-hash.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";

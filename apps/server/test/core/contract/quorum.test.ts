@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { MemberCondition } from "@quorate/proto";
+import { MemberCondition } from "@quorate/proto/internal";
 import { expect, test } from "vitest";
 import {
   isMajorityOfCopies,

@@ -1,7 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import { ArchiveWriter, type ObjectStore, readCatalog, StoreError } from "@quorate/backup";
 import type { MemberId } from "@quorate/common";
-import { type BackupCondition, DiagnoseResponse } from "@quorate/proto";
+import { DiagnoseResponse } from "@quorate/proto";
+import type { BackupCondition } from "@quorate/proto/internal";
 import { ModelStore, openModelStore } from "@quorate/tests-harness";
 import { onTestFinished, vi } from "vitest";
 import type { BackupOptions } from "../../../src/features/backup/backup-context.js";

@@ -1,5 +1,6 @@
 import type { MemberId } from "@quorate/common";
-import { DiagnoseRequest, DiagnoseResponse, type Finding, TracesResponse } from "@quorate/proto";
+import { DiagnoseRequest, DiagnoseResponse, TracesResponse } from "@quorate/proto";
+import type { Finding } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { clusters } from "../../support/clusters.js";
 import { faulty } from "../../support/faulty-cluster.js";

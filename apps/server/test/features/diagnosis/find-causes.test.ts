@@ -1,5 +1,5 @@
+import { AlarmType } from "@quorate/proto";
 import {
-  AlarmType,
   ExpiringCertificate,
   type Finding,
   LeaderChange,
@@ -8,7 +8,7 @@ import {
   PeerCondition,
   ResourceCondition,
   TraceSummary,
-} from "@quorate/proto";
+} from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { finding } from "../../../src/core/condition/finding.js";
 import { analyzeCluster } from "../../../src/features/diagnosis/diagnose.js";

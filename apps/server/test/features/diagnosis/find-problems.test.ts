@@ -1,4 +1,5 @@
-import { AlarmType, LinkCondition, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto";
+import { AlarmType } from "@quorate/proto";
+import { LinkCondition, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { type Evidence, findProblems } from "../../../src/features/diagnosis/find-problems.js";
 

@@ -1,5 +1,6 @@
 import { type MemberId, PeerError } from "@quorate/common";
-import { HashKVRequest, HashKVResponse, MemberCondition } from "@quorate/proto";
+import { HashKVRequest, HashKVResponse } from "@quorate/proto";
+import { MemberCondition } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { compareData } from "../../../src/origin/driver/compare-data.js";
 import { decodeStatement, encodeStatement, isConflict, type OriginStatement } from "../../../src/origin/statement.js";

@@ -148,7 +148,7 @@ describe("Top", () => {
     const { harness, follower, top } = await started(3);
     harness.cluster.crash(follower, "process");
     const reasons = (await top()).members.map(({ notReporting }) => notReporting);
-    expect(reasons.sort()).toEqual(["", "etcd or an older release", "no response"]);
+    expect(reasons.sort()).toEqual(["", "etcd or a member under repair", "no response"]);
   });
 });
 

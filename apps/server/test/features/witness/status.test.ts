@@ -1,12 +1,12 @@
 import { type MemberId, silentLogger } from "@quorate/common";
+import type { DiagnoseResponse } from "@quorate/proto";
 import {
-  type DiagnoseResponse,
   type Finding,
   IntegrityCondition,
   MemberCondition,
   WitnessCondition,
   WitnessRecord,
-} from "@quorate/proto";
+} from "@quorate/proto/internal";
 import { createMetrics } from "@quorate/telemetry";
 import { describe, expect, it } from "vitest";
 import { analyzeCluster } from "../../../src/features/diagnosis/diagnose.js";

@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import { MemberCondition } from "@quorate/proto";
+import { MemberCondition } from "@quorate/proto/internal";
 import type { RaftEvent, RaftInput } from "@quorate/raft";
 import type { Action, TimerName } from "../../../../src/core/availability/action.js";
 import type { Facts, Settings } from "../../../../src/core/availability/facts.js";

@@ -13,7 +13,7 @@ const probesMax = 40;
  * etcd's API has no offsets, but it returns counts. This is an interpolation search: each probe counts the keys before
  * a guessed key.
  * @param total the number of keys in the range.
- * @param slack the number of positions by which the result may precede `rank`.
+ * @param tolerance the number of positions by which the result may precede `rank`.
  * @param alphabet the bytes that are common in these keys. Guessing among ten digits converges faster than among 256
  * bytes.
  */

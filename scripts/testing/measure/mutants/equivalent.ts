@@ -16,13 +16,13 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   // wal/inline-wal.ts: true -> false
   e0dc38aab0: "More flushes are scheduled, and each writes only what is waiting, in order.",
   // wal/segment-reader.ts: bytes[8] !== RecordType.batch || bytes… -> bytes[8] !== RecordType.batch && bytes…
-  e3bc3939b8: "It only skips a call of `getBatchHead`, which checks the same bytes.",
-  // wal/segment-reader.ts: from + length <= this.#piece.length -> from + length < this.#piece.length
-  "2660862ed2": "The same bytes are read from the file again.",
-  // wal/shared-reports.ts: headBytes / Int32Array.BYTES_PER_ELEME… -> headBytes * Int32Array.BYTES_PER_ELEME…
-  "19cea87d1a": "The view is longer, but only its first two words are used.",
+  e3bc3939b8: "It only skips a call of `getBatchHeader`, which checks the same bytes.",
+  // wal/segment-reader.ts: from + length <= this.#chunk.length -> from + length < this.#chunk.length
+  "391dac362c": "The same bytes are read from the file again.",
+  // wal/shared-reports.ts: headerBytes / Int32Array.BYTES_PER_ELE… -> headerBytes * Int32Array.BYTES_PER_ELE…
+  "2609bd9685": "The view is longer, but only its first two words are used.",
   // lease/deadline-heap.ts: parent.dueMs > item.dueMs -> parent.dueMs >= item.dueMs
-  "64a3be7b17": "An item that is due with its parent stays in its slot on either path.",
+  "989870d6f8": "An item that is due with its parent stays in its slot on either path.",
   // raft/change-configuration.ts: "configuration step" -> ""
   ad0072a86e: "It is the message of an assertion that cannot fail.",
   // raft/change-configuration.ts: "voters are members" -> ""
@@ -32,7 +32,7 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   // raft/codec/message-codec.ts: message.kind === "snapshot" -> false
   "2d8edb85b8": "It is the initial size of a buffer that grows.",
   // raft/leader.ts: leader.progress.get(voter)?.isActive -> leader.progress.get(voter).isActive
-  d5e5519032: "A leader has a progress for every voter.",
+  "916075e081": "A leader has a progress for every voter.",
   // raft/outbox.ts: events.length > 0 -> events.length >= 0
   "97c9216922": "An empty list is replaced by another empty list.",
   // raft/read-index.ts: leader.reads.length === 0 -> false
@@ -50,25 +50,25 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   // transport/http/web-socket-call.ts: "error" -> ""
   "7417338ad0": "`openWebSocket` has already added a listener for errors.",
   // transport/http2/header-block-cache.ts: at < end -> at <= end
-  "0c9cc0787b": "The cache misses, and the block is decoded again.",
+  d845b87cb1: "The cache misses, and the block is decoded again.",
   // transport/http2/header-block-cache.ts: i++ -> i--
-  "794d5700eb": "The cache misses, and the block is decoded again.",
+  "1afe99021a": "The cache misses, and the block is decoded again.",
   // transport/peers/reverse-calls.ts: false -> true
   e049266a2f: "No handler of a reverse call reads `isTls`.",
-  // mvcc/write-buffer/write-buffer.ts: layer.walk(span).current !== undefined -> true
-  "14f74383d9": "The general walk gives the same records.",
-  // mvcc/read-replica/replica-file.ts: ends.has(this.#lastSeq) -> true
-  e91a2afc16: "The same changes lie in more layers.",
+  // mvcc/write-buffer/write-buffer.ts: memtable.walk(span).current !== undefi… -> true
+  "0ca4bbe37a": "The general walk gives the same records.",
+  // mvcc/read-replica/replica-file.ts: ends.has(this.#lastRowId) -> true
+  b37ef428c8: "The same changes lie in more memtables.",
   // mvcc/read/range-source.ts: isFirst && sink && pool && isLong(limit) -> isFirst && sink && pool || isLong(limit)
   "79990f79c1": "The same records are read in smaller batches.",
-  // mvcc/read/read-view.ts: revision >= body.revision -> revision > body.revision
-  "1883add9a2": "The general walk gives the same records.",
+  // mvcc/read/read-view.ts: revision >= backend.revision -> revision > backend.revision
+  "5980768c0e": "The general walk gives the same records.",
   // mvcc/read/read-view.ts: rows >= bounds.rows || bytes >= bounds… -> true
-  "61476e55c5": "One more batch is read, which is empty.",
+  "987b8c2a9e": "One more batch is read, which is empty.",
   // wal/real-disk.ts: filled < length -> filled <= length
   "6a7e6fae74": "One more read asks for no bytes, and ends the loop.",
-  // transport/calls/call-connection.ts: this.#unopened > windowMax / 2 -> this.#unopened >= windowMax / 2
-  "7b2dd0eab1": "`windowMax` is odd, so no count of bytes equals its half.",
+  // transport/calls/call-connection.ts: this.#unacknowledgedBytes > windowMax … -> this.#unacknowledgedBytes >= windowMax…
+  fa1dd59231: "`windowMax` is odd, so no count of bytes equals its half.",
   // transport/grpc/exchange.ts: !this.isPaused -> false
   b06f75ed99: "A call that is not paused has been given all that it can take.",
   // transport/http2/output.ts: this.hasStatus = true -> this.hasStatus = false
@@ -79,8 +79,8 @@ export const equivalentMutants: Readonly<Record<string, string>> = {
   "1ef6e6c4af": "It is returned only after an abort, which ends the loop too.",
   // mvcc/write/version-writer.ts: put.key.length > 0 -> put.key.length >= 0
   "3b256c0097": "It weakens an assertion.",
-  // mvcc/cache/block-file.ts: this.#lent.length < size -> true
-  "8b481f0a3a": "The buffer is allocated each time instead of being reused.",
+  // mvcc/cache/block-file.ts: this.#scratchBuffer.length < size -> true
+  "35ef1ec728": "The buffer is allocated each time instead of being reused.",
   // mvcc/read/backend-view.ts: bytes / Math.max(records.length, 1) + 1 -> bytes / Math.max(records.length, 1) - 1
-  b9b1f7d2ac: "The same records are read in pieces of another size.",
+  "08ab2ec15b": "The same records are read in chunks of another size.",
 };

@@ -32,13 +32,17 @@ const mebibyte = 1024 * 1024;
 /** A job's result, before its size and duration are added. */
 type Outcome = Omit<BackendResult, "size" | "workMs">;
 
-/** Carries out the store thread's jobs on the writing connection, one at a time. */
+/**
+ * Carries out the jobs of the store thread, the only writer of the SQLite file, one at a time. A job is one request
+ * from the main thread, such as a flush of buffered changes or a slice of a compaction: see `BackendJob`.
+ */
 export class BackendExecutor {
   files: FileIdentities;
   readonly #settings: WriterSettings;
   readonly #path: string;
   readonly #freeBytes: (path: string) => number;
   readonly #rewriter: Rewriter;
+  // Knows whether a compaction has just rewritten the file, which makes a defragmentation unnecessary.
   readonly #fresh = new FreshFile();
   readonly #usageScans = new Map<number, UsageScan>();
   #db: Connection;
@@ -48,9 +52,13 @@ export class BackendExecutor {
   #compactor: Compactor;
   #converter: Converter | undefined;
   #hasher: Hasher | undefined;
-  /** Absent before the first hash of a compaction, and while one runs. */
+  /**
+   * The partial CRCs of the last compaction's hash, which the next one reuses. Absent before the first and while one
+   * runs.
+   */
   #summary: HashSummary | undefined;
   #prefetcher: BlockPrefetcher | undefined;
+  // The running measurement of unused space, and the extrapolation of the last finished one.
   #measurement: Readonly<{ scan: SizeMeasurement; size: BackendSize; content: ContentCounters }> | undefined;
   #estimate: SizeEstimate | undefined;
   /** The stored size of the records that compactions have removed in place. */
@@ -236,6 +244,7 @@ export class BackendExecutor {
     });
   }
 
+  /** Converts the next rows of an upgraded file from data format 1 to format 2, which has checksums and compression. */
   #convert(rows: number): void {
     this.#estimate = undefined;
     this.#converter ??= new Converter(this.#db);
@@ -244,6 +253,7 @@ export class BackendExecutor {
     this.#writer.count(0, savings);
   }
 
+  /** Reinserts the next history rows so that they fill fewer pages. @returns the row ID to resume after, if any. */
   #pack(afterRowId: number, lastRowId: number): number | undefined {
     const before = this.#writer.size();
     const next = packHistory(this.#db, afterRowId, lastRowId);
@@ -335,6 +345,9 @@ export class BackendExecutor {
     }
   }
 
+  /**
+   * Checkpoints, and truncates SQLite's log unless a reader is using it. @returns whether the checkpoint was complete.
+   */
   #trim(): boolean {
     if (!this.#checkpoint()) return false;
     const timeoutMs = this.#db.pragma("busy_timeout", { simple: true });

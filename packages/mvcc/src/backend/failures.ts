@@ -1,3 +1,5 @@
+// Decides what follows when a job fails. A job is one unit of the store thread's work on the SQLite file, and
+// `BackendJob` describes each kind.
 import { isNoSpace, messageOf } from "@quorate/common/internal";
 import type { MvccFault } from "../mvcc-error.js";
 import { corruptionOf } from "./verify/corruption.js";
@@ -30,7 +32,8 @@ export const failurePolicies: Readonly<
   "roll-back": { "no-space": "stop", locked: "stop", damaged: "stop", other: "stop" },
   // A failed sync counts as "other", because the contents of the disk are unknown after it.
   checkpoint: requiredWrite,
-  // A write-back writes only the estimate of unused space, which the data does not depend on.
+  // A write-back, which sends dirty pages to the disk early, changes only the estimate of unused space. The data does
+  // not depend on that.
   "write-back": { ...optionalWrite, damaged: "refuse" },
   compact: requiredWrite,
   "finish-compaction": requiredWrite,

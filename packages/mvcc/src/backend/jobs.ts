@@ -18,10 +18,11 @@ export type BackendState = CompressionSavings &
     compactedPlusOne: number;
     /** The revision + 1 of the last compaction whose rows have been removed, or 0. */
     finishedPlusOne: number;
+    /** Each change is one row of the history, and these rows are numbered from 1. */
     lastRowId: number;
     /** Rows of the history. */
     historyRows: number;
-    /** Rows of all side tables. Only format 2 counts them. */
+    /** Rows of all side tables, which are etcd's buckets other than "key". Only data format 2 counts them. */
     bucketRows: number;
     /** In an upgraded file, the row ID from which rows may still have format 1. It is 0 if none has. */
     unconvertedRowId: number;
@@ -33,6 +34,7 @@ export type BackendState = CompressionSavings &
 /** The state that is loaded when the backend is opened. */
 export type BackendContents = Readonly<{
   state: BackendState;
+  /** Consecutive key ranges, each with its first key and its number of keys. */
   partitions: readonly Readonly<{ key: string; count: number }>[];
   buckets: readonly Readonly<{ bucket: string; key: string; value: Uint8Array }>[];
   size: BackendSize;
@@ -66,7 +68,7 @@ export function inUseBytesOf({ pages, freePages, unusedPages = 0, pageBytes }: B
 }
 
 /**
- * The state of a rewrite of the file:
+ * The state of a rewrite, which copies the database into a new, compact file:
  * - "copied": only newer changes are missing. "busy": nothing is missing, but a reader has blocked the checkpoint.
  * - "no-space", "failed": the new file has been removed.
  * - "mount-point": the file cannot be replaced, so nothing was begun. "unneeded": a compaction has just rewritten it.
@@ -108,9 +110,11 @@ export type BackendJob =
   | { kind: "compact"; from: number; to: number; afterRowId: number; rows: number; rewriteBytesMin?: number }
   | { kind: "finish-compaction"; to: number }
   | { kind: "vacuum"; pages: number }
+  /** Reinserts history rows in place, so that they fill fewer pages. */
   | { kind: "pack"; afterRowId: number; lastRowId: number }
   /** A checkpoint that also truncates SQLite's log, if no reader is using it. */
   | { kind: "trim" }
+  /** A slice of a measurement of the unused space in the file. */
   | { kind: "survey"; begins: boolean }
   /** With `compactedTo`, the new file leaves out the `removal` of that compaction. */
   | { kind: "rewrite"; begins?: Readonly<{ compactedTo: number | undefined }> }
@@ -120,17 +124,25 @@ export type BackendJob =
    */
   | { kind: "replace"; guard: SharedArrayBuffer }
   | { kind: "end-rewrite" }
+  /** Switches the file to data format 2. "convert" then adds checksums and compression to the existing rows. */
   | { kind: "upgrade" }
   | { kind: "convert"; rows: number }
+  /** Frees SQLite's page cache. */
   | { kind: "release-pages" }
   | { kind: "hash"; request: HashRequest | undefined; rows: number }
   /** A slice of a `UsageScan`. The first one has the query. */
   | { kind: "usage"; id: number; query: UsageQuery | undefined }
   | { kind: "end-usage"; id: number }
-  /** Builds the cache blocks of whole key partitions. An empty `spans` ends prefetching and closes its connection. */
+  /**
+   * Prefetch: builds a cache block, with all latest records, for each of these key partitions. An empty `spans` ends
+   * prefetching and closes its connection.
+   */
   | { kind: "gather"; spans: readonly Latin1Span[] };
 
-/** One HashKV computation. Revisions that do not exist are undefined. */
+/**
+ * One HashKV computation. `compacted` is the revision of the last applied compaction, and `finished` that of the last
+ * one whose rows have been removed. Each is undefined if there is none.
+ */
 export type HashRequest = Readonly<{
   upTo: number;
   compacted: number | undefined;

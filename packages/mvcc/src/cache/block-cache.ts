@@ -1,3 +1,5 @@
+// A key partition is a range of up to 512 consecutive keys, and a block holds the latest records of one partition. Row
+// IDs number all changes in order, so they also tell how recent a block is.
 import type { Block } from "../record/block.js";
 import type { BlockFile, Slot } from "./block-file.js";
 import { isCorruptionError } from "../backend/failures.js";

@@ -28,6 +28,7 @@ export type Slot = {
   /** The offset in the file. Like `units`, it is in multiples of `unitBytes`. */
   readonly position: number;
   readonly units: number;
+  /** The number of record offsets, which precede the records in the slot. `size` counts the bytes of both. */
   readonly startsLength: number;
   readonly size: number;
   /** CRC-32C of those bytes. */
@@ -40,9 +41,10 @@ export type Slot = {
 };
 
 /**
- * The second tier of the block cache: an unlinked temporary file for blocks that do not fit into memory. Reading a
- * block back takes a fiftieth of the time of building it from SQL. The file holds only copies, so a failure costs only
- * time. Reads verify checksums, and a corrupt file is discarded.
+ * The second tier of the block cache: an unlinked temporary file for the blocks that do not fit into memory. A block
+ * holds the latest records of up to 512 consecutive keys, and reading one back takes a fiftieth of the time of building
+ * it from SQL. The file holds only copies, so a failure costs only time. Reads verify checksums, and a corrupt file is
+ * discarded.
  */
 export class BlockFile {
   readonly #path: string;

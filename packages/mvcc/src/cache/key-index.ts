@@ -4,8 +4,8 @@ import { keyHashOf } from "./key-hash.js";
 import { keyEndOf, keyStartOf } from "../record/record.js";
 
 /**
- * The offset, key hash and checksum of each record in a block, so that one record can be read from the block file by
- * itself. It takes twelve bytes per key.
+ * The offset, key hash and checksum of each record in a block (the cached records of a key range), so that one record
+ * can be read by itself from the cache's temporary file. It takes twelve bytes per key.
  */
 export class KeyIndex {
   readonly #starts: Uint32Array;

@@ -12,6 +12,7 @@ const keyBytesMax = 1024;
 const keyBytesExpected = 32;
 /** The fraction of the memory for records. Their keys and metadata stay cached for much longer. */
 const recordsShare = 1 / 2;
+/** The memory for records that remains after `shrink`. */
 const shrunkBytes = 1024 * 1024;
 
 /**
@@ -112,7 +113,7 @@ export class RecentKeys {
     this.#buckets = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(this.#capacity, 1))));
   }
 
-  /** True if every key that changed after row `rowId` is cached. */
+  /** True if every key that changed after row `rowId` is cached. Row IDs number all changes in order. */
   coversAllSince(rowId: number): boolean {
     return this.#uncachedRowId <= rowId;
   }

@@ -1,3 +1,6 @@
+// The writing side of a streamed copy of the database. A worker thread passes the bytes to the main thread through a
+// ring buffer, from which a reader such as a snapshot download takes them. If that reader falls behind, the rest can
+// spill to a temporary file.
 import { parentPort } from "node:worker_threads";
 import { crc32c } from "@node-rs/crc32";
 import { assert } from "@quorate/common";

@@ -22,9 +22,9 @@ const sliceRowsMax = 8192;
 const rowOverheadBytes = 32;
 
 /**
- * Writes a compact, consistent copy of the database into another file, and verifies it. Writes may continue, but no
- * history row may be removed or rewritten, because the history is read in short transactions that do not block
- * checkpoints.
+ * Writes a compact, consistent copy of the database into another file, and verifies it. It yields after each slice, a
+ * bounded part of the work. Writes may continue, but no history row may be removed or rewritten, because the history is
+ * read in short transactions that do not block checkpoints.
  * @returns the file's checksums for `readChunks`.
  * @throws MvccError "mvcc/corrupt" if the original is corrupt; SQLite's error.
  */
@@ -57,6 +57,7 @@ function* copyTables(db: Connection, from: string): Generator<void> {
   db.transaction(() => {
     verifyLeaseIndex(db, "source");
     db.exec(`DELETE FROM main.fences; DELETE FROM main.meta WHERE name = '${metaChecksumName}'`);
+    // "fences" holds the key partitions (key ranges with their counts), and "versions" the index of old versions.
     for (const table of ["meta", "bucket", "fences", "latest", "versions"]) {
       // Without the condition SQLite would copy the index of leases, instead of building it from the verified rows.
       db.exec(`INSERT INTO main.${table} SELECT * FROM source.${table} WHERE true`);

@@ -7,6 +7,7 @@ import { backgroundCalls, type FileCalls } from "./file-calls.js";
 /** The size of one preload read. Only one is in flight, so the syncs of the Raft WAL wait behind little I/O. */
 const preloadedChunkBytes = 256 * 1024;
 
+/** A running read of the whole file into the page cache, and the bytes that it has yet to read. */
 export type Preloading = Readonly<{ restBytes: number; ended: Promise<void> }>;
 
 /**

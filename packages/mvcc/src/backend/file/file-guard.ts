@@ -1,3 +1,5 @@
+// The two states of the lock, and the positions of the lock and of the file's generation in the shared memory.
+
 const free = 0;
 const held = 1;
 const lockAt = 0;

@@ -9,7 +9,7 @@ import { loadSystemCalls } from "@quorate/common/internal";
  */
 export const freedStepBytes = 16 * 1024 * 1024;
 const pauseFactor = 2;
-/** The store's other threads close a replaced file after their running reads. */
+/** How long to wait for the store's other threads, which close a replaced file after their running reads. */
 const closing = { waitMs: 100, waitsMax: 20 };
 /** Linux's `F_SETSIG`, `F_SETLEASE`, `F_WRLCK` and `F_UNLCK`. */
 const control = { setSignal: 10, setLease: 1024, exclusive: 1, release: 2 };
@@ -38,6 +38,7 @@ export async function reopenRemoved(descriptor: number): Promise<FileHandle | un
 /**
  * Shrinks a removed file step by step, and closes it. Freeing gigabytes at once stalls a file system that is
  * mounted with `discard` for seconds. A file that anyone else still has open stays whole. Never rejects.
+ * @param file is shrunk only if a Linux file lease shows that no other descriptor has it open.
  * @param urgent frees the rest at once.
  */
 export async function freeInSteps(file: FileHandle, clock: Clock, urgent?: AbortSignal): Promise<void> {

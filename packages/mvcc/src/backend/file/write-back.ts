@@ -36,6 +36,7 @@ export function* stepsOfPages(pages: Iterable<number>, pageBytes: number): Gener
   if (bytes > 0) yield [(first - 1) * pageBytes, last * pageBytes];
 }
 
+/** The number of frames in SQLite's log, and how many of them have been copied into the database file. */
 type LogState = Readonly<{ log: number; checkpointed: number }>;
 
 /**

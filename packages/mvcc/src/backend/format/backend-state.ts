@@ -26,7 +26,7 @@ export const stateNames: Readonly<Record<keyof BackendState, string>> = {
 
 const stateFields = Object.keys(stateNames) as (keyof BackendState)[];
 
-/** The row of `meta` that covers the others, in format 2. */
+/** The row of `meta` with the checksum of the others. Only data format 2 has checksums. */
 export const metaChecksumName = "checksum";
 
 /** Reads and verifies table `meta`, without its checksum. */
@@ -79,7 +79,7 @@ export function decoderOf(db: Connection): RecordDecoder {
 
 const checksumSql = (format: DataFormat): string => (format === 1 ? "NULL" : "checksum");
 
-/** Reads and verifies the key partitions, in order. */
+/** Reads and verifies the key partitions, in order: consecutive key ranges, each with its first key and key count. */
 export function readPartitions(db: Connection): BackendContents["partitions"] {
   const format = formatOf(db);
   const rows = db
@@ -94,7 +94,7 @@ export function readPartitions(db: Connection): BackendContents["partitions"] {
   });
 }
 
-/** Reads and verifies the side tables, in order. */
+/** Reads and verifies the side tables, in order. Like etcd's buckets, they hold leases, members, users and the like. */
 export function readBuckets(db: Connection): BackendContents["buckets"] {
   return db.transaction(() => [...walkBuckets(db)])();
 }

@@ -1,6 +1,7 @@
-// Row checksums cannot detect a lost write, because the page then holds older rows with valid checksums. The sum of the
-// side tables' checksums is therefore committed in `meta`, together with the applied index. An older release advances
-// the applied index without the sum, which invalidates the sum.
+// Detects a lost write to the side tables, which hold leases, members and users as etcd's buckets do. Row checksums
+// cannot, because the page then holds older rows with valid checksums. The sum of those checksums, the digest, is
+// therefore committed in `meta`, together with the applied index. An older release advances the applied index without
+// the sum, which invalidates the sum.
 import type { Connection } from "./schema.js";
 
 export const digestNames = { sum: "bucket_digest", index: "bucket_digest_index" } as const;

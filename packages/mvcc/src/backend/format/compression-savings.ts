@@ -18,7 +18,7 @@ export function addSavings(sum: CompressionSavings, originalBytes: number, store
   return { savedBytes: sum.savedBytes + saved, extremeSavedBytes: sum.extremeSavedBytes + extreme };
 }
 
-/** SQL for both numbers over rows of the history. */
+/** SQL for both numbers over rows of the history. @param size SQL for the original length of a compressed record. */
 export function savingsSql(size: string): string {
   const saved = `${size} - octet_length(record)`;
   return `total(${saved}), total(iif(${size} > ${extremeRatio} * octet_length(record), ${saved}))`;

@@ -1,3 +1,5 @@
+// A stored record is an encoded mvccpb.KeyValue. In data format 2, a trailer follows it with a checksum and, if the
+// value is compressed, the length and CRC of the original.
 import { crc32c } from "@node-rs/crc32";
 import { type ByteSlab, varintLength, writeVarint } from "@quorate/common/internal";
 import { Block } from "../../record/block.js";
@@ -62,7 +64,10 @@ export class RecordDecoder {
     else record.set(stored.subarray(0, end));
   }
 
-  /** Verifies and delimits records that SQL has concatenated. They may include placeholders for large records. */
+  /**
+   * Verifies and delimits records that SQL has concatenated. A large one is there only as a placeholder with its row
+   * ID.
+   */
   split(joined: Uint8Array): JoinedRecords {
     const isVerified = !this.acceptsUnchecked && crc32c(joined) === 0;
     const starts: number[] = [];

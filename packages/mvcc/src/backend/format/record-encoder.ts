@@ -23,11 +23,14 @@ export const trailer = {
 const valueTag = 0x2a;
 /** Smaller values cost more CPU time to compress than their disk writes save. */
 const compressedValueBytesMin = 2048;
-/** A value is stored compressed if it shrinks to this part. */
+/** A value is stored compressed if it shrinks to at most this fraction of its length. */
 const compressedShareMax = 7 / 8;
-/** Of 256 random bytes, 162 are distinct on average. Text and protobuf have far fewer. */
+/**
+ * A sample shows whether a value looks random. Of 256 random bytes, 162 are distinct on average; text has far fewer.
+ */
 const sampledBytes = 256;
 const distinctBytesMax = 145;
+/** The size of the output buffer that is kept between uses. */
 const keptBytes = 256 * 1024;
 
 /** Encodes records in format 2, one after the other into the same memory. */

@@ -1,7 +1,8 @@
 import { crc32c } from "@node-rs/crc32";
 import type { DataFormat } from "../../mvcc.js";
 
-// The column `checksum` of each table of format 2. It is NULL in rows that have not been converted yet.
+// Computes the column `checksum` of each table, which data format 2 adds. It is NULL in rows of an upgraded file that
+// have not been converted yet. `history` has one row for each change, and `latest` maps each live key to its row there.
 
 const prime = 0x7fff_ffff;
 const two32 = 0x1_0000_0000;
@@ -85,6 +86,7 @@ function mix(hash: number, word: number): number {
   return Math.imul(product ^ (product >>> 15), 0xc2b2ae35);
 }
 
+/** The checksum of a key partition, which is a key range with its first key and its number of keys. */
 export function partitionChecksum(firstKey: Uint8Array, count: number): number {
   return crc32c(firstKey, count >>> 0);
 }

@@ -33,8 +33,8 @@ const formatVersion = 2;
  * Such a read finds the first entry after its revision, or else the latest row, and follows `previous` at most eight
  * times.
  * - `leased` indexes keys by lease, so that startup finds them without reading the other keys.
- * - The key partitions, with their counts, are in the table "fences". They spare a count from scanning its range.
- * - `bucket` holds the side tables, and `meta` the store's counters.
+ * - The table "fences" holds the key partitions: consecutive key ranges with their counts, which spare a count a scan.
+ * - `bucket` holds the side tables (leases, members, users and so on, as in etcd), and `meta` the store's counters.
  *
  * Format 2 adds a `checksum` to rows (`row-checksums.ts`) and a trailer to records, whose large values it compresses
  * (`record-encoder.ts`). `size` is the original length of such a record.
@@ -67,7 +67,10 @@ export function formatOf(db: Connection): DataFormat {
  */
 export const rowKind = { put: 0, deletion: 1, sparseIndexEntry: 2 } as const;
 
-/** SQL that is true for a row with a `blankRecord`, which has no key and takes at most 7 bytes with its trailer. */
+/**
+ * SQL that is true for a row with a `blankRecord`, which stands for an etcd revision whose record is empty. It has no
+ * key and takes at most 7 bytes with its trailer.
+ */
 export const isBlankSql = "iif(octet_length(record) > 7, 0, substr(record, 2, 1) = x'00')";
 
 /**
@@ -84,6 +87,7 @@ export type WriterSettings = Readonly<{
   path: string;
   pageBytes: number;
   cacheBytes: number;
+  /** The limit on the young generation of the store thread's heap. */
   threadYoungBytes?: number | undefined;
   /** @see `MvccOptions` */
   compactionHashBytes?: number | undefined;

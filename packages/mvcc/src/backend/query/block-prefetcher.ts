@@ -10,9 +10,9 @@ import { openForReading } from "../format/schema.js";
 const cacheBytes = 1024 * 1024;
 
 /**
- * Builds the cache blocks of whole key partitions in the store thread. Its connection holds a snapshot while it is
- * open, so it is closed before any write. The writer's connection is not used, because that would evict the pages which
- * writes need.
+ * Builds cache blocks in the store thread. A block holds the latest records of one key partition, a range of up to 512
+ * keys. The prefetcher's connection holds a snapshot while it is open, so it is closed before any write. The writer's
+ * connection is not used, because that would evict the pages which writes need.
  */
 export class BlockPrefetcher {
   readonly #reader: BackendReader;

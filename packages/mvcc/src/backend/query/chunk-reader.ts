@@ -9,8 +9,9 @@ import { rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, limitParameter, unplannedParameter } from "../format/schema.js";
 
 /**
- * A read whose result is the same on any connection, as long as a pin keeps its rows. Each of `rows` is
- * a `rowId` of the history, or the negated length of a record that the caller has in memory.
+ * A request for one chunk of a long range. Its result is the same on any connection, as long as a pin on the revision
+ * keeps compaction from removing its rows. Each of `rows` is a `rowId` of the history, or the negated length of a
+ * record that the caller has in memory.
  */
 export type ChunkRequest = Readonly<
   /** Ends early after `bytesMax`. */

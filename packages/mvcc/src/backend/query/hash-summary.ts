@@ -33,10 +33,10 @@ export type SummaryBounds = Readonly<{
 }>;
 
 /**
- * Makes the hash of a compaction incremental, which would otherwise read the whole history. The summary is a queue with
- * the CRC of each chunk of rows from the previous hash. These combine into the CRC of the whole, so the next hash reads
- * only new rows and the chunks that have lost a row. It takes the old chunks from the front of the queue and appends
- * its own.
+ * Makes the HashKV of a compaction incremental, which would otherwise read the whole history. The summary is a queue
+ * with the CRC of each chunk of rows from the previous hash. These combine into the CRC of the whole, so the next hash
+ * reads only new rows and the chunks that have lost a row. That hash takes the old chunks from the front of the queue
+ * and appends its own.
  *
  * Chunks refer to row IDs, which a defragmentation preserves. The summary exists only in memory.
  */
@@ -52,6 +52,7 @@ export class HashSummary {
   #front = 0;
   #back = chunksPerSegment;
   #count = 0;
+  /** The chunks of the previous hash that are still in the queue. */
   #oldCount = 0;
   #chunkBytes = chunkBytesMin;
   readonly #openChunk: HashChunk = { endRowId: 0, crc: 0, bytes: 0, isOutdated: false, isOneRow: false };

@@ -17,7 +17,10 @@ const deletionMark = 0x74;
 const inputBytes = 65_536;
 const bufferedRecordBytesMax = 1024;
 const revisionBytes = 17;
-/** A scan reads about 1 MiB at a time. With one such read in each job, the thread would mostly wait for the next job. */
+/**
+ * The limit for one `advance`, which the store thread runs as one job. A scan reads about 1 MiB at a time, and with
+ * only one such read in each job, the thread would mostly wait for the next job.
+ */
 const bytesPerAdvanceMax = 4 * 1024 * 1024;
 /** Taking a chunk from the summary costs a fraction of reading a row. */
 const chunksPerRow = 8;
@@ -40,7 +43,8 @@ export function emptyHash(): number {
  * ones the keep set. Here a row is live if no row up to that revision supersedes it. A first pass determines that from
  * the `previous` column of the rows since the last finished compaction.
  *
- * With the `HashSummary` of the previous compaction, only newer rows and the chunks that have lost a row are read.
+ * A `HashSummary` holds the CRC of each chunk of consecutive rows from the previous compaction's hash. With one, only
+ * newer rows and the chunks that have lost a row are read.
  */
 export class Hasher {
   /** Complete once the hash is known. Absent if none was given, or if this hash can neither use nor continue it. */
@@ -76,6 +80,7 @@ export class Hasher {
     this.#request = request;
     this.#scan = new HistoryScan(db);
     this.#superseders = db.prepare(supersedersSql).pluck();
+    // The probe reads a row's revision, for the binary search from a revision to its first row ID.
     const probe = prepareProbe(db);
     const rowIdOf = (revision: number): number => rowIdOfRevision(end, revision, probe);
     const { upTo, compacted, finished } = request;
@@ -162,6 +167,7 @@ export class Hasher {
       const isDead = row.kind === rowKind.deletion || this.#superseded.has(row.rowId);
       if (isDead && row.rowId <= this.#compactedRowId) continue;
       this.#hashRow(row);
+      // The compaction removes this row, so the next hash cannot reuse the chunk's CRC.
       this.#chunk.isOutdated ||= isDead;
     }
     if (this.#hashRowId === fromRowId) this.#hashRowId = this.#readEndRowId;
@@ -171,7 +177,8 @@ export class Hasher {
   /** A long record is neither decompressed nor read again: its trailer gives the CRC of the original. */
   #hashRow({ rowId, main, sub, kind, bytes, start, end }: ScannedRow): void {
     const [input, chunk] = [this.#input, this.#chunk];
-    const isBlank = end - start === blankRecord.length; // Only the revision of a blank record is hashed.
+    // A blank record stands for a revision that etcd stored with an empty record, so only the revision is hashed.
+    const isBlank = end - start === blankRecord.length;
     const original = !isBlank && isCompressedAt(bytes, end) ? originalAt(bytes, end) : undefined;
     const rowBytes =
       revisionBytes + Number(kind === rowKind.deletion) + (isBlank ? 0 : (original?.bytes ?? end - start));
@@ -225,7 +232,7 @@ export class Hasher {
       )
       .pluck();
     if (keyCountNow - (change.get(this.#endRowId) as number) > 0) return true;
-    // For etcd, a blank record is a live key.
+    // etcd counts a blank record, which is a revision stored without key or value, as a live key.
     if (db.prepare(`SELECT 1 FROM history WHERE seq <= ? AND ${isBlankSql} LIMIT 1`).get(this.#compactedRowId))
       return true;
     if (!this.#request.isCompaction) return false;

@@ -10,7 +10,10 @@ import { type Connection, formatOf, limitParameter } from "../format/schema.js";
 /** The approximate bytes in one slice, which take a few milliseconds to read. */
 const sliceBytesMax = 1024 * 1024;
 
-/** A verified row of the history. Its record lies in `bytes` as it is stored, with its trailer from `end` on. */
+/**
+ * A verified row of the history, with etcd's `main` and `sub` revision and a `rowKind`. Its record lies in `bytes` as
+ * it is stored, with the trailer that holds its checksum from `end` on.
+ */
 export type ScannedRow = Readonly<{
   rowId: number;
   main: number;

@@ -13,7 +13,10 @@ type KeyEntry = LatestColumns & Readonly<{ key: Uint8Array }>;
 /** The entries on both sides of a position in the key index. Each is undefined at that end of the index. */
 export type Neighbours = Readonly<{ before: KeyEntry | undefined; after: KeyEntry | undefined }>;
 
-/** A position in the order of table `versions`. */
+/**
+ * A position in table `versions`, the sparse index of old versions: it has all deletions and every eighth version of a
+ * key.
+ */
 export type SparseIndexPosition = Readonly<{ key: Uint8Array; revision: number; rowId: number }>;
 
 /** `before` finds the last entry before a position, and `from` the entry at an offset from it. */
@@ -49,7 +52,9 @@ export class IndexBoundaryChecks {
   readonly #leases: BoundaryQueries;
   readonly #sparseIndex: BoundaryQueries;
 
-  /** Prepares statements for the format that the file has now. */
+  /**
+   * Prepares statements for the file's current format. @param file `acceptsUnchecked`: rows may still lack checksums.
+   */
   constructor(db: Connection, file: Readonly<{ acceptsUnchecked: boolean }>) {
     this.#path = db.name;
     this.#file = file;

@@ -1,3 +1,6 @@
+// The SQL for reads. `history` (alias `h`) has one row for each change, with the row ID "seq". `latest` (alias `l`)
+// maps each live key to its row there. `versions` is the sparse index of old versions, with all deletions and every
+// eighth version of a key.
 import type { DataFormat } from "../../mvcc.js";
 import { stateNames } from "../format/backend-state.js";
 import { selectSparseIndex } from "./index-boundary-checks.js";
@@ -7,7 +10,7 @@ import { rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf, limitParameter, unplannedParameter } from "../format/schema.js";
 import { prepareProbe, type RowProbe } from "./row-id-search.js";
 
-/** A statement over a span, in the form for both kinds of end. Placeholders: start, (end), then the rest. */
+/** A statement over a span of keys, in one form with an end key and one without. Parameters: start, (end), the rest. */
 export type SpanStatement = Readonly<{ bounded: Query; open: Query }>;
 
 export type ReadStatements = Readonly<
@@ -50,6 +53,8 @@ export function prepareReads(db: Connection): ReadStatements {
       `SELECT ${concatenateSql("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind || ',' || coalesce(previous, 0), ';')
        FROM (SELECT seq, main, sub, kind, previous, ${soundRecord} AS r FROM history h WHERE ${rows})`,
     );
+  // Finds the first sparse index entry from a key on that is after a revision or row ID, or for which `isPastEnd`
+  // holds.
   const nextSigned = (isPastEnd: string): Query =>
     raw(`${selectSparseIndex} WHERE key >= ? AND (${isPastEnd} main > ? OR seq >= ?) ORDER BY key, main, seq LIMIT 1`);
   // Without the outer join, SQLite would silently skip an entry whose key is not in the table.

@@ -21,7 +21,10 @@ import type { DecodeOptions, RecordDecoder } from "../format/record-decoder.js";
 import type { LatestColumns } from "../format/row-checksums.js";
 import { type Connection, formatOf, rowKind } from "../format/schema.js";
 
-/** One row of the history, without its record. */
+/**
+ * One row of the history, without its record. `previous` is the row of the same key that it supersedes, or 0. The
+ * sparse index, which serves reads at old revisions, has all deletions and every eighth version of a key.
+ */
 export type BackendRow = Readonly<{
   rowId: number;
   revision: number;
@@ -60,9 +63,9 @@ const nothing = Buffer.alloc(0);
 const keysOnly: DecodeOptions = { lengthsOnly: true };
 
 /**
- * Runs the SQL for reads, on a snapshot of the backend as of the last confirmed flush. A read transaction stays open
- * between two `refresh` calls. A point read therefore takes no locks (1 to 3 instead of 4 to 10 microseconds), and the
- * snapshot ends exactly where the write buffer begins.
+ * Runs the SQL for reads, on a snapshot of the SQLite backend as of the last confirmed flush. A read transaction stays
+ * open between two `refresh` calls. A point read therefore takes no locks (1 to 3 instead of 4 to 10 microseconds), and
+ * the snapshot ends exactly where the write buffer, with the unflushed changes in memory, begins.
  *
  * The file is not memory-mapped, because an unreadable sector in a mapping would kill the process.
  * Every result has been verified; otherwise the method throws "mvcc/corrupt".
@@ -321,6 +324,7 @@ export class BackendReader {
     );
   }
 
+  /** The number of keys in a span, and their total length. */
   volume(span: Latin1Span): KeyVolume {
     return volumeOf(runSpan(this.#sql.volume, span));
   }
@@ -454,6 +458,7 @@ export class BackendReader {
     for (const [i, joined] of records.entries()) {
       const record = isPlaceholder(joined) ? this.record(rowIdOfPlaceholder(joined), keysOnly) : joined;
       const isDeletion = Number((kinds as string)[i * 2]) === rowKind.deletion;
+      // A blank record is a revision from etcd without a key, so it creates none.
       yield { key: keyLatin1Of(record), change: isDeletion ? -1 : isBlank(record) ? 0 : 1 };
     }
   }

@@ -3,8 +3,9 @@ import { queryOf } from "../format/query.js";
 import { rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf } from "../format/schema.js";
 
-/** The inputs of a search of the history: where it ends, and a probe for the first row at or after a row ID. */
+/** Where the history ends. It has one row for each change, in revision order. */
 export type HistoryEnd = Readonly<{ lastRowId: number; lastRevision: number }>;
+/** Reads the row ID and main revision of the first history row at or after a row ID. */
 export type RowProbe = (rowId: number) => { rowId: number; main: number } | undefined;
 
 /** A probe that verifies the rows that it finds. */

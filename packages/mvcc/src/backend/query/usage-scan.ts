@@ -20,7 +20,8 @@ const rowOverheadBytes = 24;
 type ScanStatements = Readonly<{ db: Connection; history: HistoryScan; latest: Statement; superseded: Statement }>;
 
 /**
- * Adds up the history by prefix, as of the file's revision at the start. It decompresses nothing.
+ * Adds up the space that the history takes by key prefix, as of the file's revision at the start. It decompresses
+ * nothing.
  * Between its slices the file may be written, rewritten, and compacted up to that revision.
  */
 export class UsageScan {
@@ -29,6 +30,7 @@ export class UsageScan {
   /** Rows that were live at the start, and no longer are. */
   readonly #superseded = new RowIdSet();
   #statements: ScanStatements;
+  /** The last of the rows written since the start whose predecessor has been added to `#superseded`. */
   #followedRowId: number;
   #nextRowId = 0;
   #rows = 0;

@@ -4,8 +4,8 @@ import type { BackendJob, BackendSize } from "../jobs.js";
 export const changedShareMax = 0.05;
 
 /**
- * Tracks whether the file is still as a compaction's rewrite left it: compact, and without remnants of removed data. A
- * defragmentation can then be skipped.
+ * Tracks whether the database is still as a compaction left it that copied the remaining rows into a new file: compact,
+ * and without remnants of removed data. A defragmentation can then be skipped.
  */
 export class FreshFile {
   #written: BackendSize | undefined;

@@ -1,6 +1,8 @@
 import { reportGarbage } from "../threads/garbage.js";
 
-/** The limits of one slice of a rewrite, which runs between two flushes. */
+/**
+ * The limits of one slice of a rewrite, which copies the database into a new file. A slice runs between two flushes.
+ */
 export const sliceBytes = 4 * 1024 * 1024;
 export const sliceRows = 8192;
 

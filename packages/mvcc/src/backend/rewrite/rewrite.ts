@@ -27,10 +27,16 @@ const extraRowsMax = 250_000;
 /** The approximate size of a history row's integer columns. */
 const rowNumberBytes = 20;
 const noKey = Buffer.alloc(0);
-/** Rows are listed, copied and verified in batches that stay in SQLite's caches meanwhile, and mostly fit one step of the write-back. */
+/**
+ * Rows are listed, copied and verified in batches that stay in SQLite's caches meanwhile, and mostly fit into one of
+ * the small writes to the disk (`stepLimits`).
+ */
 const batchBytes = 768 * 1024;
 
-/** The history rows that the new file omits. Their sparse index entries must have been removed already. */
+/**
+ * The history rows that the new file omits, because a compaction has made them obsolete. Their entries in the sparse
+ * index of old versions, table `versions`, must have been removed already.
+ */
 export type OmittedRows = Pick<RowIdSet, "has">;
 
 type SparseIndexEntry = [key: Uint8Array, main: number, seq: number];
@@ -119,6 +125,7 @@ export class Rewrite {
   finish(): void {
     const copy = this.#copy;
     this.#inTransaction(() => {
+      // The side tables and the key counts ("fences") are small, so they are copied at once.
       for (const table of ["bucket", "fences"]) {
         copy.exec(`DELETE FROM main.${table}; INSERT OR FAIL INTO main.${table} SELECT * FROM source.${table}`);
       }

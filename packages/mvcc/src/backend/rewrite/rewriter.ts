@@ -7,8 +7,9 @@ import type { Connection } from "../format/schema.js";
 import { reserveFor } from "../../owner/space.js";
 
 /**
- * Runs one `Rewrite` at a time, within the disk's free space. Any failure before `replace` removes the new file and
- * leaves the database unchanged, so it is returned as a result instead of being thrown.
+ * Runs one `Rewrite`, which copies the database into a new, compact file, at a time and within the disk's free space.
+ * Any failure before `replace` removes the new file and leaves the database unchanged, so it is returned as a result
+ * instead of being thrown.
  */
 export class Rewriter {
   readonly #path: string;

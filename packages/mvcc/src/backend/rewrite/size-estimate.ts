@@ -1,3 +1,5 @@
+// Estimates the unused pages of the database: those that a rewrite into a new file would save beyond the free ones,
+// because pages are partly empty.
 import type { BackendSize } from "../jobs.js";
 import type { MeasuredRows } from "./size-measurement.js";
 

@@ -29,7 +29,8 @@ const trailingBytes = `iif(octet_length(record) > 4000, 7, ${integerBytes("size"
 export type MeasuredRows = Readonly<{ bytes: number; pages: number; lastRowId: number }>;
 
 /**
- * Computes how many pages a `Rewrite` would need, from the lengths of all rows, in slices. It reads no values.
+ * Computes how many pages the database would need after a `Rewrite` into a new file, from the lengths of all rows, in
+ * slices. It reads no values.
  * @see https://sqlite.org/fileformat2.html#b_tree_pages
  */
 export class SizeMeasurement {
@@ -54,7 +55,7 @@ export class SizeMeasurement {
 
   /** Does one slice. @returns the number of pages that a rewrite would save beyond the free ones, once it is known. */
   advance(size: BackendSize): number | undefined {
-    // It also ends when a corrupt page leads a scan in a circle.
+    // The limit on the pages ends the measurement if a corrupt page leads a scan in a circle.
     if (this.#slices.next().done !== true && this.#pages < 2 * this.#usedPages) return undefined;
     // Rows that were added meanwhile have not been counted, and neither have those that were removed.
     const usedPages = Math.min(this.#usedPages, size.pages - size.freePages);

@@ -1,6 +1,6 @@
 import type { Backend, BackendJob } from "../jobs.js";
 
-/** A job waits for the promise, if there is one. */
+/** Is called before each job of the store thread, which then waits for the returned promise, if there is one. */
 type Barrier = (job: BackendJob) => Promise<unknown> | undefined;
 
 const checkpointingJobs: ReadonlySet<BackendJob["kind"]> = new Set(["checkpoint", "trim", "replace"]);

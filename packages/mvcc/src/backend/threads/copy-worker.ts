@@ -2,8 +2,8 @@ import { parentPort, workerData } from "node:worker_threads";
 import { fileJobs, type JobName } from "./file-jobs.js";
 import { ThreadThrottle } from "./thread-throttle.js";
 
-// The entry point of a thread for one backup or scrub, during which the store thread keeps writing. An exception
-// reaches the parent thread as the worker's "error" event.
+// The entry point of a thread for one backup or scrub (a verification of the whole file), during which the store thread
+// keeps writing. An exception reaches the parent thread as the worker's "error" event.
 run(workerData).catch(throwUncaught);
 
 async function run(job: { name: JobName; request: never; pacing: SharedArrayBuffer | undefined }): Promise<void> {

@@ -3,7 +3,10 @@ import type { Slices } from "../jobs.js";
 import { checkLiveFile } from "../verify/live-check.js";
 import { scrubDatabase } from "../verify/scrub.js";
 
-/** Work that reads the whole file through a connection of its own, while the store goes on. */
+/**
+ * Work that reads the whole database file through a connection of its own, while the store goes on. `copy` writes a
+ * backup, `scrub` looks for corruption, and `check` verifies the file before it is itself sent as a backup.
+ */
 export const fileJobs = { copy: copyDatabase, scrub: scrubDatabase, check: checkLiveFile };
 
 export type JobName = keyof typeof fileJobs;

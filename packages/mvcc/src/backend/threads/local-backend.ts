@@ -4,6 +4,7 @@ import type { FileIdentities } from "../file/file-identity.js";
 import type { Backend, BackendJob, BackendContents, BackendResult } from "../jobs.js";
 import { closeOnError, type WriterSettings } from "../format/schema.js";
 
+/** The jobs that write nothing, and so bypass `scheduleWrite`, through which a simulation delays or fails writes. */
 const readingJobs: ReadonlySet<BackendJob["kind"]> = new Set([
   "hash",
   "gather",

@@ -8,8 +8,9 @@ import { TransactionCount } from "./transaction-count.js";
 type ReaderStart = Readonly<{ path: string; guard: SharedArrayBuffer }>;
 /** `transactions` is a `TransactionCount`'s memory. */
 export type ReaderData = ReaderStart & Readonly<{ transactions: SharedArrayBuffer }>;
+/** `acceptsUnchecked`: the file may still hold records without checksums. */
 export type ToReader = Readonly<{ request: ChunkRequest; acceptsUnchecked: boolean }> | "close";
-/** Undefined: the read has failed. */
+/** `blockedMs` is the time that the thread waited for the disk. The response is undefined if the read has failed. */
 export type FromReader = Readonly<{ chunk: Chunk; blockedMs: number }> | undefined;
 
 /** Reads chunks of records in the background, in the order of the requests. */

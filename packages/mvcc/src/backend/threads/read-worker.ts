@@ -10,7 +10,8 @@ import { TransactionCount } from "./transaction-count.js";
 /** Each record is read once, so only the upper pages of the tables are worth keeping. */
 const cacheBytes = 1024 * 1024;
 
-// A reader thread. Each request is a short transaction, which a checkpoint waits for.
+// A reader thread, which fetches the records of long ranges. Each request is a short transaction, which a checkpoint
+// waits for.
 assert(parentPort !== null, "a reader thread is started as a worker");
 const port = parentPort;
 const db = open(workerData as ReaderData);

@@ -25,8 +25,10 @@ export interface Runtime {
   openBackend(): Backend;
   /** Replaces the database with another file without blocking the caller. */
   readonly replaceBackend?: (by: string) => Promise<Backend>;
+  /** Starts a thread that fetches the records of long ranges. `guard` is a `FileGuard`'s memory. */
   startReader(reader: BackendReader, guard: SharedArrayBuffer): ReadThread;
   run<Name extends JobName>(name: Name, request: RequestOf<Name>, control: Control<number>): Promise<ResultOf<Name>>;
+  /** Runs the caller's code that writes a copy of the database in a format of its own. */
   runProgram<Message>(program: CopyProgram, request: CopyRequest, control: Control<Message>): Promise<void>;
 }
 

@@ -7,14 +7,14 @@ import { LocalBackend } from "./local-backend.js";
 import type { WriterSettings } from "../format/schema.js";
 
 /**
- * The store thread either takes over the files that the calling thread has opened, or first replaces the database with
- * `by`.
+ * How the store thread, the only writer of the database, starts. It either takes over the files that the calling thread
+ * has opened, or first replaces the database with the file `by`.
  */
 export type ThreadStart = Readonly<
   { settings: WriterSettings } & ({ kind: "take-over"; files: FileIdentities } | { kind: "replace"; by: string })
 >;
 
-/** From the core to the store thread. */
+/** From the main thread to the store thread. */
 export type ToThread = { kind: "job"; job: BackendJob } | { kind: "close" };
 
 /** An error as plain data, because its class is lost when it crosses threads. */
@@ -26,7 +26,7 @@ export type SerializedError = {
   fault: MvccFault | undefined;
 };
 
-/** From the store thread to the core. */
+/** From the store thread to the main thread. */
 export type FromThread =
   | { kind: "done"; result: BackendResult }
   | { kind: "failed"; error: SerializedError }

@@ -3,7 +3,10 @@ import { pauseMsAfter } from "@quorate/common/internal";
 /** Shorter pauses are accumulated, because timers have no finer resolution. */
 const pauseMsMin = 1;
 
-/** Throttles background work in a worker thread according to a `Pacing`, by blocking between slices. */
+/**
+ * Throttles background work in a worker thread by blocking between its slices. A `Pacing` in shared memory determines
+ * the length of the pauses.
+ */
 export class ThreadThrottle {
   readonly #pacing: SharedArrayBuffer | undefined;
   readonly #neverNotified = new Int32Array(new SharedArrayBuffer(4));

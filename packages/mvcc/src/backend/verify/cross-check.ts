@@ -34,6 +34,7 @@ export function verifyLeaseIndex(db: Connection, schema: "main" | "source"): voi
   if (entries !== keys || found !== keys) throw inconsistency(db.name, "the index of leases differs from the keys");
 }
 
+/** Checks the stored key count of each partition, which is a range of consecutive keys. */
 function verifyPartitions(db: Connection): void {
   const partitions = readPartitions(db);
   const between = db.prepare("SELECT count(*) FROM latest WHERE key >= ? AND key < ?").pluck();

@@ -23,8 +23,8 @@ export function openReadSnapshot(path: string): Connection {
 }
 
 /**
- * Verifies the database file for a live backup. It calls `report` once, when it holds its snapshot and writes may
- * resume.
+ * Verifies the database file for a live backup, which sends that file itself instead of a copy. It calls `report` once,
+ * when it holds its snapshot and writes may resume.
  * @returns the checksum of each chunk. @throws as `verifyRows`.
  */
 export function* checkLiveFile(request: LiveCheckRequest, host: JobHost): Slices<readonly number[]> {

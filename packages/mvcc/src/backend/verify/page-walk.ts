@@ -95,7 +95,9 @@ class PageWalk {
   readonly #overflow: Buffer;
   /** A row with overflow pages, put together. */
   #row = Buffer.alloc(0);
+  /** A page buffer for each depth of the tree. */
   readonly #levels: Buffer[] = [];
+  /** The number of the pointer map page that `#map` holds. */
   #mapNumber = 0;
   #count = 0;
 

@@ -8,8 +8,9 @@ import type { Connection } from "../format/schema.js";
 import { arePagesValid, type RowValue } from "./page-walk.js";
 
 /**
- * The fast path for verifying a converted file. It reads each page once, to check its structure, verify the history
- * rows, and compute the same checksums as `checksumsOf`. SQLite's log must be empty for `db`.
+ * The fast path for verifying a file in which every row has a checksum. It reads each page once, to check its
+ * structure, verify the history rows, and compute the same checksums as `checksumsOf`. SQLite's log must be empty for
+ * `db`.
  * @returns those checksums, or undefined if anything is wrong or unusual. The slower checks through SQL then decide.
  */
 export function checkInOnePass(

@@ -88,6 +88,10 @@ function* verifyHistory(db: Connection, { decodes }: VerifyOptions): Slices<Scru
   return result;
 }
 
+/**
+ * A row of `latest`: key, row ID, mod and create revision, version, lease, checksum, and whether its history row
+ * matches.
+ */
 export type LatestRow = [Uint8Array, number, number, number, number, string | null, number | null, isLinked?: number];
 
 /** Verifies a row of `latest` that follows the key `after`. */
@@ -122,7 +126,10 @@ function* verifyLatest(db: Connection): Slices<void> {
 
 type SparseIndexRow = [key: Uint8Array, main: number, seq: number, rowMain: number | null, record: Uint8Array | null];
 
-/** A sparse index entry must refer to a row of its key and revision, unless a compaction may have removed that row. */
+/**
+ * Verifies `versions`, the sparse index of old versions. An entry must refer to a history row of its key and revision,
+ * unless a compaction may have removed that row.
+ */
 function* verifySparseIndex(db: Connection): Slices<void> {
   const rows = db.prepare(
     `SELECT v.key, v.main, v.seq, h.main, h.record FROM versions v LEFT JOIN history h ON h.seq = v.seq

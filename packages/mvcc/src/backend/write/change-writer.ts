@@ -10,12 +10,15 @@ import { noSavings, type CompressionSavings } from "../format/compression-saving
 import { type Connection, rowKind } from "../format/schema.js";
 import { KeyList, type SortedKeys } from "./sorted-keys.js";
 
-/** With their index pages, so many bytes of records fill about one step of the write-back. */
+/**
+ * With their index pages, this many bytes of records fill about one of the small steps in which pages go to the disk.
+ */
 const stepBytes = 768 * 1024;
 
 /**
- * Writes the changes of a flush to the tables `history`, `latest` and `versions`. Any failure rolls back the whole
- * transaction, so the statements use `OR FAIL`, which spares SQLite a statement journal.
+ * Writes the changes of a flush to the tables `history` (one row for each change), `latest` (the live keys) and
+ * `versions` (a sparse index of old versions). Any failure rolls back the whole transaction, so the statements use `OR
+ * FAIL`, which spares SQLite a statement journal.
  */
 export class ChangeWriter {
   /** The stored size of all records written so far. */
@@ -91,7 +94,7 @@ export class ChangeWriter {
     for (let first = 0, next = 0; first < originalIndexes.length; first = next) {
       next = keys.nextKey(first);
       const [start, end] = [starts[first] as number, starts[first + 1] as number];
-      if (start === end) continue; // a blank record has no key
+      if (start === end) continue; // A blank record, which stands for an empty revision from etcd, has no key.
       changes.moveTo(originalIndexes[first] as number);
       const existed = changes.previous !== 0;
       for (let i = first; i < next; i++) {

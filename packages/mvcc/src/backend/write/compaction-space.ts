@@ -2,7 +2,7 @@ import { fileBytes, realPathOf } from "../file/files.js";
 
 /**
  * Each row that a compaction removes may add this many pages to SQLite's log: its own, its neighbours' and those of the
- * sparse index.
+ * index of old versions.
  */
 const pagesPerRow = 8;
 

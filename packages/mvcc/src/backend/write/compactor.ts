@@ -15,7 +15,11 @@ import { RowIdSet } from "./row-id-set.js";
  */
 export type CompactionSlice = Readonly<{ from: number; to: number; afterRowId: number; rows: number }>;
 
-/** `found` is called with each obsolete row before that is removed. */
+/**
+ * `found` is called with each obsolete row before that is removed. If the obsolete rows take at least
+ * `rewriteBytesMin`, `advance` first returns a `removal` estimate, so that the caller can write a new file without them
+ * instead.
+ */
 type CompactedFile = Readonly<{ rewriteBytesMin?: number | undefined; found?: (rowId: number) => void }>;
 
 /** The approximate size of a row in addition to its record. */
@@ -45,7 +49,7 @@ type ScanTotals = [
   supersedingBytes: number,
   supersedingLeafBytes: number,
 ];
-/** A row with an entry in the sparse version index. */
+/** A row with an entry in `versions`, the sparse index that has all deletions and every eighth version of a key. */
 type SparseIndexedRow = [seq: number, main: number, kind: number, record: Uint8Array | null];
 
 /** The progress of a compaction. */
@@ -53,6 +57,7 @@ type Progress = {
   readonly to: number;
   /** The last row that was scanned. */
   afterRowId: number;
+  /** The scan has reached revision `to`. */
   isOver: boolean;
   /** The obsolete rows found so far. */
   found: RowIdSet;

@@ -8,8 +8,8 @@ const rangeKeysMax = 256;
 const rangeKeysMin = 8;
 
 /**
- * Removes rows of `latest`. Adjacent rows are removed with one range deletion, which is much cheaper than a statement
- * for each.
+ * Removes rows of `latest`, the index of live keys. Adjacent rows are removed with one range deletion, which is much
+ * cheaper than a statement for each.
  */
 export class LatestRemover {
   readonly #one: Statement;

@@ -16,7 +16,10 @@ import { isLess } from "./sorted-keys.js";
 /** Converts a latin1 key to a blob for SQLite. */
 const blobOf = (key: string): Uint8Array => bytesFromLatin1(key);
 
-/** Maintains the key partitions and their counts, in the same transaction in which a flush updates `latest`. */
+/**
+ * Maintains the key partitions: consecutive ranges of up to 512 keys, whose stored counts spare a range count its scan.
+ * Their table is "fences", and is written in the same transaction in which a flush updates the key index `latest`.
+ */
 export class PartitionWriter {
   readonly partitions: Partitions;
   readonly #write: (key: Uint8Array, count: number) => void;

@@ -3,8 +3,9 @@ import { bucketChecksum, partitionChecksum } from "../format/row-checksums.js";
 import { type Connection, schemaOf } from "../format/schema.js";
 
 /**
- * Upgrades a file from format 1 to format 2, in one transaction that reads no key or record. `Converter` adds
- * their checksums afterwards. Statements that were prepared earlier do not see the new columns.
+ * Upgrades a file from data format 1 to format 2, which adds checksums and compression, in one transaction that reads
+ * no key or record. `Converter` adds their checksums afterwards. Statements that were prepared earlier do not see the
+ * new columns.
  */
 export function upgradeFormat(db: Connection): void {
   db.function("fence_checksum", (key, count) => BigInt(partitionChecksum(key as Uint8Array, count as number)));

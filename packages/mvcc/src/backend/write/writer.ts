@@ -15,7 +15,10 @@ import { noSavings, type CompressionSavings } from "../format/compression-saving
 import { type Connection, formatOf } from "../format/schema.js";
 import { hasUnusedPagesTable, readUnusedPages, writeUnusedPages } from "../format/unused-pages.js";
 
-/** What a flush writes. */
+/**
+ * What a flush writes: `batches` of packed key changes, and changes to the side tables (etcd's other buckets). With
+ * `isPart`, the transaction stays open for the next flush.
+ */
 type FlushedChanges = Readonly<{
   batches: readonly Uint8Array[];
   bucketChanges: readonly BucketChange[];
@@ -35,6 +38,7 @@ export class BackendWriter {
   readonly #meta: Map<string, number>;
   #end: { lastRowId: number; lastRevision: number };
   readonly #pageBytes: number;
+  /** The pages that a defragmentation would save beyond the free ones, if that has been measured. */
   #unusedPages: number | undefined;
   /** A checksum of the changes since the last commit. */
   #contentChecksum = 0;
@@ -42,6 +46,7 @@ export class BackendWriter {
   readonly #putBucket: Statement;
   readonly #deleteBucket: Statement;
   readonly #getChecksum: Statement;
+  /** The sum of the side tables' row checksums, which reveals a lost write. */
   #digest = 0;
   readonly #putMeta: Statement;
 
@@ -176,6 +181,8 @@ export class BackendWriter {
   }
 
   #commit(): void {
+    // The stamp is a checksum chained over all commits, by which a start tells whether SQLite's log belongs to the
+    // file.
     const { stamp, previousStamp } = stateOf(advanceStamp(this.#meta, this.#contentChecksum));
     this.#contentChecksum = 0;
     this.writeState({ stamp, previousStamp });

@@ -5,8 +5,9 @@
 // caller replays its log from that index.
 //
 // A "record" is an encoded `mvccpb.KeyValue`. The "history" has one row for each change, in revision order, and a row
-// ID (`rowId`) is the number of that row. A method that returns `Steps` is a generator that yields between short steps,
-// so that other work can run on the same thread.
+// ID (`rowId`) is the number of that row. "Side tables" are etcd's other buckets, for leases, members, users and the
+// like. A "scrub" verifies the whole file. A method that returns `Steps` is a generator that yields between short
+// steps, so that other work can run on the same thread.
 import type {
   Clock,
   LeaseId,
@@ -57,7 +58,10 @@ export type MvccOptions = Readonly<{
   cacheBytes?: number;
   /** Bounds of single caches, in place of their shares of `cacheBytes`. 0 switches one off. */
   caches?: Partial<CacheBounds>;
-  /** The temporary file for blocks: beside the database and at most 2 GiB by default. `bytesMax: 0` switches it off. */
+  /**
+   * The temporary file for cached blocks, each with the records of a key range, that do not fit into memory: beside the
+   * database and at most 2 GiB by default. `bytesMax: 0` switches it off.
+   */
   blockFile?: Readonly<{ directory?: string | undefined; bytesMax?: number | undefined }>;
   /** How much of the file is read into the page cache in the background after opening. Default 0. */
   preloadBytes?: number;
@@ -112,7 +116,10 @@ export type MvccOptions = Readonly<{
   compactionSleepMs?: number;
 }>;
 
-/** Bytes in the caches of a store. */
+/**
+ * Bytes in the caches of a store: for blocks of records, for the index of the block file, and for recently written
+ * keys.
+ */
 type CacheUse = Readonly<{ blockBytes: number; blockIndexBytes: number; recentBytes: number }>;
 
 /** Bytes that each cache may take, SQLite's page caches included. */
@@ -619,7 +626,7 @@ export interface Mvcc {
   searchHistory(range: KeyRange, from: Revision, limits: HistorySearchLimits): HistorySearch;
   /** The key's record as of `revision`; undefined when it did not exist or that has been compacted. */
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined;
-  /** The argument for opening a read replica (`Mirror`) in another thread. */
+  /** The argument for opening a read replica (`Mirror`), which serves ranges in another thread of this process. */
   readonly replicaLocation: MirrorPlace;
   /**
    * Encodes the update that brings a read replica from `seen` to the current state. The caller joins the parts into one
@@ -724,7 +731,10 @@ export interface Mvcc {
 /** One change of a side table. `value` undefined: removed. */
 export type BucketChange = Readonly<{ bucket: string; key: string; value: Uint8Array | undefined }>;
 
-/** Tells a read replica where its store is. It is plain data, so it can be sent to another thread. */
+/**
+ * Tells a read replica where its store is. It is plain data, so it can be sent to another thread. `guard` is a mutex
+ * that is held while the file is opened or replaced.
+ */
 export type MirrorPlace = Readonly<{ path: string; guard: SharedArrayBuffer }>;
 
 /** How far a read replica has caught up with its store. `file` is -1 before it has opened a file. */

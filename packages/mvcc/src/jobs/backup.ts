@@ -17,7 +17,10 @@ export type CopyJobOptions = Pick<FileUse, "purpose" | "client" | "bytes"> &
 
 type Parts = Readonly<{ path: string; owner: FileOwner; runtime: Runtime; telemetry: MvccTelemetry; ports: MvccPorts }>;
 
-/** Work that reads the whole database through a connection of its own while it is written to: copies and scrubs. */
+/**
+ * Work that reads the whole database through a connection of its own while it is written to: copies, and scrubs, which
+ * verify the file. Each first acquires a `FileUse` from the `owner`, the lock manager for the file and its disk space.
+ */
 export class Backups {
   readonly #parts: Parts;
   readonly #running = new Map<Promise<unknown>, AbortController>();
@@ -196,6 +199,7 @@ export class Backups {
       if (closing !== undefined) throw withCode("mvcc/copy-closed", new Error("the copy is closed"));
     };
     const remove = async (): Promise<void> => {
+      // With `pacing`, a large file is freed in small steps, unless the next copy may need its space.
       const isPaced = pacing !== undefined && !cancelled.aborted && (await owner.hasSpaceBeside(sizeBytes));
       if (!isPaced) return void (await Promise.all([files.remove(path), file?.close()]));
       // The copy is no longer needed, so a peer's next copy may cancel this slow removal and take the space.

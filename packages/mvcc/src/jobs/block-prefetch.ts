@@ -1,3 +1,5 @@
+// A partition is a range of up to 512 consecutive keys, and its block holds their latest records for the read cache. A
+// slice is one short job of the store thread.
 import { Block } from "../record/block.js";
 import type { BlockCache } from "../cache/block-cache.js";
 import type { BackendJob, BackendResult } from "../backend/jobs.js";

@@ -19,7 +19,10 @@ import type { MvccTelemetry } from "./telemetry.js";
 
 /** Hashes of past compactions that are remembered, as etcd does. */
 const hashesKept = 10;
-/** A rewrite frees nothing before its end, so the file may grow meanwhile by this share of the removed bytes at most. */
+/**
+ * A rewrite copies the remaining rows into a new file. It frees nothing before its end, so the old file may grow
+ * meanwhile by this share of the removed bytes at most.
+ */
 const growthShareMax = 0.25;
 /** From this share of the quota on, rows are removed in place: new writes then reuse their pages at once. */
 const rewriteQuotaShareMax = 0.8;
@@ -46,6 +49,7 @@ type Parts = RewriteParts &
     lock: HashLock;
     ports: Pick<MvccPorts, "clock" | "logger">;
     onFinished: () => void;
+    /** The size that counts towards the quota. */
     chargedBytes: () => number;
     /** Whether a caller or a defragmentation waits for any compaction. */
     isAnyAwaited: () => boolean;
@@ -57,7 +61,10 @@ type Stage =
   | { kind: "rewrite"; afterRowId: number; rewrite: FileRewrite; pagesMax: number }
   | { kind: "finish" };
 
-/** A cost model, which `bench/compaction.bench.ts` measures. @see docs/decisions/0058-writes-on-rationed-disks.md */
+/**
+ * Whether writing a new file costs less than removing the rows in place. `bench/compaction.bench.ts` measures this cost
+ * model. @see docs/decisions/0058-writes-on-rationed-disks.md
+ */
 export function isRewriteCheaper({ bytes, leafBytes, batches }: RemovalEstimate, size: BackendSize): boolean {
   const keptBytes = inUseBytesOf(size) - bytes;
   // In place, each run of adjacent rows costs two pages and one I/O operation. A volume with limited IOPS writes 40 kB
@@ -118,6 +125,7 @@ export class Compactions implements BackgroundTask {
 
   /** Queues compactions that have been flushed. */
   start(requests: readonly CompactionRequest[]): void {
+    // The file's lock manager bounds how long clients may delay a compaction, counted from this moment.
     const since = this.#parts.owner.delayed;
     for (const request of requests) this.#queue.push({ ...request, kind: "compaction", revision: request.to, since });
     // Without hashes to take, the latest compaction does the work of all those that have not begun.
@@ -216,6 +224,7 @@ export class Compactions implements BackgroundTask {
     return !this.#hasBacklog && !this.#isResumed && this.#queue.length <= hashesKept;
   }
 
+  /** True in the mode for replaying a long log, in which compactions take no hash and remove their rows together. */
   get #hasBacklog(): boolean {
     return this.#parts.settings.compactionBacklogBytes > 0;
   }

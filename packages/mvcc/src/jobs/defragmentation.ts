@@ -6,7 +6,10 @@ import { busyRetries, FileRewrite, lockedErrorDetail, type RewriteParts } from "
 import { type BackgroundTask, Pause } from "./scheduler.js";
 import type { MvccTelemetry } from "./telemetry.js";
 
-/** The pages that one slice returns to the file system. SQLite's log needs space for about three times as many. */
+/**
+ * The pages that one slice, a single job of the store thread, returns to the file system. SQLite's log needs space for
+ * about three times as many.
+ */
 const pagesPerSlice = 128;
 /** Rows are repacked in place if unused space within pages amounts to at least this share of the pages. */
 const packFromShare = 0.05;
@@ -97,6 +100,8 @@ export class Defragmentation implements BackgroundTask {
   *#defragment(): Plan<void> {
     let outcome = yield* this.#rewrite();
     const pagesBefore = this.#parts.size().pages;
+    // A rewrite is retried after each shrinking job, but only as long as it fails cheaply, before it has copied
+    // anything.
     let mayTry = true;
     for (const { job, handleResult } of this.#shrinkingJobs()) {
       if (outcome.kind === "replaced") return;

@@ -69,6 +69,7 @@ export class Defragmentations {
     const { compactions, spaceMeasurements, scheduler } = this.#parts;
     const finished = (): number => compactions.finished ?? -1;
     const awaited = this.#requests[0]?.compacted ?? -1;
+    // The last compaction whose rows the new file lacks. It is set when copying begins.
     let covered: number | undefined;
     const task = new Defragmentation(this.#parts, {
       parent: () => this.#requests.find(({ parent }) => parent !== undefined)?.parent,

@@ -25,8 +25,10 @@ export function lockedErrorDetail(path: string): MvccFault {
 
 export type RewriteParts = Readonly<{
   path: string;
+  /** Keeps other threads from opening the database while the file is replaced. */
   guard: FileGuard;
   scheduler: Scheduler;
+  /** The lock manager, which decides when the file may be replaced. */
   owner: FileOwner;
   size: () => BackendSize;
 }>;

@@ -9,6 +9,7 @@ import type { MvccTelemetry } from "./telemetry.js";
 
 /** When to flush and to checkpoint. */
 export type FlushSettings = Readonly<{
+  /** The limit on the write buffer, which option and method names call the "head". */
   headBytesMax: number;
   flushBytes: number;
   flushDelayMs: number;
@@ -22,7 +23,7 @@ export type FlushSettings = Readonly<{
 export interface FlushListener {
   /** Called when the backend has committed these memtables, before they leave the write buffer. */
   flushed(memtables: readonly Memtable[], result: BackendResult): void;
-  /** A checkpoint has written what maintenance had left in SQLite's log. */
+  /** A checkpoint has written what maintenance, a compaction or a format conversion, had left in SQLite's log. */
   maintained(workMs: number): void;
 }
 
@@ -73,6 +74,7 @@ export class Flusher {
   #logBytes = 0;
   /** The size of SQLite's log after the last write-back of any kind, and after the last one before a checkpoint. */
   readonly #writtenBack = { log: 0, database: 0 };
+  /** True if the write-back before the next checkpoint has run. */
   #isCheckpointPrepared = false;
   /** The duration of that write-back, which counts as part of its checkpoint. */
   #preparingMs = 0;
@@ -91,7 +93,7 @@ export class Flusher {
       telemetry: MvccTelemetry;
       wake: () => void;
       isCopying: () => boolean;
-      /** Whether a checkpoint could write nothing now. */
+      /** Whether a backup is sending the database file itself, so that a checkpoint could write nothing now. */
       isFileHeld: () => boolean;
     },
     state: BackendState,

@@ -6,6 +6,7 @@ import type { BackgroundTask } from "./scheduler.js";
 const rowsPerSlice = 1000;
 
 type Parts = Readonly<{
+  /** The lock manager, which makes the conversion wait for copies and rewrites of the file. */
   owner: FileOwner;
   /** The file's size after the last job. */
   size: () => BackendSize;
@@ -15,7 +16,10 @@ type Parts = Readonly<{
   converted: () => void;
 }>;
 
-/** Upgrades the file to format 2 when asked to, and then converts its rows. A restart resumes the conversion. */
+/**
+ * Upgrades the file to data format 2, which has checksums and compression, when asked to. It then converts the existing
+ * rows in the background. A restart resumes the conversion.
+ */
 export class FormatUpgrade implements BackgroundTask {
   readonly #parts: Parts;
   readonly #fileUse = { kind: "conversion" } as const;

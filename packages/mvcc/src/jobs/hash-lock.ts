@@ -1,6 +1,6 @@
 import type { BackendJob, HashRequest } from "../backend/jobs.js";
 
-/** Rows hashed in one slice: a few milliseconds. */
+/** Rows hashed in one slice, which is one job of the store thread and takes a few milliseconds. */
 const rows = 4000;
 
 /** The store thread works on one hash at a time, so requests and compactions take turns. */

@@ -14,6 +14,7 @@ export type LiveFileParts = Readonly<{
   runtime: Runtime;
   file: () => DatabaseFile;
   clock: Clock;
+  /** Determines the pauses between reads, which leave the disk to other work. */
   pacing: Pacing | undefined;
   checkFailed: (cause: unknown) => void;
 }>;

@@ -18,12 +18,16 @@ type Parts = Readonly<{
   buckets: Buckets;
   compactions: Compactions;
   scheduler: Scheduler;
+  /** The lock manager. A "reader" that it holds keeps compactions beyond its revision from removing rows. */
   owner: FileOwner;
   lock: HashLock;
   telemetry: MvccTelemetry;
 }>;
 
-/** Hashes and usage reports. The store thread reads the whole history for them, in paced slices between the flushes. */
+/**
+ * Hashes, and reports of the space that key prefixes use. The store thread reads the whole history for them, in short,
+ * throttled jobs between the flushes.
+ */
 export class Scans {
   readonly #parts: Parts;
   #lastId = 0;

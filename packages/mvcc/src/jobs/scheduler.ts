@@ -198,7 +198,8 @@ export class Scheduler {
     if (this.#wasUrgent && this.#startSlice()) return true;
     const urgent = this.#urgent();
     if (urgent !== undefined) {
-      // No slice may run between a write-back and its checkpoint, because the slice's pages would be written unpaced.
+      // A write-back sends dirty pages to the disk in small steps. No slice may run between it and its checkpoint,
+      // because the checkpoint's sync would write that slice's pages all at once.
       this.#wasUrgent = urgent.job.kind !== "write-back";
       this.#run(urgent.job, urgent.done, urgent.failed);
       return true;

@@ -28,6 +28,7 @@ export class StreamedCopy implements StoreCopy {
   readonly #client: string | undefined;
   #receivedBytes = 0;
   #spill: FileUse | undefined;
+  /** Why the file's lock manager has rejected a spill file. */
   #rejection: string | undefined;
 
   constructor(overflowPath: string, owner: FileOwner, client: string | undefined) {
@@ -63,7 +64,10 @@ export class StreamedCopy implements StoreCopy {
     this.#wake?.();
   }
 
-  /** @see Claim.press */
+  /**
+   * Called when this copy's slow client delays other work. It requests a spill file, or, on "end", stops the copy if
+   * that request has been rejected. @see FileUse.applyPressure
+   */
   applyPressure(pressure: "spill" | "end"): void {
     if (this.#messages.length < ring.chunks - 1) return; // The thread is not waiting for the reader.
     if (pressure === "end" && this.#rejection !== undefined) {

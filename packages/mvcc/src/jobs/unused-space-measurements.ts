@@ -22,6 +22,7 @@ export class UnusedSpaceMeasurements {
    */
   #measuredRowId = 0;
   #isRunning = false;
+  /** True if the next job starts the measurement afresh, instead of continuing it. */
   #begins = false;
   #waiters: (() => void)[] = [];
 

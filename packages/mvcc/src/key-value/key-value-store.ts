@@ -85,6 +85,7 @@ function open<Value extends string | Uint8Array>(
   }
 
   function commit(change: (transaction: WriteTransaction) => void): Revision {
+    // The "head" is the write buffer, which holds the changes that are not in the file yet.
     if (store.isHeadFull())
       throw new MvccError({ code: "mvcc/too-much-pending", pendingBytes: store.writeBufferBytes() });
     // There is no log, so the index only counts transactions.

@@ -73,7 +73,7 @@ export class DatabaseBuilder {
     if (this.#batchBytes >= this.#batchBytesMax || this.#batch.length >= batchRecordsMax) this.#write();
   }
 
-  /** Sets an entry of a side table. @param key latin1. */
+  /** Sets an entry of a side table, such as etcd's bucket of leases or members. @param key latin1. */
   setBucket(bucket: string, key: string, value: Uint8Array): void {
     this.#bucketChanges.push({ bucket, key, value });
   }
@@ -125,7 +125,8 @@ export class DatabaseBuilder {
       const rowId = this.#lastRowId + 1 + i;
       const location = { memory: record, start: 0, end: record.length, longRecord: undefined, revision, sub };
       if (record.length === 0) {
-        // etcd indexes these as versions of the empty key, so a compaction keeps only the last one.
+        // etcd indexes empty records, which a restore writes to raise the revision, as versions of the empty key. A
+        // compaction therefore keeps only the last one.
         const previousRowId = this.#lastBlankRowId;
         this.#lastBlankRowId = rowId;
         return { ...location, memory: blankRecord, end: blankRecord.length, previousRowId, version: 1 };

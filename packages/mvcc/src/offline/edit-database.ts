@@ -8,10 +8,11 @@ import { MvccError } from "../mvcc-error.js";
 import { checkDatabase } from "./inspect-database.js";
 
 /**
- * Changes side tables of a database that nobody has open.
+ * Changes side tables (etcd's buckets for members, leases and the like) of a database that nobody has open.
  * @throws MvccError as `openMvcc`; SQLite's error.
  */
 export function changeBuckets(path: string, changes: readonly BucketChange[]): void {
+  // SQLite would replay even a log that belongs to another state of the file.
   setForeignLogAside(path, silentLogger);
   const db = openForWriting({ path, pageBytes: 4096, cacheBytes: 1024 * 1024 });
   try {

@@ -12,7 +12,7 @@ export type DatabaseFacts = Readonly<{
   revision: Revision;
   /** Undefined: never compacted. */
   compactedRevision: Revision | undefined;
-  /** A side table, by latin1 key. */
+  /** A side table, such as etcd's bucket of leases or members, by latin1 key. */
   bucket(name: string): ReadonlyMap<string, Uint8Array>;
 }>;
 

@@ -1,4 +1,4 @@
-// Run-time checks of the values that callers pass to a store.
+// Run-time checks of the values that callers pass to a store. In a table of options, a number is the minimum value.
 import { checkBytes, checkInteger, checkType } from "@quorate/common";
 import { checkOneOf, checkOptions, checkPath, invalidArgument, withCode } from "@quorate/common/internal";
 import type { BucketChange, EntryId, KeyPut, MvccOptions, RangeQuery, Write } from "../mvcc.js";

@@ -69,8 +69,10 @@ function openUnguarded(options: MvccOptions, given: Partial<MvccPorts>): MemberS
     fatal,
   });
   const { measureFreeBytes = () => runtime.files.freeBytes(path) } = ports;
+  // The lock manager, which decides whether a copy, compaction or defragmentation of the file starts or waits.
   const owner = new FileOwner(options, { ...ports, measureFreeBytes });
   const backups = new Backups({ path, owner, runtime, telemetry, ports });
+  // SQLite would replay even a log that belongs to another state of the file, and so corrupt it.
   withOpenErrors(path, () => setForeignLogAside(path, ports.logger));
   exemptLogIndexFromCopyOnWrite(path);
   const store = ReplaceableStore.open(path, {
@@ -95,6 +97,7 @@ function writerSettingsOf(options: MvccOptions): WriterSettings {
   return { path, pageBytes, cacheBytes, threadYoungBytes, format, compactionHashBytes, compactionVerifyBytes };
 }
 
+/** The read cache's temporary file, for the blocks of records that do not fit into memory. */
 function openBlockFile(
   { path, blockFile, caches }: MvccOptions,
   ports: Pick<MvccPorts & Runtime, "clock" | "files">,

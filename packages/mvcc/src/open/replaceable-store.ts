@@ -28,6 +28,7 @@ export type MemberStore = Mvcc & PeerCopies & Pick<Store, "owner" | "files" | "t
 export class ReplaceableStore {
   readonly #path: string;
   readonly #opener: StoreOpener;
+  /** Keeps other threads from opening the database while the file is replaced. */
   readonly #guard = new FileGuard();
   #store: Store;
   #installing: Promise<void> | undefined;
@@ -59,6 +60,7 @@ export class ReplaceableStore {
     return { path: this.#path, guard: this.#guard.memory };
   }
 
+  /** Encodes the update for a read replica in another thread, which has reached the state `seen`. */
   news(seen: MirrorState): Uint8Array[] {
     return this.#store.news(seen, this.#guard.fileGeneration);
   }

@@ -99,8 +99,10 @@ export type StoreDependencies = Readonly<{
   readPool: ReadPool;
   /** Opens another connection for the reader. */
   connect: () => Connection;
+  /** Keeps other threads from opening the database while the file is replaced. */
   guard: FileGuard;
   runtime: Runtime;
+  /** The lock manager, which decides whether a copy, compaction or defragmentation starts or waits. */
   owner: FileOwner;
   telemetry: MvccTelemetry;
   backups: Backups;
@@ -145,6 +147,9 @@ export class Store
   readonly memory = new RecordArena();
   readonly slab = new ByteSlab();
   readonly #parts: StoreDependencies;
+  /**
+   * Consecutive ranges of up to 512 keys with their counts. `#blocks` caches the latest records of each as one block.
+   */
   readonly #partitions: Partitions;
   readonly #blocks: BlockCache;
   readonly #blockPrefetch: BlockPrefetch;
@@ -160,6 +165,7 @@ export class Store
   readonly #scans: Scans;
   readonly #upgrade: FormatUpgrade;
   readonly #buckets: Buckets;
+  /** Encodes the updates for read replicas, which serve ranges in other threads. */
   readonly #changeFeed: ChangeFeed;
   #file: DatabaseFile;
   #oldFileFreed: Promise<void> | undefined;
@@ -520,7 +526,9 @@ export class Store
     return this.view.recordAt(key, latin1FromBytes(key), revision);
   }
 
-  /** @param file the generation of this database file. */
+  /**
+   * The update for a read replica that has reached the state `seen`. @param file the generation of this database file.
+   */
   news(seen: MirrorState, file: number): Uint8Array[] {
     const { averageRecordBytes, lastRowId: flushedRowId } = this.view.backend;
     const [revision, compacted, lastRowId] = [this.#revision, this.#compacted, this.#lastRowId];
@@ -570,6 +578,7 @@ export class Store
     return this.writeBuffer.bytes;
   }
 
+  /** The "head" is the write buffer. */
   isHeadFull(): boolean {
     return this.#flusher.isHeadFull;
   }
@@ -629,8 +638,8 @@ export class Store
   }
 
   /**
-   * A live backup, or else a copy. A copy is slower, but it survives any write rate and link speed,
-   * and its failure reports a corrupt database.
+   * A live backup, which sends the database file itself, or else a copy. A copy is slower, but it survives any write
+   * rate and link speed, and its failure reports a corrupt database.
    * @param options `isVerifiedFirst`: no byte may leave before the verification has ended.
    */
   async backupForPeer(

@@ -5,10 +5,10 @@ import { MvccError } from "../mvcc-error.js";
 import * as rules from "./rules.js";
 import { findShortage } from "./space.js";
 
-/** One use of the file, from its request until its release. */
+/** One use of the database file, such as a read, a copy or a compaction, from its request until its release. */
 export type FileUse = rules.UseDescriptor &
   Readonly<{
-    /** For the log and for `diagnose`. */
+    /** The client on whose behalf the file is used. The log and the `diagnose` command name it. */
     client?: string | undefined;
     /** The value of `FileOwner.delayed` when the work was requested, if that was before its first call to the owner. */
     since?: Delayed;
@@ -56,9 +56,10 @@ type Ports = Pick<MvccPorts, "clock" | "logger"> & Readonly<{ measureFreeBytes()
 const reviewMs = 250;
 
 /**
- * The lock manager for the database file. Readers, copies, scrubs, compactions and defragmentations conflict over its
- * rows, over disk space and over threads. This class tracks the holders and waiters, applies the decisions of
- * `rules.ts`, and bounds how long slow clients can delay maintenance. It outlives the installation of a snapshot.
+ * The lock manager for the database file. Readers, copies, scrubs (verifications of the whole file), compactions and
+ * defragmentations conflict over its rows, over disk space and over threads. This class tracks the holders and waiters,
+ * applies the decisions of `rules.ts`, and bounds how long slow clients can delay maintenance. It outlives the
+ * installation of a snapshot.
  */
 export class FileOwner {
   slowClient: SlowClient | undefined;
@@ -233,6 +234,8 @@ export class FileOwner {
     if (last !== undefined)
       this.#delayed = { ms: ms + now.ms - last.ms, bytes: bytes + Math.max(0, now.bytes - last.bytes) };
     const waits = this.#waits();
+    // Only a use on behalf of a client, a peer or a backup has a `purpose`. Waiting for the member's own work does not
+    // count.
     const isDelaying = waits.some((one) => rules.isMaintenance(one.fileUse) && one.blockers.some((use) => use.purpose));
     this.#lastSample = isDelaying ? now : undefined;
     if (waits.length > 0 || this.#usesSpace()) this.#timer ??= this.#ports.clock.after(reviewMs, () => this.#review());

@@ -8,8 +8,9 @@ export type UseKind =
   /** Reads the history at `revision`. */
   | "reader"
   /**
-   * These open the file by its name; "live" is a live backup. All but the scrub need the existing rows to stay
-   * unchanged.
+   * These open the file by its name. A scrub verifies it, "copy" writes a temporary file, "stream" passes a copy
+   * directly to its reader, and "live" sends the file itself as a backup. All but the scrub need the existing rows to
+   * stay unchanged.
    */
   | "scrub"
   | "copy"
@@ -17,7 +18,10 @@ export type UseKind =
   | "live"
   /** The rest of a slow client's response or stream, in a temporary file. */
   | "spill"
-  /** These request permission before each slice, and hold nothing in between. */
+  /**
+   * These request permission before each slice of their work, and hold nothing in between. A conversion rewrites rows
+   * in the newer data format.
+   */
   | "compaction"
   | "conversion"
   | "defragmentation"
@@ -27,8 +31,9 @@ export type UseKind =
 
 export type UseDescriptor = Readonly<{
   kind: UseKind;
-  /** Absent for the member's own work. */
+  /** For whom the file is used. Absent for the member's own work. */
   purpose?: CopyPurpose;
+  /** The oldest revision that a reader needs, or the revision of a compaction. */
   revision?: number;
   /** The number of bytes that the use writes or sends. */
   bytes?: number;
@@ -212,6 +217,7 @@ export function isWithinGracePeriod({ revisions, stalledMs }: Lag, removal: Pend
 export const blocksRemoval = (stalledMs: number, isAwaited: boolean): boolean =>
   isAwaited && stalledMs >= shortGrace.stalledMs;
 
+/** How long a transfer of this size may hold the database file while other work waits. */
 export const heldMsMax = (bytes: number): number => heldMsMin + bytes / 10_000;
 
 /**

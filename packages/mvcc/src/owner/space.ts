@@ -10,7 +10,9 @@ export const freeBytesMin = {
   /** Twice the amount below which a member refuses writes. */
   copy: 16 * mebibyte,
   rewrite: 16 * mebibyte,
+  /** The new database file of a compaction. `rewrite` is that of a defragmentation. */
   "compaction-rewrite": 256 * mebibyte,
+  /** The rest of a slow client's response. */
   spill: 256 * mebibyte,
   cache: 1024 * mebibyte,
 } as const;

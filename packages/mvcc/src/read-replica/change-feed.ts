@@ -11,6 +11,7 @@ const batchBytesMax = 1024 * 1024;
 
 /** The store's current position. */
 type StoreState = Readonly<{
+  /** The generation of the database file, which increases whenever the file is replaced. */
   file: number;
   revision: Revision;
   compacted: Revision | undefined;
@@ -20,7 +21,10 @@ type StoreState = Readonly<{
   averageRecordBytes: number;
 }>;
 
-/** The store's side of read replicas. It encodes the changes and flushes since the state that a replica reports. */
+/**
+ * The store's side of read replicas, which serve ranges in other threads of the process. It encodes the changes and
+ * flushes since the state that a replica reports.
+ */
 export class ChangeFeed {
   readonly #writeBuffer: WriteBuffer;
   readonly #memory = new FlushBatchPool();

@@ -7,10 +7,11 @@ import { decodeUpdate } from "./replica-update.js";
 /**
  * A read replica of a store, which lets another thread of the same process serve ranges. It reads the same database
  * file through its own connection, and keeps a copy of the unflushed changes. Before it reads, the thread sends `state`
- * to `Mvcc.update` and passes the resulting update to `applyUpdate`.
+ * to `Mvcc.news` and passes the resulting update to `applyUpdate`.
  */
 export class Mirror {
   readonly #options: { path: string; cacheBytes: number };
+  /** A mutex that keeps this thread from opening the database while the store replaces the file. */
   readonly #guard: FileGuard;
   readonly #clock: Clock;
   #file: ReplicaFile | undefined;

@@ -20,16 +20,17 @@ import { FlushBatchCursor } from "../record/flush-batch.js";
 import type { FlushUpdate, ReplicaUpdate } from "./replica-update.js";
 
 /**
- * No thread prefetches blocks for a replica, so it builds one after fewer partial reads. Each of those costs about a
- * hundredth of that.
+ * The share of a key partition that must be read in parts before its records are cached as one block. No thread
+ * prefetches blocks for a replica, so it builds one earlier than the store does. A partial read costs about a hundredth
+ * of building one.
  */
 const loadThreshold = 1 / 4;
 /** A replica never flushes, so its memtables need no applied entry. */
 const noEntry = { index: 0 as LogIndex, term: 0 as Term };
 
 /**
- * The state of a read replica for one database file: its own connection and caches, and a copy of the store's write
- * buffer.
+ * The state of a read replica, which serves ranges in another thread, for one database file: its own connection and
+ * caches, and a copy of the store's write buffer.
  */
 export class ReplicaFile {
   readonly #reader: BackendReader;
@@ -106,8 +107,8 @@ export class ReplicaFile {
   }
 
   /**
-   * Opens a SQLite snapshot for reads, until `rest`. @returns false if the file has a flush that the replica has not
-   * received yet.
+   * Opens a SQLite snapshot for reads, until `releaseSnapshot`. @returns false if the file has a flush that the replica
+   * has not received yet.
    */
   openSnapshot(): boolean {
     this.#reader.refresh();

@@ -2,7 +2,10 @@ import { deserialize, serialize } from "node:v8";
 import type { Revision } from "@quorate/common";
 import type { PartitionEdits } from "../backend/format/partitions.js";
 
-/** A flush that a read replica must apply to its own state. */
+/**
+ * A flush that a read replica must apply to its own state. It wrote the changes after `fromRowId` up to `lastRowId`,
+ * and `partitionEdits` are its effects on the key counts.
+ */
 export type FlushUpdate = Readonly<{
   fromRowId: number;
   lastRowId: number;
@@ -10,8 +13,12 @@ export type FlushUpdate = Readonly<{
   partitionEdits: PartitionEdits;
 }>;
 
-/** An update for a read replica: the store's changes and flushes since the state that the replica reported. */
+/**
+ * An update for a read replica, which serves ranges in another thread: the store's changes and flushes since the state
+ * that the replica reported.
+ */
 export type ReplicaUpdate = Readonly<{
+  /** The generation of the database file, which increases whenever the file is replaced. */
   file: number;
   revision: Revision;
   compacted: Revision | undefined;

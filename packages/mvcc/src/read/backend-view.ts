@@ -34,7 +34,10 @@ const chunkShareMin = 1 / 16;
 const rowBytesMin = 256;
 const rowBytesMax = 1024;
 
-/** A search for deleted keys examines at most this many entries of the count log or sparse index at a time. */
+/**
+ * A search for deleted keys examines at most this many entries at a time. It uses the count log, which has the recent
+ * creations and deletions in memory, or the sparse index, which has all deletions and every eighth version of a key.
+ */
 const deletionSearchRowsMax = 1024;
 
 /** How much of a span is read. */
@@ -56,7 +59,7 @@ export type WalkOptions = Readonly<{ rows: number; keysOnly: boolean }>;
 type DeletedKey = Readonly<{ key: string; rowId?: number }>;
 
 /**
- * Reads the backend as of the last confirmed flush, without the write buffer.
+ * Reads the SQLite backend as of the last confirmed flush, without the write buffer.
  *
  * The key space is divided into partitions of up to 512 keys with stored counts. A count therefore sums whole
  * partitions and scans at most two. A range reads partition by partition, from cached blocks where possible. A read at
@@ -102,7 +105,7 @@ export class BackendView {
     return this.#reader.recordBytesRead;
   }
 
-  /** @see BodyReader.lookups */
+  /** @see BackendReader.lookups */
   get queryCounts(): Readonly<Pick<BackendReader, "lookups" | "scannedRows">> {
     return this.#reader;
   }
@@ -456,7 +459,7 @@ function averageOf(records: readonly Uint8Array[]): number {
   return bytes / Math.max(records.length, 1) + 1;
 }
 
-/** Keys from `from` on, read in pieces that grow from `firstRows` as long as the keys are short. */
+/** Keys from `from` on, read in chunks that grow from `firstRows` as long as the keys are short. */
 function* inChunks(
   from: string,
   firstRows: number,

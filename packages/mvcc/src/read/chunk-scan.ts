@@ -19,11 +19,13 @@ const requestBytes = 4096;
 /** Smaller records are faster to read in blocks. */
 const recordBytesMin = 1024;
 
+/** `pace` divides the read into steps, between which other work runs. `revision` is undefined for the newest state. */
 type Parts = Readonly<{ view: ReadView; pool: ReadPool; pace: ReadBudget; revision(): Revision | undefined }>;
 type Options = Readonly<{
   limit: number;
   expectedRows: number;
   recordBytes: number;
+  /** Receives the chunks. While `needsValues` returns false, it needs only the lengths of their records. */
   sink: PieceSink;
   needsValues(): boolean;
 }>;
@@ -34,7 +36,8 @@ type Requested = Readonly<{ rows: readonly Row[]; pending: PendingChunk }>;
 
 /**
  * Reads a long range of large records. The calling thread only determines which rows belong to the revision.
- * Reader threads fetch them, several chunks ahead. The caller's pin keeps a compaction from deleting the rows.
+ * Reader threads fetch them, several chunks ahead. The caller has pinned the revision, so no compaction deletes the
+ * rows.
  */
 export class ChunkScan {
   /** The part of the span that has not been located. */

@@ -13,9 +13,9 @@ const bufferedVersionsPerRow = 16;
 type SearchHost = Omit<HistorySource, "bounds"> & Readonly<{ bounds(): HistorySource["bounds"] }>;
 
 /**
- * Finds the changes of a span through the indexes, so that a watcher of few keys need not scan the whole history. Every
- * history row is the latest of its key, has an entry in the sparse index `versions`, or is a few `previous` links away
- * from such a row.
+ * Finds the changes of a key span through the indexes, so that a watcher of few keys need not scan the whole history.
+ * Every history row is the latest of its key, has an entry in the sparse index `versions` (all deletions and every
+ * eighth version), or is a few `previous` links away from such a row.
  *
  * A flush between two steps only moves a change from the write buffer to `latest`, and from there to a chain that
  * starts at a sparse index entry. The search looks in that order, so it may find a change twice but misses none.

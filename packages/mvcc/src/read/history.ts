@@ -27,6 +27,7 @@ export type HistorySource = Readonly<{
   reader: BackendReader;
   writeBuffer: WriteBuffer;
   bounds: ReadBounds;
+  /** Finds the record that a change has replaced. */
   source: PreviousRecordSource;
 }>;
 
@@ -194,6 +195,7 @@ export function* backendChanges(store: RowSource, firstRowId: number, last: numb
     for (const row of rows) {
       if (keptRowId !== undefined && row.rowId !== keptRowId + 1) throw store.reader.missingRowsError(keptRowId);
       keptRowId = row.main > (store.source.compactedRevision ?? 0) ? row.rowId : undefined;
+      // A blank record only stands for a revision that etcd's restore has added, and changes no key.
       if (!isBlank(row.record)) yield changeOf(store, row, { hasValues, slab });
     }
     rowId = (rows[rows.length - 1] as HistoryRow).rowId + 1;

@@ -25,6 +25,7 @@ export class OverlaySource implements RangeSource {
     this.#revision = revision;
   }
 
+  /** The work budget, which divides a read into steps between which other work runs. */
   get pace(): ReadBudget {
     return this.#base.pace;
   }

@@ -2,8 +2,9 @@ import type { Partitions } from "../backend/format/partitions.js";
 import type { BackendReader } from "../backend/query/reader.js";
 
 /**
- * Compares a key partition's stored count with its actual keys when a read first depends on it. Checksums cannot detect
- * a missing entry, as after a lost page write or a corrupt page header or pointer; the count does.
+ * Compares the stored count of a key partition, a range of up to 512 keys, with its actual keys when a read first
+ * depends on it. Checksums cannot detect a missing entry, as after a lost page write or a corrupt page header or
+ * pointer; the count does.
  * All methods throw "mvcc/corrupt".
  */
 export class PartitionChecks {

@@ -4,7 +4,9 @@ import { type HistorySource, readHistory, type StoredChange } from "./history.js
 import { PinnedChange, PinnedRevision, type RevisionHost } from "./pinned-revision.js";
 import { checkReadable } from "./range.js";
 
-/** The history without the effect of compactions that come after it was opened. */
+/**
+ * The history without the effect of compactions that come after it was opened. Its pin keeps them from removing rows.
+ */
 export class PinnedHistory implements HistoryReader {
   readonly compactedRevision: Revision | undefined;
   readonly #host: RevisionHost;

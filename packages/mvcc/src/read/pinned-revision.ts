@@ -46,7 +46,10 @@ export class PinnedRevision implements RevisionReader {
   }
 }
 
-/** What the reader of a revision needs. `check` throws when the store cannot be read any more. */
+/**
+ * What the reader of a revision needs. `pin` keeps compactions beyond a revision from removing rows, until its result
+ * is called. `check` throws when the store cannot be read any more.
+ */
 export type RevisionHost = Omit<HistorySource, "bounds"> &
   Readonly<{ pin(revision: Revision): () => void; check(): void }>;
 

@@ -11,7 +11,8 @@ import type { ReadPool } from "./read-pool.js";
 const batchRowsMax = 1000;
 
 /**
- * From this record size on, a batch reads no more than one step's bytes, because such records are not in cached blocks.
+ * From this record size on, a batch reads no more than one step's bytes, because such records are not in the block
+ * cache.
  */
 const largeRecordBytes = 2048;
 /** Reader threads pay off for large records that fill at least this many steps. */
@@ -24,6 +25,7 @@ export type ScanOptions = ValueDelivery & Readonly<{ keysOnly: boolean; limit: n
 
 /** One state of the keys, which does not change while it is read in steps. */
 export interface RangeSource {
+  /** The work budget, which divides a read into steps between which other work runs. */
   readonly pace: ReadBudget;
   /** The average size of a record in the whole store. */
   readonly recordBytes: number;
@@ -127,6 +129,7 @@ export class RevisionSource implements RangeSource {
     // They run alternately with equal shares of work, and the first to finish wins.
     const byHistory = view.countByHistory(span, revision as Revision);
     let rest: Latin1Span | undefined = span;
+    // `credit` is the work by which the history is ahead of the walk.
     let [walked, credit] = [0, 0];
     while (rest !== undefined) {
       if (this.pace.isStepOver()) yield;
@@ -153,6 +156,7 @@ export class RevisionSource implements RangeSource {
   #batch(span: Latin1Span, wanted: WalkOptions & { recordBytes: number }): Batch {
     const { recordBytes, keysOnly } = wanted;
     const bytes = this.pace.memory.stepBytes();
+    // Small records come in whole cached blocks, so a batch may read several steps' worth of them.
     const overshoot = recordBytes >= largeRecordBytes && !keysOnly ? 1 : overshootMax;
     const rows = Math.min(wanted.rows, this.#rowsMax, Math.ceil((bytes * overshoot) / recordBytes));
     const { queryCounts } = this.#view.backend;

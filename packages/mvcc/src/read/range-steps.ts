@@ -25,8 +25,8 @@ const rowsOfHeapRemoval = 3;
 type Emit = (records: readonly Uint8Array[]) => void;
 
 /**
- * Reads a range in steps and hands its result to `emit`, in order. What it holds at a time does not
- * depend on the size of the range.
+ * Reads a range and hands its result to `emit`, in order. It yields between short steps, so that other work can run,
+ * and its memory does not depend on the size of the range.
  * @throws MvccError "mvcc/sort-too-large".
  */
 export function* readInSteps(source: RangeSource, query: RangeQuery, emit: Emit): Steps<RangeTotals> {

@@ -15,7 +15,10 @@ export const defaultReadMemory: ReadMemory = {
   allocated: () => {},
 };
 
-/** The work budget of a read. It divides all ranges that share it into steps of about equal cost. */
+/**
+ * The work budget of a read. It divides all ranges that share it into steps of about equal cost, between which the
+ * reader yields to other work.
+ */
 export class ReadBudget {
   readonly memory: ReadMemory;
   #spent = 0;

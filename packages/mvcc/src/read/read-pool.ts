@@ -16,9 +16,10 @@ export interface PendingChunk {
 
 type Threads = Readonly<{ startThread(): ReadThread; hasSpareThread(): boolean }>;
 type Parts = Threads & Readonly<{ reader: BackendReader; diskBlocksRead(): number; clock: Clock }>;
+/** `bytes` bounds the results in memory. A store below `fromBytes` uses no threads while the disk is fast. */
 type Limits = Readonly<{ bytes: number; threads: number; cores: number; fromBytes: number }>;
 
-/** The memory reserved for a read. `piece` is its result, which arrived at `readAtMs`. */
+/** The memory reserved for a read. `chunk` is its result, which arrived at `readAtMs`. */
 type Slot = { bytes: number; chunk: Chunk | undefined; readAtMs: number | undefined };
 
 /** A result that has not been taken for this long belongs to a paused client, and gives way to other reads. */
@@ -34,7 +35,10 @@ const slowRecordMs = 0.1;
 const slowChunksMin = 8;
 /** In the calling thread, a single chunk that waits this long for the disk marks the disk as slow. */
 const slowInlineMs = 4;
-/** The disk counts as slow for this long afterwards, and while a preload has more than this left. */
+/**
+ * The disk counts as slow for this long afterwards, and while the preload, which reads the whole file into the page
+ * cache after opening, has more than this left.
+ */
 const slowMs = 1000;
 const slowPreloadBytes = 16 * 1024 * 1024;
 /** Bounds the keys in one prefetch, and the prefetches that wait. Further ones would come too late. */
@@ -44,6 +48,10 @@ const prefetchesMax = 16;
  * accumulates up to `msMax`, and takes effect from `fromMs`.
  */
 const competing = { share: 1 / 4, fromMs: 250, msMax: 3000 };
+/**
+ * From a step size of `stepBytesMin` on, a chunk takes `steps` steps of a range read, but at most `share` of the
+ * memory.
+ */
 const largeChunks = { stepBytesMin: 128 * 1024, steps: 4, share: 1 / 16 } as const;
 /** A disk reads about this much sequentially in the time of one random read of a large record. */
 const recordCostBytes = 256 * 1024;
@@ -144,7 +152,7 @@ export class ReadPool {
     };
   }
 
-  /** @see Mvcc.prefetch */
+  /** Has a thread bring the records of keys that will soon be written into the page cache. @see Mvcc.prefetch */
   prefetch(keys: Iterable<Uint8Array>): void {
     if (this.#preloading === undefined && this.#idleTimer === undefined) return;
     const isCold = (this.#preloading?.restBytes ?? 0) > slowPreloadBytes || this.#isDiskSlow;
@@ -196,7 +204,10 @@ export class ReadPool {
     if (this.#slowChunks >= slowChunksMin) this.#slowUntilMs = this.#parts.clock.monotonicMs() + slowMs;
   }
 
-  /** Starting a thread costs more CPU time and memory than reading all of a small store, while that is cached. */
+  /**
+   * True if reads run in the calling thread. Starting a thread costs more CPU time and memory than reading all of a
+   * small store, while that is cached.
+   */
   get isInline(): boolean {
     const isCold = this.#threads.length > 0 || this.#parts.clock.monotonicMs() < this.#slowUntilMs;
     return (this.storeBytes < this.#limits.fromBytes && !isCold) || !this.#parts.hasSpareThread();

@@ -39,9 +39,9 @@ export const batchLookupsMax = 256;
 const firstKeyRows = 16;
 
 /**
- * Merges the write buffer and the backend into one view, through which all reads of the store and its transactions go.
- * A buffered version is always newer than the backend's, so it wins, and a buffered deletion hides the backend's key.
- * Point reads of the newest state try the cache of recently written keys first.
+ * Merges the write buffer, with the unflushed changes, and the SQLite backend into one view, through which all reads of
+ * the store and its transactions go. A buffered version is always newer than the backend's, so it wins, and a buffered
+ * deletion hides the backend's key. Point reads of the newest state try the cache of recently written keys first.
  */
 export class ReadView {
   readonly #writeBuffer: WriteBuffer;
@@ -55,7 +55,7 @@ export class ReadView {
     this.backend = parts.backend;
   }
 
-  /** Steps to take before a span is read, if there are any. @see Head.order */
+  /** The steps that index the write buffer before a span is read, if any are needed. @see WriteBuffer.indexBacklog */
   indexingSteps(): Steps<void> | undefined {
     return this.#writeBuffer.hasIndexBacklog ? this.#writeBuffer.indexBacklog() : undefined;
   }
@@ -164,7 +164,7 @@ export class ReadView {
     }
   }
 
-  /** @see Mvcc.keyVolume */
+  /** Estimates the number and total length of a span's keys. @see Mvcc.keyVolume */
   volume(span: Latin1Span): KeyVolume {
     if (isEmptySpan(span)) return { keys: 0, bytes: 0 };
     let { keys, bytes } = this.backend.volume(span);
@@ -176,7 +176,7 @@ export class ReadView {
     return { keys, bytes };
   }
 
-  /** @see Mvcc.keyVolume */
+  /** The same for the keys of a lease. */
   leaseVolume(lease: LeaseId): KeyVolume {
     let { keys, bytes } = this.backend.leaseVolume(lease);
     for (const key of this.#writeBuffer.leasedKeys(lease, "")) {

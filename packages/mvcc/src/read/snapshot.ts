@@ -23,7 +23,7 @@ import type { ReadView } from "./read-view.js";
 export interface SnapshotHost {
   readonly view: ReadView;
   readonly readPool: ReadPool;
-  /** @see CurrentRevision. */
+  /** Returns `revision`, or undefined while that is the newest state, which is faster to read. @see CurrentRevision */
   readAt(revision: Revision): Revision | undefined;
   /** Wraps a range read in a tracing span. */
   traced(steps: TracedRange, query: RangeQuery, parent: SpanContext): Steps<RangeTotals>;
@@ -35,7 +35,7 @@ export type TracedRange = Readonly<{
   read(countRecords: (records: number) => void): Steps<RangeTotals>;
 }>;
 
-/** @see Snapshot. */
+/** The store as of one revision, read in short steps between which it may change. @see Snapshot */
 export class StoreSnapshot implements Snapshot {
   readonly revision: Revision;
   readonly compactedRevision: Revision | undefined;

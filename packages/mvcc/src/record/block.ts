@@ -32,7 +32,10 @@ export function recordStarts(bytes: Uint8Array): number[] {
   return starts;
 }
 
-/** Records in key order, concatenated in one buffer. The block cache holds one block for each cached key partition. */
+/**
+ * Records (encoded mvccpb.KeyValue) in key order, concatenated in one buffer. The block cache holds one block for each
+ * cached key partition, a range of up to 512 keys.
+ */
 export class Block {
   readonly #bytes: Uint8Array;
   readonly #starts: Uint32Array;

@@ -157,7 +157,7 @@ export class FlushBatchCursor {
     this.recordEnd = this.recordStart + this.#view.getUint32(this.recordStart - changeHeaderBytes, true);
   }
 
-  /** As in table `history`. */
+  /** As in table `history`: 0 for a put, 1 for a deletion, and 2 for a put with a sparse index entry. */
   get kind(): number {
     return this.batch[this.recordStart - changeHeaderBytes + 4] as number;
   }

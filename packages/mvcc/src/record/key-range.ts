@@ -43,8 +43,8 @@ export function latin1SpanOf(range: KeyRange): Latin1Span {
   }
   const start = latin1FromBytes(range.start);
   return {
-    // No key is empty, so "\0" is equivalent to "". That is where the first key partition starts, so it counts as fully
-    // covered.
+    // No key is empty, so "\0" is equivalent to "". The first of the store's key partitions, whose counts are stored,
+    // starts at "", so it then counts as fully covered.
     start: start === "\0" ? "" : start,
     end: range.end === undefined ? undefined : latin1FromBytes(range.end),
   };

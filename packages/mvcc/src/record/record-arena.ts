@@ -6,7 +6,8 @@ const sharedBytesMax = chunkBytes / 8;
 
 /**
  * An arena for the records of the write buffer. Each record is preceded by space for its change header, which is the
- * layout of a flush batch. Encoding a batch therefore takes only a few large copies.
+ * layout of a flush batch, the buffer that carries changes to the store thread. Encoding a batch therefore takes only a
+ * few large copies.
  */
 export class RecordArena {
   /** The buffer of the last reservation. */

@@ -37,6 +37,7 @@ export type RecordMetadata = Readonly<{
 
 /** The state of a key that exists. */
 export type KeyState = Readonly<{
+  /** The number of the key's latest change in the history. */
   rowId: number;
   revision: Revision;
   createRevision: Revision;

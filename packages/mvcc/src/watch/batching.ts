@@ -51,6 +51,7 @@ export function batchRevisions<Handle>(
   changes: readonly Change[],
   limits: Readonly<{ bytesMax: number; revisionBytesMax: number }>,
 ): Revision | undefined {
+  // A cohort is a set of watchers that get the same events, so only one of them is matched.
   const cohorts = changes.length > 1 ? new Cohorts<Handle>((changes[0] as Change).revision) : undefined;
   const leftOut = batchChanges(batching, changes, limits, cohorts);
   cohorts?.share(batching.touched);

@@ -2,8 +2,8 @@ import type { Revision } from "@quorate/common";
 import type { WatcherState } from "./watcher-state.js";
 
 /**
- * The round-robin queue of watchers that are catching up, also indexed by sink and by next revision. A queued watcher's
- * `next` may change only through `move`.
+ * The round-robin queue of watchers that are catching up from the history. They are also indexed by sink, which is
+ * their consumer, and by next revision. A queued watcher's `next` may change only through `move`.
  */
 export class CatchUpQueue<Handle> {
   readonly all = new Set<WatcherState<Handle>>();

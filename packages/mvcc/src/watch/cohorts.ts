@@ -2,8 +2,9 @@ import type { Revision } from "@quorate/common";
 import type { WatcherState } from "./watcher-state.js";
 
 /**
- * Watchers with the same range, options and position get the same events. Only one of them is matched against
- * the changes, so that the work grows with the sum of changes and watchers instead of their product.
+ * Watchers with the same range, options and next revision get the same events, and form a cohort. Only one of them, its
+ * representative, is matched against the changes, so that the work grows with the sum of changes and watchers instead
+ * of their product.
  */
 export class Cohorts<Handle> {
   readonly #firstRevision: Revision;

@@ -18,8 +18,8 @@ type Entry<Handle> = Pick<WatcherState<Handle>, "watchedRange" | "groupPosition"
 
 /**
  * The first of two passes over a revision that does not fit into memory. All events of a revision form one batch, whose
- * size the sink needs in advance. This pass reads the revision once for all watchers, and measures the position and
- * size of each one's events. `MeasuredBatch` is the second pass.
+ * size the watcher's sink (its consumer) needs in advance. This pass reads the revision once for all watchers, and
+ * measures the position and size of each one's events. `MeasuredBatch` is the second pass.
  */
 export class RevisionMeasurement<Handle> {
   readonly revision: Revision;

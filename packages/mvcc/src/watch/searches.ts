@@ -54,6 +54,7 @@ export class Searches<Handle> {
     if (state !== "abandoned" && this.#inProgress.size < inProgressMax) this.#inProgress.set(first, search);
     if (state === "found") return search;
     if (this.#inProgress.has(first)) return "searching";
+    // The search is abandoned. The more work it has wasted, the longer these watchers scan before they try another.
     const scans = Math.floor(search.work / wastedShare / this.#rowsMax);
     for (const watcher of readGroup) {
       if (isSameRange(watcher.watchedRange, first.watchedRange)) watcher.scansBeforeSearch = Math.max(scans, scansMin);

@@ -39,7 +39,8 @@ export const defaultWatchHubOptions: WatchHubOptions = { revisionsMax: 1000, byt
 
 /**
  * Delivers the changes of a store to its watchers. Each watcher receives every matching change from its start revision
- * on: in order, exactly once, and in whole revisions.
+ * on: in order, exactly once, and in whole revisions. Events go to the watcher's sink, which is its consumer and
+ * usually one stream with many watchers.
  *
  * A slow or late watcher must not delay commits or hold memory. As in etcd, synced watchers therefore receive a
  * revision right after its commit (`publish`), while the others catch up from the history in bounded steps outside of
@@ -59,7 +60,10 @@ export class WatchHub<Handle> {
   /** The watchers that are catching up, in round-robin order. */
   readonly #behind = new CatchUpQueue<Handle>();
   readonly #searches: Searches<Handle>;
-  /** The watchers that wait for a large revision to be measured, by revision, and the measurement in progress. */
+  /**
+   * The watchers whose next revision is too large for memory, by revision, and the pass that measures the size of their
+   * events before delivery.
+   */
   readonly #byLargeRevision = new Map<Revision, Set<WatcherState<Handle>>>();
   #measurement: RevisionMeasurement<Handle> | undefined;
   /** While the parts of a large transaction are announced, the synced watchers that it may affect. */

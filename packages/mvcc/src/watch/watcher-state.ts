@@ -17,6 +17,7 @@ export type WatcherStatus = "synced" | "behind" | "blocked" | "large" | "compact
 
 /** The rows that a watcher's events span in a large revision, and their number and encoded size. */
 export type EventExtent = {
+  /** Whether previous values were still available, not compacted, when this was measured. */
   readonly hasPrevious: boolean;
   readonly firstRowId: number;
   lastRowId: number;
@@ -24,7 +25,9 @@ export type EventExtent = {
   byteLength: number;
 };
 
-/** The hub's state for one sink, including its watchers that are not synced. */
+/**
+ * The hub's state for one sink, which is a consumer such as a watch stream, including its watchers that are not synced.
+ */
 export type SinkState<Handle> = {
   readonly sink: WatchSink<Handle>;
   watchers: number;
@@ -45,6 +48,7 @@ export class WatcherState<Handle> implements Watcher<Handle>, IndexItem {
   readonly isStartGiven: boolean;
   readonly noPut: boolean;
   readonly noDelete: boolean;
+  /** etcd's prev_kv. */
   readonly previous: boolean;
   status: WatcherStatus = "removed";
   groupPosition: number | undefined = undefined;

@@ -126,6 +126,7 @@ export class BufferedVersion implements Change, BatchChange {
 export class MemtableKey implements OrderedKey {
   readonly key: string;
   newest: BufferedVersion | undefined;
+  /** The key's creations minus its deletions in this memtable. */
   netCount = 0;
 
   constructor(key: string) {
@@ -155,8 +156,9 @@ const linksMax = 128;
 export const versionOverheadBytes = 200;
 
 /**
- * One generation of the write buffer. Only the newest memtable takes writes; sealed ones wait for their flush. A write
- * only appends to `versions`. The index by key is built lazily by the next lookup, so a write-only load never sorts.
+ * One generation of the write buffer, which holds the changes that are not in SQLite yet. Only the newest memtable
+ * takes writes; sealed ones wait for their flush. A write only appends to `versions`. The index by key is built lazily
+ * by the next lookup, so a write-only load never sorts.
  */
 export class Memtable {
   /** All versions in order of `rowId`. */

@@ -4,13 +4,17 @@ import { isEmptySpan, type Latin1Span } from "../record/key-range.js";
 /** An entry of a `SortedKeyIndex`. */
 export interface OrderedKey {
   readonly key: string;
-  /** The entry's net effect on the number of keys. It starts at 0, and only `SortedKeyIndex` changes it. */
+  /**
+   * The entry's net effect on the store's number of keys: creations minus deletions. It starts at 0, and only
+   * `SortedKeyIndex` changes it.
+   */
   netCount: number;
 }
 
 /** A block with more entries is split in two. */
 const blockKeysMax = 256;
 
+/** `change` is the sum of the entries' `netCount`. */
 type Block<Entry> = { entries: Entry[]; change: number };
 
 /**

@@ -110,7 +110,7 @@ export class WriteBuffer {
     return this.#memtables.slice(0, count);
   }
 
-  /** Drops the oldest memtables after their flush, and recycles the buffers of their flush batches. */
+  /** Drops the oldest memtables after their flush, and recycles the `batches` that carried them to the store thread. */
   dropOldest(memtables: readonly Memtable[], batches: readonly Uint8Array<ArrayBuffer>[]): void {
     this.#memtableDependencies.memory.recycle(batches);
     assert(memtables.length < this.#memtables.length, "the active layer stays");
@@ -169,7 +169,7 @@ export class WriteBuffer {
     return ends;
   }
 
-  /** True when `order` has work to do. */
+  /** True when `indexBacklog` has work to do. */
   get hasIndexBacklog(): boolean {
     for (const memtable of this.#memtables) if (memtable.unindexedCount > indexedPerStep) return true;
     return false;

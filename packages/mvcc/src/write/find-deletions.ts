@@ -17,8 +17,8 @@ export function deletesMany(write: Write): boolean {
 }
 
 /**
- * Looks up, in steps, the keys of those deletions that no earlier write of the list affects. That is most of
- * their cost, and a transaction in the write buffer cannot pause. No key may change meanwhile.
+ * Looks up the keys of those deletions that no earlier write of the list affects, and yields between short steps. The
+ * lookup is most of their cost, and a transaction in the write buffer cannot pause. No key may change meanwhile.
  * @param check throws when the store cannot be read any more.
  * @returns undefined when they take more than `bytesMax`.
  */

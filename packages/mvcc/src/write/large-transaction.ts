@@ -34,7 +34,7 @@ type OwnPut = KeyState & Pick<KeyPut, "key" | "value">;
 /** The maximum number of keys that one step deletes, and the number of rows in the first read. */
 const stepKeys = 512;
 const initialRows = 8;
-/** Changes in one part at most. A part is announced and packed in one step. */
+/** The most changes in one part. A part is announced to the watchers and encoded without yielding to other work. */
 const partChangesMax = 4096;
 
 /** Reads the keys to delete in the remainder of a span. `rows` is a hint of how many are needed. */
@@ -56,6 +56,7 @@ export class LargeTransaction {
   readonly #overlay = new Overlay<OwnPut>();
   readonly #deletedLeases = new Set<bigint>();
   readonly #bucketChanges: BucketChange[] = [];
+  /** How each part has changed the stored key counts. Readers get these edits only at the commit. */
   readonly #edits: PartitionEdits[] = [];
   #part: Memtable;
   /** True while the store thread writes a part. The next part is prepared meanwhile. */

@@ -11,7 +11,10 @@ const retryMs = 2000;
 
 type Parts = Readonly<{ host: LargeTransactionHost; scheduler: Scheduler; flusher: Flusher; telemetry: MvccTelemetry }>;
 
-/** Runs a `LargeTransaction` with exclusive use of the database, and retries it while the disk is full. */
+/**
+ * Runs a `LargeTransaction`, which is too large for the write buffer and goes to the database in parts. It has
+ * exclusive use of the database, and is retried while the disk is full.
+ */
 export class LargeWrites {
   /** True from the first step of a write to its last. */
   isBusy = false;

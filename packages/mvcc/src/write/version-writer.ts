@@ -32,8 +32,8 @@ export interface VersionHost {
 }
 
 /**
- * Assigns revisions and row IDs to the changes of one transaction, and encodes their records. The caller appends them
- * to a memtable.
+ * Assigns revisions and row IDs, which number all changes of the history, to the changes of one transaction, and
+ * encodes their records. The caller appends them to a memtable.
  */
 export class VersionWriter {
   /** The revision of the next change. */

@@ -29,6 +29,7 @@ import { type VersionHost, VersionWriter } from "./version-writer.js";
 export interface TransactionHost extends PreviousRecordSource, VersionHost {
   readonly writeBuffer: WriteBuffer;
   readonly view: ReadView;
+  /** The cache of recently written keys. */
   readonly recent: RecentKeys;
   readonly bounds: ReadBounds;
   /** Makes the outcome visible. */

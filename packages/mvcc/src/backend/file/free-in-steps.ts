@@ -14,8 +14,8 @@ const closing = { waitMs: 100, waitsMax: 20 };
 /** Linux's `F_SETSIG`, `F_SETLEASE`, `F_WRLCK` and `F_UNLCK`. */
 const control = { setSignal: 10, setLease: 1024, exclusive: 1, release: 2 };
 /**
- * ext4, XFS and btrfs. Elsewhere a lease may miss other readers (overlayfs, NFS), or a descriptor may be reopened
- * by its name, which is now that of the new database (FUSE, 9p).
+ * ext4, XFS and btrfs. Elsewhere a file lease (see `isOnlyOpener`) may miss other readers (overlayfs, NFS), or a
+ * descriptor may be reopened by its name, which is now that of the new database (FUSE, 9p).
  */
 export const safeFileSystems: readonly number[] = [0xef53, 0x58465342, 0x9123683e];
 
@@ -38,7 +38,6 @@ export async function reopenRemoved(descriptor: number): Promise<FileHandle | un
 /**
  * Shrinks a removed file step by step, and closes it. Freeing gigabytes at once stalls a file system that is
  * mounted with `discard` for seconds. A file that anyone else still has open stays whole. Never rejects.
- * @param file is shrunk only if a Linux file lease shows that no other descriptor has it open.
  * @param urgent frees the rest at once.
  */
 export async function freeInSteps(file: FileHandle, clock: Clock, urgent?: AbortSignal): Promise<void> {

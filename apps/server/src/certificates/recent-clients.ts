@@ -1,7 +1,7 @@
 import type { Clock } from "@quorate/common";
 import { type CertificateExpiry, dayMs, warningTimeMs } from "./expiry.js";
 
-/** At this many, the certificate that is furthest from its warning is dropped. */
+/** With more certificates than this, the one whose expiry warning is furthest away is dropped. */
 export const recentClientsMax = 128;
 /** How often a connection that stays open is reported again. */
 export const stillConnectedEveryMs = 60_000;
@@ -19,7 +19,8 @@ type Entry = Readonly<{ certificate: CertificateExpiry; untilMs: number }>;
 
 /**
  * The certificates that clients have used recently. A member cannot see that a client has renewed its certificate until
- * the client connects again, so one stays listed beyond its warning time only if it was in use after that time.
+ * the client connects again, so one stays listed beyond its warning time (from which it is overdue for renewal) only if
+ * it was in use after that time.
  */
 export class RecentClients {
   readonly #clock: Pick<Clock, "wallMs">;

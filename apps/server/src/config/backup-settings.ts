@@ -1,6 +1,6 @@
 import type { Settings } from "./settings.js";
 
-/** How the backup and the witness reach S3. */
+/** How the backup and the witness (the bucket that decides which of two voters may continue alone) reach S3. */
 export type S3Settings = Readonly<{
   endpoint: string | undefined;
   region: string | undefined;
@@ -14,7 +14,9 @@ export type S3Settings = Readonly<{
 /** Continuous backup. The URLs and the key file are checked when the backup code is loaded. */
 export type BackupSettings = Readonly<{
   url: string;
+  /** The time within which an acknowledged write reaches the backup. */
   lagMaxMs: number;
+  /** The time between base snapshots, the full copies from which the backed-up log continues. */
   baseEveryMs: number;
   /** 0 switches a setting off. */
   retention: Readonly<{ ageMs: number; count: number; days?: number }>;

@@ -13,6 +13,7 @@ import { bcryptCosts, parseRetention } from "./start-checks.js";
 import { parseTokenConfig, type TokenConfig } from "./token-config.js";
 import { divideMemory } from "./memory-budget.js";
 
+/** Shorter intervals between watch progress notifications are raised to this. */
 const progressMinMs = 100;
 /** Shorter peer timeouts are raised to this. */
 export const peerTimeoutMinMs = 5000;
@@ -44,6 +45,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
     },
     advertisedClientUrls: settings["advertise-client-urls"].map((url) => url.text),
     ...listenerSettings(settings),
+    // Fault masking hides a faulty member from clients, by sending them to another member and moving the leadership.
     raft: { ...raftConfig(settings), masksFaults: isGateOn("FaultMasking") },
     store: storeConfig(settings),
     limits: limitsConfig(settings),
@@ -216,7 +218,7 @@ function allWhenEmpty(names: readonly string[]): readonly string[] {
   return names.length === 0 || (names.length === 1 && names[0] === "") ? ["*"] : names;
 }
 
-/** A part that has been sealed stays writable. */
+/** Freezes recursively. An object that is already sealed stays writable, which lets the memory budget be resized. */
 function deepFreeze<Value>(value: Value): Value {
   if (typeof value !== "object" || value === null || Object.isSealed(value)) return value;
   Object.freeze(value);

@@ -89,7 +89,10 @@ export type Config = Readonly<{
   dataDir: string;
   /** Undefined: beside the database, in the data directory. */
   walDir: string | undefined;
-  /** Allows the member to convert etcd's directory or join etcd's cluster. Whether it is migrating is on disk. */
+  /**
+   * Allows the member to convert etcd's directory or join etcd's cluster. The data directory records whether such a
+   * migration is in progress.
+   */
   migrateFromEtcd: boolean;
   bootstrap: Readonly<{
     initialCluster: string;
@@ -114,6 +117,7 @@ export type Config = Readonly<{
   raft: RaftOptions &
     Readonly<{
       electionMs: number;
+      /** `--initial-election-tick-advance`. */
       advancesFirstElection: boolean;
       snapshotsKept: number;
       /** The timeouts for a silent peer connection: on the accepting side, and on the dialing side. */
@@ -125,6 +129,7 @@ export type Config = Readonly<{
       /** The value of the flag: 0 for the default, and negative for no quota. */
       configuredQuotaBytes: number;
       batchIntervalMs: number;
+      /** The start defragments the database if that frees at least this much; 0 disables it. */
       defragmentMegabytes: number;
       /** `--memory-mlock`: the database file is locked in RAM. */
       isMemoryLocked: boolean;
@@ -134,7 +139,7 @@ export type Config = Readonly<{
   apiThreads: number;
   /** `configuredBytes` is `--memory-limit`, if it is set. */
   memory: MemoryBudget & Readonly<{ availableBytes: number; configuredBytes?: number | undefined }>;
-  /** The temporary file of the block cache. Without a directory it lies beside the database. */
+  /** The temporary file that extends the store's cache of ranges. Without a directory it lies beside the database. */
   blockFile: Readonly<{ directory: string | undefined; bytesMax: number }>;
   keepAlive: Readonly<{ clientMinMs: number; intervalMs: number; timeoutMs: number }>;
   tls: TlsSettings | undefined;
@@ -167,6 +172,7 @@ export type Config = Readonly<{
   }>;
   tracing: (TracingOptions & Readonly<{ isVerbose: boolean }>) | undefined;
   maintenance: MaintenanceOptions;
+  /** The periodic checks for corruption, and its automatic repair. */
   integrity: IntegrityOptions;
   backup: BackupSettings | undefined;
   s3: S3Settings;

@@ -1,4 +1,5 @@
 // What each port of a member does, for gRPC and HTTP alike: its protocols, TLS, callers' identity, pings and limits.
+// A `ListenerPlan` is one socket to listen on, with its address and protocols.
 // docs/decisions/0060-listener-policy.md has the rules as a table, and tests/differential compares them with etcd.
 import { join } from "node:path";
 import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir/internal";
@@ -45,7 +46,9 @@ export function listenerPolicy(
   }
 }
 
-/** The policy of the pages and the JSON gateway on client ports. */
+/**
+ * The policy of the HTTP endpoints on client ports: the JSON gateway, `/health`, `/metrics`, the console and others.
+ */
 export function httpPolicy(config: Config) {
   const { http, auth, limits, memory } = config;
   return {
@@ -53,7 +56,9 @@ export function httpPolicy(config: Config) {
     authenticatesByCertificate: auth.authenticatesByCertificate,
     messageBytesMax: messageBytesMax(config),
     nestedMessagesMax: txnMessagesMax(limits.txnOperationsMax),
+    // The limit on the buffered bytes of all request bodies that are being received.
     heldBytesMax: memory.requestBytes,
+    // The limit on all JSON responses that are buffered in order to leave as one HTTP chunk each.
     assembledBytesMax: Math.floor(memory.responseBytes / 4),
   };
 }
@@ -80,7 +85,9 @@ export function clientMemoryLimits(config: Config) {
   return {
     queuedBytesPerConnection: queuedBytes,
     queuedBytesTotal: queuedBytes,
+    // Above this total of large requests that are arriving or being handled, flow control slows clients.
     admittedBytes: memory.admittedBytes,
+    // The hard limit on buffered bytes of incomplete or unread requests. A stream that exceeds it fails.
     heldBytesTotal: Math.max(memory.requestBytes, 2 * messageBytesMax(config)),
   };
 }

@@ -16,10 +16,9 @@ export function memoryLimitMin(apiThreads: number): number {
 export type MemoryBudget = ReturnType<typeof divideMemory>;
 
 /**
- * Divides a member's memory limit. Each bound is a fraction of the limit, up to a cap. Caches and
- * buffers that fill in normal operation have low caps, because the page cache does their job nearly
- * as well. Queues that fill only under overload have high ones. The queues are rarely full
- * together; `MemoryGuard` handles the case that they are.
+ * Divides a member's memory limit into shares. Each is a fraction of the limit, up to a cap. Caches and buffers that
+ * fill in normal operation have low caps, because the page cache does their job nearly as well. Queues that fill only
+ * under overload have high ones. The queues are rarely full together; `MemoryGuard` handles the case that they are.
  */
 export function divideMemory(limitBytes: number, { apiThreads }: { apiThreads: number }) {
   const shared = Math.max(limitBytes - apiThreads * apiThreadBytes, limitBytesMin);
@@ -32,10 +31,17 @@ export function divideMemory(limitBytes: number, { apiThreads }: { apiThreads: n
     share(divisor, responseBoundsMax[name] / mebibyte);
   return {
     limitBytes,
-    /** How many copies and scrubs run at once. The runtime takes 100 MiB, and each of these threads up to 30. */
+    /**
+     * How many copies and scrubs (full checks) of the database run at once. The runtime takes 100 MiB, and each of
+     * these threads up to 30.
+     */
     copyThreads: Math.floor(shared / (64 * mebibyte)) - 1,
-    /** While etcd's database is converted. The thread takes about three times as much. */
+    /**
+     * The cache for converting etcd's database to Quorate's format. The converting thread takes about three times as
+     * much.
+     */
     conversionCacheBytes: share(32, 32),
+    /** The store's cache of blocks, each with the records of up to 512 adjacent keys, and the index of those blocks. */
     blockCacheBytes: cacheShare(32, 32),
     blockIndexBytes: share(64, 32),
     /**
@@ -45,6 +51,7 @@ export function divideMemory(limitBytes: number, { apiThreads }: { apiThreads: n
     recentKeysBytes: cacheShare(32, 32),
     /** The checksums with which a compaction's hash skips unchanged records. */
     compactionHashBytes: share(64, 32),
+    /** SQLite's page caches, for the writing connection and for a reading one. */
     writerPageCacheBytes: share(128, 4),
     readerPageCacheBytes: share(128, 4),
     /** The cache of each API thread's read replica. */
@@ -65,7 +72,7 @@ export function divideMemory(limitBytes: number, { apiThreads }: { apiThreads: n
     inflightBytes: share(32, 64),
     /** A restart reads whole segments into memory. */
     segmentBytes: Math.min(share(16, 64), 64_000_000),
-    /** Requests that are being handled before clients are slowed. */
+    /** Large requests that are arriving or being handled. Above this, flow control slows their clients. */
     admittedBytes: share(64, 16),
     /** Requests that have been received in part, or wait for a leader. */
     requestBytes: share(8, 512),

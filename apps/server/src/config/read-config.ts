@@ -101,7 +101,8 @@ function collectSources(input: ConfigInput, flags: GivenSettings): Sources | Con
   if (file.kind === "panic") return exitWith({ exitCode: 2, stderr: `panic: ${file.text}\n` });
   const message =
     "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided";
-  // etcd and Quorate share the file during a migration, so this setting also counts beside it.
+  // etcd and Quorate share the file during a migration from etcd, so this one setting also counts as a flag or
+  // variable.
   const { ETCD_MIGRATE_FROM_ETCD } = input.environment;
   const fromEnvironment = parseEnvironment({ ETCD_MIGRATE_FROM_ETCD }, new Map());
   if (fromEnvironment.errors[0] !== undefined)
@@ -115,7 +116,7 @@ function collectSources(input: ConfigInput, flags: GivenSettings): Sources | Con
     ...file.unknownKeys.map(unknownKeyLine),
     ...ignoredBackupLines(input.environment, flags),
   ];
-  // Ignoring it would let a member without data bootstrap a cluster.
+  // Ignoring --join would let a member without data bootstrap a cluster.
   if ((flags.has("join") || input.environment.ETCD_JOIN) && !given.has("join")) {
     return invalidSettings(
       "--join has no effect beside a configuration file; move it into the file",
@@ -169,6 +170,7 @@ function usageOf({ message, more }: Extract<ParsedFlags, { kind: "usage" }>): st
 
 function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
   const { isFromFile } = sources;
+  // Former settings are those of etcd 3.4 to 3.6 that 3.7 has renamed or removed.
   const { given, ...former } = translateFormer(sources.given, sources.sourceOf);
   const isGiven = (name: SettingName): boolean => given.has(name);
   const settings = withDefaults(given, isFromFile);

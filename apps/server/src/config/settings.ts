@@ -13,6 +13,8 @@ import {
 } from "./setting.js";
 import { byteSize } from "./byte-size.js";
 
+// The table of all settings. Each entry gives its default and its help text. `fileKey` is its key in a configuration
+// file, if that differs from the flag's name; an empty one means that a file cannot have it.
 const peerUrl = "http://localhost:2380";
 const clientUrl = "http://localhost:2379";
 const second = 1000;
@@ -189,6 +191,7 @@ const security = {
     "Comma-separated list of SAN hostnames for client cert authentication.",
     {
       fileKey: `${clientTls}.allowed-hostname`,
+      // An allowlist: one with only empty items is an error.
       isRestriction: true,
     },
   ),

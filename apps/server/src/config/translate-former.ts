@@ -18,7 +18,10 @@ import { withoutEffectLine } from "./without-effect.js";
 /** Where a setting was given. Messages spell its name, and that of its successor, accordingly. */
 export type Source = "flag" | "variable" | "file";
 
-/** Current settings only, a warning for each former one, and the reasons for which a start is refused. */
+/**
+ * The result of translating former settings (those of etcd 3.4 to 3.6): current settings only, a warning for each
+ * former one, and the reasons for which a start is refused.
+ */
 export type Translated = {
   given: Map<SettingName, unknown>;
   lines: LogLine[];

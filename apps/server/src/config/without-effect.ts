@@ -26,7 +26,7 @@ const gatesWithoutEffect: Readonly<Partial<Record<FeatureGate, string>>> = {
   TxnModeWriteWithSharedBuffer: "it applies to a buffer of etcd's bbolt backend",
 };
 
-/** One line for each of them that is set. */
+/** One warning for each of these settings and gates that is set. */
 export function warnWithoutEffect(settings: Settings, isGiven: (name: SettingName) => boolean): readonly LogLine[] {
   const names = Object.keys(settingsWithoutEffect) as SettingName[];
   const flags = names.filter(isGiven).map((name) => [`--${name}`, settingsWithoutEffect[name]]);

@@ -107,14 +107,18 @@ class ServingMember implements RunningMember {
   readonly #host: DaemonHost;
   #preparedDirectory: LockedDirectories | undefined;
   #member: Member | undefined;
+  /** Set if the start replaces a corrupt or missing database by a copy from a peer. */
   #repair: PeerRepair | undefined;
   #residentFile: MemoryLockedFile | undefined;
   readonly #cpuLimit: ReturnType<typeof watchCpuLimit>;
+  /** Tunes V8 and keeps the process within its memory limit. Undefined for an embedded member. */
   readonly #runtime: Runtime | undefined;
   #threadPriorityTimer: Timer | undefined;
   #network: GrpcPeerNetwork | undefined;
   #createMixedNetwork: Awaited<ReturnType<typeof loadMixedNetwork>> | undefined;
+  /** The peer network during a migration from etcd. It speaks both etcd's peer protocol and Quorate's. */
   #mixedNetwork: MixedNetwork | undefined;
+  /** Checks whether an unreachable peer runs etcd. */
   #etcdProbeTimer: Timer | undefined;
   #quorumTimer: Timer | undefined;
   #isReady = false;
@@ -223,7 +227,7 @@ class ServingMember implements RunningMember {
     return undefined;
   }
 
-  /** A member that its peers could not call is refused before it converts etcd's files or joins a cluster. */
+  /** Refuses a member that its peers would be unable to call, before it converts etcd's files or joins a cluster. */
   async #checkNewPeer(): Promise<StartFailure | undefined> {
     const { config } = this.#context;
     const { isNewCluster, join, forcesNewCluster } = config.bootstrap;
@@ -296,6 +300,7 @@ class ServingMember implements RunningMember {
       memoryGauge: {
         pressure: () => this.#runtime?.guard.pressure ?? "none",
         unsentBytes: () => this.#listeners.clients.unsentBytes(),
+        // Closes the connection of a client that has read nothing for `stalledMs`.
         dropStalled: (stalledMs) => this.#listeners.clients.dropStalled(stalledMs),
         allocated: (bytes) => this.#runtime?.guard.allocated(bytes),
         receivingSnapshot: () => this.#runtime?.receivingSnapshot(),
@@ -336,6 +341,7 @@ class ServingMember implements RunningMember {
     this.#resolveEnded(failureOfStart(error, this.#context.config));
   }
 
+  /** A new single-member cluster may be a member that has lost its data, so it gives former peers time to dial it. */
   async #awaitFirstContact({ state }: Member): Promise<void> {
     const { config, logger } = this.#context;
     const isNewAndAlone = this.#preparedDirectory?.isInitialised === false && state.membership.known().length === 1;
@@ -391,7 +397,10 @@ class ServingMember implements RunningMember {
     return hasPeers ? checkGeneratedCertificate(this.#context.config) : undefined;
   }
 
-  /** Only a member that has caught up knows whether its cluster has a witness. */
+  /**
+   * Only a member that has caught up knows whether its cluster has a witness, a tie-breaking bucket that also uses the
+   * S3 endpoint.
+   */
   #checkS3Endpoint({ state }: Member): void {
     const { config, logger } = this.#context;
     const isUsed = config.backup !== undefined || state.membership.witness !== undefined;
@@ -445,6 +454,7 @@ class ServingMember implements RunningMember {
       isRemoved: (member: MemberId) => this.#member?.state.membership.shouldDisconnect(member) === true,
       onRemoved: (by: MemberId) => {
         const core = this.#member?.core;
+        // The peer `by` reports that this member was removed. The core decides whether to trust that report.
         if (core?.believesRemoval(by) === true) core.removal.wasRemoved();
       },
     };

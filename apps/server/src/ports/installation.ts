@@ -36,7 +36,10 @@ export function holdEmbeddedFiles(assets: ReadonlyMap<string, string>): Installe
   return hold(assets);
 }
 
-/** The files that are held, in any thread. Undefined when the server does not run from its bundle. */
+/**
+ * The files that `holdInstalledFiles` or `holdEmbeddedFiles` has kept, in any thread. Undefined when the server does
+ * not run from its bundle.
+ */
 export function installedFiles(): InstalledFiles | undefined {
   const sources = getEnvironmentData(key) as ReadonlyMap<string, Source> | undefined;
   return sources && filesOf(sources);

@@ -19,7 +19,9 @@ export type GuardedMemory = Readonly<{
   shrink(): void;
   /** The part of `usedBytes` that is in the main thread's buffers, including unused ones. */
   bufferBytes(): number;
-  /** Frees young garbage, and starts a `shrink` that does not stop the thread. */
+  /**
+   * Frees young garbage, and starts a `shrink` that runs incrementally ("in steps") and so does not stop the thread.
+   */
   shrinkInSteps(): void;
   /** Empties the caches. */
   evict(): void;
@@ -76,12 +78,14 @@ export class MemoryGuard {
   readonly #memory: GuardedMemory;
   readonly #ports: { clock: Clock; logger: Logger };
   #timer: Timer | undefined;
+  /** The result of the last reclaiming, and when it is repeated under pressure. */
   #reclaimed = { repeatAtMs: 0, usedBytes: 0 };
   #shrinkFromMs = Number.NEGATIVE_INFINITY;
   /** The buffer bytes that were still in use after the last blocking collection. */
   #neededBufferBytes = 0;
   #allocatedBytes = 0;
   #checked = { atMs: 0, activeMs: 0 };
+  /** The value of `activeMs` from which `afterWork` checks the memory. */
   #dueActiveMs: number | undefined;
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 

@@ -37,6 +37,7 @@ export class MemoryLockedFile {
     this.#ports = ports;
     this.#map = system.call("int64_t mmap(void *at, size_t length, int rights, int flags, int file, int64_t offset)");
     this.#unmap = system.call("int munmap(int64_t address, size_t length)");
+    // `callAside` makes the call on another thread.
     this.#lockAsync = system.callAside("int mlock(int64_t address, size_t length)");
     this.#lockSync = system.call("int mlock(int64_t address, size_t length)");
     this.#descriptor = openSync(path, "r");

@@ -2,5 +2,8 @@ import { loadSystemCalls as loadFrom, type SystemCalls } from "@quorate/common/i
 
 export type { SystemCalls } from "@quorate/common/internal";
 
-/** The C library, through the server's optional dependency. @throws when that is not available. */
+/**
+ * Loads the means to call functions of the C library, through an optional native addon. @throws when that is not
+ * available.
+ */
 export const loadSystemCalls = (): SystemCalls => loadFrom(import.meta.url);

@@ -31,8 +31,8 @@ import { WarningBudget } from "./warning-budget.js";
  */
 const divertGraceMs = 500;
 /**
- * The estimated CPU time of an HTTP page, which is built asynchronously and cannot be measured. `/metrics` takes
- * longest.
+ * The estimated CPU time of an HTTP page (a response that is no RPC), which is built asynchronously and cannot be
+ * measured. `/metrics` takes longest.
  */
 const pageCostMs = 1;
 const probePaths = /^\/(health|livez|readyz)\b/;
@@ -130,7 +130,7 @@ export class ClientServer {
     for (const { listener } of this.#listeners) listener.resize(clientMemoryLimits(this.#config));
   }
 
-  /** @see Listener.dropStalled */
+  /** Closes the connection of a client that has read nothing for `stalledMs`. @see Listener.dropStalled */
   dropStalled(stalledMs: number): boolean {
     return this.#listeners.some(({ listener }) => listener.dropStalled(stalledMs));
   }
@@ -139,6 +139,7 @@ export class ClientServer {
   requestBytes(): number {
     const stats = this.#listeners.map(({ listener }) => listener.stats());
     return stats.reduce(
+      // These are the bytes of incomplete or unread messages, of large requests in a handler, and of unparsed input.
       (sum, { heldBytes, handledBytes, inputBytes }) => sum + heldBytes + handledBytes + inputBytes,
       0,
     );
@@ -177,12 +178,14 @@ export class ClientServer {
     return {
       ...listenerOptions(this.#config, "client", plan, this.#ports),
       services: this.#services,
-      // With API threads, each listener would refuse the same call once, and gRPC repeats it only once.
+      // `probes` answers health checks while clients are diverted, and refuses other calls. With API threads, each
+      // listener would refuse the same call once, and gRPC repeats it only once.
       ...(this.#config.apiThreads ? {} : { probes: livenessOnly() }),
       scheduler: this.#connectionScheduler,
       http: this.#servePage,
       ...(this.#config.http.isGatewayOn ? { httpCalls: this.#gateway } : {}),
       startsPaused: true,
+      // A call may start a trace even if its client has sent no trace context.
       tracesRoots: true,
       gate: this.#connectionBudget,
       room: this.#ports.connectionLimit,

@@ -7,7 +7,8 @@ const kibibyte = 1024;
 /** The resident memory of an idle connection with one watch, and of a socket that has only been accepted. */
 const costBytes = { tls: 64 * kibibyte, http1: 20 * kibibyte, http2: 14 * kibibyte, socket: 6 * kibibyte } as const;
 /**
- * The reserve is a small fraction, because the share is already most of the memory limit. Handshakes get as much again.
+ * The size of the reserve, which admits new clients when the memory for connections (the share) is full. It is a small
+ * fraction, because the share is already most of the memory limit. Handshakes get as much again.
  */
 const reserveBytesOf = (shareBytes: number): number => Math.max(shareBytes / 64, 32 * costBytes.tls);
 /**
@@ -34,6 +35,7 @@ type Ports = Readonly<{
   /** This thread's part of the memory budget for connections. */
   connectionBytes(): number;
   heapBytes(): number;
+  /** Without `hasMemory`, the member is so close to its memory limit that it rejects writes. */
   state(): Readonly<{ hasMemory: boolean; hasMemoryPressure: boolean }> | undefined;
   /** Requests that wait in a bounded queue, where backpressure slows their clients. */
   queuedRequests(): number;
@@ -56,6 +58,7 @@ export class ConnectionBudget implements ConnectionGate {
   readonly #established = new UsageByClient<Entry>();
   readonly #reserve = new UsageByClient<Entry>();
   #replacedMs = Number.NEGATIVE_INFINITY;
+  /** After connections were shed, only this fraction of the share may be filled for a while. */
   #ceiling = { fraction: 1, untilMs: Number.NEGATIVE_INFINITY };
   #timer: Timer | undefined;
 
@@ -79,6 +82,7 @@ export class ConnectionBudget implements ConnectionGate {
     };
   }
 
+  /** @param clientHolding the open streams of the connection. @param total those of all connections. */
   admitsStream(clientHolding: number, total: number): boolean {
     if (clientHolding < guaranteedCount) return true;
     const ports = this.#ports;

@@ -23,6 +23,7 @@ export class ConnectionScheduler implements ListenerScheduler {
     this.#nextIteration = ports.turn;
   }
 
+  /** The most bytes of a connection's deferred input that are parsed before other connections get a turn. */
   get stepBytes(): number {
     return this.scheduling?.scheduler.isQueueLong === true ? urgentBytesMax : Number.POSITIVE_INFINITY;
   }
@@ -51,6 +52,10 @@ export class ConnectionScheduler implements ListenerScheduler {
   }
 }
 
+/**
+ * A flow has the requests of one user on one connection. Unparsed input has no user yet, so it counts for the
+ * connection's latest one.
+ */
 function flowOf({ flows }: Scheduling, peer: PeerInfo): Flow {
   return flows.latestOf(connectionOf(peer));
 }

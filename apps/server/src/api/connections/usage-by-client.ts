@@ -3,7 +3,8 @@ const searchedMax = 256;
 const none: ReadonlySet<never> = new Set();
 
 /**
- * Groups items by client, oldest first, and sums their bytes. An item's fields must not change while it is a member.
+ * Groups items, such as connections, by client, oldest first, and sums their bytes. An item's fields must not change
+ * while it is in the collection.
  */
 export class UsageByClient<Item extends Readonly<{ client: string; bytes: number }>> {
   bytes = 0;

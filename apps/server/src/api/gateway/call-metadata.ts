@@ -3,7 +3,10 @@ import type { HeaderPairs, HttpInfo } from "@quorate/transport/internal";
 import { pollKey } from "../grpc/call-recorder.js";
 import type { LabeledPeer } from "../grpc/caller.js";
 
-/** The metadata, peer and timeout of a call as its HTTP headers give them, or the reason to reject the headers. */
+/**
+ * The metadata, peer and timeout of a call (together its `origin`) as its HTTP headers give them, or the reason to
+ * reject the headers.
+ */
 export type CallMetadataResult =
   | Readonly<{ kind: "origin"; origin: LocalOrigin; isMethodOverridden: boolean }>
   | Readonly<{ kind: "refused"; status: Status }>;

@@ -16,6 +16,7 @@ export class ChunkAssembler implements Pick<HttpCall, "write"> {
   readonly #budget: ChunkBudget;
   readonly #mayBuffer: (bytes: number) => boolean;
   #buffered = "";
+  /** The current message leaves in several chunks, so its further parts are not buffered. */
   #isSplit = false;
 
   /** @param mayBuffer a further condition for assembling that much of a message, which is checked at each part. */

@@ -17,9 +17,9 @@ export type GatewayOptions = AccessPolicy &
     messageBytesMax: number;
     /** Nested messages of one request. Only a transaction can have many. */
     nestedMessagesMax?: number | undefined;
-    /** Bytes of all request bodies that are being received. */
+    /** The limit on the buffered bytes of all request bodies that are being received. */
     heldBytesMax?: number | undefined;
-    /** Bytes of all messages that are being assembled into HTTP chunks. */
+    /** The limit on the bytes of all JSON responses that are buffered in order to leave as one HTTP chunk each. */
     assembledBytesMax: number;
   }>;
 
@@ -36,7 +36,7 @@ type ParsedHeaders = Readonly<{ parsed: CallMetadataResult; commonHeaders: Heade
 /**
  * Serves the whole API to clients that use HTTP and JSON instead of gRPC. Each request is converted to protobuf and
  * passed to the same handlers in-process, so validation, permissions and metrics are identical. The response is
- * converted back to JSON. Anything but a POST to a method's path is left to the handler of the HTTP pages.
+ * converted back to JSON. Anything but a POST to a method's path is left to the handler of the other HTTP endpoints.
  * @see etcd's gateway, which is grpc-gateway 2 with protobuf's JSON mapping.
  */
 export class Gateway implements HttpCalls {
@@ -121,6 +121,7 @@ export class Gateway implements HttpCalls {
     return origin === undefined ? [] : corsHeaders(origin);
   }
 
+  /** `origin` has the call's metadata, peer and timeout. It is not the CORS origin. */
   #serveSingleRequest(http: HttpCall, route: Route, origin: LocalOrigin, commonHeaders: HeaderPairs): void {
     const call = (body: Uint8Array): void => {
       const encodedRequest = encodeRequest(route, body, this.#options.nestedMessagesMax);

@@ -20,7 +20,7 @@ export function jsonSlices(route: Route, message: Uint8Array, bytesMax = sliceBy
 
 /**
  * Sends a body slice by slice. Each is produced only when the socket is writable and other work has had a chance to
- * run.
+ * run. `assembler` joins the slices into one HTTP chunk if there is memory for that.
  */
 export function sendSlices(
   http: HttpCall,

@@ -16,6 +16,7 @@ const smallBodyBytes = 16_384;
 export class BodyBudget {
   readonly bytesMax: number;
   readonly totalMax: number;
+  /** The bytes that all bodies have buffered. */
   #heldBytes = 0;
   /** While memory is scarce: the bodies that have a slot to continue, and those that wait for one. */
   readonly #running = new Set<Resumable>();

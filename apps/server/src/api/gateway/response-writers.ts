@@ -23,6 +23,7 @@ export type ResponseTarget = Readonly<{
   route: Route;
   /** Headers that every response carries, such as those for CORS. */
   commonHeaders: HeaderPairs;
+  /** Runs work later, within the client's fair share of the thread. */
   defer: DeferForClient;
   /** Notifies the gRPC handler that the send buffer has drained. */
   resume(): void;
@@ -32,8 +33,9 @@ export type ResponseTarget = Readonly<{
 const largeBytes = 4 * sliceBytes;
 
 /**
- * A longer body is sent as one chunk without a Content-Length, as by Go's HTTP server. Net::Etcd parses the first piece that its
- * HTTP library delivers, which is a whole chunk, but otherwise only what one read of the socket has returned.
+ * A longer body is sent as one chunk without a Content-Length, as by Go's HTTP server. The Perl client Net::Etcd parses
+ * the first piece that its HTTP library delivers, which is a whole chunk, but otherwise only what one read of the
+ * socket has returned.
  */
 const contentLengthMax = 2048;
 
@@ -80,6 +82,7 @@ class IncrementalJsonWriter {
 /** Writes the single message of a unary call. */
 export class UnaryResponseWriter implements LocalReplies {
   readonly #target: ResponseTarget;
+  /** Collects the JSON of a message, so that it leaves as one HTTP chunk. */
   readonly #assembler: ChunkAssembler;
   #jsonWriter: IncrementalJsonWriter | undefined;
 
@@ -108,6 +111,7 @@ export class UnaryResponseWriter implements LocalReplies {
     return true;
   }
 
+  /** Writes the next part of a message that is too large to arrive at once. */
   piece(parts: readonly Uint8Array[], remainingBytes: number): boolean {
     const { http, route, commonHeaders, resume } = this.#target;
     if (this.#jsonWriter === undefined) {

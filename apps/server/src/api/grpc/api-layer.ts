@@ -62,6 +62,7 @@ const initialState: ApiState = {
   hasFreeSpace: true,
   hasMemoryPressure: false,
   isImpaired: false,
+  // False means that the member is so close to its memory limit that it rejects writes.
   hasMemory: true,
   service: fullService,
 };
@@ -81,6 +82,7 @@ export class ApiLayer {
   readonly authenticatesByCertificate: boolean;
   readonly link: CoreLink;
   readonly ids: RequestIds;
+  /** Sends clients to other members while this one is faulty. */
   readonly failover: ClientFailover;
   /** Called when `state` has changed. */
   onStateChanged: (() => void) | undefined;
@@ -96,6 +98,7 @@ export class ApiLayer {
   #state = initialState;
 
   constructor(
+    // `parts.memory` retains request traces, whereas `options.memory` has the memory limits of responses.
     parts: { link: CoreLink; ids: RequestIds; memory: TraceStore },
     options: {
       limits: Limits;
@@ -251,6 +254,7 @@ export class ApiLayer {
     switch (message.kind) {
       case "reply":
         return this.#receiveResponse(message.serial, message.parts);
+      // A "chunk" is one message of a server stream. A "piece" is a part of one large response.
       case "chunk":
         return this.#receiveStreamChunk(message.serial, message.parts, message.last);
       case "piece":
@@ -271,6 +275,7 @@ export class ApiLayer {
     this.onStateChanged?.();
     if (isSameService(previousService, state.service)) return;
     this.failover.serviceChanged();
+    // If the member has just become unable to serve, the reads that are already waiting are sent elsewhere too.
     if (previousService.level >= ServiceLevel.unavailable || state.service.level < ServiceLevel.unavailable) return;
     for (const [serial, call] of this.#calls.entries())
       if (!call.isOver && !this.#largeResponses.has(serial)) this.failover.rejectWaiting(call);

@@ -102,7 +102,10 @@ function setPassword(api: ApiLayer, call: UnaryCall, change: PasswordChange): vo
   });
 }
 
-/** Password hashing has a queue, so the call gets no server timeout. A cancelled call is removed from the queue. */
+/**
+ * Password hashing has a queue, so the call gets no server timeout. A cancelled call is removed from the queue.
+ * @returns the request ID (`serial`).
+ */
 function registerCancellable(api: ApiLayer, call: UnaryCall): number {
   const serial = api.registerWithoutTimeout(call);
   call.onCancel(() => api.cancel(serial));

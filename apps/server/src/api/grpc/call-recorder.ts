@@ -20,6 +20,7 @@ export type EndedCall = Readonly<{
   path: string;
   /** The request that was sent to the core, if any. */
   request: ToCore | undefined;
+  /** The internal calls that a lock or election request has made. */
   steps?: readonly CallStep[] | undefined;
   startMs: number;
   endMs: number;
@@ -43,7 +44,7 @@ export interface TraceStore {
   getStages(call: EndedCall, callback: (stages: RequestStages) => void): void;
 }
 
-/** The stage timings of one request, as they are returned to its client. */
+/** The stage timings of one request (how long each stage of its handling took), as they are returned to its client. */
 export type RequestStages = Readonly<{ id: string; spans: readonly TraceSpan[] }>;
 
 /** Selects the finished calls whose traces are retained: slow ones, failed ones, and those whose clients ask for it. */

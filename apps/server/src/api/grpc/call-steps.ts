@@ -4,6 +4,7 @@ import type { ToCore } from "../../core/contract/core-link.js";
 /** The fields that identify a request in the core's recorded stage timings. It holds no key or value. */
 export type RequestSummary = Readonly<{
   kind: ToCore["kind"];
+  /** The request ID. */
   serial?: number | undefined;
   serializable?: boolean | undefined;
 }>;

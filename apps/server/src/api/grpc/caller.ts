@@ -47,6 +47,8 @@ export function connectionOf(peer: PeerInfo): string {
   return connectionInfos.get(peer)?.connection ?? encodePeer(peer, "");
 }
 
+// `client` labels the client in revision metadata, `connection` identifies its connection for fair scheduling, and
+// `anonymous` is the caller of its requests without credentials.
 function connectionInfoOf({ metadata, peer }: CallInfo): ConnectionInfo {
   let info = connectionInfos.get(peer);
   if (info === undefined) {

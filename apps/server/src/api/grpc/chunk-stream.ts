@@ -8,8 +8,9 @@ function fail(call: StreamCall, errorDetail: ErrorDetail): void {
 }
 
 /**
- * Serves a server-streaming call with chunks that the core produces one at a time. The next chunk is pulled only when
- * the socket's buffer has space, so a slow client holds one chunk in memory and not the whole response.
+ * Serves a server-streaming call with chunks that the core (the part of a member that runs Raft, apply and reads)
+ * produces one at a time. The next chunk is pulled only when the socket's buffer has space, so a slow client holds one
+ * chunk in memory and not the whole response.
  * @param sendRequest sends the request to the core, under the given request ID.
  */
 function open(api: ApiLayer, call: StreamCall, sendRequest: (serial: number) => void): void {
@@ -25,6 +26,7 @@ function open(api: ApiLayer, call: StreamCall, sendRequest: (serial: number) => 
       if (!call.isOver) fail(call, errorDetail);
     },
   });
+  // Lets the member end this stream during an outage.
   api.failover.streams.track(call, (errorDetail) => {
     api.cancelChunkReader(serial);
     fail(call, errorDetail);

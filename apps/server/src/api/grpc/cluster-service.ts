@@ -23,6 +23,7 @@ export function registerCluster(services: Routes, api: ApiLayer): void {
     const { linearizable } = request;
     api.link.send({
       kind: "member-list",
+      // The request ID, by which the response of the core finds this call.
       serial: api.register(call),
       caller: callerOf(api, call),
       linearizable,

@@ -1,9 +1,9 @@
 // The KV service, where every read and write enters the server.
 //
 // A handler decodes its request only to validate it. It runs the checks in etcd's order, so that a request with several
-// problems gets the same error as on etcd. A read then goes to the core as a query. A write is not encoded again: the
-// client's bytes are wrapped in a log entry with a request ID (`serial`) and proposed. When the entry is applied, the
-// ID leads back to the waiting call.
+// problems gets the same error as on etcd. A read then goes as a query to the core, the part of a member that runs
+// Raft, apply and reads. A write is not encoded again: the client's bytes are wrapped in a log entry with a request ID
+// (`serial`) and proposed. When the entry is applied, the ID leads back to the waiting call.
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -83,6 +83,7 @@ function put(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
   if (request === undefined) return;
   const errorDetail = checkQuota(api, putCost(request)) ?? checkPut(request);
   if (errorDetail !== undefined) return api.fail(call, errorDetail);
+  // `roomAroundMessage` is the number of spare bytes on either side of the request in the transport's buffer.
   propose(api, call, EntryField.put, encodedRequest, call.roomAroundMessage, request.ignoreValue);
 }
 

@@ -11,8 +11,10 @@ export type ChunkedResponseCall = Pick<UnaryCall, "isOver" | "peer" | "sendPiece
 type Connection = { bytes: number; readonly waiting: Set<LargeResponse> };
 
 type LargeResponse = {
+  /** The request ID. */
   readonly serial: number;
   readonly connection: Connection;
+  /** The size of the chunk that is buffered or requested, which counts toward the connection's limit. */
   bytes: number;
   remainingBytes: number;
 };

@@ -38,6 +38,7 @@ function grant(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void
 
 function revoke(api: ApiLayer, call: UnaryCall, encodedRequest: Uint8Array): void {
   const request = decodeRequest(call, LeaseRevokeRequest, encodedRequest);
+  // The last argument says that the request may touch much more data than it holds: all keys of the lease.
   if (request !== undefined) propose(api, call, EntryField.leaseRevoke, encodedRequest, 0, true);
 }
 
@@ -65,6 +66,7 @@ const inFlightRenewalsMax = 64;
 
 /** A renewal that was sent to the core, and its outcome once that is known. */
 type Renewal = {
+  /** The request ID, which pairs the core's response with this renewal. */
   readonly serial: number;
   readonly span: Span | undefined;
   outcome: { parts: readonly Uint8Array[] } | { fault: ErrorDetail } | undefined;
@@ -87,6 +89,7 @@ class KeepAliveStream {
     this.#api = api;
     this.#call = call;
     api.addStream(this);
+    // Lets the member end this stream during an outage, so that the client moves to another member.
     api.failover.streams.track(call, (fault) => this.end(fault));
     call.onMessage((encodedRequest) => this.#onRequest(encodedRequest));
     call.onHalfClose(() => {

@@ -22,6 +22,7 @@ export function registerMaintenance(services: GrpcServices, api: ApiLayer): void
     const { action, version } = request;
     api.link.send({
       kind: "downgrade",
+      // The request ID, by which the response of the core finds this call.
       serial: api.register(call),
       caller: callerOf(api, call),
       action,

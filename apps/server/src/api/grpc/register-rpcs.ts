@@ -6,7 +6,8 @@ import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type ApiLayer } from "./api-layer.js";
 
 /**
- * Serves the RPCs of features: each call is decoded here and handled in the core's thread.
+ * Serves the RPCs of features, the parts of a member that build on Raft and apply. Each call is decoded here and
+ * handled in the core's thread, under a request ID (`serial`).
  * The message is copied, because the transport reuses its memory while the request is queued.
  */
 export function registerRpcs(services: GrpcServices, api: ApiLayer, rpcs: readonly Rpc[]): void {
@@ -26,6 +27,7 @@ export function registerRpcs(services: GrpcServices, api: ApiLayer, rpcs: readon
         const request = decodeRequest(call, codec, new Uint8Array(encodedRequest));
         if (request === undefined) return;
         const serial = duration === "long" ? api.registerWithoutTimeout(call) : api.register(call);
+        // With the ID in its context, the request is dropped in the core when its client gives up.
         if (isAbandonable) call.context = { kind: "rpc", serial };
         send(call, serial, request);
       });

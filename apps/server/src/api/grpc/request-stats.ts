@@ -58,7 +58,7 @@ export function recordResponseChunk(call: object, parts: readonly Uint8Array[], 
 
 /** The header of a response and the field after it fit into this. */
 const leadingBytes = 64;
-/** So do the fields after the keys of a range. */
+/** The fields that follow the keys of a range response fit into this. */
 const trailingBytes = 64;
 
 /**

@@ -10,8 +10,9 @@ import { tryAnotherMember } from "./failover/rejections.js";
 import { retryBehaviorOf } from "./failover/retry-behavior.js";
 
 /**
- * Registers the Watch service. The watchers live in the core; this side relays requests and responses in order. For
- * flow control it reports how many bytes it has written, and the core sends only a bounded amount beyond that.
+ * Registers the Watch service. The watchers live in the core, the part of a member that runs Raft and apply; this side
+ * relays requests and responses in order. For flow control it reports how many bytes it has written, and the core sends
+ * only a bounded amount beyond that (its window).
  */
 export function registerWatch(services: Routes, api: ApiLayer): void {
   services.bidi("/etcdserverpb.Watch/Watch", (call) => new WatchStream(api, call));
@@ -50,6 +51,7 @@ class WatchStream {
       api.closeWatch(this.#streamId);
       streamChunks.fail(call, errorDetail);
     };
+    // During an outage, the core is asked to end the stream so that its client moves to another member.
     api.failover.streams.track(call, end, () =>
       api.link.send({ kind: "watch-move", stream: this.#streamId, hasOptedIn: retryBehaviorOf(call) === "moves" }),
     );
@@ -66,6 +68,10 @@ class WatchStream {
     this.#api.link.send({ kind: "watch-request", stream: this.#streamId, request: new Uint8Array(message), trace });
   }
 
+  /**
+   * A faulty member may reject a new stream whose first watch wants progress notifications, so that its client fails
+   * over.
+   */
   #rejectIfFirst({ requestUnion }: WatchRequest): boolean {
     const mayMove =
       this.#awaitsFirstRequest && requestUnion?.kind === "createRequest" && requestUnion.value.progressNotify;

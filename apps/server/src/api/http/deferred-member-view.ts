@@ -8,9 +8,8 @@ type Options = Readonly<{ serverVersion: string; waitMs: number }>;
 
 /**
  * A `MemberView` for the time before the member's data is open, when its ports are already bound. etcd opens its
- * metrics
- * port only after its data, so a probe that connects expects a running member. Reads therefore wait up to `waitMs` for
- * the member. A readiness probe waits in the same way for the client ports, which open last.
+ * metrics port only after its data, so a probe that connects expects a running member. Reads therefore wait up to
+ * `waitMs` for the member. A readiness probe waits in the same way for the client ports, which open last.
  */
 export class DeferredMemberView implements MemberView {
   readonly #options: Options;

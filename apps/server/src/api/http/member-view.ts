@@ -11,7 +11,9 @@ export interface MemberView {
   linearizableRead(signal: AbortSignal): Promise<string | undefined>;
   /** Names of the kinds of alarms that are active, each once: "NOSPACE", "CORRUPT", "UNKNOWN". */
   alarms(): readonly string[];
-  /** Describes the progress of a repair. Present only while the member is being repaired. */
+  /**
+   * Describes the progress of a repair. Present only while the member's database is being replaced by a peer's copy.
+   */
   repairStatus?(): string;
   /** The error that a linearizable read would end with, while the member knows that it cannot serve. */
   knownReadError?(): string | undefined;

@@ -26,6 +26,7 @@ export function monitoringCalls(ports: HealthPorts): HttpCalls {
   return { handle, upgrades: () => false, webSocketBytesMax: 0 };
 }
 
+/** A `Page` is a complete HTTP response as plain data. */
 function pageOf(call: HttpCall, name: Probe | "metrics", query: URLSearchParams, ports: HealthPorts): Promise<Page> {
   if (name === "metrics") {
     const get = (wanted: string): string =>

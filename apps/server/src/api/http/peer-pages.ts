@@ -13,7 +13,7 @@ export const instanceHeader = "x-quorate-instance";
 
 type PeerPorts = HealthPorts & Readonly<{ instanceId?: string | undefined }>;
 
-/** The routes of etcd's peer protocol, which a migrating member serves. */
+/** The routes of etcd's peer protocol, which a member serves while its cluster migrates from etcd to Quorate. */
 export interface EtcdPages {
   /** False once the migration is finished. */
   readonly isOpen: boolean;
@@ -81,6 +81,8 @@ function reportEtcdCall(headers: Headers, member: Member | undefined): void {
     .map((text) => (/^[0-9a-f]{1,16}$/.test(text) ? (BigInt(`0x${text}`) as MemberId) : undefined));
   if (member === undefined || from === undefined || to === undefined) return;
   const isSameCluster = headers.get("x-etcd-cluster-id") === member.cluster.toString(16);
+  // The core checks whether its data and the caller's come from the same cluster. etcd sends no statement (`claim`) of
+  // that.
   member.core.onOriginMismatch({ from, to, isSameCluster, claim: undefined });
 }
 

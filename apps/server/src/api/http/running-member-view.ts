@@ -27,7 +27,7 @@ export function createMemberView(
     },
     // Liveness probes use this read. A member that applies no entries still votes, so it must not be restarted.
     serializableRead: async (signal) => (core.integrity.condition().halted ? undefined : probe(false, signal)),
-    // The read alone would succeed as long as nothing new is committed.
+    // A stalled disk is checked separately, because the read would succeed as long as nothing new is committed.
     linearizableRead: async (signal) =>
       core.stall === undefined ? probe(true, signal) : `the disk of the ${core.stall} is stalled or full`,
     // Return etcd's timeout message without waiting for the timeout. A disk problem has its own message above.

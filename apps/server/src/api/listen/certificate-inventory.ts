@@ -42,7 +42,8 @@ export function certificateFilesOf({ tls, peerTls, bootstrap }: Config): Certifi
     const { clientCertFile: certFile, clientKeyFile: keyFile } = peerTls;
     all.push({ certFile, keyFile, certFlag: "peer-client-cert-file", caFlag: "" });
   }
-  // These are needed only when the member replaces itself, which is the worst time to find them expired.
+  // The files of --join are needed only when the member rejoins under a new ID, which is the worst time to find them
+  // expired.
   const { cert, key, ca } = bootstrap.join?.tls ?? {};
   if (cert !== undefined && cert.file !== tls?.certFile) {
     all.push({ certFile: cert.file, keyFile: key?.file ?? "", certFlag: "join-cert", caFlag: "" });
@@ -53,7 +54,9 @@ export function certificateFilesOf({ tls, peerTls, bootstrap }: Config): Certifi
   return all;
 }
 
-/** Like the listeners, it keeps the last usable files. They log the problem, so this does not. */
+/**
+ * Like the listeners, the reader keeps the last usable files. The listeners log the problem, so the reader does not.
+ */
 function expiryReader(paths: CertificateFiles): () => readonly CertificateExpiry[] {
   const read = keepLastGood<{ files: TlsFiles; expiries: CertificateExpiry[] }>(
     (last) => {

@@ -12,8 +12,8 @@ type Use = Parameters<typeof findIncompatibilities>[1];
 
 /**
  * Checks the member's certificate files, before any data is changed, for properties that etcd accepts and Quorate
- * rejects. A finding fails the start of a migration, or of a member that would have no usable CA. Otherwise it is only
- * logged, since a CA file may contain an unused CA.
+ * rejects. A finding fails the start of a migration from etcd, or of a member that would have no usable CA. Otherwise
+ * it is only logged, since a CA file may contain an unused CA.
  * @param beginsMigration by default, whether the member is about to convert etcd's directory.
  */
 export async function checkCertificates(

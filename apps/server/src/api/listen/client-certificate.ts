@@ -24,7 +24,8 @@ export interface NameService {
 const systemNames: NameService = { namesOf: lookUpNames, addressesOf: lookUpAddresses };
 
 /**
- * Checks a certificate whose chain is already verified. @returns etcd's error message, or undefined if it is accepted.
+ * Checks a certificate whose chain is already verified. `chainFailsGoRules` tells whether Go, and so etcd, would have
+ * rejected that chain. @returns etcd's error message, or undefined if it is accepted.
  */
 export type CertificateCheck = (
   socket: TLSSocket,

@@ -14,7 +14,10 @@ const reservedShare = 1 / 8;
 
 type Kind = "clients" | "peers" | "metrics";
 
-/** Each kind of port has its own limit: members must reach each other however many clients and monitors there are. */
+/**
+ * Each kind of port has its own limit (`ConnectionRoom`): members must reach each other however many clients and
+ * monitors there are.
+ */
 export type ConnectionLimits = Readonly<Record<Kind, ConnectionRoom>>;
 
 /**
@@ -30,6 +33,7 @@ export function connectionLimits(
   apiThreads = 0,
 ): ConnectionLimits {
   const { maxConnections } = defaultLimits;
+  // Explains the limit to the operator, if it results from the number of file descriptors.
   const origin = `this process may open ${descriptorsMax} files: LimitNOFILE= of its unit, or ulimit -n, can allow more`;
   const limitFor = (portCount: number, files: number, connectionsMax: number, threads = 1): ConnectionRoom => {
     const listeners = portCount * threads;

@@ -22,7 +22,10 @@ const youngGeneration = { mebibytesMax: 24, shareOfLimit: 1 / 48 };
 /** A state update that is not urgent waits up to this long, to be batched with other messages. */
 const stateDelayMs = 100;
 
-/** The main thread's handle on one API thread. It starts the worker, and batches the core's messages to it. */
+/**
+ * The main thread's handle on one API thread, a worker that serves clients. It starts the worker, and batches the
+ * core's responses and state updates to it.
+ */
 export class ApiThreadHandle {
   readonly #worker: Worker;
   readonly #clock: Clock;

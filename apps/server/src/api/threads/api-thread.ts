@@ -33,7 +33,10 @@ import { RemoteTraceStore } from "./remote-trace-store.js";
 import { RemotePages } from "./remote-pages.js";
 import type { FromApiThread, ApiThreadData, ToApiThread } from "./thread-messages.js";
 
-/** Calls that may wait before a thread pauses flooding connections. Each takes memory here and in the core. */
+/**
+ * The calls that may wait before a thread pauses flooding connections: one for each `limitBytesEach` of the memory
+ * limit, up to `max`. Each takes memory here and in the core.
+ */
 const waitingCalls = { max: 5000, limitBytesEach: 128 * 1024 };
 
 /**
@@ -44,6 +47,7 @@ class ApiThread {
   readonly #data: ApiThreadData;
   readonly #port: MessagePort;
   readonly #requests = new RequestPacker();
+  /** A flow, the unit of fair scheduling, has the requests of one user on one connection. */
   readonly #flows = new Flows();
   readonly #pending = new PendingCalls(this.#flows);
   readonly #scheduler: Scheduler;
@@ -54,6 +58,7 @@ class ApiThread {
     sendCall: (call) => this.#post({ kind: "ended", call }),
     requestStages: (id, call) => this.#post({ kind: "stages", id, call }),
   });
+  /** Forwards HTTP requests that are not RPCs to the main thread. */
   readonly #pages = new RemotePages({
     sendRequest: (id, request) => this.#post({ kind: "page", id, request }),
     cancel: (id) => this.#post({ kind: "page-gone", id }),
@@ -74,6 +79,7 @@ class ApiThread {
     const queuedMax = Math.min(waitingCalls.max, affordableCalls);
     const scheduling = { ...schedulingOf({}), queuedMax };
     this.#scheduler = new Scheduler(scheduling, { clock: this.#clock, turn: realTurn, recordWait: () => {} });
+    // The scheduler counts the calls that wait in the core, also reads, toward the bound of its queue.
     this.#scheduler.writes = this.#pending;
     const outputs: LogOutput = {
       write: (line, metadata) => this.#post({ kind: "line", line, facts: metadata }),

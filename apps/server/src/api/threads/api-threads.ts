@@ -35,7 +35,7 @@ type Thread = {
   readonly threadIndex: number;
   readonly handle: ApiThreadHandle;
   readonly requestUnpacker: RequestUnpacker;
-  /** The HTTP pages that are being built for the thread, by its request ID. */
+  /** The HTTP pages (responses other than to RPCs) that are being built for the thread, by its request ID. */
   readonly pages: Map<number, AbortController>;
   load: ClientLoad;
   totals: ThreadTotals;
@@ -46,7 +46,10 @@ type Thread = {
   stopped: () => void;
 };
 
-/** Manages a member's API threads. They share its client ports, and the OS spreads the connections among them. */
+/**
+ * Manages a member's API threads, the workers that serve clients with `--front-threads`. They share its client ports,
+ * and the OS spreads the connections among them.
+ */
 export class ApiThreads {
   readonly #config: Config;
   readonly #ports: ApiThreadsPorts;
@@ -109,6 +112,7 @@ export class ApiThreads {
     }
     if (this.#threads.length === 0) return;
     const counter = (name: string, help: string): Family<CounterCell> =>
+      // `own` registers a metric of Quorate's own, as opposed to one of etcd's.
       this.#ports.metrics.own(name, { type: "counter", help, labels: ["thread"] }) as Family<CounterCell>;
     this.#counters = {
       activeSeconds: counter(
@@ -127,6 +131,7 @@ export class ApiThreads {
     for (const { handle } of this.#threads) handle.post({ kind: "open", readiness });
   }
 
+  /** Starts or stops turning clients away, so that they use other members. */
   divert(isDiverted: boolean): void {
     for (const { handle } of this.#threads) handle.post({ kind: "divert", isDiverted });
   }
@@ -221,6 +226,7 @@ export class ApiThreads {
         return thread.pages.get(message.id)?.abort();
       case "ended":
         return this.#retainTrace(message.call);
+      // A client has asked how long each stage of its request took.
       case "stages":
         return this.#member?.core.traces.getStages(message.call, (stages) => {
           thread.handle.post({ kind: "stages", id: message.id, stages });

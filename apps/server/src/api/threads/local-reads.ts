@@ -12,7 +12,7 @@ type RangeRequest = Extract<ToCore, { kind: "range" }>;
 export type LocalReadsPorts = Readonly<{
   clock: Clock;
   logger: Logger;
-  /** Allocates request IDs. */
+  /** Allocates request IDs, which messages carry as `serial`. */
   ids: { next(): number };
   /** Sends a request to the core at the end of this event loop iteration. */
   sendToCore(message: ToCore): void;
@@ -53,7 +53,8 @@ type ReadQueue = {
 };
 
 /**
- * Serves range requests on an API thread from a read replica of the store, to take load off the main thread.
+ * Serves range requests on an API thread from a read replica of the store (`Mirror`), to take load off the core on the
+ * main thread.
  *
  * For each batch of reads, the core only sends the changes that the replica lacks. For linearizable reads it does so
  * after a ReadIndex. Any unusual request is forwarded to the core unchanged. The replica is open only while the read
@@ -160,6 +161,7 @@ export class LocalReads {
     const serial = ids.next();
     queue.inFlight = { serial, ranges: queue.waiting };
     queue.waiting = new Map();
+    // "store-news" asks for the changes that the replica lacks.
     sendToCore({ kind: "store-news", serial, serializable: queue.isSerializable, replicaState });
   }
 

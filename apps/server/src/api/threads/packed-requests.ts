@@ -1,5 +1,6 @@
 // The binary format of the requests that an API thread sends to the core on the main thread. All requests of one event
 // loop iteration travel in one buffer. The frequent kinds have a compact form, because decoding uses the core's time.
+// `serial` is a request's ID.
 import { deserialize, serialize } from "node:v8";
 import { createTraceState } from "@opentelemetry/api";
 import type { LeaseId, Revision, SpanContext } from "@quorate/common";
@@ -74,6 +75,7 @@ export class RequestPacker {
         packer.byte(Kind.watchDrained);
         packer.float64(request.stream);
         return packer.float64(request.bytes);
+      // The request for a replica update. `replicaState` says how far the replica has got.
       case "store-news":
         packer.byte(Kind.replicaUpdate);
         packer.float64(request.serial);

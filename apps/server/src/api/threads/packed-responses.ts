@@ -27,7 +27,10 @@ const StateFlag = {
   impaired: 128,
 } as const;
 
-/** Encodes a batch of messages from the core to an API thread. */
+/**
+ * Encodes a batch of messages from the core on the main thread to an API thread. `serial` is the ID of the request that
+ * a message responds to.
+ */
 export class ResponsePacker {
   readonly #packer = new BytePacker();
 
@@ -35,6 +38,7 @@ export class ResponsePacker {
     return this.#packer.isEmpty;
   }
 
+  /** Returns the packed messages and starts a new batch. */
   onMessage(): ArrayBuffer {
     return this.#packer.take();
   }
@@ -85,13 +89,14 @@ export class ResponsePacker {
     if (quotaBytes !== undefined) packer.float64(quotaBytes);
     packer.float64(state.databaseBytes);
     packer.float64(state.applyBacklog);
+    // `service` says how well the member can serve, and so whether it sends clients to other members.
     packer.byte(state.service.level);
     packer.byte(serviceCauses.indexOf(state.service.cause));
     packer.byte(Number(state.service.endsLeaderStreams));
   }
 }
 
-/** Reads what `ResponsePacker` has packed, and hands each message to `take`, in order. */
+/** Reads what `ResponsePacker` has packed, and hands each message to `onMessage`, in order. */
 export function readResponses(packed: ArrayBuffer, onMessage: (message: FromCore) => void): void {
   const unpacker = new ByteUnpacker(packed);
   while (!unpacker.isAtEnd) onMessage(nextResponse(unpacker));

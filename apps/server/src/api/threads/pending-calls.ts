@@ -5,9 +5,10 @@ import type { Flow, Flows } from "../../core/schedule/flows.js";
 type Count = { calls: number };
 
 /**
- * The reads and writes of an API thread that wait in the core, by connection. They count toward the bound of the
- * thread's queue, so it stops reading from the connections that flood the core. A call stops counting with the first
- * piece of its response: the rest may need input, such as a larger HTTP/2 window.
+ * The reads and writes of an API thread that wait in the core on the main thread, by request ID (`serial`) and by flow
+ * (the requests of one user on one connection). They count toward the bound of the thread's queue, so it stops reading
+ * from the connections that flood the core. A call stops counting with the first piece of its response: the rest may
+ * need input, such as a larger HTTP/2 window.
  */
 export class PendingCalls {
   readonly #flows: Flows;

@@ -33,6 +33,7 @@ export class RemoteTraceStore implements TraceStore {
     this.#sendCall(withoutContent(call));
   }
 
+  /** Fetches from the main thread how long each stage of a call took. */
   getStages(call: EndedCall, callback: (stages: RequestStages) => void): void {
     const id = ++this.#lastId;
     this.#waiting.set(id, callback);

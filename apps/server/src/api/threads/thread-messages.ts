@@ -20,6 +20,7 @@ export type ApiThreadData = Readonly<{
   plans: readonly ListenerPlan[];
   /** The limit on client connections, which all threads share. */
   connectionLimit: RoomSize;
+  /** The thread's index and the number of threads, which keep its request IDs distinct from theirs. */
   threadSlot: ApiThreadSlot;
   /** The origin of the main thread's monotonic clock. */
   clockOriginMs: number;
@@ -53,12 +54,16 @@ export type PageResponse =
 /** Messages from the main thread to an API thread. An `ArrayBuffer` is a batch of the core's responses. */
 export type ToApiThread =
   | ArrayBuffer
-  /** The member is open, and the thread can connect to its core. */
+  /**
+   * The member is open, and the thread can connect to its core. `store` says where its read replica finds the database.
+   */
   | { kind: "join"; member: MemberId; startMs: number; store: MirrorPlace }
   | { kind: "open"; readiness: Readiness }
+  /** Starts or stops turning clients away, so that they use other members. */
   | { kind: "divert"; isDiverted: boolean }
   | { kind: "collect-garbage"; scope: "all" | "all-and-shrink" }
   | { kind: "resized"; memory: Config["memory"] }
+  /** Asks for the thread's metrics, which it sends as "counted". */
   | { kind: "count" }
   | { kind: "page"; id: number; response: PageResponse }
   | { kind: "stages"; id: number; stages: RequestStages }
@@ -69,7 +74,7 @@ export type ToApiThread =
 export type FromApiThread =
   | ArrayBuffer
   | { kind: "listening"; failure: StartFailure | undefined }
-  /** A line for the log. */
+  /** A formatted line for the log, and its metadata. */
   | { kind: "line"; line: string; facts: LineFacts | undefined }
   /** The metric increments since the last report, the current load, and the totals since the thread's start. */
   | { kind: "counted"; counts: Counts; load: ClientLoad; totals: ThreadTotals }
@@ -78,6 +83,7 @@ export type FromApiThread =
   | { kind: "page-gone"; id: number }
   /** A finished call whose trace may be worth retaining. */
   | { kind: "ended"; call: EndedCall }
+  /** Asks how long each stage of a call took, for a client that wants to know. */
   | { kind: "stages"; id: number; call: EndedCall }
   /** The reads that the thread has served itself. */
   | { kind: "load"; period: LoadPeriod }

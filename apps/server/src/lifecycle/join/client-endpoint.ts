@@ -40,6 +40,7 @@ export function clientEndpoint(client: Client): JoinEndpoint {
     list: () => withJoinErrors("read the member list", async () => viewOf(await client.cluster.members())),
     isInContact: (id) =>
       withJoinErrors("ask the members for their connections", async () => {
+        // The response has each member's connections. A `silent` member has not responded to the one that was called.
         const { members } = await client.call(rpcs.diagnose, {});
         return members.some(({ memberId, silent, peers }) =>
           memberId === id ? !silent : peers.some((peer) => peer.memberId === id && peer.connected),

@@ -38,6 +38,7 @@ export async function joinAsLearner(request: JoinRequest, ports: JoinPorts): Pro
     const advice = "Delete these directories when the member is healthy.";
     ports.logger.warn("moved the files of the replaced member aside", { directories, advice });
   }
+  // This marker file makes the member promote itself, also after a restart.
   await ports.files.write("joining", "");
   return joinResult;
 }
@@ -53,6 +54,7 @@ async function addSelf(request: JoinRequest, endpoint: JoinEndpoint, ports: Join
   // former member itself has just responded.
   if (others.length > 0) {
     await ports.checkPeers(others);
+    // Fails if a member runs a Quorate version that is too old.
     await endpoint.checkReleases();
   }
   for (const member of former) await checkFormerMemberGone(member, endpoint, ports);

@@ -30,6 +30,7 @@ export async function promoteSelf({ id, urls, isVoter, signal }: Learner, ports:
   }
   while (!isVoter() && !signal.aborted) await sleep(ports.clock, pollMs, signal);
   if (signal.aborted) return;
+  // Remove the marker file that makes each start continue the join.
   await ports.files.write("joining", undefined);
   ports.logger.info("joined the cluster as a voting member", { "local-member-id": id.toString(16) });
 }

@@ -72,6 +72,7 @@ async function retryRounds<Result>(
         signal?.throwIfAborted();
         if (stopsOnFatalError && failure instanceof JoinRefused) throw failure;
         if (!(failure instanceof TransientJoinError || failure instanceof JoinRefused)) throw failure;
+        // Have the policy check the health of this endpoint again.
         policy.suspect(url);
         const { message: error, advice } = failure;
         const last = logged.get(url);

@@ -28,6 +28,7 @@ export class ApiRouter {
       return;
     }
     if (this.#receivers.length === 1) return this.#receivers[0]?.(message);
+    // `serial` is the ID of the request that the message responds to. Stream IDs encode the thread in the same way.
     const id = message.kind === "watch" ? message.stream : message.serial;
     this.#receivers[this.#ids.threadIndexOf(id)]?.(message);
   }

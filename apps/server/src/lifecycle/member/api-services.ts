@@ -32,6 +32,8 @@ export class ApiServices {
 
   register(services: GrpcServices): void {
     const api = this.#api;
+    // While this member cannot serve, calls to these services are rejected in a way that sends clients to another
+    // member.
     const rejectableServices = rejectableRoutes(services, api.failover, api.limits.txnOperationsMax);
     registerKv(rejectableServices, api);
     registerWatch(rejectableServices, api);

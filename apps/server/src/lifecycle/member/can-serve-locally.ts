@@ -11,7 +11,7 @@ type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; orig
  * Whether a member that is not ready may open its client ports, for its status and diagnosis. A
  * member that is still joining or replaying its log may not: its status would be outdated, and it
  * might not know yet that authentication is enabled.
- * @param recoveredIndex the end of its log when it started.
+ * @param recoveredIndex the last index of the member's log when the member started.
  */
 export function canServeLocally(parts: Parts, { cause }: ServiceStatus, recoveredIndex: LogIndex): boolean {
   const { state, raft, log } = parts;
@@ -19,14 +19,17 @@ export function canServeLocally(parts: Parts, { cause }: ServiceStatus, recovere
   // leader's reports and looks the same, but in that case the first entries have arrived.
   const isCutOff = cause === "no-quorum" && log.lastIndex === recoveredIndex;
   if (raft.leader !== undefined && !isCutOff) return false;
-  // Imported data is not served before it has been compared with that of a quorum.
+  // Restored or imported data is not served before it has been compared with that of a quorum.
   if (!isVerified(parts.origin.found)) return false;
   const hasServedBefore = (state.membership.get(state.member)?.name ?? "") !== "";
   const hasReplayed = state.mvcc.applied.index >= raft.status().commit;
   return hasServedBefore && hasReplayed && !isAuthenticationPending(parts);
 }
 
-/** The commit index is not synced, so an entry beyond it may have been acknowledged before a crash. */
+/**
+ * Whether an unapplied entry enables authentication. The commit index is not synced, so an entry beyond it may have
+ * been acknowledged before a crash.
+ */
 function isAuthenticationPending({ state, log }: Parts): boolean {
   if (state.auth.isEnabled) return false;
   for (let index = state.mvcc.applied.index + 1; index <= log.lastIndex; index++) {

@@ -55,10 +55,12 @@ export async function forceNewCluster(
   const { member, cluster } = survivor;
   const state = recovered.state === undefined ? undefined : decodeHardState(recovered.state);
   const term = state?.term ?? snapshotRecord?.term;
-  // A peer's call has stopped this member before its first write, because it belongs to another cluster. By setting
-  // the flag afterwards, the operator confirms that a new cluster is intended.
+  // This member had bootstrapped a cluster of its own, and stopped before its first write because a peer's handshake
+  // showed that it belongs to a larger cluster (`isSecondStore`, in the marker file `log-outdated`). By setting the
+  // flag afterwards, the operator confirms that a new cluster is intended.
   if (term === undefined && readOutdated(ports.files)?.isSecondStore === true) {
     await ports.confirmForce?.({ cluster, others: [] });
+    // The marker file `recovered` records that an operator has made a new cluster of this data.
     await writeMarkers([markRecovered], ports);
     return recovered;
   }

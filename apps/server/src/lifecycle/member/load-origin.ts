@@ -1,5 +1,6 @@
-// A member's *origin* identifies the bootstrap, restore or forced start that its data descends from. This file reads
-// the data directory for `origin/machine.ts`, which decides it, and writes the marker files that it asks for.
+// A member's *origin* identifies the bootstrap, restore or import that its data descends from. This file reads the data
+// directory for the state machine in `origin/machine.ts`, which decides the origin, and writes the marker files (small
+// state files in the data directory) that it asks for.
 import { existsSync } from "node:fs";
 import type { Logger } from "@quorate/common";
 import { DatadirError, type Fingerprint, fingerprintOf, type LogMark, type MemberFiles } from "@quorate/datadir";
@@ -44,6 +45,9 @@ export async function writeMarkers(writes: readonly MarkerWrite[], { files, logg
   }
 }
 
+/**
+ * The hash that identifies a restored database. Undefined unless the database is still at the WAL's snapshot record.
+ */
 function fingerprintAt(path: string, snapshotRecord: LogMark): Fingerprint | undefined {
   let database: QuorateDatabase | undefined;
   try {

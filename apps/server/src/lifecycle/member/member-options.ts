@@ -46,7 +46,7 @@ export type MemberSettings = CoreOptions &
     auth?: CallerOptions | undefined;
   }>;
 
-/** Asked before a forced start removes the other members. False: the member starts as usual. */
+/** Asked before --force-new-cluster removes the other members. False: the member starts as usual. */
 export type ConfirmForce = (
   found: Readonly<{ cluster: ClusterId; others: readonly MemberRecord[] }>,
 ) => Promise<boolean>;
@@ -60,9 +60,11 @@ export type ConfirmMove = (
 export type MemberPorts = Readonly<{
   clock: Clock;
   random: Random;
+  /** Schedules work for the end of the event loop iteration. */
   turn: Turn;
   logger: Logger;
   meter: Meter;
+  /** Receives the core's events, for metrics. */
   observe: CoreObserver;
   tracer?: Tracer | undefined;
   /** The tracer for the `core.*` spans that repeat those of the packages. Absent: they are left out. */
@@ -81,6 +83,7 @@ export type MemberPorts = Readonly<{
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
   /** Absent: no continuous backup. */
   createBackup?: CreateBackup | undefined;
+  /** Opens the witness, the object store that decides which of two voters may continue alone. */
   openWitness?: CorePorts["openWitness"];
   /** Absent: every forced start is carried out. */
   confirmForce?: ConfirmForce | undefined;
@@ -98,9 +101,11 @@ export type MemberPorts = Readonly<{
   memoryGauge?: MemoryGauge | undefined;
   /** Absent: the process has no CPU quota. */
   cpuLimit?: CpuLimit | undefined;
-  /** Absent: clients are charged the elapsed time of their work. */
+  /**
+   * Measures the work of each client for fair scheduling. Absent: clients are charged the elapsed time of their work.
+   */
   workTime?: WorkTime | undefined;
-  /** Absent: only late ticks show a shortage of CPU time. */
+  /** Reports the main thread's use of the CPU. Absent: only late ticks show a shortage of CPU time. */
   threadUsage?: (() => ThreadUsage) | undefined;
   /** Persists the time and user of revisions across restarts. Absent: they are kept only in memory. */
   revisionMetadataFile?: RotatingFile | undefined;
@@ -110,9 +115,15 @@ export type MemberPorts = Readonly<{
   freeDiskBytes?: (() => number | undefined) | undefined;
   /** Measures that space now. Absent: there is enough for every copy of the database. */
   measureFreeBytes?: (() => Promise<number | undefined>) | undefined;
-  /** Absent: severe corruption ends the member, and is repaired only at its next start. */
+  /**
+   * Restarts the member for a repair. Absent: severe corruption ends the member, and is repaired only at its next
+   * start.
+   */
   restart?: Restart | undefined;
-  /** Absent: a member that applies no entries answers its clients with errors. */
+  /**
+   * Turns clients away so that they use other members. Absent: a member that applies no entries answers its clients
+   * with errors.
+   */
   divertClients?: DivertClients | undefined;
   /** Called when the member can no longer keep its guarantees. The process must end immediately. */
   fatal: (error: Error) => void;

@@ -1,5 +1,6 @@
-// Assembles a member: it recovers the WAL and the database, builds the state machine, the kernel and the features on
-// them, and connects an API layer. It opens no sockets, so the daemon, embedding and the simulation all share it.
+// Assembles a member: it recovers the WAL and the database, builds the state machine, the kernel (Raft, apply and
+// reads) and the features (such as backups) on them, and connects an API layer. The kernel and the features together
+// are the core. It opens no sockets, so the daemon, embedding and the simulation all share it.
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
 import type { ClusterId, Disk, MemberId } from "@quorate/common";
 import { Pacing } from "@quorate/common/internal";
@@ -92,9 +93,11 @@ export async function startMember(
   const storeFailed = (error: Error): void => {
     if (corruptionHandler?.onStoreFailure(error) !== true) fatal(error);
   };
+  // `Pacing` limits the rate of background work on the WAL and the store.
   const pacing = new Pacing(givenPorts);
   const ports = { ...givenPorts, fatal, storeFailed, pacing, onCorruption };
   const { recovered, state } = await recoverState(settings, ports, options);
+  // The code for a migration from etcd is loaded only while one is in progress.
   const openMigration = state.compatibility.isMigrating ? await importMigration() : undefined;
   const { member, cluster } = recovered.identity;
   const recoveredIndex = recovered.log.lastIndex;
@@ -114,6 +117,7 @@ export async function startMember(
     files: ports.files,
     walDirectory: settings.walDirectory,
     minLeaseTtlSeconds: minLeaseTtlSeconds(settings),
+    // A timeline is one unbroken history in the backup archive. A forced new cluster may diverge from the archived one.
     startsTimeline: settings.bootstrap.forcesNewCluster === true,
   };
   const backup = createBackup && ((source: BackupSource) => createBackup(source, backupOptions, ports));

@@ -3,7 +3,7 @@ import type { MemberSettings } from "./member-options.js";
 
 const mebibyte = 1024 * 1024;
 
-/** The store's shares of the memory budget. */
+/** The store's shares of the memory budget, which divides the memory limit among the member's caches and buffers. */
 export function storeMemoryOf({ memory, store: { cacheBytes } }: MemberSettings): Partial<MvccOptions> {
   if (memory === undefined) return cacheBytes === undefined ? {} : { cacheBytes };
   const { limitBytes = 0, availableBytes = limitBytes, copyThreads = Number.MAX_SAFE_INTEGER } = memory;

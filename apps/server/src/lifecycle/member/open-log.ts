@@ -11,6 +11,7 @@ type LogPorts = Pick<MemberPorts, "clock" | "random" | "logger" | "meter" | "dis
  */
 const recordOverheadFactor = 4;
 
+/** Raft's limit on the bytes of uncommitted entries, above which a leader refuses proposals. */
 export function uncommittedBytesMax(settings: MemberSettings): number {
   return settings.raft.uncommittedBytesMax ?? 268_435_456;
 }

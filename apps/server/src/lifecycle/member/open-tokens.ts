@@ -7,7 +7,8 @@ import { type JwtKeyPaths, readKeyFiles, type TokenConfig } from "../../config/t
 /** The minimum interval between checks of the key files. */
 const keyCheckIntervalMs = 1000;
 /**
- * The heap budget per simple token. A token really takes a quarter of it, so tokens get a quarter of what leases get.
+ * The bytes of the heap budget that allow one simple token. A token really takes a quarter of that, so all tokens
+ * together use at most a quarter of the budget.
  */
 const heapBytesPerToken = 1024;
 const tokensMax = 1_000_000;

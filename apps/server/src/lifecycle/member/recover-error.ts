@@ -20,7 +20,7 @@ export type RecoverErrorDetail =
   | { code: "recover/database-damaged"; path: string; reason: string }
   /** The member needs another repair after `repairs` of them within `days`. The file `history` lists them. */
   | { code: "recover/repeated-repairs"; repairs: number; days: number; history: string; reason: string }
-  /** The WAL is still empty, and was created for a member that is not in the initial cluster. */
+  /** The WAL is still empty, and was created for a member that is not one of the initial members ("founders"). */
   | { code: "recover/not-a-founder"; member: MemberId }
   /** The data belongs to this member, whose name and peer URLs are not those of the settings. The ID is hexadecimal. */
   | { code: "recover/other-member"; member: string; name: string; peerURLs: string }

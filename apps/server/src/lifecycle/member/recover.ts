@@ -42,13 +42,15 @@ export type RecoveredMember = Readonly<{
   identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
   /** The index of the WAL's last snapshot record, or 0. */
   snapshotRecordIndex: LogIndex;
+  /** The bootstrap, restore or import that the member's data descends from. */
   origin: OriginRecord;
-  /** Members that a forced start has removed, in entries that are not applied yet. */
+  /** Members that --force-new-cluster has removed, in entries that are not applied yet. */
   forceRemoved: readonly MemberId[];
 }>;
 
 /**
- * The fraction of the quota that a format conversion may fill. It adds checksums, and must not raise the NOSPACE alarm.
+ * The fraction of the quota that the database may fill when it is converted to a newer data format. The conversion adds
+ * checksums, and must not raise the NOSPACE alarm.
  */
 const conversionQuotaShare = 0.9;
 
@@ -64,6 +66,7 @@ export async function recoverMember(
   const { wal, recovered } = await openLog(settings, ports, { isWhole: readsWholeLog });
   try {
     const snapshotRecord = recovered.snapshot === undefined ? undefined : decodeSnapshotRecord(recovered.snapshot);
+    // Delete the leftovers of snapshots that were received from peers.
     purgeReceived(settings.databasePath, ports.logger);
     const origin = await loadOrigin({ log: recovered, snapshotRecord }, ports);
     const headBytesMax = settings.store.writeBufferBytesMax ?? settings.memory?.writeBufferBytes;
@@ -75,7 +78,7 @@ export async function recoverMember(
         lock: false, // The member holds the lock on its directory.
         checks: false,
         storeThread: settings.hasStoreThread,
-        // During a migration, a new database has the format of one that was converted from etcd's.
+        // During a migration from etcd, a new database has the format of one that was converted from etcd's.
         format: settings.store.dataFormatMax === 1 || isMigrating ? 1 : 2,
         conversionBytesMax: (settings.store.quotaBytes ?? Number.POSITIVE_INFINITY) * conversionQuotaShare,
         quotaBytes: settings.store.quotaBytes,
@@ -151,7 +154,8 @@ function createRaftNode(
   checkLogMatchesDatabase(mvcc, { snapshotRecord, entries, databasePath: settings.databasePath });
   const hardState =
     recovered.state === undefined ? undefined : withCommitAtLeast(decodeHardState(recovered.state), mvcc.applied.index);
-  // The setting counts too, because a member on an injected disk keeps no marker file.
+  // `isRecovered` reads the marker file of an earlier --force-new-cluster. The setting counts too, because a member on
+  // an injected disk keeps no marker file.
   const isForced = isRecovered(ports.files) || settings.bootstrap.forcesNewCluster === true;
   const forceRemoved = isForced ? findForceRemoved({ entries, commit: hardState?.commit ?? 0 }, mvcc, identity) : [];
   const start = isUninitialized(parts)
@@ -163,7 +167,9 @@ function createRaftNode(
       start,
       electionTicks: settings.raft.electionTicks,
       isPreVoteOn: settings.raft.isPreVoteOn,
+      // A leader first asks only the fastest followers to confirm a ReadIndex.
       readConfirmations: "few",
+      // Early commit: the leader tells a follower in advance which entries are committed once the follower stores them.
       isCommitForetold: true,
       sendsProbeEntriesOnce: true,
       copiesInput: false,

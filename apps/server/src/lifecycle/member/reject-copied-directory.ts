@@ -25,8 +25,9 @@ export async function rejectCopiedDirectory(
   const members = stored.length > 0 ? stored : initialMembers;
   const owner = members.find(({ id }) => id === identity.member);
   const others = members.filter((member) => member !== owner);
+  // `owner` is the member that the data belongs to. The data is a copy if the settings describe a different member.
   if (owner === undefined || !isCopy({ name, peerURLs }, owner, others)) return;
-  // Its URL may have been updated while it was stopped.
+  // The directory is no copy if the cluster has updated this member's peer URLs while the member was stopped.
   if ((await confirmMove?.({ ...identity, peerURLs, others })) === true) return;
   const listed = { name: owner.name, peerURLs: owner.peerURLs.join() };
   throw new RecoverError({ code: "recover/other-member", member: owner.id.toString(16), ...listed });

@@ -6,7 +6,7 @@ type Checksum = typeof Crc32.crc32c;
 /** The header holds a checksum of the source and the code, padded so that the code is aligned for V8. */
 const headerBytes = 8;
 
-/** The subdirectory for this Node version, both in a cache directory and below `code` in the bundle. */
+/** The subdirectory for this Node version, both in a cache directory and in the bundle's directory `code`. */
 export const codeFolder = `${process.version}-${process.arch}`;
 
 const wrapperPrefix = Buffer.from("(function (exports, require, module, __filename, __dirname) {");

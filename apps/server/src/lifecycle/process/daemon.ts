@@ -38,8 +38,10 @@ import { reasonOf } from "../../failure/system-error.js";
 export type ProcessContext = ConfigInput &
   Readonly<{
     clock: Clock;
+    /** DNS lookups: `resolve` finds addresses, and `resolveService` finds SRV records. */
     resolve: Resolve;
     resolveService: ResolveService;
+    /** Connects to a v3 discovery service. */
     openRegistry: OpenRegistry;
     askPeer: GetFromPeer;
     /** Where `--log-outputs=systemd/journal` goes. */

@@ -50,7 +50,9 @@ export type ListenerDependencies = Readonly<{
 /** The data that the peer port serves. It becomes available when the member is open. */
 type PeerPortSources = Readonly<{
   member(): Member | undefined;
+  /** The HTTP routes of etcd's peer protocol, during a migration from etcd. */
   etcdPages(): EtcdPages | undefined;
+  /** What this member remembers of the others. A starting peer fetches it to find out whether it has lost data. */
   history(): PeerHistory | undefined;
 }>;
 
@@ -60,6 +62,7 @@ export class MemberListeners {
   readonly clients: ClientServer;
   readonly threads: ApiThreads;
   readonly certificates: CertificateInventory;
+  /** What the HTTP endpoints know of the member. It exists before the member is open. */
   readonly view: DeferredMemberView;
   /** A random ID that the peer port reports, by which this process recognizes itself behind a URL. */
   readonly instanceId: string;
@@ -106,7 +109,7 @@ export class MemberListeners {
     if (failure !== undefined) throw new StartFailureError(failure);
   }
 
-  /** Tests the peer port of a member that is about to take part in a migration. Call it before `open`. */
+  /** Tests the peer port of a member that is about to take part in a migration from etcd. Call it before `open`. */
   async checkMigration(): Promise<StartFailure | undefined> {
     const { config, logger } = this.#context;
     const { checkMigration } = await import("../start/check-migration.js");
@@ -149,6 +152,7 @@ export class MemberListeners {
     await Promise.all(this.#peerAndMetricsListeners.splice(0).map(({ listener }) => listener.stop({ graceMs: 0 })));
   }
 
+  /** Starts or stops turning clients away, so that they use other members. */
   divertClients(isDiverted: boolean): void {
     this.clients.divert(isDiverted);
     this.threads.divert(isDiverted);
@@ -211,6 +215,8 @@ export class MemberListeners {
 
   async #listenToClients(): Promise<StartFailure | undefined> {
     const { clientListeners } = this.#context.config;
+    // A plan describes one socket to listen on. The API threads serve some of them, and the main thread serves the
+    // rest.
     const shared = await this.threads.choosePlans(clientListeners);
     const mainThreadPlans = clientListeners.filter((plan) => !shared.includes(plan));
     return (await this.clients.listen(mainThreadPlans)) ?? this.threads.listen(shared);
@@ -243,6 +249,7 @@ export class MemberListeners {
 
   #peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
     const options = listenerOptions(this.#context.config, "peer", plan, this.#context);
+    // `room` is the limit on the number of connections.
     return { ...options, services: this.peerServices, http, room: this.#connectionLimits.peers };
   }
 

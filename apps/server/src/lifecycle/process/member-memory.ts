@@ -8,7 +8,10 @@ import { reasonOf } from "../../failure/system-error.js";
 /** The `statfs` types of tmpfs and ramfs, whose files count against the cgroup. */
 const memoryFileSystems = [0x01021994, 0x858458f6];
 
-/** @returns why the directory of `--block-file-dir` cannot be used. */
+/**
+ * The block file is the on-disk extension of the store's block cache. @returns why its directory, `--block-file-dir`,
+ * cannot be used.
+ */
 export function checkBlockFile({ blockFile: { directory, bytesMax } }: Config): StartFailure | undefined {
   if (directory === undefined || bytesMax === 0) return undefined;
   try {
@@ -27,6 +30,7 @@ export function checkBlockFile({ blockFile: { directory, bytesMax } }: Config): 
 export function memoryOptionsOf({ memory, blockFile }: Config, memberDirectory: string): MemoryOptions {
   const bytesMax = isInMemory(blockFile.directory ?? memberDirectory) ? memory.blockCacheBytes : blockFile.bytesMax;
   const options = { ...memory, blockFile: { ...blockFile, bytesMax: Math.min(bytesMax, blockFile.bytesMax) } };
+  // These shares change with the container's memory limit, so they are read through getters instead of being copied.
   for (const name of resizable) Object.defineProperty(options, name, { get: () => memory[name] });
   return options;
 }

@@ -1,5 +1,6 @@
-// Node's own modules come with cached code, which V8 rejects once the runtime policy has set a flag. A thread that starts later
-// compiles all of them, which triples its cost. So the threads that every member needs load first, and then wait for their data.
+// Node's own modules come with cached code, which V8 rejects once `runtime-policy.ts` has changed a V8 flag. A thread
+// that starts later compiles all of them, which triples its cost. So the threads that every member needs load first,
+// and then wait for their data.
 import { isDeepStrictEqual } from "node:util";
 import {
   MessageChannel,
@@ -56,7 +57,7 @@ export class PrestartedThreads {
   }
 }
 
-/** Blocks an early thread until it is taken. @returns the `workerData` that its owner has passed. */
+/** Blocks a prestarted thread until it is taken. @returns the `workerData` that its owner has passed. */
 export function awaitData({ port, signal }: Handover): unknown {
   port.postMessage("loaded");
   Atomics.wait(signal, 0, 0);

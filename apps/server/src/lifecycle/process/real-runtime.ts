@@ -60,6 +60,7 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, onMemor
     shrinkInSteps: () => {
       collectGarbage("young");
       trimAllocator();
+      // "callAside" runs the native call on another thread, so that it does not block this one.
       void collectInSteps().then(() => trimAllocator("callAside"));
     },
     release: () => trimAllocator("callAside"),

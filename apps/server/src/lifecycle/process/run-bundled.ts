@@ -16,6 +16,7 @@ export type Loader = Readonly<{ prestarted: Pick<PrestartedThreads, "start">; sa
  * @param embedded the asset keys of the files in the single executable, which has checked its addons itself.
  */
 export function runBundled(file: string, embedded?: ReadonlyMap<string, string>): void {
+  // The installed files are held in memory, so that an upgrade that replaces them cannot affect this process.
   const { codeCache, requireExternal, prestarted } = openBundle(
     import.meta.dirname,
     embedded === undefined ? holdInstalledFiles([import.meta.dirname, consoleDirectory]) : holdEmbeddedFiles(embedded),
@@ -33,7 +34,10 @@ export function runBundled(file: string, embedded?: ReadonlyMap<string, string>)
   void run({ prestarted, saveCodeCache: () => codeCache.save() });
 }
 
-/** Runs a file of the bundle as a thread. `bundle-loader.ts` writes the line that calls this. */
+/**
+ * Runs a file of the bundle as a thread. `bundle-loader.ts` writes the line that calls this. `isEarly` means that the
+ * thread is started ahead of its use.
+ */
 export function runThread(target: Readonly<{ directory: string; file: string; isEarly: boolean }>): void {
   const files = installedFiles();
   assert(files !== undefined, "a thread of the bundle inherits the installed files");

@@ -16,10 +16,11 @@ export type LoadSample = Readonly<{
   /** How long the main thread has had work, and how long it has waited for a CPU. */
   activeMs: number;
   cpuWaitMs: number;
+  /** The container's CPU quota is slowing the process down. */
   isThrottled: boolean;
   /** The process is often stopped, as by its host. The kernel does not count that as a wait. */
   isStarved?: boolean;
-  /** It has just been stopped for a quarter of a second or more. */
+  /** The process has just been stopped for a quarter of a second or more. */
   wasPaused?: boolean;
   usedBytes: number;
   /** Includes unused buffers that have not been collected yet. It is costly, and few decisions need it. */
@@ -28,7 +29,7 @@ export type LoadSample = Readonly<{
   bytesPerKey: number;
 }>;
 
-/** `wrapperPrefix` includes the replay of the log. */
+/** "opening" includes the replay of the log. */
 export type Phase = "opening" | "receiving-snapshot" | "running";
 
 export type RuntimeSettings = Readonly<{
@@ -43,7 +44,10 @@ export type RuntimeSettings = Readonly<{
   runsTurbofan: boolean;
   /** Neither Maglev nor TurboFan starts on another function. */
   defersCompilers: boolean;
-  /** Whether the memory guard avoids pauses, which could outlast the election timeout. */
+  /**
+   * Whether the memory guard, which frees memory near the limit, collects incrementally. A full pause could outlast the
+   * election timeout.
+   */
   collectsInSteps: boolean;
 }>;
 

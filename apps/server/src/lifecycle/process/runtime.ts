@@ -29,8 +29,8 @@ const sampleEveryMs = 500;
 const recountAfterBytes = 64 * 1024 * 1024;
 
 /**
- * Samples the load, applies `decideRuntime` to V8, and owns the memory guard. Create it before the member's threads
- * start.
+ * Samples the load, applies `decideRuntime` to V8, and owns the memory guard, which frees memory when the process nears
+ * its limit. Create it before the member's threads start.
  */
 export class Runtime {
   readonly guard: MemoryGuard;
@@ -50,6 +50,7 @@ export class Runtime {
     this.#decide();
   }
 
+  /** Reports that the member is open. `cpuShortage` is read again at each sample. */
   opened(store: Store, cpuShortage: CpuShortage = {}): void {
     this.#cpuShortage = cpuShortage;
     this.#store = store;

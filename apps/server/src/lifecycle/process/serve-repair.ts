@@ -37,8 +37,9 @@ type RepairDependencies = Readonly<{
 }>;
 
 /**
- * Runs a repair on the member's ports, and closes them again. Meanwhile readiness probes fail, and
- * liveness probes succeed. Other clients are turned away so that they try their next endpoint.
+ * Runs a repair, which replaces the database by a copy from a peer, on the member's ports, and closes them again.
+ * Meanwhile readiness probes fail, and liveness probes succeed. Other clients are turned away so that they try their
+ * next endpoint.
  */
 export async function serveRepair(
   repair: PeerRepair,

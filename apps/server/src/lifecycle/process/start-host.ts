@@ -30,12 +30,15 @@ type Parts = Pick<StartHost, "lock" | "createLogDirectory" | "repair"> &
 export class DaemonHost implements StartHost {
   readonly etcd: NonNullable<StartHost["etcd"]>;
   readonly join: StartHost["join"];
+  /** Exchanges what members remember of each other, by which a starting member finds out that it has lost data. */
   readonly histories: StartHost["histories"];
   readonly clusterState: StartHost["clusterState"];
   readonly lock: StartHost["lock"];
   readonly createLogDirectory: StartHost["createLogDirectory"];
   readonly repair: StartHost["repair"];
+  /** Decides whether --force-new-cluster is carried out. */
   readonly confirmForce: ConfirmForce;
+  /** Asks the peers whether this member's peer URLs were updated while it was stopped. */
   readonly confirmMove: StartHost["confirmMove"];
   /** The name that the peers' certificates must have, if it is not that of the host in their URL. */
   peerServerName: string | undefined;
@@ -105,6 +108,7 @@ export class DaemonHost implements StartHost {
       throw new StartFailureError(clusterIdentity);
     }
     writeLines(logger, clusterIdentity.lines);
+    // The cluster that this member joins runs etcd, or is being migrated from it.
     if (clusterIdentity.migration !== undefined) await this.#checkBeforeJoiningEtcd();
     this.peerServerName = found.peerServerName;
     const { identity, knownMembers } = clusterIdentity;

@@ -1,6 +1,7 @@
 // The start step "ask" for a member that has a WAL. Raft is unsafe if a member votes after it has lost entries or
 // votes, as after a restore or a rollback of its volume. So the member asks its peers whether they remember something
-// of its ID that its WAL lacks. "yes" means that it must not keep the ID.
+// of its ID that its WAL lacks. "yes" means that it must not keep the ID. Each peer responds with its *history*: the
+// extent of its log, and a statement (`claim`) of where its data came from and which members have run.
 import type { MemberId } from "@quorate/common";
 import type { MemberRecord } from "@quorate/datadir";
 import { decodeSnapshotRecord } from "@quorate/datadir/internal";
@@ -31,6 +32,7 @@ export type LocalEvidence = Readonly<{
   cluster: string;
   members: readonly string[];
   isFresh: boolean;
+  /** Present if an earlier run has found that this member's WAL lacks entries that it had acknowledged, or votes. */
   outdated: OutdatedLog | undefined;
   origin(): OriginStatement;
 }>;
@@ -95,7 +97,8 @@ export function verdictOf(peer: PeerHistory | undefined, local: LocalEvidence, w
   }
   // A member that this log does not know may have the entry.
   if (members.some((id) => !local.members.includes(id))) return "yes";
-  // The entry was committed. If each peer has lacked it at some time since, they were all rolled back.
+  // The entry was committed. If each peer has lacked it at some time since, they were all rolled back. `openedIndex` is
+  // the peer's last index at its start, and `foundAtMs` is when this member found the entry missing.
   const hasRestarted = foundAtMs !== undefined && peer.uptimeMs < wallMs - foundAtMs;
   return (hasRestarted ? peer.openedIndex : peer.lastIndex) < acknowledged ? "no" : "yes";
 }

@@ -11,7 +11,10 @@ type NotifyInit = (notice: `STATUS=${string}`) => Promise<void>;
 /** With each report, systemd is asked to wait this much longer. The last sync reports nothing meanwhile. */
 const extensionMicroseconds = 300_000_000;
 
-/** Converts the directory of a stopped etcd member, and reports progress to the log and the init system. */
+/**
+ * Converts the directory of a stopped etcd member to Quorate's format, and reports progress to the log and the init
+ * system.
+ */
 export async function convertDirectory(
   config: Config,
   { logger, notifyInit }: { logger: Logger; notifyInit?: NotifyInit | undefined },

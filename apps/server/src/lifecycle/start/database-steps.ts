@@ -26,7 +26,8 @@ export function classify(error: unknown): Failure | undefined {
     return { outcome: "log-lost", error };
   }
   if (code === "recover/database-behind-log") return { outcome: "database-behind", error };
-  // A bug would have written the same bytes on every member, so a repair cannot help.
+  // `isProbableBug`: a record matches its checksum but does not decode. A bug would have written the same bytes on
+  // every member, so a repair cannot help.
   if (isProbableBug(error)) return undefined;
   if (isCorruptionError(error) || code === "mvcc/foreign-file") return { outcome: "database-corrupt", error };
   return undefined;
@@ -79,8 +80,9 @@ export async function discardDatabase(settings: MemberSettings, reason: string, 
 }
 
 /**
- * Removes the corruption marker (`db.suspect`) of the last run, before the member opens. A marker that says that the
- * other members have different data stays with the database, because no local check can disprove it.
+ * Removes the corruption marker (`db.suspect`), the file in which the last run has recorded corruption, before the
+ * member opens. A marker that says that the other members have different data (this one was outvoted) stays with the
+ * database, because no local check can disprove it.
  */
 export async function removeCorruptionMarker(
   { countsAsRepair, keepsDatabase }: Readonly<{ countsAsRepair: boolean; keepsDatabase: boolean }>,
@@ -90,6 +92,7 @@ export async function removeCorruptionMarker(
   if (marker === undefined) return;
   const { reason, isRequested, version } = marker;
   if (keepsDatabase && reason.startsWith(outvotedReasonPrefix) && version === productVersion) return;
+  // Repairs are recorded because the number of automatic ones is limited.
   if (countsAsRepair) await new IntegrityFile(ports.files, ports).addRepair({ reason, isRequested });
   await ports.files.write("suspect", undefined);
 }

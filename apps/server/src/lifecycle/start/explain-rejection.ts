@@ -61,6 +61,7 @@ function explainRejection({ rejection, member }: StartRefused, config: Config): 
         error: `member ${name} is migrating from etcd, and --migrate-from-etcd is not set`,
         advice: `Start it with ${migrationSetting}. The setting can be removed after "quoratectl migration finish".`,
       };
+    // A replacement sets the member's old files aside and joins under a new ID.
     case "half-moved":
       return {
         error: `the replacement of member ${name} was interrupted, and --join ${config.bootstrap.join === undefined ? "is not set" : "cannot complete it with these settings"}`,

@@ -26,7 +26,7 @@ const timeoutsMax = 3;
 /** A complete copy on this member's disk. */
 export type FetchedCopy = Readonly<{ path: string; sizeBytes: number; message: SnapshotMessage }>;
 
-/** One attempt to get a copy of the database from one member. */
+/** One attempt to get a copy of the database from one peer (the source), to replace this member's corrupt database. */
 export class CopyFetch {
   readonly source: MemberId;
   readonly #path: string;
@@ -90,6 +90,7 @@ export class CopyFetch {
     const { network, clock } = this.#ports;
     const request = encodePeerRequest(
       PeerRequestKind.repairCopy,
+      // `indexMin` is the lowest applied index of a copy from which this member's WAL can continue.
       encodeCopyRequest(Math.max(1, this.#parts.log.indexMin)),
     );
     let hasResponded = false;

@@ -14,7 +14,10 @@ export type MemberIdentity = Readonly<{
   migration?: MigrationRecord | undefined;
 }>;
 
-/** `--join`. `urls` are the client URLs of the other members. */
+/**
+ * The settings of `--join`. `urls` are the client URLs of the other members, and `peerUrls` are this member's. `load`
+ * imports the client code.
+ */
 export type Join = Readonly<{ urls: readonly string[]; peerUrls: readonly string[]; load(): Promise<JoinAccess> }>;
 
 /** How members exchange what they remember of each other, over HTTP, before they have a peer network. */
@@ -29,7 +32,10 @@ export type PeerHistories = Readonly<{
  * The start steps that differ between the daemon and a member that a program opens. An error in a step ends the start.
  */
 export interface StartHost {
-  /** Absent: the directory is never etcd's, and a migration needs no setting. */
+  /**
+   * Finds and converts the files of an etcd member. `isAllowed` is --migrate-from-etcd. Absent: the directory is never
+   * etcd's, and a migration needs no setting.
+   */
   readonly etcd?: Readonly<{ isAllowed: boolean; find(): DirectoryState["etcd"]; convert(): Promise<void> }>;
   readonly join?: Join | undefined;
   /** Absent: no peer can be asked. */
@@ -42,10 +48,11 @@ export interface StartHost {
   readonly createLogDirectory?: (() => void) | undefined;
   /** Derives the member's identity from its settings. A member with a log asks no peer. */
   identify(options: Readonly<{ hasLog: boolean }>): Promise<MemberIdentity>;
-  /** Runs a repair on a peer network. Absent: there is none. */
+  /** Runs a repair, which copies the database from a peer. Absent: the member has no peer network. */
   readonly repair?: ((repair: PeerRepair) => Promise<RepairResult>) | undefined;
 }
 
+/** "no-source": no peer has provided a copy. "removed": a peer has reported that this member was removed. */
 export type RepairResult = "done" | "no-source" | "removed";
 
 /** The reasons for refusing a start whose messages name the daemon's flags. */

@@ -1,4 +1,5 @@
-// Inspects a data directory for the start plan. Nothing here changes it.
+// Inspects a data directory for the start plan (`plan.ts`), which decides the next step of a start from the result.
+// Nothing here changes the directory. Markers are small files in which earlier runs have recorded facts.
 import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, ClusterId, Disk, Logger, MemberId } from "@quorate/common";
@@ -28,7 +29,7 @@ type Settings = Pick<MemberSettings, "walDirectory" | "databasePath" | "integrit
  */
 export function inspectUnlocked(settings: Settings, etcd: DirectoryState["etcd"], ports: InspectPorts): DirectoryState {
   const hasLog = hasSegments(settings.walDirectory, ports.logDisk);
-  // Without a WAL, a migration record is only left over from deleted data.
+  // Without a WAL, the record of a migration from etcd is only left over from deleted data.
   const record = hasLog && etcd === "none" ? migrationOf(ports.files) : undefined;
   const isMigrating = record !== undefined && record.isFinished !== true;
   const migration = record?.stoppedBecause !== undefined ? "stopped" : isMigrating ? "running" : "none";
@@ -46,6 +47,7 @@ export function inspect(settings: Settings, ports: InspectPorts): DirectoryState
   const { files } = ports;
   const found = inspectUnlocked(settings, "none", ports);
   const isOutdated = found.log === "present" && files.has("logOutdated");
+  // "half-moved": setting the old files aside for a new ID was interrupted. "outdated": the WAL lacks entries or votes.
   const log = files.isHalfMoved ? "half-moved" : isOutdated ? "outdated" : found.log;
   return {
     ...found,
@@ -86,6 +88,7 @@ function databaseOf(path: string, log: DirectoryState["log"]): DirectoryState["d
   }
 }
 
+/** Whether the database is as a snapshot restore has left it. */
 export function isRestored({ databasePath }: Settings, { files }: InspectPorts): boolean {
   // A member with the `format` marker has already run, so its database need not be opened.
   const stored = files.has("format") ? undefined : storedMembers(databasePath);
@@ -103,6 +106,7 @@ export function storedMembers(path: string): Readonly<{ term: number; members: r
   }
 }
 
+/** Classifies the last run's corruption marker. It lists `peers` only if that run has restarted itself for a repair. */
 function corruptionMarkerOf(files: MemberFiles): DirectoryState["corruptionMarker"] {
   const note = readCorruptionMarker(files);
   if (note === undefined) return "none";
@@ -111,7 +115,10 @@ function corruptionMarkerOf(files: MemberFiles): DirectoryState["corruptionMarke
   return note.peers.length > 0 ? "restart" : "restart-alone";
 }
 
-/** The possible sources of a repair. Without `isComplete`, any other member that connects may be one too. */
+/**
+ * The members from which a repair may copy the database. Without `isComplete`, any other member that connects may be a
+ * source too.
+ */
 export type RepairSources = Readonly<{ others: readonly MemberId[]; isComplete: boolean }>;
 
 /** `firstKept` is the first entry after the log's snapshot. */
@@ -146,8 +153,8 @@ function peersOf(
     return entry.kind === "normal" ? [] : [entry];
   });
   if (isRecovered(files) && tail.state !== undefined) {
-    // After a forced start, the former members have the same cluster ID and origin but different data, and are no
-    // sources.
+    // After --force-new-cluster (`isRecovered`), the former members pass the handshake but have different data, and are
+    // no sources.
     const log = { entries: changes, commit: decodeHardState(tail.state).commit };
     const others = possibleMembers([...voters, ...learners], log).filter((member) => member !== self);
     return { others, isComplete: true, hasPeers: others.length > 0 };

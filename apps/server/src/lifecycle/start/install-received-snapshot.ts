@@ -26,6 +26,7 @@ export async function installReceivedSnapshot(
         "snapshot-index": snapshotRecord.index,
       });
       ports.logger.info("Recovering from snapshot backend", { "snapshot-index": snapshotRecord.index }); // etcd's line, which tools wait for
+      // The old database's corruption marker is removed, and the record of where the data came from is preserved.
       await ports.files.ensure("suspect", undefined);
       await writeMarkers(beforeInstall(directoryOf(ports.files)), ports);
       replaceDatabase({ path: databasePath, by: path });

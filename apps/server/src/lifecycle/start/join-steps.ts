@@ -14,7 +14,10 @@ import type { StartPorts } from "./start-ports.js";
 /** A member that a start has opened. */
 export type StartedMember = Member &
   Readonly<{
-    /** As `ready`, but a joining member must also have been promoted. It resolves early when the member stops. */
+    /**
+     * Resolves like `ready`, but for a joining member only after its promotion to voter. It resolves early when the
+     * member stops.
+     */
     joined: Promise<void>;
     /** Resolves when the member has been removed from its cluster, and does not rejoin. Rejects if it cannot find out whether it should. */
     removed: Promise<void>;
@@ -54,6 +57,7 @@ export class JoinSteps {
    */
   fatal(error: Error): void {
     const code = error instanceof CodedError ? error.fault.code : undefined;
+    // "second-store" means that the member has run as a cluster of its own, although it belongs to a larger one.
     if (code === "raft/log-lost" || code === "recover/log-lost" || code === "recover/second-store")
       this.#abandonLog(error);
     else this.#ports.fatal(error);
@@ -86,6 +90,7 @@ export class JoinSteps {
     const join = this.#join;
     if (join === undefined || this.#isForced) return;
     const request = { ...join, id: member?.id };
+    // A successor is a member with another ID that the cluster lists at this host's peer URL.
     const next = afterRemoval(await hasSuccessor(request, { ...this.#ports, ...(await join.load()) }));
     if (next === "retire") return;
     if (next === "fail") throw new StartRefused("perhaps-replaced", "it was removed, and may have a successor");

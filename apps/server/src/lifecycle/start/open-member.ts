@@ -49,12 +49,17 @@ export function settingsOf(options: MemberOptions): MemberSettings {
 /** The additional ports with which a simulation runs the daemon's complete start sequence. */
 export type OpenPorts = MemberPorts &
   Readonly<{
-    /** The disk of the state files and of the log. Absent: the files are on the machine's disk. */
+    /**
+     * The disk of the small state files in the data directory, and of the log. Absent: the files are on the machine's
+     * disk.
+     */
     stateDisk?: Disk | undefined;
     /**
-     * Creates the network for a repair, instead of `network`. It calls `removed` if the cluster has removed the member.
+     * Creates the network for a repair (a copy of the database from a peer), instead of `network`. It calls `removed`
+     * if the cluster has removed the member.
      */
     connectForRepair?: (self: Readonly<{ member: MemberId; cluster: ClusterId }>, removed: () => void) => PeerNetwork;
+    /** Exchanges what members remember of each other, by which a starting member finds out that it has lost data. */
     histories?: PeerHistories | undefined;
     /** As `--join`. `connect` makes a client of one endpoint that does not repeat calls. It needs `stateDisk`. */
     join?:

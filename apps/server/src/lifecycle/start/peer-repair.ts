@@ -32,20 +32,22 @@ const retryMs = { first: 200, max: 5000 };
 const noSourceWarningMs = 10_000;
 
 /**
- * Replaces a corrupt or missing database by a copy from another member, before the member starts. Meanwhile the
- * member takes no part in Raft, so to the cluster it is like one that is down and returns with its WAL.
+ * Replaces a corrupt or missing database by a copy from another member (a source), before the member starts. Meanwhile
+ * the member takes no part in Raft, so to the cluster it is like one that is down and returns with its WAL.
  */
 export class PeerRepair {
   readonly #settings: MemberSettings;
   readonly #ports: StartPorts;
   readonly #log: RepairLog;
+  /** Why the repair is needed. `isRequested` in it means that an operator has asked for it. */
   readonly #cause: CorruptionMarker;
   readonly #givesUp: boolean;
+  /** The file that records past repairs. */
   readonly #integrityFile: IntegrityFile;
   readonly #fileWork: FileOperationQueue;
   /** The possible sources, each with the reason for its last failure. */
   readonly #sources: Map<MemberId, string>;
-  /** Undefined if every caller may be a source. */
+  /** The only members that may be sources. Undefined if every member that connects may be one. */
   readonly #allowed: readonly MemberId[] | undefined;
   #fetch: CopyFetch | undefined;
   #isVerifying = false;
@@ -81,6 +83,7 @@ export class PeerRepair {
       : `${percent}% copied from member ${source}`;
   }
 
+  /** The state of this member's data, as status responses and metrics report it. */
   condition(): IntegrityCondition {
     const corruption = this.#cause.isRequested === true ? "" : this.#cause.reason;
     return IntegrityCondition.create({ ...this.#integrityFile.condition(), corruption, repairState: this.state });
@@ -234,6 +237,7 @@ export class PeerRepair {
 
   #receiver(): PeerReceiver {
     const { member } = this.identity;
+    // In each handshake, peers state their origin: the bootstrap or restore that their data descends from.
     const claim = statementDuringRepair(directoryOf(this.#ports.files));
     // The member list was lost with the database. So every member that connects becomes a source, on its own
     // connection.

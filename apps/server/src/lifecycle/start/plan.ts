@@ -19,13 +19,15 @@ export type StartSettings = Readonly<{
   canReachPeers: boolean;
 }>;
 
-/** The state of the data directory, as far as names, markers and headers show it. */
+/**
+ * The state of the data directory, as far as file names, headers and markers (small files from earlier runs) show it.
+ */
 export type DirectoryState = Readonly<{
   /** Files of etcd: a whole member, an interrupted conversion, or a database without a log. */
   etcd: "none" | "member" | "converting" | "database";
-  /** "stopped": the member has stopped itself to protect an etcd cluster. */
+  /** The state of a migration from etcd. "stopped": the member has stopped itself to protect an etcd cluster. */
   migration: "none" | "running" | "stopped";
-  /** "outdated": an earlier run found that it lacks entries. "half-moved": a replacement was interrupted. */
+  /** "outdated": an earlier run found that the WAL lacks entries. "half-moved": a "replace" step was interrupted. */
   log: "none" | "present" | "outdated" | "half-moved";
   /** "unused": there is no WAL, and the database has applied nothing. "corrupt": its header is corrupt. */
   database: "none" | "unused" | "present" | "corrupt";
@@ -41,13 +43,17 @@ export type DirectoryState = Readonly<{
    * another version reported it, possibly through a bug of its own.
    */
   corruptionMarker: "none" | "suspect" | "restart-alone" | "restart" | "request";
+  /** The member has recently repaired itself as often as it may without an operator. */
   isAtRepairLimit: boolean;
 }>;
 
 /** Facts that need a read of the whole WAL. With "all" entries, it can rebuild the database. */
 export type LogContents = Readonly<{ entries: "none" | "all" | "recent"; hasPeers: boolean }>;
 
-/** The peers' verdict: "yes" if any of them says so, "no" if all do, and "unknown" if some are silent. */
+/**
+ * The peers' verdict on whether an ID is in use: "yes" if any of them says so, "no" if all deny it, and "unknown" if
+ * some are silent.
+ */
 export type PeerVerdict = "yes" | "no" | "unknown";
 
 export type RefusalReason =
@@ -71,6 +77,7 @@ export type RefusalReason =
 
 export type Step = Readonly<
   { reason: string } & (
+    /** "convert" turns etcd's files into Quorate's. "lock" binds the listeners and locks the directory. */
     | { kind: "convert" | "lock" }
     /**
      * Asks the peers whether this ID has voted or acknowledged anything that its WAL lacks. With `waits`, silent peers
@@ -86,8 +93,14 @@ export type Step = Readonly<
     | { kind: "join" | "replace" }
     /** Continues under the ID in the WAL. */
     | { kind: "resume" }
+    /**
+     * "install" puts a received copy in the database's place. "check" verifies the whole database. "read-log" finds the
+     * `LogContents`. "rebuild" sets the database aside, so that the WAL is applied from its first entry.
+     */
     | { kind: "install" | "check" | "read-log" | "rebuild" }
-    /** With `givesUp` it ends when no peer provides a copy. Otherwise it waits for one. */
+    /**
+     * Copies the database from a peer. With `givesUp` it ends when no peer provides a copy. Otherwise it waits for one.
+     */
     | { kind: "repair"; givesUp: boolean }
     /**
      * Both open the member and remove `db.suspect`. `countsAsRepair` limits restarts over corruption that no check
@@ -110,6 +123,7 @@ export type Outcome =
   | "database-corrupt"
   /** Some records fail their checksums. The indexes are intact, so every other read is right. */
   | "records-corrupt"
+  /** No peer has provided a copy for a repair. */
   | "no-source";
 
 /** A step that this start has taken. A successful "open" or "force" ends the start. */

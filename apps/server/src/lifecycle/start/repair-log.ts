@@ -14,8 +14,8 @@ import type { StartPorts } from "./start-ports.js";
 type Terms = Readonly<{ firstIndex: number; terms: readonly number[] }>;
 
 /**
- * The WAL of a member under repair. It decides which database copies the WAL can continue from, and records the chosen
- * one.
+ * The WAL of a member under repair, whose database is being replaced by a copy from a peer (the source). It decides
+ * which copies the WAL can continue from, and records the chosen one.
  */
 export class RepairLog {
   readonly identity: Readonly<{ member: MemberId; cluster: ClusterId }>;
@@ -97,6 +97,7 @@ export class RepairLog {
   }
 }
 
+/** With `includesCovered`, the result also has the retained entries that the snapshot record covers. */
 function read(
   settings: MemberSettings,
   ports: StartPorts,

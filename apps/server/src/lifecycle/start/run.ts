@@ -1,4 +1,8 @@
 // Carries out the start plan of `plan.ts`. All decisions are made there, and all side effects happen here.
+//
+// A start leaves facts for later starts in marker files, which `files` reads and writes by name: "forced" for a
+// --force-new-cluster that was used, "joining" for a --join, "logOutdated" for a WAL that lacks entries or votes,
+// "migration" for a migration from etcd, and "format" for the data format. Writing `undefined` removes a marker.
 import { assert, type LogIndex } from "@quorate/common";
 import { encodeMigration } from "@quorate/datadir/internal";
 import { inspectDatabase } from "@quorate/mvcc";
@@ -55,6 +59,7 @@ class StartRunner {
   #settings: MemberSettings;
   #failure: Failure | undefined;
   #log: InspectedLog | undefined;
+  /** Whether the peers remember votes or entries of this member's ID that its WAL lacks. */
   #peerVerdict: PeerVerdict | undefined;
   /** The identity that a member without a WAL would take. */
   #candidateIdentity: MemberIdentity | undefined;
@@ -84,6 +89,7 @@ class StartRunner {
       });
       this.#attempts.push({ step, outcome, log: this.#log, verdict: this.#peerVerdict });
     }
+    // From now on, starting peers can fetch what this member remembers of them.
     this.#host.histories?.publish(this.#member.core.history);
     return this.#joining.supervise(this.#member);
   }
@@ -105,6 +111,7 @@ class StartRunner {
         return "done";
       case "lock":
         await host.lock();
+        // SQLite's write-ahead log beside the database may belong to another database file.
         setForeignLogAside(settings.databasePath, ports.logger);
         await this.#ignoreForceAfterRestart();
         await this.#ignoreStaleForce();
@@ -115,6 +122,7 @@ class StartRunner {
           directory.log === "none" ? this.#candidateIdentity?.hasRun : await askPeers(settings, ports, host, step);
         return "done";
       case "bootstrap":
+      // "enter" starts a member that an operator has added with "member add".
       case "enter":
         assert(this.#candidateIdentity !== undefined, "the peers are asked before an ID is taken");
         // Clear the marker of an earlier --join, so that a learner which an operator has added does not promote itself.
@@ -171,6 +179,7 @@ class StartRunner {
     const { files, logger } = this.#ports;
     if (files.read("forced") !== staleFlagMarker) return;
     if (this.#settings.bootstrap.forcesNewCluster !== true) return void (await files.ensure("forced", undefined));
+    // `isSecondStore`: the member has run as a cluster of its own, although it belongs to a larger one.
     if (readOutdated(files)?.isSecondStore !== true) return;
     logger.warn("ignoring --force-new-cluster: it was already set when the data directory was empty");
     this.#ignoreForce();

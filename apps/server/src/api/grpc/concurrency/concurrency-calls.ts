@@ -8,7 +8,10 @@ import { registerLease } from "../lease-service.js";
 import { registerWatch } from "../watch-service.js";
 import { LocalClient, RejectedError } from "./local-client.js";
 
-/** The default limit on waiting calls, not counting the reserve of `FairShare`. Each costs a watcher. */
+/**
+ * The default limit on waiting calls, not counting the reserve that `FairShare` keeps for clients with few of them.
+ * Each costs a watcher.
+ */
 const waitingMaxDefault = 10_000;
 /** The memory of one waiting call, including its watcher and its key. */
 const waitingBytes = 16_000;
@@ -28,6 +31,7 @@ export class ConcurrencyCalls {
   readonly #api: ApiLayer;
   readonly #caller: LocalCaller;
   readonly #clock: Clock;
+  /** Limits the calls that may block, and divides that limit among clients. */
   readonly #share: FairShare;
   readonly #nonBlockingShare: FairShare;
   #waiting = 0;

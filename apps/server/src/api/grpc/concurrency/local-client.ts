@@ -17,8 +17,8 @@ import type { CallSteps, RequestSummary } from "../call-steps.js";
 import { failoverHeader } from "../failover/retry-behavior.js";
 
 /**
- * A rejected watch ends after this time. Its caller then reads again, so it falls back to polling and stays in the
- * queue.
+ * A rejected watch ends after this time. Its caller then reads again, so it falls back to polling and keeps its
+ * position in the queue of the lock or election.
  */
 const rejectedWatchMs = 1000;
 
@@ -73,7 +73,7 @@ export class LocalClient {
     ).ID;
   }
 
-  /** The call is never cancelled, because the caller must learn its outcome. @throws RefusedError. */
+  /** The call is never cancelled, because the caller must learn its outcome. @throws RejectedError. */
   #unaryCall<T>(method: string, request: Uint8Array, codec: MessageCodec<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const step = this.#steps.begin(`/etcdserverpb.${method}`);

@@ -33,7 +33,10 @@ export class ClientFailover {
     return this.#rejections.service.level < ServiceLevel.unavailable;
   }
 
-  /** Rejects a request that has had no effect, unless its client is better off waiting. @returns true if rejected. */
+  /**
+   * Rejects a request that has had no effect, unless its client is better off waiting. With `addsData`, the request
+   * needs disk space. @returns true if rejected.
+   */
   reject(call: RejectableCall, encodedRequest: Uint8Array, { addsData }: Readonly<{ addsData: boolean }>): boolean {
     return this.#shouldReject(call, encodedRequest, addsData) && this.#rejections.fail(call);
   }
@@ -50,6 +53,7 @@ export class ClientFailover {
    * Rejects the `MemberList` call by which Quorate's client and proxies check whether their watches should stay here.
    */
   rejectLeaderCheck(call: RejectableCall): boolean {
+    // "moves": the client has declared in a header that it has another endpoint.
     const isCheck = requiresLeader(call) && retryBehaviorOf(call) === "moves";
     return isCheck && this.#rejections.service.level >= ServiceLevel.movingWatches && this.#rejections.fail(call);
   }
@@ -64,14 +68,15 @@ export class ClientFailover {
 
   #shouldReject(call: RejectableCall, encodedRequest: Uint8Array, addsData: boolean): boolean {
     const retryBehavior = retryBehaviorOf(call);
+    // A client that "moves" has opted in. "retries" is etcd's Go client, which may have no other endpoint.
     if (retryBehavior !== "retries") return retryBehavior === "moves";
     const nowMs = this.#rejections.nowMs;
     const isNewConnection = this.#rejections.isNewConnection(call);
     const connection = this.#rejections.connectionOf(call);
+    // A connection is pinned to this member if most of its rejected requests have come back.
     if (connection.isPinned(nowMs)) return false;
     // A degraded member may respond faster than a rejected client can retry. On a slow link, a rejection pays off only
-    // for
-    // a long-lived connection that was never pinned. On a full disk, it pays off only for a request that would fail
+    // for a long-lived connection that was never pinned. On a full disk, it pays off only for a request that would fail
     // here.
     const { outlook, service, hasFreeSpace } = this.#rejections;
     const isExempt = service.cause === "disk-full" || isNewConnection || connection.wasPinned;

@@ -8,8 +8,8 @@ const memberListPath = "/etcdserverpb.Cluster/MemberList";
 export type Routes = Pick<GrpcServices, "unary" | "serverStream" | "bidi">;
 
 /**
- * Registers methods that a member refuses when it cannot serve. The refusal comes before the handler runs, so the
- * refused attempt has certainly had no effect.
+ * Wraps `services` so that its methods are rejected while the member cannot serve, which makes clients fail over to
+ * another member. The rejection comes before the handler runs, so the rejected attempt has certainly had no effect.
  */
 export function rejectableRoutes(services: Routes, failover: ClientFailover, txnOperationsMax: number): Routes {
   return {

@@ -1,5 +1,8 @@
 import { thresholds } from "../../../core/contract/thresholds.js";
 
+// A request counts as returned once it has been retried here for `returnMs`, or `degradedReturnMs` on a degraded
+// member. Deadlines are compared in units of `deadlineStepMs`. Attempts more than `retryGapMs` apart are no retries,
+// and a request may be forgotten after `memoryMs`.
 const {
   returnMs,
   degradedReturnMs,
@@ -31,9 +34,10 @@ export type Verdict = "accepted" | "returned" | "refused" | "refused-again";
 type AttemptSeries = { readonly firstMs: number; lastMs: number; count: number };
 
 /**
- * Bounds how often a request of the Go client is refused. That client repeats a refused request, but does not say whether
- * it has another endpoint. Its attempts are recognized by their content, because a proxy may give each one a new
- * connection. If two requests are mistaken for one, they are only accepted sooner, and etcd would accept them at once.
+ * Bounds how often a faulty member refuses a request of etcd's Go client to make it fail over. That client repeats a
+ * refused request, but does not say whether it has another endpoint. Its attempts are recognized by their content,
+ * because a proxy may give each one a new connection. If two requests are mistaken for one, they are only accepted
+ * sooner, and etcd would accept them at once.
  */
 export class RejectedRequests {
   /** Keyed by checksum and deadline, and also by checksum alone. Ordered from least to most recently used. */

@@ -1,6 +1,7 @@
 import { thresholds } from "../../../core/contract/thresholds.js";
 import type { Verdict } from "./rejected-requests.js";
 
+// Rejections are remembered for about `memoryMs`, and at most `streamRejections` new streams are rejected in a row.
 const { memoryMs, streamRejections } = thresholds.client;
 /** How long a connection stays pinned, which means that its requests are served without further rejections. */
 const pinnedMs = 3 * memoryMs;

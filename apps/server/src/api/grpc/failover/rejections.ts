@@ -30,6 +30,7 @@ export class FailoverRejections {
     this.#ports = ports;
   }
 
+  /** How well this member can serve (`level`), and why (`cause`), as the core has decided. */
   get service(): ServiceStatus {
     return this.#api.state.service;
   }
@@ -38,6 +39,7 @@ export class FailoverRejections {
     return this.#api.state.hasFreeSpace;
   }
 
+  /** The disk is stalled, the member has stopped applying entries, or the cluster has a CORRUPT alarm. */
   get isImpaired(): boolean {
     return this.#api.state.isImpaired;
   }
@@ -46,6 +48,10 @@ export class FailoverRejections {
     return this.#ports.clock.monotonicMs();
   }
 
+  /**
+   * How a request would fare here: a little late ("degraded"), very late ("late"), or not served during the outage
+   * ("none").
+   */
   get outlook(): Outlook {
     if (this.service.level < ServiceLevel.unavailable) return "degraded";
     return blockingCauses.has(this.service.cause) ? "none" : "late";
@@ -59,6 +65,9 @@ export class FailoverRejections {
     this.#connections = new WeakMap();
   }
 
+  /**
+   * True if the client has declared another endpoint, or is etcd's Go client and has not kept returning to this member.
+   */
   mayFailOver(call: RejectableCall): boolean {
     const habit = retryBehaviorOf(call);
     return habit === "moves" || (habit === "retries" && !this.connectionOf(call).isPinned(this.nowMs));

@@ -10,7 +10,8 @@ import { hasToken, mayBeRejected, requiresLeader, retryBehaviorOf } from "./retr
 
 const watchPath = "/etcdserverpb.Watch/Watch";
 /**
- * The service level from which a method's streams are moved to other members. Other streams, such as snapshots, stay.
+ * The service level from which a method's streams are moved to other members. The level rises the worse this member
+ * serves. Other streams, such as snapshots, stay.
  */
 const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
   ["/etcdserverpb.Lease/LeaseKeepAlive", ServiceLevel.movingKeepAlives],
@@ -41,12 +42,16 @@ type Stream = {
 /**
  * Moves watch and keep-alive streams to other members during an outage, by ending them with a retryable error. It also
  * ends the streams that require a leader when there is none.
+ *
+ * Only two kinds of client are moved: one that has declared another endpoint (retry behavior "moves"), and etcd's Go
+ * client ("retries").
  */
 export class StreamFailover {
   readonly #rejections: FailoverRejections;
   readonly #clock: Clock;
   readonly #streams = new Set<Stream>();
   readonly #addresses = new Map<string, RejectionHistory>();
+  /** A stream that requires a leader was moved during this outage. */
   #hasMovedLeaderStream = false;
   #leaderLostAtMs = Number.NEGATIVE_INFINITY;
   /** When keep-alive streams were last moved: for each connection, and for the member as a whole. */

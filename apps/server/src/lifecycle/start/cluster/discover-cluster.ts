@@ -18,7 +18,7 @@ import { joinByRegistry, type Registry } from "./registry-discovery.js";
 import type { HttpGet } from "./remote-cluster.js";
 import { discoverBySrv, type ResolveService, type ServiceDomain } from "./srv-discovery.js";
 
-/** Connects to a v3 discovery service. Rejects if its settings are unusable. */
+/** Connects to a v3 discovery service (the registry). Rejects if its settings are unusable. */
 export type OpenRegistry = (settings: RegistrySettings) => Promise<Registry>;
 
 /** The dependencies of discovery. */
@@ -81,7 +81,10 @@ async function discoverViaSrv(config: Config, srv: ServiceDomain, ports: Discove
   return { clusterIdentity, peerServerName };
 }
 
-/** @see etcd 3.7.1, etcdserver.bootstrapNewClusterNoWAL and etcdmain.startEtcdOrProxyV2, for the lines. */
+/**
+ * @see etcd 3.7.1, etcdserver.bootstrapNewClusterNoWAL and etcdmain.startEtcdOrProxyV2, for the wording of the log
+ * messages.
+ */
 async function discoverViaRegistry(
   config: Config,
   settings: RegistrySettings,

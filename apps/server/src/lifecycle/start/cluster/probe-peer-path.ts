@@ -15,7 +15,10 @@ export type PeerPath = Readonly<{ url: string; carries: "http2" | "http1-only" |
 const echoMethod = "/quoratepb.PeerPath/Echo";
 const [timeoutMs, attempts] = [5000, 2];
 
-/** Opens the peer port for a moment, and calls it at each URL, as etcd would and as Quorate would. */
+/**
+ * Opens the peer port for a moment, and calls it at each URL, as etcd would (HTTP/1.1) and as Quorate would (HTTP/2).
+ * This reveals a proxy that carries only the former.
+ */
 export async function probePeerPaths(
   urls: readonly string[],
   config: Config,

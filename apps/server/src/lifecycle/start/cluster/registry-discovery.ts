@@ -40,7 +40,7 @@ const pauseMaxMs = 256_000;
 /**
  * Registers this member, and waits until the configured number of members have registered.
  * @returns the first members to register, in the format of `--initial-cluster`.
- * @throws RegistryRefusal if the token has no cluster, or its cluster is full.
+ * @throws PermanentDiscoveryError if the token has no cluster, or its cluster is full.
  * @see etcd 3.7.1, v3discovery.JoinCluster.
  */
 export async function joinByRegistry(token: string, self: InitialMember, ports: RegistryPorts): Promise<string> {

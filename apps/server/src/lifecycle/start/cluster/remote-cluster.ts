@@ -15,6 +15,7 @@ export type RemoteVersion = Readonly<{
   cluster: string | undefined;
   /** False for etcd. */
   isQuorate: boolean;
+  /** The member runs Quorate, and its cluster's migration from etcd is not finished. */
   isMigrating: boolean;
 }>;
 

@@ -10,6 +10,7 @@ import { type HttpGet, fetchCluster } from "./remote-cluster.js";
  */
 export function guardRepeatedForce(files: MemberFiles, ports: { logger: Logger; httpGet: HttpGet }): ConfirmForce {
   return async ({ cluster, others }) => {
+    // The marker file "forced" exists if the last start has used the flag too.
     const asked = files.has("forced") ? others : [];
     const responses = await Promise.all(asked.map(({ peerURLs }) => fetchCluster(peerURLs, ports.httpGet, [])));
     const running = asked.filter((_, at) => responses[at]?.cluster === cluster);

@@ -40,6 +40,7 @@ export type IdentityPorts = Readonly<{ resolve: Resolve; httpGet: HttpGet }>;
  * joins gets them from its peers, starts with an empty log, and waits for the leader.
  */
 export type ClusterIdentity = Readonly<{
+  /** Distinguishes this from a `StartFailure`, for a joining member too. */
   kind: "founding";
   identity: Identity;
   isJoining: boolean;
@@ -47,7 +48,7 @@ export type ClusterIdentity = Readonly<{
   hasRun: "yes" | "no" | "unknown";
   /** The members and their peer URLs, as known before the log provides a configuration. */
   knownMembers: readonly MemberRecord[];
-  /** Present when the cluster that it joins is etcd's, or is being migrated. */
+  /** Present when the cluster that the member joins runs etcd, or is being migrated from it. */
   migration?: MigrationRecord | undefined;
   lines: readonly LogLine[];
 }>;

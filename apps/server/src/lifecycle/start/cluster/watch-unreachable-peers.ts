@@ -36,6 +36,7 @@ export function watchUnreachablePeers(
     // Only a member that has finished its start states its data format.
     const isRunning = (await get(`${url}/version`))?.header("x-quorate-data-format") !== undefined;
     const status = network.status(id);
+    // A peer that has refused this member's handshake (`isTurnedAway`) evidently speaks HTTP/2.
     if (timer === undefined || !isRunning || status?.isConnected !== false || status.isTurnedAway === true) return;
     streaks.set(id, streak);
     if (streak % checks.betweenWarnings !== checks.beforeWarning) return;

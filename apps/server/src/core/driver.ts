@@ -73,11 +73,15 @@ type DriverDependencies = Readonly<{
   stages: StageRecorder;
   readIndexQueue: ReadIndexQueue;
   leaderLease: LeaderLease;
+  /** Holds back vote requests while a leader may rely on a lease that this member has confirmed. */
   voteDelay: VoteDelay;
+  /** Moves clients and the leadership away from a faulty member. */
   availability: Pick<Availability, "shouldDrop" | "stepped" | "handleRaftEvent">;
+  /** Lets one of two voters become a quorum by itself, through a claim in an external store. */
   witness: Pick<ClaimKeeper, "shouldDrop" | "handleRaftEvent">;
   forwarded: ForwardedProposals;
   permissions: LeaderPermissions;
+  /** Forwarded proposals that wait until the leader's log has capacity for them. */
   deferred: DeferredProposals;
   stall: DiskStall;
   proposals: Proposals;
@@ -258,7 +262,8 @@ export class Driver {
   #processReady(): boolean {
     const ready = this.#raft.takeReady();
     if (ready === undefined) {
-      this.#dependencies.peers.flush(); // Link reports leave also when Raft has nothing to send.
+      // Reports that measure the links to peers are sent even if Raft has nothing to send.
+      this.#dependencies.peers.flush();
       return false;
     }
     const { hooks, proposals, peers, spans, readIndexQueue, leaderLease } = this.#dependencies;
@@ -274,6 +279,7 @@ export class Driver {
     if (ready.committed.length > 0) this.#apply(ready.committed);
     for (const state of ready.readStates)
       if (!leaderLease.handleReadState(state)) readIndexQueue.handleReadState(state);
+    // These are the ReadIndex requests that have so far gone only to the fastest quorum.
     if (this.#raft.hasHopefulReads) this.#scheduleReadConfirmation();
     return true;
   }
@@ -336,6 +342,7 @@ export class Driver {
     const batch = {
       entries: records,
       mustSync: true,
+      // The trace spans to which the WAL links the span of its write.
       links: spans.persisting(entries),
       ...(hardState === undefined ? {} : { state: encodeHardState(hardState) }),
       ...(snapshot === undefined ? {} : { reset: encodeMark(snapshot) }),

@@ -80,7 +80,9 @@ export type Kernel = CoreParts &
     spans: ProposalSpans;
     readSpans: ReadSpans;
     electionWaitTracer: ElectionWaitTracer;
+    /** Records when each request passes each stage, to explain slow ones. */
     stages: StageRecorder;
+    /** Maps a caller to its flow: the requests of one user on one connection, which are scheduled as a unit. */
     flows: Flows;
     queueWaits: QueueWaits;
     scheduler: Scheduler;
@@ -88,6 +90,7 @@ export type Kernel = CoreParts &
     readIndexQueue: ReadIndexQueue;
     leadership: Leadership;
     leaderLease: LeaderLease;
+    /** Holds back vote requests while a leader may rely on a lease that this member has confirmed. */
     voteDelay: VoteDelay;
     stall: DiskStall;
     heartbeats: HeartbeatMonitor;
@@ -101,10 +104,14 @@ export type Kernel = CoreParts &
     leaseExpiry: LeaseExpiry;
     leaseMemory: LeaseMemory;
     applyMonitor: ApplyMonitor;
+    /** The status reports of this member and its peers. */
     memberConditions: MemberConditions;
+    /** Moves clients and the leadership away from a faulty member. */
     availability: Availability;
+    /** Lets one of two voters become a quorum by itself, through a claim in an external store. */
     witness: ClaimKeeper;
     changeMembers: ChangeMembers;
+    /** The store's operations on its database file, such as the copies that are sent to peers as snapshots. */
     storeInternals: PeerCopies;
   }>;
 

@@ -33,6 +33,7 @@ export class MemberCore implements CoreLink {
   readonly #requestParts: RequestParts;
   readonly #replicationParts: ReplicationParts;
   readonly #features: FeatureSet;
+  /** Keeps the log safe for etcd members while a cluster migrates from etcd. */
   readonly #logGuard: Features["logGuard"];
   readonly #changeRecorder: Features["changes"];
   readonly #ready: Promise<void>;
@@ -40,7 +41,10 @@ export class MemberCore implements CoreLink {
   #isTicking = false;
   #isStopped = false;
 
-  /** @param features have been built on `kernel`. */
+  /**
+   * @param features the modules, such as maintenance, that have been built on `kernel`, the components that they share
+   * with the core.
+   */
   constructor(kernel: Kernel, features: Features) {
     this.#kernel = kernel;
     this.#features = new FeatureSet(features.all);
@@ -51,6 +55,7 @@ export class MemberCore implements CoreLink {
       propose: (request) => this.#admitWrite(request),
     });
     this.#replicationParts = openReplicationParts(kernel, this.#requestParts, features, this.#features);
+    // Clients wait until this member's data is known to come from the same bootstrap or restore as the cluster's.
     this.#ready = features.origins.whenVerified(kernel.publishMember.published).then(() => this.#catchUp());
     // A rejection is reported through `ready`.
     this.#caughtUp = this.#ready.then(
@@ -86,7 +91,10 @@ export class MemberCore implements CoreLink {
     await readIndexQueue.caughtUp(catchUpElectionTimeouts * electionTimeoutMs(options.raft));
   }
 
-  /** For work on behalf of clients that is done in this thread, but outside the core. */
+  /**
+   * For work on behalf of clients that is done in this thread, but outside the core. A flow is the requests of one user
+   * on one connection.
+   */
   get scheduling(): Pick<Kernel, "scheduler" | "flows"> {
     return this.#kernel;
   }
@@ -106,6 +114,7 @@ export class MemberCore implements CoreLink {
     return this.#kernel.availability;
   }
 
+  /** The state of the external store that decides which of two voters may continue alone. */
   get witness(): Pick<Kernel["witness"], "report" | "totals"> {
     return this.#kernel.witness;
   }
@@ -180,13 +189,16 @@ export class MemberCore implements CoreLink {
     }
   }
 
-  /** Checks permissions and migration rules. @returns undefined if the message was rejected, or has to wait. */
+  /**
+   * Checks the permissions, and the rules of a migration from etcd. @returns undefined if the message was rejected, or
+   * has to wait.
+   */
   #admit<Message extends ToCore>(unchecked: Message): Message | undefined {
     const admitted = this.#isStopped ? undefined : this.#requestParts.admission.admit(unchecked);
     return admitted && (this.#logGuard.admit(admitted) as Message | undefined);
   }
 
-  /** Checks and proposes a write request. @returns false if it was rejected, or has to wait for admission. */
+  /** Checks and proposes a write request. @returns false if it was rejected, or its checks have to wait. */
   #admitWrite(unchecked: WriteRequest): boolean {
     const message = this.#admit(unchecked);
     if (message === undefined) return false;
@@ -213,6 +225,7 @@ export class MemberCore implements CoreLink {
       case "range-stream":
       case "read-txn":
       case "member-list":
+      // An API thread requests the latest changes, to serve a read itself.
       case "store-news":
         return this.#requestParts.reads.handle(message);
       case "lease-renew":

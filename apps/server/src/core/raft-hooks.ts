@@ -32,7 +32,9 @@ type RaftHookDependencies = Readonly<{
   readIndexQueue: ReadIndexQueue;
   leadership: Leadership;
   leaderLease: LeaderLease;
+  /** Moves clients and the leadership away from a faulty member (fault masking). */
   availability: Availability;
+  /** Lets one of two voters become a quorum by itself, through a claim in an external store. */
   witness: ClaimKeeper;
   heartbeats: HeartbeatMonitor;
   apiStateReporter: ApiStateReporter;
@@ -150,7 +152,8 @@ export class RaftHooks {
       clusterVersion.check();
       leaseExpiry.lead(this.#dependencies.raft.term);
     }
-    features.upToDate(); // first, so that orphaned alarms are disarmed before clients are served
+    // This comes first, so that the alarms of removed members are disarmed before clients are served.
+    features.upToDate();
     publishMember.joined();
   }
 

@@ -53,6 +53,8 @@ export function openReplicationParts(
   const { proposals, forwarded, peerRequests, publishMember, leaseExpiry, availability, witness, changeMembers } =
     kernel;
   const { responses, logins, spaceAlarm, watches, leaveCluster, clusterVersion } = requestParts;
+  // `origins` checks that peers' data comes from the same bootstrap or restore, `logGuard` keeps the log safe for etcd
+  // members during a migration, and `changes` records the client and time of each revision.
   const { origins, logGuard, changes } = roles;
 
   const compacted = new CompactedLog(kernel, { batchBytes: options.memory?.logTailBytes }, ports);

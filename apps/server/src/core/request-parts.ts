@@ -23,7 +23,9 @@ import { WatchStreams } from "./watch/watch-streams.js";
 
 export type RequestParts = Readonly<{
   responses: ResponseDependencies;
+  /** Checks the permissions of each request before it is routed. */
   admission: Admission;
+  /** Has the leader confirm the permission for an administrative RPC. */
   adminCheck: AdminCheck;
   logins: Logins;
   spaceAlarm: SpaceAlarm;

@@ -72,6 +72,7 @@ export class Access {
     const { auth, compatibility } = this.#state;
     if (caller.token === undefined || auth.identify(caller.token) !== undefined) return undefined;
     const tokenIndex = auth.logIndexOfToken(caller.token);
+    // While the cluster migrates from etcd, a token may carry the index before that of its entry, as in etcd.
     const index = tokenIndex === undefined ? undefined : ((tokenIndex + compatibility.tokenIndexOffset) as LogIndex);
     return index !== undefined && index > applied ? index : undefined;
   }
@@ -181,8 +182,8 @@ export class Access {
         return (
           rejectionOf(auth.authorizeAnyUser(identity)) ?? checkLeasePermission(this.#state, identity, request.lease)
         );
-      case "lease-list": // each lease is checked as it is listed
-      case "lease-time-to-live": // its keys are looked at in the answer, which may come from another member
+      case "lease-list": // Each lease is checked as it is listed.
+      case "lease-time-to-live": // Its keys are checked in the response, which may come from another member.
       case "member-list":
         return rejectionOf(auth.authorizeAnyUser(identity));
       case "rpc":

@@ -24,9 +24,9 @@ const waitingMax = 20_000;
 const extendedWaitLimits = { messagesMax: 64, bytesMax: 4096 };
 
 /**
- * Checks each message from the API layer before the core processes it. It rejects requests while the member is halted
- * or has not caught up, delays those whose token is not known here yet, and checks permissions. As in etcd, the
- * permissions of a read are checked later, when it is served.
+ * Checks each message from the API layer before the core processes it. It rejects requests while corruption has halted
+ * this member's apply, or it has not caught up since its start. It delays those whose token is not known here yet, and
+ * checks permissions. As in etcd, the permissions of a read are checked later, when it is served.
  */
 export class Admission {
   readonly #dependencies: AdmissionDependencies;
@@ -73,6 +73,7 @@ export class Admission {
       case "abandon":
       case "give-up":
       case "raise-no-space":
+      // Another thread requests the latest changes of the store, to serve a read itself.
       case "store-news":
         return message;
       case "watch-open":
@@ -150,6 +151,7 @@ export class Admission {
     return true;
   }
 
+  /** Checks a write, and adds the caller's identity to its entry so that apply can check it again. */
   #sign(message: Extract<ToCore, { kind: "propose" }>): ToCore | undefined {
     const signed = this.#dependencies.access.sign(message.entry, message.caller, message.trace);
     const isTooLarge = "entry" in signed && signed.entry.length > this.#requestBytesMax;

@@ -58,6 +58,7 @@ type ApplyingRequest = Readonly<{
   context: ApplyContext;
   span: ReturnType<ProposalSpans["applying"]>;
   revisionBefore: number;
+  /** The bytes of unflushed changes in the store's write buffer. Measured only for a local client's request. */
   bufferedBefore: number;
   isOverQuota: boolean;
 }>;
@@ -83,15 +84,18 @@ type ApplierDependencies = Readonly<{
   forwarded: ForwardedProposals;
   spans: ProposalSpans;
   stages: StageRecorder;
+  /** Records the client and the time of each revision. */
   changes: ChangeRecorder;
   watches: WatchStreams;
   spaceAlarm: SpaceAlarm;
   logins: Logins;
   availability: Pick<Availability, "membersChanged">;
+  /** Follows the addition and removal of the external store that arbitrates between two voters. */
   witness: Pick<ClaimKeeper, "membersChanged">;
   peers: Peers;
   changeMembers: ChangeMembers;
   leaveCluster: LeaveCluster;
+  /** While the cluster migrates from etcd, it delays an entry or overrides its apply, to match the etcd members. */
   logGuard: Pick<LogGuard, "delayOf" | "examine">;
   hooks: {
     /** All entries up to this one are applied. Called once for each batch of entries. */
@@ -117,6 +121,7 @@ export class Applier {
   readonly #lastIndexAtStart: number;
   /** The local client's write that has just been applied. */
   #finishedWrite: QueuedWrite | undefined;
+  /** Receives the changes of a large entry in parts, before its commit. */
   readonly #onPart: ApplyContext["onPart"] = (changes) => {
     this.#dependencies.watches.announce(changes);
     this.#ports.observe.changedPart?.(changes);
@@ -180,7 +185,7 @@ export class Applier {
   }
 
   #apply(entry: Entry, nowMs: number): WaitingSteps<void> | undefined {
-    // A halted member waits on a function that never calls back, so it applies nothing more.
+    // A member that corruption has halted waits on a function that never calls back, so it applies nothing more.
     const delay =
       this.#dependencies.progress.halt === undefined ? this.#dependencies.logGuard.delayOf(entry) : () => {};
     return delay === undefined ? this.#applyNow(entry, nowMs) : this.#applyAfter(delay, entry);

@@ -10,11 +10,13 @@ type Budget = Pick<Scheduler, "mayApply" | "chargeApply" | "continueApply">;
 
 /** Applies the entries of the queue, one at a time. */
 export interface ApplyTarget {
-  /** @returns the remaining steps, if the entry takes more than one. */
+  /** @returns the remaining steps of a large entry, between which other work runs. Undefined if the entry is done. */
   apply(entry: Entry, nowMs: number): WaitingSteps<void> | undefined;
   /** An entry has been applied, and its steps took `ms` in total. The queue was last empty `busyMs` ago. */
   finished(ms: number, nowMs: number, busyMs: number): void;
-  /** False while the store's write buffer is full, so that apply has to wait for a flush. */
+  /**
+   * False while the store's buffer of unflushed changes (write buffer) is full, so that apply has to wait for a flush.
+   */
   hasBufferSpace(): boolean;
   /** Calls `run` once the write buffer may have space again. */
   onBufferSpace(run: () => void): void;

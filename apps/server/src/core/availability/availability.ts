@@ -73,10 +73,12 @@ export class Availability implements LinkObserver {
     return this.#machine.service;
   }
 
+  /** Whether this member repeatedly has work but gets no CPU time. */
   get isStarved(): boolean {
     return this.#machine.isStarved;
   }
 
+  /** Whether this process has just been paused for so long that it could have missed a cut link. */
   get wasPaused(): boolean {
     return this.#machine.wasPaused;
   }
@@ -162,10 +164,15 @@ export class Availability implements LinkObserver {
     this.#send = send;
   }
 
+  /** Whether urgent messages should take the second connection to this peer, because the one for entries is blocked. */
   needsBypass(peer: MemberId): boolean {
     return this.#machine.links.needsBypass(peer);
   }
 
+  /**
+   * A peer's report on its health and links has arrived. @param isForThisProcess false if it may acknowledge the
+   * reports of an earlier run of this member.
+   */
   reported(peer: MemberId, bytes: Uint8Array, isForThisProcess: boolean): void {
     const bypass = decodeBypassReport(bytes);
     if (bypass !== undefined) return this.#machine.links.bypassReported(peer, bypass, this.#nowMs);
@@ -265,6 +272,7 @@ export class Availability implements LinkObserver {
         return this.#send?.(action.to, encodeReport(action.report), "behind-entries");
       case "send-bypass-report":
         return this.#send?.(action.to, encodeBypassReport(action.report), "separately");
+      // The peer is silent, so the transport tries new connections.
       case "suspect":
         return this.#ports.network?.suspect(action.peer);
       case "probe-small":

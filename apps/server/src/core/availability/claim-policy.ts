@@ -10,8 +10,9 @@ const { leader: limits, link: linkLimits, service, time } = thresholds;
 
 /**
  * Decides when one of two voters should claim at its witness (an external store) to become a quorum by itself, and when
- * it should release that claim. A claim gives up redundancy, so it is made only if the peer blocks writes. Times are
- * counted in ticks. `claims.ts` guarantees safety, whatever is decided here.
+ * it should release that claim, so that a quorum needs both again. A claim gives up redundancy, so it is made only if
+ * the peer blocks writes. Times are counted in ticks, and a period is about one election timeout. `claims.ts`
+ * guarantees safety, whatever is decided here.
  * @see docs/decisions/0078-witness-claims.md
  */
 export class ClaimPolicy {
@@ -38,6 +39,7 @@ export class ClaimPolicy {
     const [peer] = links;
     this.#nowMs += heartbeatMs;
     this.#updateReleaseDelay(view);
+    // The intent "rest" does nothing, "watch" reads the witness often, and "may-release" releases only before a stop.
     if (peer === undefined || voters.ids.length !== 2 || !voters.ids.includes(self)) return "rest";
     this.#hasPeerReported ||= peer.status !== undefined;
 
@@ -109,7 +111,7 @@ export class ClaimPolicy {
 
 function hasUnusableLink(view: AvailabilityView, peer: LinkView): boolean {
   if (peer.grade === "cut" || peer.isRefusing) return true;
-  // The link's grade excuses the pauses of a throttled peer, but the writes wait for them all the same.
+  // The link is not graded as cut during the pauses of a CPU-throttled peer, but the writes wait for them all the same.
   if (peer.status?.isThrottled === true && peer.ageMs > silenceMsMin(view)) return true;
   if (peer.grade !== "slow" || peer.isSlightlySlow) return false;
   return peer.state === "lossy" || (peer.roundTripMs ?? 0) > linkLimits.cut * view.timing.periodMs;

@@ -6,7 +6,7 @@ import type { Timing } from "./timing.js";
 const { cpu: limits, link, time } = thresholds;
 
 /**
- * A member is starved when it has lost much of the recent time, and not only in one pause.
+ * A member is starved when it has had work but no CPU for much of the recent time, and not only in one pause.
  * - `ending`: it has not been paused just now. Members that recover at different times must not act on that.
  * - `severe`: it has lost more time than it ran.
  */
@@ -18,13 +18,13 @@ export type Starvation = "none" | "ending" | "present" | "severe";
  */
 export class CpuShortage {
   starvation: Starvation = "none";
-  /** It has been paused repeatedly, so its next silence is probably a pause too. */
+  /** The process has been paused repeatedly, so its next silence is probably a pause too. */
   isPausing = false;
-  /** It has just lost so much time that it could have missed a cut link. */
+  /** The process has just lost so much time that it could have missed the failure of a link to a peer. */
   wasPaused = false;
   /**
-   * It has lost almost no time. The gap between this and starvation keeps equally loaded members from trading the
-   * leadership.
+   * The process has lost almost no time, so it has CPU time to spare. The gap between this and starvation keeps equally
+   * loaded members from trading the leadership.
    */
   hasSpare = true;
   readonly #timing: Timing;

@@ -1,6 +1,8 @@
 // The rules by which a leader with a stalled disk, bad links or too little CPU time gives up the leadership. They are
 // pure functions of the member's view. Each demands a clearly better successor, so that the leadership stays in place
-// when all members have the same problem. A member "reaches" the voters to which its links have a given grade.
+// when all members have the same problem. A link is the network path to a peer, graded as good, unsteady, slow or cut.
+// A member "reaches" the voters to which its links have a given grade. A period is about one election timeout, and a
+// starved member is one that repeatedly has work but gets no CPU time.
 import type { MemberId } from "@quorate/common";
 import type { MemberCondition } from "@quorate/proto/internal";
 import { findFasterDisk } from "../condition/disk-speed.js";
@@ -39,7 +41,7 @@ export type LeaderChange = Readonly<{
 export type LeaderView = Readonly<{
   /** The peers that have the entries on which the leader's disk began to wait, or else the committed ones. */
   upToDatePeers: readonly MemberId[];
-  /** The conditions of all members, if they have been polled because of a disk. */
+  /** The status reports of all members, if they have been polled because of a disk. */
   conditions: readonly MemberCondition[] | undefined;
   /** The targets of transfers that have failed, most recent last. */
   failedTransferees: readonly MemberId[];
@@ -85,7 +87,7 @@ export function isLeaderUnusable(view: AvailabilityView): boolean {
   // Heartbeats on the bypass keep the election timeout from firing, so the backoff must not protect such a leader.
   if (link === undefined || !(link.isBypassed || (link.isTooSlow && !view.isBackingOff))) return false;
   if (view.stall.isLogOverdue) return false;
-  // The first padded probe that is overdue shows that the followers' own links may drop large packets too.
+  // The first overdue probe of the size of an entry shows that the followers' own links may drop large packets too.
   const passes = link.isTooSlow ? isUsable : isGood;
   return reachesQuorum(
     view,
@@ -107,7 +109,8 @@ function changeForStall(
   // This member can still store its vote when only its database is stalled.
   const electing = [...healthy.map(idOf), ...(stall.cause === "database" ? [view.self] : [])];
   if (!isQuorum(view.voters, electing)) return undefined;
-  // The factor keeps the leadership in place when all disks are slow.
+  // The factor keeps the leadership in place when all disks are slow. Stage 3 is a stall so long that any member will
+  // do.
   const isFaster = ({ diskWaitMaxUs }: MemberCondition): boolean =>
     stall.stage === 3 || (disk.stallFactor * Number(diskWaitMaxUs)) / 1000 <= stall.waitMs;
   const best = bestOf(healthy.filter(isFaster), (one) => [
@@ -157,7 +160,7 @@ function changeForLinks(
     const periods = isTolerable ? limits.optionalTransfer : limits.election;
     return change(to, usable.length < connected.length ? "slow-link" : "cut-link", periods);
   }
-  // Raft does not notice this while heartbeats pass and entries do not.
+  // Raft does not notice the loss of the quorum while heartbeats pass and entries do not.
   if (!isQuorum(view.voters, connected)) return mayStepDown ? change(undefined, "no-quorum", 1) : undefined;
   const wider = reachingMore(connected, isGood);
   if (wider !== undefined) return change(wider, "cut-link", 1);

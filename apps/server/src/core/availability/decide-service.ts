@@ -1,3 +1,5 @@
+// A link is the network path to a peer, graded as good, unsteady, slow or cut. Peers report their health and their own
+// links. A period is about one election timeout.
 import { isQuorum, toleratesFailure } from "../contract/quorum.js";
 import { type ServiceStatus, type ServiceCause, ServiceLevel } from "../contract/service-level.js";
 import { thresholds } from "../contract/thresholds.js";
@@ -80,7 +82,8 @@ function findCauseWithoutLeader(view: AvailabilityView): ServiceCause {
   if (!toleratesFailure(voters) && voters.soloVoter === undefined) return "none";
   // A member that is far behind serves reads later than the others do, even if they need it.
   const isBehind = lagMs > time.pause * timing.periodMs;
-  // Once it has sent clients away, only current reports can show that the others are no better off.
+  // Once this member has sent clients away, only current reports can show that the others are no better off. A bypassed
+  // peer still reports, on its second connection.
   const hasCurrentReports =
     unavailableMs === 0 || links.every(({ isBypassed, isRefusing }) => isBypassed || isRefusing);
   if (hasCurrentReports && !isBehind && isNeededForQuorum(view)) return "none";

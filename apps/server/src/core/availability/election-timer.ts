@@ -15,7 +15,8 @@ const { leader: limits, time } = thresholds;
 const firstElection = { everyMs: 50, forMs: 5000, ticksLeft: 2 };
 
 /**
- * The state of the early campaigns after a leader is lost. Voters campaign in time slots, in the order of their IDs.
+ * The state of the early campaigns after a leader is lost, which do not wait for Raft's election timeout. Voters
+ * campaign in time slots, in the order of their IDs.
  */
 type Attempt = {
   /** This member's position among the remaining voters, by ID, and their number. */
@@ -43,8 +44,12 @@ export class ElectionTimer {
   readonly #settings: Settings;
   readonly #emit: Emit;
   #attempt: Attempt | undefined;
-  /** The last leader from which a message arrived, and the ticks since then. */
+  /**
+   * The last leader from which a message arrived, and the ticks since then. Excused ticks were withheld from Raft
+   * because the leader is CPU-throttled.
+   */
   readonly #lastContact = { leader: undefined as MemberId | undefined, term: 0, ticks: 0, excusedTicks: 0 };
+  /** This member drops the responses to its pre-votes, so that another one is elected. */
   #abstains = false;
   #peerPollMs = 0;
 
@@ -168,6 +173,7 @@ export class ElectionTimer {
     this.#emit({ kind: "campaign", isUrgent: true });
   }
 
+  /** Whether fault masking is on, which replaces a faulty leader sooner than Raft would. It needs pre-votes. */
   get #isMasking(): boolean {
     return this.#settings.isPreVoteOn && this.#settings.isMasking;
   }

@@ -8,7 +8,7 @@ import type { Timing } from "./timing.js";
 export type Settings = Readonly<{
   self: MemberId;
   timing: Timing;
-  /** The feature gate `FaultMasking`. */
+  /** The feature gate `FaultMasking`: whether clients and the leadership are moved away from a faulty member. */
   isMasking: boolean;
   isPreVoteOn: boolean;
   /** `--initial-election-tick-advance`. */
@@ -36,7 +36,10 @@ export type Facts = Readonly<
     /** The other members, and those of them with which a connection is open. */
     peers: readonly MemberId[];
     connected: readonly MemberId[];
-    /** Present if the cluster has a witness. `namesOnlySelf`: its last record lets only this member continue alone. */
+    /**
+     * Present if the cluster has a witness, an external store that arbitrates between two voters. `namesOnlySelf`: its
+     * last record lets only this member continue alone.
+     */
     witness?: Readonly<{ namesOnlySelf: boolean }> | undefined;
     /** How long `VoteDelay` still withholds this member's vote. */
     voteDelayMs: number;
@@ -45,7 +48,10 @@ export type Facts = Readonly<
     isDiskFull: boolean;
     cpu: Readonly<{
       hasLimit: boolean;
-      /** Whether that limit has paused the process: in the last half second, in the last minute, and often in it. */
+      /**
+       * Whether the CPU limit has paused the process: in the last half second, in the last minute, and often in that
+       * minute.
+       */
       isThrottled: boolean;
       wasThrottled: boolean;
       isOftenThrottled: boolean;

@@ -20,10 +20,12 @@ export class LeaderTerm {
   readonly #slowDiskFromMs: number;
   /** The end of the log when the present disk wait began. */
   #waitIndex: number | undefined;
+  /** The members' status reports from the last poll. */
   #conditions: readonly MemberCondition[] | undefined;
   #polledAtMs = Number.NEGATIVE_INFINITY;
   #isPolling = false;
   #wasStalled = false;
+  /** This member got the leadership by a transfer, and has been short of CPU time or had a slow link ever since. */
   #isAppointed: boolean;
   #failedTransferees: MemberId[] = [];
   #transfers = 0;
@@ -88,8 +90,8 @@ export class LeaderTerm {
   }
 
   /**
-   * The grades of a lossy link flicker, so the evidence for a transfer decays slowly. The evidence for stepping down
-   * resets at any break.
+   * The measured quality of a lossy link flickers, so the evidence for a transfer decays slowly. The evidence for
+   * stepping down resets at any break.
    */
   #updateEvidence(change: LeaderChange | undefined): void {
     const { heartbeatMs, periodMs } = this.#settings.timing;

@@ -6,11 +6,16 @@ const { link: limits, time } = thresholds;
 /** Further unacknowledged reports are not timed. */
 const pendingMax = 256;
 
+/**
+ * An unacknowledged report. `sentBytes` is the counter when it left, and `bytesBefore` the traffic in both directions
+ * up to the last acknowledgement before that.
+ */
 type Pending = Readonly<{ number: number; atMs: number; sentBytes: number; bytesBefore: number }>;
 
 /**
- * Grades one link from the round trips of reports, which wait in the same queue as entries. Silence is
- * counted in ticks, so a pause of this process is not blamed on the link.
+ * Grades the network link to one peer from the round trips of small numbered reports, which wait in the same queue as
+ * entries. A probe is a report that asks for a reply. Silence is counted in ticks, so a pause of this process is not
+ * blamed on the link. A period is about one election timeout.
  */
 export class LinkMeter {
   /** The last measured round trip. */
@@ -69,7 +74,7 @@ export class LinkMeter {
     return !this.isOverdue && !this.#wasLate(1, 1);
   }
 
-  /** It is slow, but neither late in quick succession nor stalled for long. */
+  /** The link is slow, but neither late in quick succession nor stalled for long. */
   get isSlightlySlow(): boolean {
     const isSevere = this.#wasLate(limits.slowTicks, time.window / 2) || this.#overdueShare > limits.severeShare;
     return this.grade === "slow" && !this.#isTooSlow && !isSevere;
@@ -91,7 +96,7 @@ export class LinkMeter {
     return this.#silentMs > this.#bytesAhead / limits.usableBytesPerMs;
   }
 
-  /** Whether a padded probe is unacknowledged. Later reports wait behind it. */
+  /** Whether a probe that was padded to the size of an entry is unacknowledged. Later reports wait behind it. */
   get isPaddingInFlight(): boolean {
     return this.#lastPadded > this.#acknowledged.number;
   }
@@ -128,7 +133,9 @@ export class LinkMeter {
     return { number, acknowledged: this.#received.number, heldMs: nowMs - this.#received.atMs };
   }
 
-  /** @returns false for a report that a later one has overtaken. */
+  /**
+   * @param isBusy the load at either end explains a delay. @returns false for a report that a later one has overtaken.
+   */
   received({ number, acknowledged, heldMs }: Echo, nowMs: number, { isBusy }: { isBusy: boolean }): boolean {
     if (number <= this.#received.number) return false;
     this.#received = { number, atMs: nowMs };
@@ -168,7 +175,7 @@ export class LinkMeter {
     const excessMs = isBusy ? 0 : roundTripMs - this.#baselineMs;
     this.#isTooSlow = excessMs - queuedBytes / limits.usableBytesPerMs > periodMs;
     if (excessMs - queuedBytes / limits.bytesPerMs > limits.late * periodMs) this.#recordLateRoundTrip();
-    // An excused delay neither begins a stall nor ends one.
+    // A delay that load or queued entries explain neither begins a stall nor ends one.
     else if (roundTripMs - this.#baselineMs <= limits.late * periodMs) this.#isLate = false;
   }
 

@@ -1,4 +1,4 @@
-// Members exchange small link reports, which measure the round trip of each link and spread each member's health.
+// Members exchange small link reports, which measure the round trip to each peer and spread each member's health.
 // This file defines the reports and their wire format.
 import type { MemberId } from "@quorate/common";
 
@@ -23,7 +23,7 @@ export type MemberStatus = Readonly<{
   /** It gets the CPU time that it asks for, and has no limit on that. */
   hasSpareCpu: boolean;
   isUnlimited: boolean;
-  /** It is a quorum without the other voter, by the decision of their witness. */
+  /** It is a quorum without the other voter, by the decision of their witness (an external store). */
   isAlone?: boolean;
   /** A write to its WAL is overdue, so it could neither vote for another leader nor store that leader's entries. */
   isLogOverdue?: boolean;
@@ -47,6 +47,7 @@ export type LinkReport = Readonly<{
   wantsReply: boolean;
   /** The sender's own load explains a delay. */
   isBusy: boolean;
+  /** Zeros that make the report as large as an entry, to detect a link that drops large packets. */
   paddingBytes: number;
 }>;
 
@@ -74,7 +75,10 @@ const flag = {
   spareCpu: 64,
   unlimited: 128,
 };
-/** The flags are full, so these are set in the grade of each link. A release that lacks one reads the grade as unknown. */
+/**
+ * The byte of flags is full, so these are set in the grade of each link. A release that lacks one reads the grade as
+ * unknown.
+ */
 const gradeFlag = { alone: 128, logOverdue: 64 };
 const gradeBits = 63;
 const offsets = { flags: 0, count: 1, number: 3, acknowledged: 9, held: 15, applied: 19, ended: 25, links: 31 };

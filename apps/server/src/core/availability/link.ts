@@ -1,3 +1,5 @@
+// A link is the network path to one peer. Both ends measure it with small reports on the connection for entries. While
+// that is blocked, they also report on a second connection, the bypass. A period is about one election timeout.
 import type { MemberId } from "@quorate/common";
 import type { LinkState, LinkSummary } from "../contract/link-state.js";
 import { thresholds } from "../contract/thresholds.js";
@@ -40,6 +42,7 @@ export class Link {
   #isBlockedForPeer = false;
   /** How long the link has been cut without a break, while the peer did not refuse connections. */
   #cutMs = 0;
+  /** Small messages on another connection. If they pass while the link is cut, it drops only large packets. */
   #smallProbes = { passed: 0, dueAtCutMs: 0, isPending: false };
 
   constructor(id: MemberId, timing: Timing) {

@@ -12,8 +12,9 @@ const paddingBytesMax = 9000;
 const paddingDecay = 0.99;
 
 /**
- * Exchanges link reports with the peers. The leader's reports travel with its heartbeats, and the replies with the
- * heartbeat responses. Followers probe each other rarely, but often while any link is suspect. Probes of a cut link are
+ * Exchanges link reports with the peers, which measure the network path (link) to each and carry the sender's health.
+ * The leader's reports travel with its heartbeats, and the replies with the heartbeat responses. Followers probe each
+ * other (send a report that asks for a reply) rarely, but often while any link is suspect. Probes of a cut link are
  * padded to the size of recent entries, since small packets may pass where large ones do not. If only the connection
  * for entries is cut, reports and urgent messages take the second one (the bypass).
  */
@@ -101,7 +102,8 @@ export class Links {
   }
 
   /**
-   * This depends on receiving the peer's bypass reports, so a leader that receives nothing does not prolong its term.
+   * Whether urgent messages should take the bypass. This depends on receiving the peer's bypass reports, so a leader
+   * that receives nothing does not prolong its term.
    */
   needsBypass(peer: MemberId): boolean {
     return this.#links.get(peer)?.needsBypass === true;

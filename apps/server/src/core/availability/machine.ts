@@ -45,6 +45,7 @@ export class AvailabilityMachine {
   #service: ServiceStatus = fullService;
   #peers: readonly LinkView[] = [];
   #claimIntent: ClaimIntent = "rest";
+  /** Clients are being sent to other members. */
   #isDiverting = false;
   /** The time that ticks have counted. The following times are on this clock. */
   #tickedMs = 0;
@@ -52,6 +53,9 @@ export class AvailabilityMachine {
   #unavailableMs = 0;
   #leaderUnusableMs = 0;
   #handedOverAtMs = Number.NEGATIVE_INFINITY;
+  /**
+   * After it has given up the leadership or abandoned a leader, this member is not chosen as a successor until then.
+   */
   #backoff = { untilMs: Number.NEGATIVE_INFINITY, factor: 0 };
   #leaderTerm: LeaderTerm | undefined;
   /** The last terms in which this member campaigned at the leader's request, and in which it led. */
@@ -91,7 +95,10 @@ export class AvailabilityMachine {
     return this.#peers;
   }
 
-  /** What this member should do at its witness, as of the last tick. */
+  /**
+   * What this member should do at its witness, as of the last tick. A claim in that external store lets one of two
+   * voters continue alone.
+   */
   get claimIntent(): ClaimIntent {
     return this.#claimIntent;
   }
@@ -253,7 +260,7 @@ export class AvailabilityMachine {
   #tickFollower(view: AvailabilityView, facts: Facts): void {
     const { self, timing } = this.#settings;
     const { leader, term } = facts;
-    // A backlog that has just been released looks like a trickle for a moment.
+    // A queue of delayed messages that has just been released makes the link look too slow for a moment.
     this.#leaderUnusableMs = isLeaderUnusable(view) ? this.#leaderUnusableMs + timing.heartbeatMs : 0;
     const isGivenUp = this.#leaderUnusableMs > time.brief * timing.periodMs;
     const isNewlyEnded = this.#endedTerm !== term;

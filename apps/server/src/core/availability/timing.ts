@@ -1,7 +1,7 @@
 import { type CoreOptions, electionTimeoutMs } from "../contract/core-options.js";
 import { thresholds } from "../contract/thresholds.js";
 
-/** All times of this folder derive from these. */
+/** The base times of fault masking, which moves clients and the leadership away from a faulty member. */
 export type Timing = Readonly<{
   heartbeatMs: number;
   electionTicks: number;

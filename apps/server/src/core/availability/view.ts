@@ -13,22 +13,25 @@ import type { LinkView } from "./link.js";
 export type AvailabilityView = Pick<Settings, "self" | "timing" | "isMasking"> &
   Readonly<{
     voters: Voters;
-    /** There is a witness, and its last record lets the other voter continue alone. */
+    /**
+     * There is a witness (an external arbiter for two voters), and its last record lets the other voter continue alone.
+     */
     mayPeerClaim: boolean;
-    /** The links to the other voters. */
+    /** The network links to the other voters, each with its measured grade and the peer's last status report. */
     links: readonly LinkView[];
     leader: MemberId | undefined;
     leaderlessMs: number;
-    /** How long the service level has been `unavailable` or worse. */
+    /** How long this member has been rejecting requests, at the service level `unavailable` or worse. */
     unavailableMs: number;
     /** This member's apply lag: how long ago a peer applied an entry that this member has not applied yet. */
     lagMs: number;
     stall: Pick<DiskStall, "cause" | "stage" | "waitMs" | "isLogOverdue">;
     isDiskFull: boolean;
+    /** How severely this member lacks CPU time. */
     starvation: Starvation;
     /** This member has just been paused for as long as it takes to grade a link as cut. */
     wasPaused: boolean;
-    /** Its own CPU limit may be the cause of that. */
+    /** This member's own CPU limit has recently throttled it, and may be the cause of its pauses. */
     isLimited: boolean;
     /** This member has recently given up the leadership, or abandoned a leader. */
     isBackingOff: boolean;

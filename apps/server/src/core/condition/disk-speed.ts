@@ -31,6 +31,7 @@ export function isShortOfCpu(member: MemberCondition): boolean {
 /** Whether a member's syncs look slow because its threads wait for the CPU. */
 export function isSyncCpuBound(member: MemberCondition, syncUs = member.syncMedianUs): boolean {
   if (syncUs < slowSyncUs) return false;
+  // `delayMedianUs` is how late the member's ticks typically run.
   if (2n * member.delayMedianUs >= syncUs) return true;
   // A sync wakes two threads in turn, and each may wait for the longest delay.
   return isShortOfCpu(member) && (syncUs < throttledDelayUs || syncUs < 2n * member.delayMaxUs);

@@ -53,6 +53,7 @@ type FindingFields = Readonly<{
   kind: FindingKind;
   sentence: string;
   advice: string;
+  /** The IDs of the members that have the problem. */
   about: readonly bigint[];
 }>;
 

@@ -2,7 +2,10 @@ import type { Clock, MemberId } from "@quorate/common";
 import { LeaderChange } from "@quorate/proto/internal";
 import type { RaftEvent } from "@quorate/raft";
 
-/** A member's condition should fit into one packet, so that it passes a link that drops large ones. */
+/**
+ * A member's status report, which carries these changes, should fit into one packet, so that it passes a link that
+ * drops large ones.
+ */
 const changesMax = 8;
 /**
  * A leader change is attributed to a decision up to this long before it, or to a process exit up to this long after it.
@@ -34,7 +37,8 @@ export class LeaderHistory {
   }
 
   /**
-   * This member has become a quorum by itself, through the witness. That is recorded even if it already led this term.
+   * This member has become a quorum by itself, through a claim at the witness (the external arbiter between two
+   * voters). That is recorded even if it already led this term.
    */
   claimed(term: number): void {
     if (this.#last?.term === term) this.#record(this.#self, term, this.#last, "witness-claim");

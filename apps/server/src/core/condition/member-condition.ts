@@ -17,7 +17,7 @@ import { LeaderHistory } from "./leader-history.js";
 import { hasReportedShortage, interruptionOf, type PeerView } from "./peer-view.js";
 import { type CpuMeasurement, type ShortagePorts, Shortages, shortageMs } from "./shortages.js";
 
-/** A peer's last report of a shortage is passed on for this long. */
+/** A peer's last report of a shortage of CPU time is passed on for this long. */
 const reportedMs = 600_000;
 /** The timeout for the condition of a peer that is short of CPU time. */
 const starvedResponseMs = 2500;
@@ -84,6 +84,7 @@ export class MemberConditions {
 
   #observeFaults(pause: InterruptionKind | undefined, nowMs: number): void {
     const { stages, stall, availability } = this.#dependencies;
+    // An onset is the time at which a fault began.
     const { onsets } = stages;
     const startMs = this.#tickedMs ?? nowMs;
     this.#tickedMs = nowMs;

@@ -15,7 +15,9 @@ export const shortageMs = 10_000;
 /** A tick that is late by less than this, or has lost less time, is scheduling noise. */
 const jitterMs = thresholds.time.jitter * thresholds.periodMsMin;
 
-/** The CPU shortage that `CpuShortage` measured at the last tick. */
+/**
+ * The time before the last tick in which the main thread had work and did not run, and whether that keeps happening.
+ */
 export type CpuMeasurement = Readonly<{ lostCpuMs: number; isStarved: boolean }>;
 
 export type ShortagePorts = Readonly<{
@@ -59,7 +61,10 @@ export class Shortages {
     return (["critical", "high"] as const).find((one) => this.#nowMs - this.#pressureAtMs[one] < shortageMs);
   }
 
-  /** @returns the reason for which the main thread was delayed since the previous tick, if it was. */
+  /**
+   * @returns why the main thread was delayed since the previous tick, if it was: "starved" of CPU time, or "stalled" by
+   * anything else.
+   */
   ticked(nextInMs: number, { lostCpuMs, isStarved }: CpuMeasurement): "starved" | "stalled" | undefined {
     const nowMs = this.#nowMs;
     const lateMs = nowMs - (this.#tickDueMs ?? nowMs);

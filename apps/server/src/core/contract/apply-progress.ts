@@ -12,9 +12,12 @@ export class ApplyProgress {
   applied: EntryId;
   /** Entries that are committed and wait to be applied. */
   backlog = 0;
-  /** Counts the steps of large entries, so that a long apply is not mistaken for a stall. */
+  /** Counts the steps in which large entries are applied, so that a long apply is not mistaken for a disk stall. */
   applySteps = 0;
-  /** Bytes that this member's own requests have added to the write buffer. `quotaUsage` lowers it after a flush. */
+  /**
+   * Bytes that this member's own requests have added to the store's unflushed changes (its write buffer). They count
+   * against the quota. `quotaUsage` caps this number at the buffer's size, so it falls after a flush.
+   */
   ownBufferedBytes = 0;
   /**
    * Set once corruption keeps this member from applying entries. It still stores them, and votes. `rejectsReads` means

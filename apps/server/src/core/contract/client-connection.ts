@@ -1,4 +1,4 @@
-/** One connection of a client, as the API layer sees it. */
+/** One connection of a client, as the API layer (the part that serves client sockets) sees it. */
 export type ClientConnection = Readonly<{
   /** Distinguishes connections from the same address. */
   id: number;

@@ -27,7 +27,9 @@ export const localMemberCaller: Caller = { token: undefined, certificateName: un
  */
 export type ToCore =
   | ClientRequest
-  /** A write request, already encoded as a log entry. `client` identifies its sender in the revision metadata. */
+  /**
+   * A write request, already encoded as a log entry. `client` is recorded as the author of the revisions that it makes.
+   */
   | {
       kind: "propose";
       serial: number;
@@ -39,27 +41,32 @@ export type ToCore =
       coversRange?: boolean | undefined;
     }
   /**
-   * Requests the update that an API thread's read replica needs before it may serve reads. It is rejected while
-   * authentication is enabled, because only the core knows the permissions. The response consists of one byte with the
-   * length of the response header, that header, and the replica update.
+   * Requests the latest changes for an API thread's read replica (its own view of the store), so that the thread can
+   * serve a read itself. It is rejected while authentication is enabled, because only the core knows the permissions.
+   * The response consists of one byte with the length of the response header, that header, and the replica update.
    */
   | { kind: "store-news"; serial: number; serializable: boolean; replicaState: MirrorState }
   /** Requests a token. The response is an `AuthenticateResponse`. */
   | { kind: "login"; serial: number; caller?: Caller; user: string; password: string; trace?: SpanContext | undefined }
   /** Flow control: the core may send the next message or chunk of a streamed response. */
   | { kind: "pull"; serial: number }
+  /** The API layer has ended the call itself, and expects no response. */
   | { kind: "cancel"; serial: number }
   /** The client has gone. The request fails now if that saves work, and otherwise gets its usual response. */
   | { kind: "abandon"; serial: number }
   /** The request has timed out after `waitedMs`. The core responds with an error that gives the cause. */
   | { kind: "give-up"; serial: number; waitedMs: number }
+  /** A write has exceeded the quota, so the core should raise the `NOSPACE` alarm. */
   | { kind: "raise-no-space" }
   /** `reauthenticates`: if the stream is ended, its client gets a new token and resumes its watches. */
   | { kind: "watch-open"; stream: number; caller: Caller; reauthenticates?: boolean }
   | { kind: "watch-request"; stream: number; request: Uint8Array; trace: SpanContext | undefined }
   /** Flow control: the API layer has written this many bytes of the stream to its socket. */
   | { kind: "watch-drained"; stream: number; bytes: number }
-  /** Moves the stream to another member, if its client has asked for fault masking or it expects progress notifications. */
+  /**
+   * Ends the stream so that its client resumes at another member, if the client has asked for that (`hasOptedIn`) or
+   * expects progress notifications.
+   */
   | { kind: "watch-move"; stream: number; hasOptedIn: boolean }
   | { kind: "watch-close"; stream: number };
 
@@ -80,7 +87,7 @@ export type ClientRequest = Readonly<{ serial: number; caller: Caller; trace?: S
     | { kind: "lease-time-to-live"; lease: LeaseId; keys: boolean }
     | { kind: "lease-list" }
     | { kind: "member-list"; linearizable: boolean }
-    /** An RPC of a feature, with its decoded request. */
+    /** An RPC of a feature (a module on top of the core, such as maintenance), with its decoded request. */
     | { kind: "rpc"; path: string; request: unknown; metadata: string | undefined }
     /** `action` is a number of `DowngradeRequest_DowngradeAction`. */
     | { kind: "downgrade"; action: number; version: string }
@@ -125,6 +132,7 @@ export type ApiState = Readonly<{
   hasMemory: boolean;
   /** This member's disk is stalled, it has stopped applying entries, or the cluster has a `CORRUPT` alarm. */
   isImpaired: boolean;
+  /** Whether this member serves clients, or rejects them so that they move to a healthier member. */
   service: ServiceStatus;
 }>;
 

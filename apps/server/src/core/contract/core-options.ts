@@ -33,7 +33,7 @@ export type MaintenanceOptions = Readonly<{
 
 /** How a member looks for corruption, and what it does about it. */
 export type IntegrityOptions = Readonly<{
-  /** 0: scrubs run only on request. */
+  /** The time between two scrubs, which read the stored data to find corruption. 0: they run only on request. */
   scrubIntervalMs: number;
   isAutoRepairOn: boolean;
   /** Automatic repairs within a week, after which the member stops instead; 3 when absent. */
@@ -50,7 +50,9 @@ export type RaftOptions = Readonly<{
   /** Skips most of the first election timeout once enough peers are connected for an election. */
   advancesFirstElection?: boolean | undefined;
   isPreVoteOn: boolean;
-  /** The feature gate `FaultMasking`; on when absent. */
+  /**
+   * The feature gate `FaultMasking`, which moves clients and the leadership away from a faulty member; on when absent.
+   */
   masksFaults?: boolean | undefined;
   /** Applied entries between two snapshots; older log segments can be deleted after each. */
   snapshotCount: number;
@@ -63,7 +65,7 @@ export type RaftOptions = Readonly<{
   catchUpBytes?: number | undefined;
   /** Segments of the log that are kept although they are not needed any more. */
   logFilesKept: number;
-  /** Size at which a segment is followed by a new one; the log's own default when absent. */
+  /** The size at which the WAL starts a new segment file; the WAL's default when absent. */
   segmentBytesMax?: number | undefined;
   /** Bytes of entries that may wait for the disk or a quorum before more are rejected; 256 MiB when absent. */
   uncommittedBytesMax?: number | undefined;
@@ -85,7 +87,10 @@ export type StoreOptions = Readonly<{
   dataFormatMax?: number | undefined;
   compactionBatchLimit: number;
   compactionSleepMs: number;
-  /** As in `MvccOptions`; the store's default when absent. */
+  /**
+   * A compaction that removes at least this many bytes may copy the other rows into a new file, instead of deleting in
+   * place; the store's default when absent.
+   */
   compactionRewriteBytes?: number | undefined;
   /** Unchanged records that each compaction verifies, in bytes; the store's default when absent. */
   compactionVerifyBytes?: number | undefined;
@@ -148,11 +153,12 @@ export type MemoryOptions = Readonly<
     compactionHashBytes?: number;
     /** The memory of the container or the machine, which also holds the page cache. */
     availableBytes?: number;
+    /** Where blocks (cached records of adjacent keys) are kept outside the heap, and how many bytes of them. */
     blockFile: Readonly<{ directory: string | undefined; bytesMax: number }>;
   }
 >;
 
-/** The shares that bound responses. */
+/** The shares of the memory budget that bound responses. */
 export type ResponseBounds = Pick<
   MemoryOptions,
   "responseBytes" | "rangeBytes" | "chunkBytes" | "sortBytes" | "leaseKeysBytes" | "watchBytes" | "watchRevisionBytes"
@@ -219,8 +225,11 @@ export type SchedulingOptions = Readonly<{
   budgetMs: number;
   /** With so many tasks queued, connections that have more than `flowQueuedMin` of them are not read. */
   queuedMax: number;
+  /** Tasks that each flow (the requests of one user on one connection) may always have queued. */
   flowQueuedMin: number;
-  /** The smallest `WriteWindow`. */
+  /**
+   * The lower bound of `WriteWindow`: the estimated apply time of the writes that may be proposed and not yet applied.
+   */
   writeWindowMs: number;
   /** Bytes that apply delivers to watchers for one entry. Further watchers catch up as scheduled client work. */
   deliveryBytes: number;
@@ -278,11 +287,15 @@ export function electionTimeoutMs({
 export type CorePorts = Readonly<{
   clock: Clock;
   random: Random;
+  /** Runs a callback at the end of the current event loop iteration. */
   turn: Turn;
   passwords: PasswordHasher;
   logger: Logger;
   tracer?: Tracer | undefined;
-  /** Never throws: a bad URL fails each call. Absent: this member cannot use a witness. */
+  /**
+   * Opens the external store that arbitrates between two voters. It never throws: a bad URL fails each call. Absent:
+   * this member cannot use a witness.
+   */
   openWitness?: ((url: string) => WitnessStore) | undefined;
   /** The tracer for the `core.*` spans that repeat those of the packages. Absent: they are left out. */
   verboseTracer?: Tracer | undefined;
@@ -294,7 +307,9 @@ export type CorePorts = Readonly<{
   hasFreeSpace?: (() => boolean) | undefined;
   /** Free space on the disk of the database, if it is known. */
   freeDiskBytes?: (() => number | undefined) | undefined;
-  /** Measures that space now. Absent: there is enough for every copy of the database. */
+  /**
+   * Measures the free space on the disk of the database now. Absent: there is enough for every copy of the database.
+   */
   measureFreeBytes?: (() => Promise<number | undefined>) | undefined;
   /** Absent: memory is never short. */
   memoryGauge?: MemoryGauge | undefined;

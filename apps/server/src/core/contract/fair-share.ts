@@ -7,6 +7,7 @@ export const reserveFraction = 1 / 8;
 /** A connection may use this fraction of what is left of the reserve for its client. */
 export const connectionFraction = 1 / 32;
 
+/** The client, and its connection, to which memory is charged. */
 export type Holder = Readonly<{ client: string; connection: Readonly<{ id: number }> }>;
 
 /**

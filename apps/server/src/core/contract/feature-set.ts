@@ -2,7 +2,9 @@ import { assert } from "@quorate/common";
 import type { Feature } from "./feature.js";
 import type { Route } from "./rpc.js";
 
-/** Calls a hook of all features, and finds the route of an RPC. */
+/**
+ * Calls a hook of all features (the modules on top of the core, such as maintenance), and finds the route of an RPC.
+ */
 export class FeatureSet {
   readonly #features: readonly Feature[];
   readonly #routes: ReadonlyMap<string, Route>;

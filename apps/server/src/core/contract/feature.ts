@@ -22,7 +22,10 @@ export type Feature<Name extends string = string> = {
   stop?(): void;
 };
 
-/** Rejects peers, and keeps clients waiting, while the origin of this member's data may differ from the cluster's. */
+/**
+ * Rejects peers, and keeps clients waiting, while the origin of this member's data (the bootstrap, restore or
+ * conversion that created it) may differ from the cluster's.
+ */
 export interface OriginGuard extends OriginChecker {
   /** Resolves when the data may be served. @param caughtUp resolves when this member has caught up with a leader. */
   whenVerified(caughtUp: Promise<void>): Promise<void>;
@@ -30,11 +33,16 @@ export interface OriginGuard extends OriginChecker {
   mayRecordSnapshot(at: Readonly<{ index: number; term: number }>): boolean;
 }
 
-/** Can reject, change or delay requests and entries, so that the log stays safe for etcd members during a migration. */
+/**
+ * Can reject, change or delay requests and entries, so that the log stays safe for etcd members during a migration from
+ * etcd, in which both kinds of member share one cluster.
+ */
 export interface LogGuard {
   /** @returns the message to process, or undefined if the guard has already responded. */
   admit(message: ToCore): ToCore | undefined;
+  /** @returns what a committed entry must wait for before it is applied, if anything. */
   delayOf(entry: Entry): Wait | undefined;
+  /** Called before an entry is applied. @returns how its apply must differ to match etcd's, if at all. */
   examine(entry: Entry): EtcdApplyOverrides | undefined;
   snapshotDelivered(to: MemberId): void;
 }

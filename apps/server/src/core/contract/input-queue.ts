@@ -7,7 +7,7 @@ import type { Turn } from "../../ports/turn.js";
  */
 const earlyStepThreshold = 100;
 
-/** The most rounds of stepping before the queue yields to the event loop. */
+/** The most rounds of stepping before the queue yields to the event loop. A round can queue further inputs. */
 const roundsMax = 64;
 
 /**

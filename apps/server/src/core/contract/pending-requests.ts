@@ -15,8 +15,8 @@ export interface RequestOwner {
 }
 
 /**
- * Sends responses to the API layer, and maps each long-running request to its owner. The owner registers the
- * request, and the response removes it.
+ * Sends responses to the API layer, and maps each long-running request to its owner. The owner registers the request,
+ * and the response removes it. A request is identified by its `serial`, which the API layer assigns.
  *
  * Proposals and ranges are not registered while they wait for the leader, because that would cost a twentieth of the
  * core's work for a get. When one is cancelled or times out, `MemberCore` searches for it instead.
@@ -40,7 +40,10 @@ export class PendingRequests {
     this.#owners.delete(serial);
   }
 
-  /** Keeps the permission check of an admitted request until it ends, because apply will not repeat that check. */
+  /**
+   * Keeps the permission check that a request has passed until the request ends, because apply will not repeat that
+   * check.
+   */
   keepPermissionCheck(serial: number, check: () => ErrorDetail | undefined): void {
     this.#permissionChecks.set(serial, check);
   }

@@ -22,7 +22,7 @@ export function listedVoters(members: readonly Readonly<{ id: MemberId; isLearne
   return { ids: members.filter(({ isLearner }) => !isLearner).map(({ id }) => id) };
 }
 
-/** The voters of the cluster that a diagnosis describes. */
+/** The voters of the cluster, according to the status reports of its members. */
 export function reportedVoters(members: readonly MemberCondition[]): Voters {
   const ids = members.filter(({ learner }) => !learner).map(({ memberId }) => memberId as MemberId);
   return { ids, soloVoter: reportedSoloVoter(members)?.memberId as MemberId | undefined };

@@ -8,7 +8,10 @@ import type { PendingRequests } from "./pending-requests.js";
 /** Who may call an RPC while authentication is enabled: any user, or those with the root role. */
 export type Permission = "user" | "admin";
 
-/** A gRPC method of a feature. The API layer decodes its request, and the kernel checks the permission. */
+/**
+ * A gRPC method of a feature (a module on top of the core). The API layer decodes its request, and the core checks the
+ * permission.
+ */
 export type Rpc = Readonly<{
   path: string;
   request: Pick<MessageCodec<unknown>, "decode">;

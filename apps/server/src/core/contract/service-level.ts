@@ -8,6 +8,7 @@ export const ServiceLevel = {
   degraded: 1,
   /** The member cannot serve, and is not ready. Reads that are already waiting are rejected too. */
   unavailable: 2,
+  /** The member also ends lease keep-alive streams, and at the next level watch streams. */
   movingKeepAlives: 3,
   movingWatches: 4,
   /** The outage has outlasted the request timeout. Only the metric shows this level: it rejects no further client. */

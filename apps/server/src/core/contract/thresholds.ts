@@ -19,6 +19,7 @@ export const thresholds = {
     window: 5,
   },
 
+  /** A link is the network path to one peer. It is measured by the round trips of small reports (probes). */
   link: {
     /** A round trip is late from this much beyond the shortest one. A retransmission by TCP takes at least 200 ms. */
     late: 0.15,
@@ -30,7 +31,10 @@ export const thresholds = {
     severeShare: 0.2,
     /** A link loses packets if it has stalled this many times within as many windows. */
     lossyStalls: 3,
-    /** A delay that has lasted this long, or twice as long, becomes the link's baseline round trip. */
+    /**
+     * A delay that has lasted this long, or twice as long, is attributed to distance and becomes the link's baseline
+     * round trip.
+     */
     distance: 3600,
     /** Entries that were sent before a link report may delay it by their transfer time at this rate. */
     bytesPerMs: 1000,
@@ -55,16 +59,19 @@ export const thresholds = {
     backoffFactorMax: 60,
     /** In election timeouts: the silence after which a leader that has long acknowledged nothing is replaced. */
     unresponsiveSilence: 0.6,
-    /** In heartbeat intervals: the time between the early campaigns of two members. */
+    /**
+     * In heartbeat intervals: the time between the campaigns of two members that do not wait for Raft's election
+     * timeout.
+     */
     campaignSlot: 0.2,
     /** In heartbeat intervals: the time that a vote gets before the next campaign. One of them is for disk syncs. */
     vote: 3,
   },
 
   disk: {
-    /** In election timeouts: a stall of this length has reached its last stage. */
+    /** In election timeouts: after a disk stall of this length, any healthy member may take over the leadership. */
     lastStage: 5,
-    /** Before that stage, a stall must be this many times the successor's longest recent wait. */
+    /** Before `lastStage`, a stall must be this many times the successor's longest recent wait. */
     stallFactor: 2,
     /** In election timeouts: the longest wait is remembered for this long, or twice as long. */
     memory: 30,
@@ -77,12 +84,15 @@ export const thresholds = {
   cpu: {
     /** Work may take this many times its CPU time before the rest counts as lost. */
     workFactor: 2,
-    /** A member is starved if it has lost this share of the window, not counting its longest pause. */
+    /** A member is starved of CPU time if it has lost this share of `time.window`, not counting its longest pause. */
     starvedShare: 0.2,
   },
 
   service: {
-    /** An outage that lasts this long is more than a change of the leader. Keep-alive streams then move. */
+    /**
+     * An outage that lasts this long is more than a change of the leader. Keep-alive streams are then moved to another
+     * member.
+     */
     outage: 1.5,
     /** Watches move later than keep-alive streams, because no lease depends on them. */
     moveWatches: 2.5,

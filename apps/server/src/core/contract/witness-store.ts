@@ -8,7 +8,9 @@ export interface WitnessStore {
   read(name: string, signal: AbortSignal): Promise<Uint8Array | undefined>;
   /** False if the name exists. After a rejection the object may exist, or may still appear. */
   create(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<boolean>;
-  /** Creates or overwrites an object. It is never used for a record. */
+  /**
+   * Creates or overwrites an object. It is never used for a record, the immutable object that says who may continue.
+   */
   replace(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<void>;
   /**
    * Returns fingerprints that distinguish this store from a copy: two results for the same store share at least one.

@@ -12,6 +12,10 @@ type ReportDependencies = Readonly<{
   state: MemberState;
   progress: ApplyProgress;
   leadership: Leadership;
+  /**
+   * `service`: whether clients are sent to other members. `hidesLeader`: a long disk stall makes this member act as if
+   * it had no leader.
+   */
   availability: Readonly<{ service: ServiceStatus; hidesLeader: boolean }>;
   stall: Readonly<{ cause: StallCause | undefined }>;
   emit(message: FromCore): void;
@@ -48,6 +52,7 @@ export class ApiStateReporter {
       applyBacklog: progress.backlog,
       hasFreeSpace: this.#hasFreeSpace(),
       hasMemory: this.#memory?.pressure() !== "critical",
+      // A halted member has stopped applying entries because of corruption.
       isImpaired: stall.cause !== undefined || progress.halt !== undefined || alarms.isActive(AlarmType.CORRUPT),
       service: availability.service,
       hasMemoryPressure: (this.#memory?.pressure() ?? "none") !== "none",

@@ -12,6 +12,7 @@ import type { InputQueue } from "../contract/input-queue.js";
 const transferElectionTimeouts = 60;
 
 type Options = Pick<RaftOptions, "heartbeatMs" | "electionTicks">;
+/** Forbids the lease while the cluster may have etcd members, which do not delay their votes for it. */
 type Policy = Pick<EtcdCompatibility, "mayReuseLeaderConfirmation">;
 type Waiter = (isConfirmed: boolean) => void;
 /** One ReadIndex request. Raft returns the same `context` object with its response. */
@@ -101,7 +102,8 @@ export class LeaderLease {
   }
 
   /**
-   * Discards the confirmation. One that was obtained while this member was a quorum by itself binds no other member.
+   * Discards the confirmation. One that was obtained while this member was a quorum by itself, as one of two voters can
+   * be through a witness, binds no other member.
    */
   forgetConfirmation(): void {
     this.#confirmedAtMs = Number.NEGATIVE_INFINITY;

@@ -28,6 +28,7 @@ type Batch = {
   readonly number: number;
   readonly reads: WaitingRead[];
   index: LogIndex | undefined;
+  /** Its reads are in the lookup table `#locations`. This is unrelated to `index`. */
   isIndexed: boolean;
 };
 type ReadLocation = Readonly<{ read: WaitingRead; batch: Batch }>;

@@ -11,8 +11,8 @@ import type { RequestIds } from "../wire/request-ids.js";
 const root = { user: rootName, revision: neverOutdatedAuthRevision };
 
 /**
- * Encodes a leader's expirations and cleared checkpoints as entries that etcd can apply, with one revocation for each
- * lease.
+ * Encodes a leader's expirations, and the checkpoints of remaining TTLs that it resets, as entries that etcd can apply,
+ * with one revocation for each lease. They are used while the cluster migrates from etcd.
  */
 export function etcdLeaseEntries(
   { expired, cleared }: Readonly<{ expired: readonly LeaseId[]; cleared: readonly LeaseCheckpoint[] }>,

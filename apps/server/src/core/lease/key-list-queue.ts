@@ -41,6 +41,7 @@ export class KeyListQueue {
     this.#freeSlots = Math.max(1, Math.floor(responseBytes / leaseKeysBytes / 4));
   }
 
+  /** @param flow the user and connection of the request, by which lists take turns. */
   add(serial: number, flow: Flow, task: Task): void {
     this.#waiting.set(serial, this.#queue.push(flow, 0, { serial, task }));
     if (this.#timer === undefined) this.#start();

@@ -38,6 +38,7 @@ export type LeaseResult<Result> = { result: Result } | { errorDetail: ErrorDetai
 /** Undefined if this member cannot serve the request now, so that it must be retried. */
 type LeaderResult = LeaseResult<Uint8Array> | undefined;
 
+/** `account` is the client and request to which the time for listing keys is charged. */
 type TimeToLiveRequest = Readonly<{ lease: LeaseId; wantsKeys: boolean; account: WorkAccount }>;
 
 /** A lease request that the leader has to serve. */
@@ -45,7 +46,7 @@ type LeaderRequest = {
   readonly serial: number;
   readonly payload: Uint8Array;
   readonly account: WorkAccount;
-  /** The request needs one of these slots before it is sent to another member. */
+  /** Limits the requests of its kind in flight. It needs one of these slots before it is sent to another member. */
   readonly slots: AdmissionSlots<LeaderRequest>;
   readonly span: LeaseRequestSpan | undefined;
   readonly deadlineMs: number;
@@ -59,6 +60,9 @@ type LeaderRequest = {
 type ForwardingDependencies = Readonly<{
   member: MemberId;
   requests: Pick<PendingRequests, "recheckPermission">;
+  /**
+   * `isReady`: this member has published its name and URLs through the log, so it has reached a quorum since its start.
+   */
   publishMember: Readonly<{ isReady: boolean }>;
   leadership: Leadership;
   lessor: Pick<Lessor, "timeToLive">;

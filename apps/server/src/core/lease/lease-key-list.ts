@@ -9,12 +9,13 @@ type Page = Readonly<{ start: Uint8Array; encoded: Buffer }>;
 const keysField = 5;
 /** A page ends with the key that reaches this size. A change encodes its page again. */
 const pageBytes = 1024;
-/** What reading a key costs, in bytes of a step. */
+/** Reading a key counts as this many bytes, beside its length, against the size of a step. */
 const keyCostBytes = 512;
 
 /**
- * The keys of one lease, read in steps. The store's index of leases has no history, so commits between two steps
- * are applied to the part that has been read. The complete list is therefore exact at the store's current revision.
+ * The keys of one lease, read in steps between which other work runs. The store's index of leases has no history, so
+ * commits between two steps are applied to the part that has been read. The complete list is therefore exact at the
+ * store's current revision.
  */
 export class LeaseKeyList {
   readonly lease: LeaseId;

@@ -8,7 +8,10 @@ import { LeaseKeyList } from "./lease-key-list.js";
 
 export const tooManyKeys = { code: "server/too-many-lease-keys" } as const;
 
-/** The last list that took several steps is kept for so long after its last use, for a client that asks in a loop. */
+/**
+ * A list is read in steps, between which other work runs. The last one that took several is kept for this long after
+ * its last use, for a client that asks in a loop.
+ */
 const cacheMs = 1000;
 
 type SharedList = { readonly list: LeaseKeyList; referenceCount: number };
@@ -26,7 +29,10 @@ export class LeaseKeyLists {
     this.#clock = ports.clock;
   }
 
-  /** `done` gets the encoded keys, as they are at the time of that call. */
+  /**
+   * @param account the client to which the work is charged. @param done gets the encoded keys, as they are when it is
+   * called.
+   */
   read(lease: LeaseId, account: WorkAccount, done: (keys: Outcome<Uint8Array[]>) => void): void {
     runPaced(this.#dependencies.responses.pacer, account, this.#read(lease), done);
   }

@@ -49,6 +49,7 @@ export function reportCommitted(expiry: LeaseExpiry, entries: readonly Entry[], 
     if (!expiry.hasUncommitted) return;
     if (entry.kind !== "normal" || entry.term !== term || entry.data.length === 0) continue;
     const { field, serial } = viewEntry(entry.data);
+    // `leaseWork` is Quorate's own entry, which carries many expirations and checkpoints at once.
     if (field === EntryField.leaseWork) expiry.committed(serial, entry.index);
   }
 }
@@ -70,6 +71,7 @@ class RaftLeaseLog implements LeaseLog {
     return this.#dependencies.progress.applied;
   }
 
+  /** The highest index that another member may already treat as committed, which can be ahead of this leader's own. */
   commitIndex(): LogIndex {
     return this.#dependencies.raft.furthestCommit;
   }
@@ -96,7 +98,9 @@ class RaftLeaseLog implements LeaseLog {
     return this.#dependencies.raft.singleVoterReadIndex !== undefined;
   }
 
-  /** During a migration an etcd member may become the leader, and it may never clear a checkpoint. */
+  /**
+   * While the cluster migrates from etcd, an etcd member may become the leader, and it may never clear a checkpoint.
+   */
   acceptsCheckpoints(): boolean {
     return this.#dependencies.state.compatibility.mayBatchLeaseWork;
   }

@@ -7,7 +7,7 @@ import { type Holder, Reserve } from "../contract/fair-share.js";
 
 /** The heap size of a lease, including its row in the lease bucket. */
 const leaseBytes = 1000;
-/** Each grant checks this many leases of the reserve, to release those that have ended. */
+/** Each grant checks this many of the leases that were granted from the reserve, to release those that have ended. */
 const checksPerGrant = 32;
 
 type Ports = Pick<CorePorts, "clock" | "logger" | "memoryGauge">;
@@ -35,7 +35,7 @@ export class LeaseMemory {
     this.#rejections = new RejectionLog("refused leases", ports);
   }
 
-  /** @param entry a lease grant that is about to be proposed. */
+  /** @param holder the client that asks for the lease. @param entry its grant, which is about to be proposed. */
   admits(holder: Holder, entry: Uint8Array): boolean {
     this.#releaseEnded();
     const { leasesMax = Infinity, heapShareBytes = Infinity, requestTimeoutMs } = this.#limits;

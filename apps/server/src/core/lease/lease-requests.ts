@@ -21,7 +21,7 @@ type TimeToLiveRequest = Extract<LeaseRequest, { kind: "lease-time-to-live" }>;
 /** The parts of an encoded response. */
 type ListResult = Outcome<Uint8Array[]>;
 
-/** Bytes of the list of leases that are encoded in one step. */
+/** Bytes of the list of leases that are encoded in one step, after which other work may run. */
 const stepBytes = 16_384;
 /** How long the list of leases waits for entries that may grant or revoke one. */
 const applyWaitMs = 1000;
@@ -37,11 +37,15 @@ export class LeaseRequests {
   readonly #headers: ResponseHeaders;
   readonly #forwarding: LeaseForwarding;
   readonly #access: Access;
+  /** Repeats a request's permission check after a ReadIndex. */
   readonly #barrier: PermissionBarrier;
   readonly #keyLists: KeyListQueue;
-  /** These need no leader, so they must not queue behind lists that wait for one. */
+  /**
+   * Lists of all leases need no leader, so they must not queue behind the lists of a lease's keys, which wait for one.
+   */
   readonly #leaseLists: KeyListQueue;
   readonly #pacer: ResponsePacer;
+  /** Maps a caller to its flow: the requests of one user on one connection, which are scheduled as a unit. */
   readonly #flows: Flows;
   readonly #clock: Clock;
 

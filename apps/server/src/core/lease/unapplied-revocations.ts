@@ -5,6 +5,10 @@ import { decodeLeniently, EntryField, viewEntry } from "@quorate/state-machine";
 import type { ApplyProgress } from "../contract/apply-progress.js";
 
 type Dependencies = Readonly<{
+  /**
+   * `furthestCommit` includes early commits: a leader may tell a follower to treat entries as committed once it has
+   * stored them.
+   */
   raft: Pick<RaftNode, "furthestCommit" | "term">;
   log: Pick<MemoryLog, "at">;
   progress: Pick<ApplyProgress, "applied">;

@@ -67,10 +67,11 @@ export class ChangeMembers implements RequestOwner {
   request(serial: number, request: ChangeRequest, trace?: SpanContext): void {
     const members = this.#otherMembers.ids.filter((id) => reachableSinceMs(this.#ports.network, id) !== undefined);
     const isChecked = this.#options.strictReconfigCheck && request.kind !== "update";
+    // While a cluster migrates from etcd, its etcd members cannot be asked for their status.
     if (!isChecked || members.length === 0 || this.#state.compatibility.isMigrating) {
       return this.#checkAndPropose(serial, request, [], trace);
     }
-    // A member under repair is connected, but does not vote.
+    // A member that is repairing its corrupt data is connected, but does not vote.
     let isWanted = true;
     const cancel = (): void => {
       isWanted = false;
@@ -106,6 +107,7 @@ export class ChangeMembers implements RequestOwner {
   /** Proposes a change that has been checked. @param onOutcome gets the outcome when the change is applied. */
   propose(serial: number, change: MemberChange, onOutcome: (outcome: Outcome) => void, trace?: SpanContext): void {
     const { membership } = this.#state;
+    // A witness, the external store that arbitrates between two voters, allows no third.
     if (membership.witness !== undefined && addsThirdVoter(membership, change))
       return onOutcome({
         kind: "refused",

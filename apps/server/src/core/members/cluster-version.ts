@@ -51,6 +51,7 @@ export class ClusterVersion {
     dependencies.peerRequests.register(PeerRequestKind.serverVersion, () =>
       Promise.resolve(Buffer.from(this.#serverVersion)),
     );
+    // The version cannot rise while the cluster migrates from etcd, so it is checked as soon as that has finished.
     dependencies.state.compatibility.onFinish(() => {
       this.#timer?.cancel();
       this.#timer = this.#clock.after(0, () => this.check());

@@ -17,8 +17,8 @@ type Dependencies = Readonly<{ state: MemberState; requests: PendingRequests }>;
 type Ports = Readonly<{ freeDiskBytes?: (() => number | undefined) | undefined }>;
 
 /**
- * Rejects a deletion that does not fit into the free disk space, before it is proposed. It would stop members,
- * because the compaction that would free some space has to wait for it.
+ * Rejects a deletion that does not fit into the free disk space, before it is proposed. Such a deletion would stop
+ * members, because the compaction that would free some space has to wait for it.
  */
 export class DeletionGuard {
   readonly #dependencies: Dependencies;
@@ -59,6 +59,7 @@ export class DeletionGuard {
     });
   }
 
+  /** The size of the database, and of the changes that are not flushed to it yet. */
   get #storedBytes(): number {
     const { mvcc } = this.#dependencies.state;
     return mvcc.size().inUseBytes + mvcc.writeBufferBytes();

@@ -11,7 +11,7 @@ const none: KeyVolume = { keys: 0, bytes: 0 };
 type Store = Pick<Mvcc, "count" | "keyVolume" | "leasedKeys">;
 
 /**
- * Estimates what an entry deletes.
+ * Estimates the number and the total length of the keys that an entry deletes.
  * @param entry a `DeleteRange` or a `Txn`. Of a transaction, the branch that deletes more counts.
  */
 export function deletionSizeOf(store: Store, entry: Uint8Array): KeyVolume {

@@ -38,7 +38,9 @@ type PromoteDependencies = Readonly<{
   leadership: Leadership;
   peerRequests: PeerRequests;
   changeMembers: ChangeMembers;
+  /** Fails a request that was sent to a leader which has since been replaced. */
   forwarded: ForwardedProposals;
+  /** Repeats the permission check after a ReadIndex, before the request is sent to the leader. */
   barrier: PermissionBarrier;
 }>;
 type Options = Readonly<{ raft: RaftOptions; limits: Limits; bootstrap: ReconfigOptions }>;
@@ -120,6 +122,7 @@ export class PromoteLearner implements RequestOwner {
     if (leader === undefined || network === undefined) return retry(trace);
     // A leader that is not listed yet has no status, but may be reached on its own connection.
     if (network.status(leader) !== undefined && reachableSinceMs(network, leader) === undefined) return retry(trace);
+    // While the cluster migrates from etcd, the leader may be an etcd member, which takes no trace context.
     const context = trace === undefined || state.compatibility.isMigrating ? [] : [encodeTrace(trace)];
     const request = encodePeerRequest(PeerRequestKind.memberPromote, Buffer.concat([encodeId(learner), ...context]));
     const send = () =>

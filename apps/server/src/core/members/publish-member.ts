@@ -54,13 +54,14 @@ export class PublishMember {
   applied(): void {
     if (this.#resolve === undefined || !this.#hasJoined || !this.#isPublished()) return;
     const { membership, compatibility } = this.#state;
-    // During a migration, the leader may be unable to set a version.
+    // While the cluster migrates from etcd and has members of both kinds, the leader may be unable to set a version.
     if (membership.clusterVersion === undefined && !compatibility.isMigrating) return;
     this.#logger.info("published local member to cluster through raft", {
       ...this.#attributes(),
       "cluster-id": this.#state.cluster.toString(16),
       "publish-timeout": `${this.#options.limits.requestTimeoutMs / 1000}s`,
     });
+    // The log now has the membership, so the list that peers reported when this member joined is no longer needed.
     membership.clearAssumed();
     this.#resolve();
     this.#resolve = undefined;
@@ -84,6 +85,7 @@ export class PublishMember {
     if (leader !== undefined && isMember && !this.#isPublished()) {
       const { name, clientURLs } = this.#options;
       const { member, compatibility } = this.#state;
+      // An older etcd member may understand only the v2 form of this request.
       const form = compatibility.attributesRequestVersion({ self: member, leader });
       if (form === "v2") {
         this.#proposals.proposeEncoded((id) => encodeV2Attributes(member, { name, clientURLs }, id));

@@ -10,7 +10,10 @@ export type ClusterHealth = Readonly<{
   isConnected(id: MemberId): boolean;
   /** True for this member itself, and for those that it has been connected to for a while. */
   isHealthy(id: MemberId): boolean;
-  /** The voter that serves without the other, after a claim at their witness. */
+  /**
+   * In a cluster of two voters: the one that serves without the other, by the decision of their witness (an external
+   * store).
+   */
   soloVoter?: MemberId | undefined;
 }>;
 

@@ -10,17 +10,23 @@ export type ClusterSupport = Readonly<{ support: Support; lacking: readonly Memb
 
 type Options = Readonly<{ store: Pick<StoreOptions, "dataFormatMax"> }>;
 
-/** All capabilities. Their names are part of the peer protocol, so never rename or reuse one. 0.6.0 looks for each. */
+/**
+ * All capabilities, each described for a member that has it. Their names are part of the peer protocol, so never rename
+ * or reuse one. Release 0.6.0 looks for each.
+ */
 const names = [
   /** It states the length of its leader lease. */
   "leader-lease",
-  /** It reports its load for `top`. */
+  /** It reports its load for `quoratectl top`. */
   "load-reports",
   /** It applies a deletion of any size within its memory. */
   "large-deletions",
   /** It accepts a database in format 2. */
   "data-format-2",
-  /** It applies the addition and removal of a witness, and can make claims at one. */
+  /**
+   * It applies the addition and removal of a witness (an external store that arbitrates between two voters), and can
+   * claim there the right to continue alone.
+   */
   "witness",
   /** It reads an object at the witness when its peer asks for that. */
   "witness-read-back",
@@ -39,7 +45,7 @@ type Network = Pick<PeerNetwork, "status">;
 
 /**
  * Reports which features other members support. A member declares that at the handshake, except for etcd and a member
- * under repair. Nothing is remembered here, because a peer may return with another release.
+ * that is repairing its corrupt data. Nothing is remembered here, because a peer may return with another release.
  * @see docs/decisions/0079-declared-capabilities.md
  */
 export class Capabilities {
@@ -52,7 +58,7 @@ export class Capabilities {
     this.#dependencies = dependencies;
     this.#network = ports.network;
     this.own = names.filter((name) => name !== "data-format-2" || options.store.dataFormatMax !== 1);
-    // Before a large deletion, 0.6.0 asks this of a member whose declaration it has not received yet.
+    // Before a large deletion, release 0.6.0 asks this of a member whose declaration it has not received yet.
     dependencies.peerRequests.register(PeerRequestKind.largeEntries, () => Promise.resolve(emptyPayload));
   }
 

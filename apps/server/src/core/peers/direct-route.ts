@@ -18,5 +18,8 @@ export interface DirectRoute {
   attach(receiver: DirectReceiver): void;
 }
 
-/** A peer network, which has a direct route while its member migrates from etcd. */
+/**
+ * A peer network, which has a direct route while its member migrates from etcd and so shares a cluster with etcd
+ * members.
+ */
 export type RoutedNetwork = PeerNetwork & { readonly direct?: DirectRoute };

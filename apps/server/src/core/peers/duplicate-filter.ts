@@ -1,6 +1,6 @@
 /** The size of the sliding window of batch numbers. An older number counts as seen. */
 const windowSize = 65_536;
-/** The most incarnations of one member that have a window. */
+/** The most incarnations (runs of its process) of one member that have a window. */
 const incarnationsMax = 4;
 /** The most older incarnations that are remembered, so that their batches are dropped. */
 const retiredMax = 16;

@@ -12,6 +12,7 @@ type Dependencies = Readonly<{
   raft: Pick<RaftNode, "id" | "leader" | "term">;
   spans: Waiting & Readonly<{ raft: Pick<RaftSpans, "electionContext"> | undefined }>;
   readSpans: Waiting;
+  /** Records the events that hold up requests, such as an election, to explain slow ones. */
   stages: Pick<StageRecorder, "interruptions">;
   peerRequests: PeerRequests;
   otherMembers: Pick<OtherMembers, "requestAll">;

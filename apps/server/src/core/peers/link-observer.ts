@@ -1,3 +1,4 @@
+// A link is the network path to one peer. Members measure it with small link reports, which also carry their health.
 import type { MemberId } from "@quorate/common";
 
 /** Queues a report behind the entries for that peer, or sends it at once on the other connection. */
@@ -8,7 +9,7 @@ export interface LinkObserver {
   attach(send: SendReport): void;
   /** Whether urgent messages are to avoid the connection that carries entries to that peer. */
   needsBypass(peer: MemberId): boolean;
-  /** A batch has arrived from a different incarnation of the peer than the previous one. */
+  /** A batch has arrived from another run of the peer's process than the previous batch. */
   restarted(peer: MemberId): void;
   /**
    * A link report has arrived. @param isForThisProcess false if the peer has received nothing from this process yet.

@@ -13,9 +13,16 @@ import { decodeRequestTerm } from "../wire/read-index-context.js";
  * also names the member that it comes from.
  */
 const formatVersion = 1;
+/**
+ * `inTerm`: a proposal that only the leader of one term may append. `checked`: the same, with the index at which its
+ * permissions were checked. `returned`: one that the leader sends back because that check is outdated.
+ */
 const sectionKind = { own: 0, forwarded: 1, traces: 2, inTerm: 3, checked: 4, returned: 5 } as const;
 const incarnationBytes = 6;
-/** The lowest incarnation number. 0.6.0 sends the sections from `inTerm` on only to a member with at least this one. */
+/**
+ * The lowest incarnation number. Release 0.6.0 sends the sections from `inTerm` on only to a member with at least this
+ * one.
+ */
 export const extendedProtocolIncarnationMin = 3 * 2 ** 46;
 const incarnationOffset = 1;
 const receiverIncarnationOffset = incarnationOffset + incarnationBytes;
@@ -80,7 +87,10 @@ export function encodeBoundSectionHeader(
   return out;
 }
 
-/** A link report travels as a ReadIndex response of term 0. 0.6.0 expects it in that form. */
+/**
+ * A link report, which measures the network path to a peer, travels as a ReadIndex response of term 0. Release 0.6.0
+ * expects it in that form.
+ */
 export function wrapReport(context: Uint8Array): RaftMessage {
   return { kind: "read-index-response", term: 0 as Term, index: 0 as LogIndex, context };
 }

@@ -7,8 +7,8 @@ const advice =
 
 /**
  * Keeps this member from replicating with members of releases before 0.6.0. These send Raft messages without having
- * declared a capability. A member under repair declares none either, but sends no Raft messages.
- * This member keeps running, because otherwise one forgotten machine could stop an upgraded cluster.
+ * declared a capability at the handshake. A member that is repairing its data declares none either, but sends no Raft
+ * messages. This member keeps running, because otherwise one forgotten machine could stop an upgraded cluster.
  */
 export class OldPeers {
   readonly #network: Pick<PeerNetwork, "status">;
@@ -21,7 +21,10 @@ export class OldPeers {
     this.#ports = ports;
   }
 
-  /** Checks the sender of a Raft message whose incarnation has not been admitted yet. */
+  /**
+   * Checks the sender of a Raft message, until one from this run of its process has been accepted. @returns false for
+   * an old peer.
+   */
   admits(from: MemberId): boolean {
     if (!this.#declaresNothing(from)) {
       this.#loggedAtMs.delete(from);

@@ -45,7 +45,8 @@ const warningIntervalMs = 10_000;
 const resendIntervalMs = 1000;
 
 /**
- * The most returned proposals that are kept for a resend, for each member. An older one whose batch was lost times out.
+ * The most returned proposals that are kept for a resend, for each member. A leader returns a forwarded proposal if its
+ * sender may have checked it against outdated permissions. An older one whose batch was lost times out.
  */
 const returnedProposalsMax = 1024;
 /**
@@ -60,10 +61,12 @@ export type MessengerDependencies = Readonly<{
   network: RoutedNetwork;
   raft: Pick<RaftNode, "confState" | "term">;
   forwarded?: Pick<ForwardedProposals, "bind" | "bindChecked" | "returned" | "batchesTo">;
+  /** Measures the network path (link) to each peer, with small reports that travel in the batches. */
   links?: LinkObserver;
   inputQueue: Pick<InputQueue, "pushAll">;
   proposals: Pick<Proposals, "hold">;
   peerRequests: PeerRequests;
+  /** Checks at the handshake that a peer's data comes from the same bootstrap or restore as this member's. */
   origins?: OriginChecker;
   capabilities?: Pick<Capabilities, "own">;
   spans: Pick<ProposalSpans, "raft" | "isIdle" | "sending" | "received" | "returned">;
@@ -85,6 +88,7 @@ type PeerOutbox = {
   proposals: HeldInput[];
   /** The proposals that were last returned to this member, with the term of each return. */
   readonly returnedProposals: { message: ProposeMessage; onlyInTerm: Term }[];
+  /** The number of the last batch that was sent. */
   number: number;
   /** Batches may have been lost since the last resend. */
   mayHaveLostBatches: boolean;
@@ -124,11 +128,15 @@ export class PeerMessenger implements PeerReceiver {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #atIterationEnd: Turn;
+  /** A random ID of this run of the process. */
   readonly #incarnation: number;
   readonly #oldPeers: OldPeers;
+  /** Carries messages to etcd members during a migration from etcd. */
   readonly #direct: DirectRoute | undefined;
   readonly #encoder = new MessageEncoder();
-  /** Its chunks are small, because an entry keeps the batches around it in memory. */
+  /**
+   * Holds the copies of received batches. Its chunks are small, because an entry keeps the batches around it in memory.
+   */
   readonly #slab = new ByteSlab(4096);
   readonly #outboxes = new Map<MemberId, PeerOutbox>();
   /** The outboxes that have something to send. */
@@ -173,7 +181,10 @@ export class PeerMessenger implements PeerReceiver {
     for (let i = 0; i < envelopes.length; i++) this.#enqueue(envelopes[i] as Envelope);
   }
 
-  /** @returns false if the request is large or cannot be bound, or if the leader is etcd or has not sent a frame yet. */
+  /**
+   * Forwards a request with the entry at which its permissions were checked, for the leader of that term only. @returns
+   * false if the request is large or cannot be bound to the term, or if the leader is etcd or has not sent a batch yet.
+   */
   forwardChecked(to: MemberId, proposal: ClientProposal, { term, index }: EntryId): boolean {
     const { forwarded, spans, member } = this.#dependencies;
     const outbox = this.#outboxOf(to);
@@ -351,8 +362,8 @@ export class PeerMessenger implements PeerReceiver {
   }
 
   /**
-   * An ordinary link report waits behind entries, since it measures their path. A bypass report is sent at once, in its
-   * own batch.
+   * An ordinary link report waits behind entries, since it measures their path. A bypass report is for when that path
+   * is blocked, so it is sent at once, in its own batch and on a second connection.
    */
   #enqueueReport(to: MemberId, report: Uint8Array, route: Parameters<SendReport>[2]): void {
     if (this.#isStopped || this.#direct?.carries(to) === true || this.#oldPeers.has(to)) return;

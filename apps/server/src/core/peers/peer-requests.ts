@@ -12,7 +12,9 @@ export const PeerRequestKind = {
   entryParts: 6,
   traces: 7,
   trace: 8,
+  /** A member's status report. */
   condition: 9,
+  /** The times and clients of revisions. */
   changes: 10,
   migration: 11,
   leaderLease: 12,

@@ -56,6 +56,7 @@ export class Peers {
     return this.#messenger?.forwardChecked(leader, proposal, checkedAt) === true;
   }
 
+  /** Sends a forwarded proposal back to its sender, which must check its permissions again. */
   returnProposal(sender: MemberId, message: ProposeMessage): void {
     this.#messenger?.returnProposal(sender, message);
   }

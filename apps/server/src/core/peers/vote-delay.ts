@@ -24,9 +24,9 @@ type Dependencies = Readonly<{
 type Confirmation = { readonly term: Term; atMs: number; leaseMs: number; isLeaseRequested: boolean };
 
 /**
- * Keeps this member from electing a leader while the previous one may rely on its confirmation
- * (`LeaderLease`). Raft ignores candidates while it knows a leader; this covers a member that has
- * restarted or has forgotten its leader early. Delaying vote responses withholds its own vote too.
+ * Keeps this member from electing a leader while the previous one may still rely on its confirmation, which is its
+ * response to a ReadIndex heartbeat (`LeaderLease`). Raft ignores candidates while it knows a leader; this covers a
+ * member that has restarted or has forgotten its leader early. Delaying vote responses withholds its own vote too.
  */
 export class VoteDelay {
   readonly #dependencies: Dependencies;

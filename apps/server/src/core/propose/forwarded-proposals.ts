@@ -45,12 +45,13 @@ type Tracked = {
   /** It can enter the log only in that term, and this member would see it there. */
   isBound: boolean;
   batch: SentBatch | undefined;
-  /** The previous sweep has already seen it, so the next one abandons it. */
+  /** The previous sweep for timed-out requests has already seen it, so the next one abandons it. */
   wasSeenBySweep: boolean;
 };
 
 type Dependencies = Readonly<{
   raft: Pick<RaftNode, "id" | "term" | "isLeader">;
+  /** `isMigrating`: the cluster is being migrated from etcd, so the leader may be an etcd member. */
   policy: Pick<EtcdCompatibility, "isMigrating">;
   /** The request may or may not be committed. */
   lost(serial: number): void;
@@ -86,7 +87,10 @@ export class ForwardedProposals {
     this.#clock = ports.clock;
   }
 
-  /** A client's request is about to be proposed for the first time. */
+  /**
+   * A client's request is about to be proposed for the first time. Without the feature gate `FaultMasking`, it is never
+   * proposed again.
+   */
   register(proposal: ClientProposal): void {
     if (this.#options.raft.masksFaults === false || this.#dependencies.policy.isMigrating) return;
     this.#track(proposal.proposalId, proposal);

@@ -22,14 +22,14 @@ export class HeldProposals {
   readonly #clock: Clock;
   readonly #bytesMax: number;
   readonly #waitMs: number;
-  /** Oldest first, and by serial where there is one. */
+  /** Oldest first, keyed by the serial of the request where there is one. */
   readonly #held = new Map<number | symbol, Held>();
   #sweepAtMs = Number.NEGATIVE_INFINITY;
   #bytes = 0;
   /** The expiry time of each proposal, keyed by the buffer of its entry. */
   readonly #expiryByEntry = new WeakMap<Uint8Array, number>();
 
-  /** @param options how long a caller waits, in milliseconds. */
+  /** @param options how long a caller waits, and the most bytes of proposals that may wait here. */
   constructor(options: { requestTimeoutMs: number; heldBytes?: number | undefined }, ports: { clock: Clock }) {
     this.#bytesMax = Math.min(options.heldBytes ?? heldBytesMax, heldBytesMax);
     this.#waitMs = options.requestTimeoutMs;

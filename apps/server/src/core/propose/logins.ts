@@ -39,6 +39,7 @@ type LoginDependencies = Readonly<{
   requests: PendingRequests;
   proposals: Proposals;
   writes: WriteQueue;
+  /** Maps a caller to its flow: the requests of one user on one connection, which are scheduled as a unit. */
   flows: Flows;
   scheduler: Pick<Scheduler, "onWork">;
   readSpans?: ReadSpans;

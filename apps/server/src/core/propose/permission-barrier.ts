@@ -11,7 +11,8 @@ type Dependencies = Readonly<{
 /**
  * Apply does not check who requested a compaction, an alarm, a lease or a membership change, and this member's
  * users and roles may be outdated. So such a request waits for a read index and is checked again, each time
- * before it is sent to the leader. `LeaderPermissions` has the one exception.
+ * before it is sent to the leader. The one exception is a first attempt for which the leader confirms that no
+ * permission has changed (`LeaderPermissions`).
  */
 export class PermissionBarrier {
   readonly #dependencies: Dependencies;

@@ -40,6 +40,7 @@ type PendingChange = { readonly change: ConfChange; retry: Timer | undefined };
  * applier sends the response of a successful request, which it finds by the request ID in the entry.
  */
 export class Proposals {
+  /** Repeats a request's permission check after a ReadIndex, before the request is sent to the leader. */
   readonly barrier: PermissionBarrier;
   readonly #dependencies: ProposalDependencies;
   readonly #held: HeldProposals;
@@ -159,7 +160,7 @@ export class Proposals {
     this.#fail(serial, this.#dependencies.leadership.timeoutError(this.#clock.monotonicMs() - waitedMs));
   }
 
-  /** As `giveUp`, for a write that was still queued. */
+  /** Like `timeOut`, for a write that was still queued. */
   timedOutUnproposed(serial: number, waitedMs: number): void {
     if (this.#dependencies.leadership.leader === undefined) this.#fail(serial, { code: "server/deadline" });
     else this.#fail(serial, this.#dependencies.leadership.timeoutError(this.#clock.monotonicMs() - waitedMs));

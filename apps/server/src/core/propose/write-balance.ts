@@ -8,15 +8,16 @@ const expectedMs = 3000;
 
 /**
  * Detects whether all writers are about equally heavy, in which case `WriteQueue` allows more writes in flight. A small
- * window costs throughput, and helps only a writer that sends far less than another: equal writers would wait just as
- * long in the queue instead.
+ * window of writes in flight costs throughput, and helps only a writer that sends far less than another: equal writers
+ * would wait just as long in the queue instead.
  */
 export class WriteBalance {
   /** True while the member is busy, and has no light client or connection. */
   isEven = false;
   readonly #busyMs: number;
-  /** The flows whose `periodWriteMs` is not zero. */
+  /** The flows (the requests of one user on one connection) that have written in this period. */
   #flows: Flow[] = [];
+  /** The estimated CPU time of the writes that other members have proposed in this period. */
   #remoteMs = 0;
   #endMs = Number.NEGATIVE_INFINITY;
   #lightUntilMs = Number.NEGATIVE_INFINITY;

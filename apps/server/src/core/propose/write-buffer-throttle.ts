@@ -1,3 +1,4 @@
+// The store keeps applied changes in an in-memory write buffer until they are flushed to the database.
 import type { Mvcc } from "@quorate/mvcc";
 
 type Store = Pick<Mvcc, "writeBufferBytes" | "onHeadDrained">;

@@ -40,6 +40,7 @@ type Dependencies = Readonly<{
   scheduler: Scheduler;
   waits: Pick<QueueWaits, "record">;
   requests: PendingRequests;
+  /** `onHeadDrained` calls back when a flush has drained the store's buffer of unflushed changes. */
   mvcc: Pick<Mvcc, "writeBufferBytes" | "onHeadDrained"> & KeyCounter;
   log: Readonly<{ lastIndex: number }>;
   progress: Pick<ApplyProgress, "backlog" | "applied">;
@@ -113,6 +114,7 @@ export class WriteQueue implements RequestOwner {
   readonly #clock: Clock;
   readonly #queue: FairQueue<QueuedWrite>;
   readonly #tickets = new IdMap<Ticket<QueuedWrite>>();
+  /** The usual window, and the larger one for when all writers are equally heavy. */
   readonly #narrowWindow: WriteWindow;
   readonly #wideWindow: WriteWindow;
   readonly #balance: WriteBalance;
@@ -132,7 +134,7 @@ export class WriteQueue implements RequestOwner {
   #queuedBytes = 0;
   #isResuming = false;
   #overdueUntilMs = Number.NEGATIVE_INFINITY;
-  /** The index of the last of these writes that was applied. */
+  /** The index of the last write from this queue that was applied. */
   #lastIndex = 0;
 
   constructor(
@@ -163,8 +165,8 @@ export class WriteQueue implements RequestOwner {
   }
 
   /**
-   * @param propose replaces the usual admission checks. Its caller remains the request's owner, and must limit the
-   * number of its requests.
+   * @param propose replaces the usual checks and proposal. Its caller then keeps handling the request's cancellation
+   * and timeout, and must limit the number of its requests.
    */
   add(flow: Flow, request: WriteRequest, propose?: () => boolean): void {
     const nowMs = this.#dependencies.scheduler.recentMs;

@@ -28,7 +28,7 @@ export class WriteWindow {
   #isMeasuringBase = false;
   #adjustedMs = Number.NEGATIVE_INFINITY;
 
-  /** @param units the smallest size, in minimum windows. */
+  /** @param unitMs the minimum window. @param units the smallest size of this one, in minimum windows. */
   constructor(unitMs: number, units = 1) {
     this.#unitMs = unitMs;
     this.#minMs = units * unitMs;

@@ -13,6 +13,7 @@ const firstChunkKeys = 10;
 /** A `RangeStream` call. */
 export type StreamedRange = Readonly<{
   serial: number;
+  /** The client and request to which the time of the call is charged. */
   account: WorkAccount;
   query: RangeQuery;
   snapshot: Snapshot;
@@ -37,6 +38,7 @@ const noTotals: RangeTotals = { count: 0, more: false };
  */
 export class RangeStream implements PacedJob, RequestOwner {
   readonly isRejectable = true;
+  /** A sort holds megabytes between the steps of the read, so it needs one of the pacer's few slots. */
   readonly isCostly: boolean;
   readonly #dependencies: ResponseDependencies;
   readonly #call: StreamedRange;
@@ -46,7 +48,7 @@ export class RangeStream implements PacedJob, RequestOwner {
   /** Records that have been read and not sent. */
   readonly #bufferedRecords: Uint8Array[] = [];
   #bufferedBytes = 0;
-  /** Set by a step that ended because it waits for a reader thread. */
+  /** Set by a step that ended because it waits for a thread that reads from the database. */
   #wait: Wait | undefined;
   #chunkKeys = firstChunkKeys;
 

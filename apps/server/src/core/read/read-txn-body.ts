@@ -13,8 +13,9 @@ import {
 } from "@quorate/state-machine";
 
 /**
- * The response to a read-only transaction. It is a class rather than a closure because V8 gives each newly created
- * generator function its own prototype, which slows down its callers.
+ * The response to a read-only transaction, which `write` encodes from a snapshot, yielding now and then so that other
+ * work can run. It is a class rather than a closure because V8 gives each newly created generator function its own
+ * prototype, which slows down its callers.
  */
 export class ReadTxnBody extends RetainedTxn implements DeferredResponse {
   /** The parent of the spans of its ranges, while they are to be traced. */

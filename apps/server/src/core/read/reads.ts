@@ -29,7 +29,10 @@ import { ifSampled } from "../tracing/sampled.js";
 import type { StageRecorder } from "../tracing/stages.js";
 import { RangeStream } from "./range-streams.js";
 
-/** A read of keys or of the member list. "store-news" requests an update for an API thread's read replica. */
+/**
+ * A read of keys or of the member list. With "store-news", a thread that serves client sockets (an API thread) requests
+ * the latest changes for its read replica, from which it serves reads itself.
+ */
 type ReadRequest = Extract<ToCore, { kind: "range" | "range-stream" | "read-txn" | "member-list" | "store-news" }>;
 
 type ReadDependencies = Readonly<{
@@ -41,8 +44,10 @@ type ReadDependencies = Readonly<{
   headers: ResponseHeaders;
   access: Access;
   spans: ReadSpans;
+  /** Records when each request passes each stage, to explain slow ones. */
   stages: StageRecorder;
   scheduler: Scheduler;
+  /** Maps a caller to its flow: the requests of one user on one connection, which are scheduled as a unit. */
   flows: Flows;
 }>;
 
@@ -204,7 +209,7 @@ export class Reads {
       let parent = result === undefined ? span?.trace : undefined;
       const write = (out: ResponseWriter) => writeRange(out.raw(header), snapshot, query, parent);
       const onFirstPassEnd = (failure: ErrorDetail | undefined): ErrorDetail | undefined => {
-        parent = undefined; // Only the first pass has a span.
+        parent = undefined; // A large response is encoded twice. Only the first pass has a span.
         const errorDetail = failure ?? this.#findLateRejection(revision);
         this.#recordRange(span, startMs, errorDetail);
         return errorDetail;

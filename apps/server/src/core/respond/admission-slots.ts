@@ -4,8 +4,8 @@ import type { WorkAccount } from "../schedule/scheduler.js";
 type Waiter<Job> = Readonly<{ job: Job; admitted: () => void }>;
 
 /**
- * A weighted semaphore for responses that hold memory between their steps, however small their chunks are, such as
- * sorts. Jobs beyond the total weight wait, and are admitted fairly by client.
+ * A weighted semaphore for large responses (jobs) that are built in steps and hold memory in between, however small
+ * their chunks are, such as sorts. Jobs beyond the total weight wait, and are admitted fairly by client.
  */
 export class AdmissionSlots<Job extends Readonly<{ account: WorkAccount }>> {
   readonly #weightMax: number;

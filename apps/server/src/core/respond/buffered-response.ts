@@ -6,6 +6,7 @@ import type { ResponseDependencies } from "./responses.js";
 
 /**
  * Sends a large response that is already in memory, in chunks as its client reads. Its memory is counted until the end.
+ * The API layer calls `pull` for each chunk, and the pacer then schedules a `step`, which sends it.
  */
 export class BufferedResponse implements PacedJob, RequestOwner {
   readonly oldestRevision = undefined;

@@ -13,6 +13,7 @@ import { SpillFile, type SpillRequest } from "./spill-file.js";
 
 /** A response that is produced in steps. */
 export interface PacedJob {
+  /** The client and request to which the time of its steps is charged. */
   readonly account: WorkAccount;
   /** The oldest revision that it keeps from physical compaction, if any. */
   readonly oldestRevision: Revision | undefined;
@@ -24,7 +25,10 @@ export interface PacedJob {
   readonly operations?: number;
   /** For a watch response: how long its client has read nothing. */
   readonly stalledMs?: () => number;
-  /** The job has lost its admission slot, and must drop the state that it can recompute. */
+  /**
+   * The job has lost its admission slot, which is its permit to hold much memory, and must drop the state that it can
+   * recompute.
+   */
   suspend?(): void;
   /** How often it has been suspended after it had sent something. */
   readonly suspensions?: number;
@@ -40,7 +44,9 @@ export interface PacedJob {
 
 /** More costly responses at a time would be no faster, since they share one thread. */
 const costlyMax = 4;
-/** A transaction with more operations is costly. The smaller ones in progress have at most the second number together. */
+/**
+ * A transaction with more operations is costly. The smaller ones in progress have at most `operationsHeldMax` together.
+ */
 export const operationsCostlyFrom = 1000;
 const operationsHeldMax = 16_000;
 /** The minimum charge for a step, so that the budget also runs out under a simulated clock. */
@@ -79,7 +85,7 @@ export class ResponsePacer {
   /** Jobs whose next step is queued in the scheduler, and jobs whose next step waits for memory. */
   readonly #scheduled = new Map<PacedJob, Ticket<Queued>>();
   readonly #awaitingMemory = new Set<PacedJob>();
-  /** Jobs that wait for a reader thread. */
+  /** Jobs that wait for a thread that reads from the database for them. */
   readonly #awaitingReader = new Set<PacedJob>();
   /** Jobs that wait for their clients, and since when. */
   readonly #awaitingClient = new Map<PacedJob, number>();
@@ -275,8 +281,8 @@ export class ResponsePacer {
   }
 
   /**
-   * Registers the job's revision and client with the owner of the database file, which limits how long a compaction
-   * waits for it.
+   * Registers the job's revision and client with `store.owner`, which arbitrates the uses of the database file and
+   * limits how long a compaction waits for the job.
    */
   #holdRevision(job: PacedJob): void {
     const revision = job.oldestRevision;

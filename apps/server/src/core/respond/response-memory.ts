@@ -76,7 +76,9 @@ export class ResponseMemory {
     return bytes <= this.#smallBytes || (bytes <= atOnceChunksMax * this.bounds.chunkBytes && !this.isTight);
   }
 
-  /** True when a response of `bytes` so far, of which `heldBytes` are counted, may stay in memory. */
+  /**
+   * True when a response that has grown to `bytes` may stay in memory. `heldBytes` of those are already counted here.
+   */
   mayKeep(bytes: number, heldBytes: number): boolean {
     return bytes <= this.#smallBytes || (bytes <= this.bounds.rangeBytes && !this.#isTightWith(bytes - heldBytes));
   }

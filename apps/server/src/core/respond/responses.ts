@@ -10,6 +10,7 @@ import type { SpillFile, SpillRequest } from "./spill-file.js";
 /** A response to a unary call, which `body` encodes from a snapshot of the store. */
 export type Response = Readonly<{
   serial: number;
+  /** The client and request to which the time for encoding it is charged. */
   account: WorkAccount;
   body: DeferredResponse;
   /** The request has changed the store, so no error may suggest that it was rejected. */
@@ -28,8 +29,8 @@ export type ResponseDependencies = Readonly<{
 }>;
 
 /**
- * Reader threads can measure a range without its values. A range with more chunks arrives sooner if it is only measured
- * first, and then sent while it is read.
+ * The threads that read long ranges can measure one without its values. A range with more chunks than this arrives
+ * sooner if it is only measured first, and then sent while it is read.
  */
 const bufferedChunksMax = 64;
 
@@ -46,6 +47,7 @@ export function respond(parts: ResponseDependencies, response: Response): void {
 class ResponseJob implements PacedJob, RequestOwner {
   readonly account: WorkAccount;
   readonly isAbandonable = true;
+  /** It holds megabytes between its steps, so it needs one of a few admission slots. Losing its slot suspends it. */
   isCostly: boolean;
   /** The transaction's operations. It stays 0 for a response that completes in its first step, as most do. */
   operations = 0;
@@ -60,6 +62,7 @@ class ResponseJob implements PacedJob, RequestOwner {
   #remainingBytes: number | undefined;
   /** The unsent parts of a buffered response, in reverse order. */
   #bufferedParts: Uint8Array[] = [];
+  /** The bytes that it keeps in memory, as counted in `ResponseMemory`. */
   #heldBytes = 0;
   #isFirstPassEnded = false;
   #sentBytes = 0;

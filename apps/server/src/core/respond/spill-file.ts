@@ -6,6 +6,7 @@ import { lengthOf } from "@quorate/state-machine";
 /** Dirty pages would count against a container's memory, and delay the syncs of the WAL. */
 const syncEveryBytes = 4 * 1024 * 1024;
 
+/** `bytes` is the disk space to reserve. `cancel` is called if the store revokes the reservation. */
 export type SpillRequest = Readonly<{ bytes: number; cancel(error: MvccError): void }>;
 
 /**

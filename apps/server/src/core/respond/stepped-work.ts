@@ -6,7 +6,8 @@ import type { PacedJob, ResponsePacer } from "./pacer.js";
 export type Outcome<Result> = { result: Result } | { errorDetail: ErrorDetail };
 
 /**
- * Runs a generator's steps in the scheduler, charged to `account`. `done` is called once, and not before this returns.
+ * Runs a generator one step (up to its next `yield`) at a time in the scheduler, so that other work runs in between.
+ * The time is charged to the client in `account`. `done` is called once, and not before this returns.
  */
 export function runPaced<Result>(
   pacer: ResponsePacer,

@@ -58,7 +58,7 @@ export class FairQueue<Item> {
     return this.#root.size;
   }
 
-  /** The number of a flow's items, in all its queues. */
+  /** The number of items of a flow (one user on one connection), in all its queues. */
   sizeOf({ client, connection }: Flow): number {
     return this.#root.children?.get(client)?.children?.get(connection.id)?.size ?? 0;
   }

@@ -19,7 +19,7 @@ export type Flow = {
   lastWriteMs: number;
   /** When its last write arrived. It is set back after a pause, which lets a few writes bypass the write queue. */
   wroteAtMs: number;
-  /** Belongs to the `WriteBalance`. */
+  /** The estimated CPU time of its writes in the current period of `WriteBalance`, which maintains it. */
   periodWriteMs: number;
   /** Belongs to the `FlowObserver`, which finds its counters here without a lookup. */
   usage: unknown;
@@ -52,7 +52,7 @@ export class Flows {
   #lastConnection = "";
   #lastFlow = this.internal;
 
-  /** @param state without it, as in an API thread, tokens name no user. */
+  /** @param state without it, as in a thread that only serves client sockets, tokens name no user. */
   constructor(state?: Pick<MemberState, "auth">) {
     this.#state = state;
   }

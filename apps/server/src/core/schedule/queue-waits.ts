@@ -6,7 +6,7 @@ import type { WorkAccount } from "./scheduler.js";
 
 /** A shorter wait is just the rest of an event loop iteration. */
 const waitMsMin = 1;
-/** A large response waits before each of its steps. Only the first waits get spans. */
+/** A large response is built in steps, and waits before each. Only the first waits get spans. */
 const spansMax = 64;
 
 /** Records in a request's traces how long it has waited in the scheduler or the write queue. */

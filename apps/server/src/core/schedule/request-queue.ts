@@ -7,7 +7,10 @@ import type { QueueKind, Queued, Scheduler, Task } from "./scheduler.js";
 type Request = Extract<ToCore, { serial: number }>;
 type Dependencies = Readonly<{ scheduler: Scheduler; requests: PendingRequests }>;
 
-/** Handles a request now if the scheduler allows that, and otherwise when its flow is due. */
+/**
+ * Handles a request now if the scheduler allows that, and otherwise when its flow (the requests of its user on its
+ * connection) is due.
+ */
 export function scheduleRequest<R extends Request>(
   dependencies: Dependencies,
   queueKind: QueueKind,

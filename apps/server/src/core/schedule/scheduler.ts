@@ -6,7 +6,7 @@ import type { SchedulingOptions } from "../contract/core-options.js";
 import { FairQueue, type Ticket } from "./fair-queue.js";
 import type { Flow } from "./flows.js";
 
-/** The flow and the request to which the time of some work is charged. */
+/** The flow (the requests of one user on one connection) and the request to which the time of some work is charged. */
 export type WorkAccount = Readonly<{ flow: Flow; request: ToCore | undefined }>;
 
 /** A short unit of client work. */
@@ -49,7 +49,10 @@ const applyBudgets = 4;
 export class Scheduler {
   /** Called with all time that is charged to an account, several times for each request. */
   onWork: ((account: WorkAccount, ms: number) => void) | undefined = undefined;
-  /** Writes that wait elsewhere count toward the bound of the queue. In an API thread, so do reads. */
+  /**
+   * Writes that wait elsewhere count toward the bound of the queue. In a thread that only serves client sockets, so do
+   * reads.
+   */
   writes: Pick<FairQueue<unknown>, "size" | "sizeOf"> = new FairQueue(1);
   /**
    * Converts elapsed time to the time that a client is charged. Budgets count elapsed time, since they bound how long

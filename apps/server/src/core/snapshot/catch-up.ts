@@ -18,12 +18,14 @@ const catchUpEntriesDefault = 5000;
 type Dependencies = Readonly<{
   state: {
     readonly mvcc: Pick<Mvcc, "size">;
+    /** Both concern a migration from etcd. A member whose log ends before `unreplayableIndex` needs a snapshot. */
     readonly compatibility: Pick<EtcdCompatibility, "unreplayableIndex" | "isMigrating">;
   };
   raft: Pick<RaftNode, "status" | "isLeader">;
   log: Pick<MemoryLog, "firstIndex" | "lastIndex">;
   inputQueue: Pick<InputQueue, "push">;
   compacted: CompactedLog;
+  /** `pinnedIndex` is the index of the oldest snapshot that is being sent, or was a moment ago. */
   snapshotSender: Pick<SnapshotSender, "pinnedIndex">;
 }>;
 type Options = Pick<RaftOptions, "catchUpEntries" | "catchUpBytes">;

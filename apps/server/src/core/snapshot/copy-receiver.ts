@@ -3,10 +3,10 @@ import { equalBytes, type SnapshotSink } from "@quorate/common/internal";
 import type { FileOperationQueue } from "./file-operation-queue.js";
 import { ReceivedFile } from "./received-file.js";
 
-/** A copy that another member begins or resumes to send. The same header means the same bytes. */
+/** A copy of the database that another member begins or resumes to send. The same header means the same bytes. */
 export type Transfer = Readonly<{ from: MemberId; header: Uint8Array; sizeBytes: number; path: string }>;
 
-/** The steps that differ between a snapshot and a repair. */
+/** The steps that differ between a snapshot and a repair, which replaces a corrupt database with a peer's copy. */
 export type TransferHooks = Readonly<{
   /** Runs before the first byte is written. @throws when the copy does not fit. */
   ensureFreeSpace(): Promise<void>;

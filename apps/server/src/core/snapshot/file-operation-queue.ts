@@ -6,7 +6,7 @@ export class FileOperationQueue {
   readonly #files: FileCalls;
   #last: Promise<unknown> = Promise.resolve();
 
-  /** Without a store thread, as in a simulation, file operations block this thread. */
+  /** Without the store's worker thread, as in a simulation, file operations block this thread. */
   constructor({ hasStoreThread }: Readonly<{ hasStoreThread: boolean }>) {
     this.#files = hasStoreThread ? backgroundCalls : blockingCalls;
   }

@@ -42,6 +42,7 @@ type LogDependencies = Readonly<{
   raft: Pick<RaftNode, "confState" | "isLeader" | "status">;
   compacted: Pick<CompactedLog, "compact">;
   catchUp: Pick<CatchUp, "release">;
+  /** Delays a snapshot record while the log is still needed to prove where this member's data came from. */
   origins: Pick<OriginGuard, "mayRecordSnapshot">;
 }>;
 
@@ -55,7 +56,9 @@ export class LogCompaction {
   readonly #snapshotCount: number;
   readonly #catchUpEntries: number;
   readonly #catchUpBytes: number;
+  /** The size to which the log in memory is trimmed, as far as the followers have its entries. */
   readonly #tailBytes: number;
+  /** The bytes beyond `#catchUpBytes` that entries which wait for apply may take. */
   readonly #backlogBytes: number;
   readonly #trimEvery: number;
   readonly #clock: Clock;
@@ -135,7 +138,7 @@ export class LogCompaction {
       if (!isTransient(error)) throw error; // what is not durable in the database is in the log
     }
     if (!this.#mayRecord(mvcc.durable)) return;
-    // The record only shortens the next start: it is not worth waiting for free space.
+    // The record only shortens the next start, so the stop does not wait for free space to write it.
     let timer: Timer | undefined;
     await new Promise<void>((done) => {
       const pollDiskFull = (): void => {

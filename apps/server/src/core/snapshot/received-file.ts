@@ -80,6 +80,7 @@ export class ReceivedFile {
       from += written;
       this.bytes += written;
     }
+    // This releases the chunk's memory at once, so the caller must not use the chunk again.
     free(chunk);
     if (this.bytes - this.#syncedBytes < syncEveryBytes) return;
     this.#syncedBytes = this.bytes;

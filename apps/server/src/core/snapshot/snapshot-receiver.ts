@@ -15,6 +15,7 @@ type ReceiverDependencies = Readonly<{
   state: { readonly mvcc: Pick<Mvcc, "applied"> };
   progress: Pick<ApplyProgress, "commit">;
   inputQueue: Pick<InputQueue, "push">;
+  /** `rest` pauses background work, so that it leaves the disk to the WAL's syncs. */
   pacing?: Pick<Pacing, "rest">;
 }>;
 type Options = Readonly<{ databasePath: string; hasStoreThread: boolean }>;

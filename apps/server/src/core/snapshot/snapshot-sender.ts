@@ -37,6 +37,7 @@ const failedDelayMs = 5000;
 
 type SenderDependencies = Readonly<{
   state: { readonly member: MemberId; readonly mvcc: Pick<Mvcc, "applied"> };
+  /** `backup` copies the database to a file. `backupForPeer` may instead read from the live file. */
   copies: Pick<PeerCopies, "backup" | "backupForPeer">;
   /** The first entry that can still be sent, from memory or from the WAL. */
   log: { readonly firstIndex: LogIndex };
@@ -144,7 +145,8 @@ export class SnapshotSender {
     }
     const copyId = this.#ports.random.integer(0, 2 ** 47);
     const { signal } = this.#stopping;
-    // With a direct route the receiver may be an etcd member, whose snapshot is converted from a copy.
+    // The direct route exists only while the cluster migrates from etcd. The receiver may then be an etcd member, whose
+    // snapshot is converted from a copy.
     const backupPromise =
       this.#ports.network?.direct !== undefined
         ? copies.backup(signal, { purpose: "peer" })

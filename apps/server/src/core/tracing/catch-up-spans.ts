@@ -8,6 +8,10 @@ const spansMax = 1000;
 
 export type TracedStream = Readonly<{ trace?: SpanContext | undefined }>;
 
+/**
+ * `spans` counts the stream's spans so far, `steps` the reads of the history in this one, and `waits` those that found
+ * the stream full.
+ */
 type CatchUp = { span: Span | undefined; spans: number; steps: number; waits: number };
 
 /** One span for each period in which a sampled watch stream has watchers that are behind. */

@@ -15,7 +15,7 @@ type Episode = { startMs: number | undefined; lastMs: number; hasRecovered: bool
 
 /** A fault that returns after this long is another fault. */
 const quietMs = 5000;
-/** No finding looks further back, so a fault that has ended this long ago is not reported. */
+/** No diagnosis looks further back, so a fault that has ended this long ago is not reported. */
 const reportedMs = 60_000;
 
 /** Remembers when the latest fault of each kind began, so that a diagnosis does not blame it for earlier events. */

@@ -5,7 +5,7 @@ export type Interruption = Readonly<{
   kind: InterruptionKind;
   startMs: number;
   endMs: number;
-  /** The other end of a link. */
+  /** The peer, if the cause is that member or the network link to it. */
   peer?: MemberId | undefined;
 }>;
 

@@ -53,8 +53,9 @@ export interface ApplySpan {
  *
  * docs/tracing.md shows the tree of a put. Raft, the WAL and the store make most of it; this class
  * gives them their parents, carries trace contexts between members, and adds `core.apply` and
- * `core.watch`. With a verbose tracer it also adds `core.propose`, `core.replicate` and the spans
- * of `FollowerSpans`, which then are the parents of the WAL's and the other members' spans.
+ * `core.watch`. With a verbose tracer, which is for spans that repeat those of the packages, it also adds
+ * `core.propose`, `core.replicate` and the spans of `FollowerSpans`, which then are the parents of the WAL's and the
+ * other members' spans.
  */
 export class ProposalSpans {
   /** Creates Raft's spans. */
@@ -187,7 +188,7 @@ export class ProposalSpans {
     this.#propose(serial, parent, undefined);
   }
 
-  /** These entries go back to the member that has forwarded them. */
+  /** These entries go back to the member that has forwarded them, because it may have checked outdated permissions. */
   returned(entries: readonly Pick<Entry, "kind" | "data">[]): void {
     for (const entry of entries) this.dropped(this.#keyOf(entry), "core/permissions-changed");
   }

@@ -21,8 +21,8 @@ type Waiting = WaitingRequest & { readonly span: Span; applyWaitSpan: Span | und
 
 /**
  * Spans of reads, under the call's server span: `core.wait-applied` while a read waits for this
- * member to reach its read index, and `core.read-txn` while a transaction is executed. A verbose
- * tracer adds `core.read-index` around the whole wait, and `core.range` around the store's span.
+ * member to reach its read index, and `core.read-txn` while a transaction is executed. The optional verbose tracer adds
+ * `core.read-index` around the whole wait, and `core.range` around the store's span.
  */
 export class ReadSpans {
   readonly #tracer: Tracer | undefined;

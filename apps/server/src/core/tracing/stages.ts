@@ -9,7 +9,7 @@ export type LogWrite = {
   readonly last: LogIndex;
   /** This member led when it wrote them. */
   readonly isLeader: boolean;
-  /** When the driver began to step the inputs that contained them. */
+  /** When Raft began to step the inputs that contained them. */
   readonly arrivedMs: number;
   /** When they were submitted to the WAL thread. */
   readonly submittedMs: number;
@@ -63,6 +63,7 @@ const latestSyncsMin = 3;
  * and the timestamps that a batch shares are recorded once. Under load, records last only a few seconds.
  */
 export class StageRecorder {
+  /** The periods in which this member could not work on requests, and when each of its faults began. */
   readonly interruptions: Interruptions;
   readonly onsets = new FaultOnsets();
   readonly #clock: Clock;
@@ -93,7 +94,7 @@ export class StageRecorder {
     this.interruptions = new Interruptions(ports.clock.monotonicMs());
   }
 
-  /** The driver begins to step a batch of inputs. */
+  /** Raft begins to step a batch of inputs. */
   iterationStarted(): void {
     this.#iterationStartMs = this.#clock.monotonicMs();
   }

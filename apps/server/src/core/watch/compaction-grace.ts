@@ -2,6 +2,7 @@ import type { Clock, Revision, Timer } from "@quorate/common";
 import type { WatchHub } from "@quorate/mvcc";
 import type { FileOwner, GracePeriod, HistoryRetention } from "@quorate/mvcc/internal";
 
+/** How often it is decided again whether a compaction keeps waiting. */
 const reviewMs = 100;
 /**
  * The delay is attributed to another client only if that one has stalled this much longer, so that two slow ones do not
@@ -9,6 +10,7 @@ const reviewMs = 100;
  */
 const reattributeAfterMs = 2000;
 
+/** A `Handle` identifies a watcher. `watchHub` is the store's registry of watchers. */
 type Dependencies<Handle> = Readonly<{
   watchHub: WatchHub<Handle>;
   owner: Pick<FileOwner, "beginGracePeriod">;
@@ -20,6 +22,7 @@ type Dependencies<Handle> = Readonly<{
 type Compaction<Handle> = {
   readonly grace: GracePeriod;
   readonly retention: HistoryRetention<Handle>;
+  /** The watcher whose client is named in the log as the cause of the delay. */
   slowest: Handle | undefined;
 };
 

@@ -7,6 +7,7 @@ import type { WorkAccount } from "../schedule/scheduler.js";
 
 /** The watch stream, which carries nothing else until all events of the large revision are sent. */
 export interface LargeDeliverySink {
+  /** The client to which the time of the delivery is charged. */
   readonly account: WorkAccount;
   /** False while the client has not read enough of what was sent. `LargeDelivery.resume` is called when it has. */
   readonly hasCapacity: boolean;
@@ -18,7 +19,10 @@ export interface LargeDeliverySink {
   ended(errorDetail: ErrorDetail | undefined): void;
 }
 
-/** Sends a watcher the events of one revision that does not fit into memory, at its client's pace. */
+/**
+ * Sends a watcher the events of one revision that does not fit into memory, at its client's pace. The pacer calls
+ * `step` for each chunk, and other work runs in between.
+ */
 export class LargeDelivery implements PacedJob {
   readonly isRejectable = false;
   readonly oldestRevision: Revision;

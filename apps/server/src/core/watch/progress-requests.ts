@@ -16,7 +16,7 @@ export class ProgressRequests<Handle, OwnStream extends Stream<Handle>> {
   readonly #watchHub: WatchHub<Handle>;
   readonly #respond: (stream: OwnStream) => void;
   readonly #waiting = new Map<OwnStream, number>();
-  /** Streams that wait only because the store has a revision that is not published yet. */
+  /** Streams that wait only because the store has a revision that is not published (delivered to the watchers) yet. */
   readonly #awaitingPublish = new Set<OwnStream>();
 
   constructor(watchHub: WatchHub<Handle>, respond: (stream: OwnStream) => void) {

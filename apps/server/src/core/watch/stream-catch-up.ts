@@ -8,11 +8,13 @@ const retryMs = 10;
 /** The minimum charge for a step, so that the budget also runs out under a simulated clock. */
 const stepMsMin = 0.01;
 /**
- * A busy thread has few iterations, and may apply more in each than one step reads. So a stream gets one more step for
- * every `stepBytes` that were applied since it last ran. A step reads twice as much, with the previous values.
+ * A busy thread has few event loop iterations, and may apply more in each than one step (one read of the history)
+ * covers. So a stream gets one more step for every `stepBytes` that were applied since it last ran. A step reads twice
+ * as much, with the previous values.
  */
 const keepUp = { stepBytes: 262_144, changeBytes: 128, stepsMax: 4 };
 
+/** `flow` (a user on a connection) and `request` say to whom the time is charged. A `Handle` identifies a watcher. */
 type Stream<Handle> = WorkAccount & TracedStream & Readonly<{ sink: WatchSink<Handle> }>;
 type Dependencies<Handle> = Readonly<{
   watchHub: WatchHub<Handle>;

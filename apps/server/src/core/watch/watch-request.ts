@@ -13,6 +13,7 @@ export type WatchPlan = Readonly<{
   startRevision: Revision | undefined;
   noPut: boolean;
   noDelete: boolean;
+  /** `prev_kv`: each event includes the key's previous value. */
   previous: boolean;
   progressNotify: boolean;
   fragment: boolean;

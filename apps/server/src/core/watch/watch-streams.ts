@@ -53,13 +53,13 @@ const messageOverheadBytes = 64;
  */
 const messageLimit = { bytesMax: 3_144_000, eventBytes: 256 };
 /**
- * The charge of a delivery against `deliveryBytes`: a base cost plus its events, up to the size beyond which they are
- * not copied immediately.
+ * The charge of a delivery against `deliveryBytes`, the budget for delivering one entry to all watchers: a base cost
+ * plus its events, up to the size beyond which they are not copied immediately.
  */
 const deliveryCost = { baseBytes: 2048, eventBytesMax: 65_536 };
 /**
- * The most responses that may wait behind a large revision. A limit is needed because the client can keep sending
- * requests meanwhile.
+ * The most responses that may wait on a stream while it sends a revision that does not fit into memory. A limit is
+ * needed because the client can keep sending requests meanwhile.
  */
 const heldMax = 100_000;
 const progressBatchMsMax = 500;
@@ -69,6 +69,7 @@ export type Watch = {
   readonly id: bigint;
   /** The ID, encoded as the `watch_id` field of a response. */
   readonly idField: Uint8Array;
+  /** Its part of the memory for watchers. */
   readonly allocation: Allocation;
   /** The user who created it; undefined if authentication was disabled then. */
   readonly user: string | undefined;
@@ -89,6 +90,7 @@ type Stream = {
   readonly caller: Caller;
   /** True once its credentials are invalid and another login would help. */
   readonly needsLogin: (() => boolean) | undefined;
+  /** The user and connection to which the scheduler charges the stream's work. */
   readonly flow: Flow;
   /** The last request that created a watcher. Time spent on catching up is attributed to it. */
   request: ToCore | undefined;
@@ -147,7 +149,7 @@ export class WatchStreams {
   readonly #inFlightBytesMin: number;
   readonly #onCorruption: CorePorts["onCorruption"];
   readonly #deliveryBytes: number;
-  /** Finite only while an entry is published. */
+  /** What is left of the budget for delivering an entry to its watchers. Finite only while an entry is published. */
   #deliveryBytesLeft = Number.POSITIVE_INFINITY;
   #delivered: DeliveryStats | undefined;
   readonly #catchUp: StreamCatchUp<Watch>;
@@ -355,7 +357,7 @@ export class WatchStreams {
     this.#progressRequests.published();
   }
 
-  /** @see WatchHub.announce */
+  /** Passes on a part of a large entry's changes before its commit. @see WatchHub.announce */
   announce(changes: readonly Change[]): void {
     this.#watchHub.announce(changes);
   }

@@ -8,6 +8,7 @@ const watcherBytes = 800;
 const intervalBytes = 200;
 const streamBytes = 4000;
 
+/** The part of the memory budget that watchers may use. Beyond it, the client with the most is rejected first. */
 export function watcherShare(limits: Limits, { memoryGauge }: Pick<CorePorts, "memoryGauge">): FairShare {
   return new FairShare({
     shareBytes: () => limits.heapShareBytes,

@@ -4,7 +4,7 @@ import type { RequestId } from "@quorate/state-machine";
 const serialBits = 48n;
 const serialModulus = 2 ** 48;
 
-/** Identifies one of several API threads that generate IDs for the same member. */
+/** Identifies one of several API threads (threads that serve client sockets) that generate IDs for the same member. */
 export type ApiThreadSlot = Readonly<{ threadIndex: number; threadCount: number }>;
 
 const singleThreadSlot: ApiThreadSlot = { threadIndex: 0, threadCount: 1 };

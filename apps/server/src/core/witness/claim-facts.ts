@@ -1,4 +1,5 @@
-// Collects from a running member the facts that the witness protocol in `claims.ts` needs.
+// Collects from a running member the facts that the witness protocol in `claims.ts` needs. By that protocol, one of two
+// voters claims in an external store (the witness) the right to continue alone.
 import type { LogIndex } from "@quorate/common";
 import { decodeConfChange, type MemoryLog, type RaftNode } from "@quorate/raft";
 import { addsThirdVoter, decodeMemberChanges, type MemberChange, type MemberState } from "@quorate/state-machine";
@@ -36,6 +37,9 @@ export function claimFactsOf(dependencies: FactDependencies): ClaimFacts {
   };
 }
 
+/**
+ * Counts the unapplied changes of the quorum. `outvotesSelf`: one of them removes this member or adds a third voter.
+ */
 function pendingChanges({ state, raft, log, progress }: FactDependencies): ClaimFacts["pending"] {
   const changes: MemberChange[] = [];
   for (let index = progress.applied.index + 1; index <= log.lastIndex; index++) {

@@ -1,3 +1,6 @@
+// A witness is an external store that arbitrates between two voters. It holds numbered records, which name the members
+// that have every committed entry. A claim is a record that names one member, which may then serve alone. A release
+// names both again.
 import type { MemberId, Term } from "@quorate/common";
 import type { Span } from "@quorate/common/internal";
 import type { MemberFiles } from "@quorate/datadir";
@@ -41,7 +44,7 @@ type StoreObstacle = "different-stores" | "unverified-store";
 export type WitnessReport = Readonly<{
   url: string;
   id: string;
-  /** The last one read. */
+  /** The last record that was read. */
   record: StoredRecord | undefined;
   /** Why the last access or check failed, and the time since the last one that succeeded. */
   problem: string | undefined;
@@ -77,8 +80,11 @@ export class ClaimKeeper {
   readonly #dependencies: Dependencies;
   readonly #timing: Timing;
   readonly #ports: CorePorts;
+  /** Makes the calls to the witness. Undefined if the cluster has none. */
   #link: WitnessLink | undefined;
+  /** Verifies that both voters see the same store. */
   #check: StoreCheck | undefined;
+  /** Writes the final record of a witness that has been removed. */
   #retirement: WitnessRetirement | undefined;
   #state: ClaimState = sharedQuorumState;
   #span: Span | undefined;

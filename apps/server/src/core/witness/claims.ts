@@ -30,6 +30,7 @@ export type ClaimFacts = Readonly<{
   isVoteStored: boolean;
   /** A leader may still serve reads under a lease that this member has confirmed. */
   isBoundByLease: boolean;
+  /** The last entry on this member's disk. */
   stored: Position;
   /** These two are as of the last applied entry. */
   voters: readonly MemberId[];

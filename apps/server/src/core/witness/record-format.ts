@@ -1,4 +1,5 @@
-// The stored form of a witness record (see `claims.ts`): one line of JSON, so that operators can read it.
+// The stored form of a witness record, which names the members that have every committed entry and so may continue
+// alone (see `claims.ts`). It is one line of JSON, so that operators can read it.
 import type { ClusterId, MemberId } from "@quorate/common";
 import type { WitnessRecord } from "./claims.js";
 

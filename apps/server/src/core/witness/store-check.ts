@@ -1,3 +1,5 @@
+// The witness is an external store in which one of two voters claims, by a numbered record, the right to continue
+// alone.
 import type { MemberId } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import type { CorePorts } from "../contract/core-options.js";
@@ -7,7 +9,10 @@ import { fromJson, type ReadBackResponse, type ReadBackRequest, readBack, toJson
 import type { VerifiedStore } from "./verified-store.js";
 import type { WitnessLink } from "./witness-link.js";
 
-/** These do not grow with the election timeout, because the status must be at most two minutes old. */
+/**
+ * The time between two checks, and how long a result counts. Neither grows with the election timeout, because the
+ * status must be at most two minutes old.
+ */
 const everyMs = 90_000;
 const validMs = 115_000;
 const retryMs = { min: 1000, max: 30_000 };
@@ -40,6 +45,7 @@ type Ports = Pick<CorePorts, "clock" | "logger" | "random"> & Readonly<{ failed(
 export class StoreCheck {
   /** Why this member's own part of the last check failed. */
   problem: string | undefined;
+  /** Makes this member's calls to the witness. */
   readonly #link: WitnessLink;
   readonly #verified: VerifiedStore;
   readonly #self: MemberId;
@@ -84,7 +90,8 @@ export class StoreCheck {
   /** Whether a check has passed at the store that this member has read last, perhaps before a restart. */
   get isStoreVerified(): boolean {
     const { client } = this.#link;
-    // Only 0.6.0, which did not record its verified store, can have made this claim. Its member may have no peer to ask.
+    // Only release 0.6.0, which did not record its verified store, can have made this claim. Its member may have no
+    // peer to ask.
     if (this.#verified.isUnknown) return client.latest?.members.join() === `${this.#self}`;
     return this.#verified.matches(client.fingerprints);
   }

@@ -1,3 +1,5 @@
+// The witness is an external store in which one of two voters claims, by a numbered record, the right to continue
+// alone.
 import type { Clock, Logger, MemberId } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import type { WitnessRecord } from "./claims.js";
@@ -14,7 +16,10 @@ const readIntervalPeriods = { min: 0.25, degradedMax: 5, healthyMax: 60 };
 /** Makes one call to the witness at a time, decides when to read it, and remembers how the last call ended. */
 export class WitnessLink {
   readonly client: WitnessClient;
-  /** It is loaded by the first read that succeeds, and so before any claim. */
+  /**
+   * Whether the peer is known to see a different store. It is loaded by the first read that succeeds, and so before any
+   * claim.
+   */
   readonly mismatch: StoreMismatch;
   /** Why the last call failed. */
   problem: string | undefined;
@@ -24,6 +29,7 @@ export class WitnessLink {
   readonly #ports: Readonly<{ clock: Clock; logger: Logger; failed(): void }>;
   #call: Promise<unknown> | undefined;
   #endedAtMs = Number.NEGATIVE_INFINITY;
+  /** The latest record must be read again before its successor is created. */
   #isOutdated = true;
   /** Successful reads do not show that a store which has rejected a write works again. */
   #hasWriteFailed = false;

@@ -28,7 +28,7 @@ export class BoltFile {
     return new BoltFile(openSync(path, "wx", 0o600));
   }
 
-  /** Opens a file that is there, and empty, for writing. @throws the system's error. */
+  /** Opens an existing, empty file for writing. @throws the system's error. */
   static fill(path: string): BoltFile {
     return new BoltFile(openSync(path, "r+"));
   }

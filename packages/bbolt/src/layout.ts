@@ -34,7 +34,10 @@ export type Meta = Readonly<{
   transaction: number;
 }>;
 
-/** The beginning of a page. */
+/**
+ * The beginning of a page. `count` is the number of elements, and `overflow` that of the further pages that it
+ * occupies.
+ */
 export type PageHeader = Readonly<{ id: number; flags: number; count: number; overflow: number }>;
 
 export function readUint64(bytes: Buffer, at: number): number {

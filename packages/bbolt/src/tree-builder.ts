@@ -10,7 +10,7 @@ import {
 } from "./layout.js";
 import type { PageOutput } from "./page-output.js";
 
-/** A value that is produced in its page, which saves a copy. `writeTo` fills exactly `length` bytes. */
+/** A value that writes itself directly into its page, which saves a copy. `writeTo` fills exactly `length` bytes. */
 export type DeferredValue = Readonly<{ length: number; writeTo(target: Uint8Array): void }>;
 
 type Leaf = Readonly<{ key: Uint8Array; value: Uint8Array | DeferredValue; isBucket: boolean }>;

@@ -5,7 +5,7 @@ import { pushable } from "it-pushable";
  * `length`. After a failure, the reader gets the earlier items first and then the error.
  */
 export class AsyncQueue<T> implements AsyncIterable<T> {
-  // The wrapper makes each item count as one: the library counts an array of bytes by its length.
+  // The wrapper makes each item count as one, because `pushable` counts an array of bytes by its length.
   readonly #items = pushable<{ item: T }>({ objectMode: true });
   readonly #reader: AsyncGenerator<T>;
   #end: { readonly error: unknown } | undefined;

@@ -29,5 +29,5 @@ export type InternalCallOptions = CallOptions & {
   readonly onUncertain?: (() => void) | undefined;
 };
 
-/** What every stream takes: as a call, but with no bound in time unless one is given. */
+/** The options of a stream. They are those of a call, but a stream has no timeout unless one is given. */
 export type StreamOptions = Omit<CallOptions, "retryWrites">;

@@ -241,6 +241,7 @@ export class Caller {
         withToken &&
         this.mayAuthenticateAgain(error, isOldAuthRevision ? oldRevisionRetries : renewals, callState.options)
       ) {
+        // Discards the rejected token, so that the next attempt logs in again.
         tokens.refused(token);
         if (!isOldAuthRevision) renewals += 1;
         else await this.#backOff(callState, { attempt: ++oldRevisionRetries, backoff: oldRevisionBackoff }, error);
@@ -318,6 +319,7 @@ export class Caller {
     });
   }
 
+  /** Makes one attempt. A read is also sent to another endpoint if the first one turns out to be down or slow. */
   async #sendMonitored(
     callState: CallState,
     message: Uint8Array,
@@ -329,6 +331,7 @@ export class Caller {
     const request = { message, metadata: this.metadata(options, callState.headers, token) };
     const hasChoice = options.endpoint === undefined && endpoints.size > 1;
     const mayRetry = callState.effect === "read" || (options.retryWrites ?? this.#options.retryWrites) !== "never";
+    // This header asks a member that cannot serve to reject the call at once, so that another endpoint can be tried.
     if (hasChoice && mayRetry && this.#options.attemptsMax > 1 && endpoints.policy.hasAlternativeTo(connection))
       request.metadata.set(failoverHeader, "true");
     if (hasChoice && callState.effect === "read" && this.#options.attemptsMax > 1 && !isLongRead(callState.path)) {
@@ -337,6 +340,7 @@ export class Caller {
         return this.#send(callState, request, target, signal);
       });
     }
+    // While the call is overdue, the policy probes the endpoint, so that later calls can avoid it.
     const monitor = hasChoice ? endpoints.policy.monitor(connection, "call") : undefined;
     try {
       return { connection, outcome: await this.#send(callState, request, connection, options.signal) };

@@ -12,7 +12,10 @@ export function checked<T>(code: "client/bad-option" | "client/bad-value", check
   }
 }
 
-/** Refuses null as options, and a `signal` that cannot be listened to. A polyfill passes, and null stands for no signal. */
+/**
+ * Rejects null as options, and a `signal` that cannot be listened to. A polyfill of `AbortSignal` is accepted, and a
+ * null signal means none.
+ */
 export function checkCallOptions(options: object): void {
   if (options === null) checked("client/bad-option", () => checkType(options, "options", "object"));
   const { signal } = options as { readonly signal?: Partial<AbortSignal> | null };

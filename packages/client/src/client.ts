@@ -48,7 +48,7 @@ export type ClientOptions = {
   readonly retryWrites?: WriteRetry | undefined;
   /** Attempts of one call. Default 12. */
   readonly attemptsMax?: number | undefined;
-  /** Waits between them, and before a broken stream is opened again. Default: from 50 ms to 1,000 ms. */
+  /** The waits between attempts, and before a broken stream is opened again. Default: from 50 ms to 1,000 ms. */
   readonly retryBackoff?: Backoff | undefined;
   /** Refuses to be served by members that know no leader; streams leave them. Default false. */
   readonly hasLeader?: boolean | undefined;
@@ -216,6 +216,7 @@ export class Client implements AsyncDisposable {
    */
   keepStream(path: string, options: StreamOptions, hooks: PersistentStreamHooks): PersistentStream {
     const stream = new PersistentStream(this.#caller, path, options, hooks);
+    // Links the stream's trace spans to the caller's active span.
     stream.link(hooks);
     return stream;
   }

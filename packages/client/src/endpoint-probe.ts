@@ -12,6 +12,7 @@ export async function probeEndpoint(
   kind: ProbeKind,
   { signal, token }: Readonly<{ signal: AbortSignal; token: string | undefined }>,
 ): Promise<EndpointFailure | undefined> {
+  // Both headers ask a member that cannot serve to reject the probe at once, instead of holding it.
   const metadata = new Map([
     ["hasleader", "true"],
     [failoverHeader, "true"],
@@ -28,7 +29,10 @@ export async function probeEndpoint(
   return isCutShort ? { reason: error.message, responds: false } : endpointFailureOf(error);
 }
 
-/** The failure to record for an endpoint, or undefined if a healthy member could return the same error. */
+/**
+ * The failure to record for an endpoint, or undefined if a healthy member could return the same error. Its `responds`
+ * says that the member is reachable, which ranks it above one that is not.
+ */
 export function endpointFailureOf(error: ClientError): EndpointFailure | undefined {
   const { code, message: reason } = error;
   const isClusterWide = ["etcd/leader-changed", "etcd/timeout-leader-failure", "etcd/too-many-requests"].includes(code);

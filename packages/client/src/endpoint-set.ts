@@ -88,7 +88,10 @@ export class EndpointSet {
     this.policy.succeeded(connection);
   }
 
-  /** Reports an error to the policy, if it reflects on the endpoint. */
+  /**
+   * Reports an error to the policy, if it reflects on the endpoint. A timeout may have other causes, so `suspect` only
+   * starts a probe.
+   */
   failed(connection: Connection, error: ClientError): void {
     const failure = endpointFailureOf(error);
     if (failure !== undefined) this.policy.failed(connection, failure);

@@ -5,9 +5,9 @@ import type { UnaryOutcome } from "./transport.js";
 export type AttemptResult = Readonly<{ connection: Connection; outcome: UnaryOutcome }>;
 
 /**
- * Sends a read, and also sends it to another endpoint if the policy starts to avoid the first. The first attempt
- * continues, because a large response can itself be what delays the probes. Each endpoint gets the read at most once.
- * The result is the first response, or else the last failure.
+ * Sends a read, and also sends it to another endpoint if health probes find the first one down or slow. The first
+ * attempt continues, because a large response can itself be what delays the probes. Each endpoint gets the read at most
+ * once. The result is the first response, or else the last failure.
  */
 export function hedgedRead(
   endpoints: EndpointSet,

@@ -62,6 +62,7 @@ export class PersistentStream {
   #generation = 0;
   #failures = 0;
   #tokenRenewals = 0;
+  /** How often in a row the stream has left a silent endpoint. It lengthens the minimum stay on the next one. */
   #moves = 0;
   /** Why the next stream is opened. */
   #reason = "first";
@@ -88,7 +89,10 @@ export class PersistentStream {
     if (this.#state === "idle") void detached(() => this.#open());
   }
 
-  /** @internal Links the span of this stream, and those of its successors, to the active span. */
+  /**
+   * @internal Links the trace span of this stream, and those of its successors, to the active span. `user` is the
+   * object, such as a watcher, for which `unlink` removes the link.
+   */
   link(user: object): void {
     const link = linkToCaller();
     if (link === undefined) return;

@@ -102,6 +102,7 @@ function openOnce(
   setEndpointAttributes(span, connection.endpoint, attempt);
   span.setAttribute("client.attempt.reason", reason);
   let monitor: { cancel(): void } | undefined;
+  // Set when the client cancels the stream because its endpoint is down. It replaces the cancellation's own error.
   let abandoned: CallFailure | undefined;
   let isPaused = false;
   let stream: ReadStream | undefined;

@@ -6,8 +6,8 @@ import { RealClock } from "./real-clock.js";
 type BasicPorts = Readonly<{ clock: Clock; logger: Logger; meter: Meter; fatal: (error: Error) => void }>;
 
 /**
- * Fills in the ports that a caller has left out: the real clock, no logs, no metrics, and a `fatal`
- * that prints the error and ends the process with code 1 (in a worker thread: that thread).
+ * Fills in the injected dependencies (ports) that a caller has left out: the real clock, no logs, no metrics, and a
+ * `fatal` that prints the error and ends the process with code 1 (in a worker thread: that thread).
  */
 export function withDefaultPorts<Given extends Partial<BasicPorts>>(given: Given): Given & BasicPorts {
   return {

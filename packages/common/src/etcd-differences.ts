@@ -1,3 +1,5 @@
+// These differences matter during a migration, in which Quorate and etcd members apply the same log.
+
 /** A log entry that older etcd releases apply differently from 3.7.1, which Quorate follows. */
 export type EtcdDifference = Readonly<{
   /** The position of this difference in `etcdDifferences`, counted from 1. */

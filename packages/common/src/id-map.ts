@@ -15,6 +15,7 @@ const noId = Number.NaN;
 export class IdMap<Value extends NonNullable<unknown>> {
   #ids: number[] = new Array(slotsMin).fill(noId);
   #values: (Value | undefined)[] = new Array(slotsMin).fill(undefined);
+  /** The entries that have lost their slot to a later id. */
   #displaced: Map<number, Value> | undefined;
   #size = 0;
 

@@ -23,11 +23,13 @@ const windowMs = 250;
 const slowMsMax = 50;
 /** For this long after a work slice, syncs count as affected by background work. */
 const workingMs = 1000;
+/** The number of syncs over which the baseline is averaged. */
 const averagedSyncs = 16;
 
 /**
- * Throttles background work (snapshots, compaction, hashing, scrubs), which competes with the WAL for the disk. The
- * work runs in slices: at full speed while the WAL's syncs stay fast, and with pauses between slices otherwise.
+ * Throttles background work (snapshots, compaction, hashing, checks for corruption), which competes with the WAL for
+ * the disk. The work runs in slices: at full speed while the WAL's syncs stay fast, and with pauses between slices
+ * otherwise.
  */
 export class Pacing {
   /** For other threads, which pass it to `pauseMsAfter`. */

@@ -8,7 +8,8 @@ export type PeerAddress = Readonly<{ member: MemberId; urls: readonly string[] }
 export type MessageUrgency = "ordered" | "urgent";
 
 /**
- * The network between members. It may drop, delay, duplicate and reorder messages, and sending never throws or blocks.
+ * The network between members. A link is the set of connections to one peer.
+ * The network may drop, delay, duplicate and reorder messages, and sending never throws or blocks.
  * Messages, requests and snapshots pass in both directions as long as one of two members can connect to the other.
  * Neither side may modify bytes after passing them.
  */
@@ -45,7 +46,10 @@ export interface PeerNetwork {
   ): Promise<Uint8Array>;
   /** Sets the receiver of all incoming traffic, and replaces the previous one. */
   receive(receiver: PeerReceiver): void;
-  /** A peer has been silent for too long. While this is repeated, the link is replaced as soon as a new one works. */
+  /**
+   * Reports that a peer has been silent for too long. While the calls continue, its link is replaced as soon as a new
+   * one works.
+   */
   suspect(member: MemberId): void;
   /** Whether a silent peer responds to a few bytes on a new connection. False if an error explains its silence. Never rejects. */
   passesSmallPackets(member: MemberId, timeoutMs: number): Promise<boolean>;
@@ -53,7 +57,10 @@ export interface PeerNetwork {
   status(member: MemberId): PeerStatus | undefined;
 }
 
-/** What is known of a peer. `activeSinceMs` is monotonic, undefined while there is no link; the two probe results are of the last probe. */
+/**
+ * What is known of a peer. `activeSinceMs` is on the monotonic clock, and undefined while there is no link.
+ * `roundTripMs` and `clockDifferenceMs` come from the last probe.
+ */
 export type PeerStatus = Readonly<{
   isConnected: boolean;
   /** Present while the peer responds, but refuses this member. */
@@ -64,9 +71,12 @@ export type PeerStatus = Readonly<{
   roundTripMs: number | undefined;
   /** The peer's wall clock minus this member's, corrected by half a round trip. */
   clockDifferenceMs: number | undefined;
-  /** During a migration: the release of a peer that ran etcd when it was last reached. */
+  /** During a migration from etcd: the release of a peer that ran etcd when it was last reached. */
   etcdVersion?: string | undefined;
-  /** What the peer has declared on the connections that are open now: empty if nothing, undefined without a connection. */
+  /**
+   * The optional features that the peer has declared on the connections that are open now: empty if none, undefined
+   * without a connection.
+   */
   capabilities?: readonly string[] | undefined;
 }>;
 
@@ -75,7 +85,7 @@ export type PeerStatus = Readonly<{
  * restore.
  */
 export interface OriginChecker {
-  /** The origin statement that this member sends with each call to a peer, in printable ASCII. */
+  /** Returns this member's origin as printable ASCII. This *origin statement* is sent with each call to a peer. */
   claim(): string;
   /**
    * @param originStatement the caller's origin statement, or undefined if its release sends none.
@@ -96,7 +106,8 @@ export interface PeerReceiver {
   /** If absent, no origin statement is sent and every origin is admitted. */
   readonly origins?: OriginChecker | undefined;
   /**
-   * What this member declares to its peers when a connection opens, so set the receiver before the first one does.
+   * The optional features that this member declares to its peers when a connection opens, so set the receiver before
+   * the first one does.
    * At most 64 names, each of at most 32 lower-case letters, digits and hyphens. Others may be dropped.
    */
   readonly capabilities?: readonly string[] | undefined;

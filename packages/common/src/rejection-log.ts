@@ -4,7 +4,8 @@ import type { LogFields, Logger } from "./logger.js";
 const pauseMs = 10_000;
 
 /**
- * A rate-limited warning about rejections. The first is logged at once, and then one line at most every ten seconds.
+ * A rate-limited warning about rejected or dropped work. The first is logged at once, and then one line at most
+ * every ten seconds.
  */
 export class RejectionLog {
   readonly #message: string;

@@ -22,7 +22,10 @@ export type OwnDatabaseOptions = Readonly<{
   bumpRevision?: number | undefined;
   /** The size of SQLite's page cache, 32 MiB by default. */
   cacheBytes?: number | undefined;
-  /** The data format, 2 by default. A member that joins a running cluster needs 1, until the members agree on 2. */
+  /**
+   * The version of Quorate's database format, 2 by default. A member that joins a running cluster needs 1, until the
+   * members agree on 2.
+   */
   format?: DataFormat | undefined;
   /** Called periodically with the number of records copied. */
   onProgress?: ((changes: number) => void) | undefined;
@@ -63,6 +66,7 @@ export function buildOwnDatabase(
       }
       last += options.bumpRevision;
       compacted = last;
+      // A record without content stores the new revision without changing a key.
       builder.add({ main: last, sub: 0, isDeletion: false, record: new Uint8Array(0) });
     }
     const membership = options.membership ?? membershipOf(source, from);

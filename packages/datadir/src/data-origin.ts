@@ -8,11 +8,11 @@ import { sideTablesWhere } from "./side-tables.js";
 export type Fingerprint = Readonly<{ digest: string; revision: number }>;
 
 /**
- * What a member records about data that did not come through its cluster's log. A cluster that was
- * bootstrapped empty has no such record.
+ * The origin is what a member records about data that came from a restore or an import, and not through its cluster's
+ * log. A cluster that was bootstrapped empty has no such record.
  */
 export type DataOrigin = Readonly<{
-  /** Absent: the data was imported from an etcd member that had run. */
+  /** The snapshot that was restored. Absent if the data was imported from an etcd member that had run. */
   snapshot?: Fingerprint | undefined;
   /** The applied index of the restored database. */
   restoredIndex?: number | undefined;
@@ -20,10 +20,11 @@ export type DataOrigin = Readonly<{
   generation?: string | undefined;
   /** The cluster has had a member that records no origin: etcd, or an early release. */
   isMixed?: boolean | undefined;
-  /** Members whose data is still to be compared. Absent until a quorum has the same data. */
+  /** The members whose data is still to be compared with this member's. Absent until a quorum has the same data. */
   unverified?: readonly MemberId[] | undefined;
 }>;
 
+// Side tables are the buckets other than `key`. Both lists are hashed, but only the first makes a database non-empty.
 const dataBuckets = ["key", ...sideTablesWhere(({ digest }) => digest === "data")];
 const settingsBuckets = sideTablesWhere(({ digest }) => digest === "settings");
 const digestCharacters = 32;

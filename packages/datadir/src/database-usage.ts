@@ -45,6 +45,7 @@ function etcdUsage(file: BoltFileDatabase, path: string, query: UsageQuery, onPr
     if (change.isDeletion) live.delete(keyTextOf(record));
     else if (tally.covers(KeyValue.decode(record).key)) live.set(keyTextOf(record), position);
   }
+  // The tally may need several passes over the records. It returns the report after the last one.
   for (;;) {
     position = 0;
     for (const [id, record] of file.entries("key")) {

@@ -17,6 +17,7 @@ export const etcdCopy: CopyProgram = {
 export function copyAsEtcd(request: CopyRequest): void {
   const database = openSource(request);
   try {
+    // With a ring buffer, the copy is streamed to another thread instead of being written to a file.
     if (request.ring === undefined) writeEtcdFile(viewForEtcd(database), request.to);
     else streamEtcdFile(database, request);
   } finally {
@@ -27,6 +28,7 @@ export function copyAsEtcd(request: CopyRequest): void {
 /** Rethrows corruption as the original `MvccError`, which is the only form that the store recognizes. */
 function openSource({ from, ring }: CopyRequest): QuorateDatabase {
   try {
+    // `isFrozen` promises that the history is only appended to during the copy.
     return new QuorateDatabase(from, { isFrozen: ring !== undefined });
   } catch (error) {
     throw isCorruptionError((error as Error).cause) ? (error as Error).cause : error;

@@ -14,7 +14,10 @@ export interface EtcdDatabase {
   entries(bucket: string): Iterable<BucketEntry>;
 }
 
-/** The buckets that etcd makes at its start, in byte order. */
+/**
+ * The buckets that etcd makes at its start, in byte order. Quorate calls those other than `key` side tables, and omits
+ * its own.
+ */
 export const bucketNames: readonly string[] = [
   "key",
   ...sideTablesWhere(({ conversion }) => conversion !== "omitted"),

@@ -36,6 +36,7 @@ export async function importEtcd(
   try {
     return await makeMember(options.to, ports, async (target) => {
       const imported = await etcd.writeTo(target, (changes) => options.onProgress?.(changes));
+      // An origin record without a snapshot says that the data was imported, so the members compare it.
       writeOrigin(target.database, {});
       return imported;
     });

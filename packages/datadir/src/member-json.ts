@@ -14,8 +14,8 @@ export type MemberRecord = Readonly<{
 }>;
 
 /**
- * The JSON in a conf change's context and in the side table. The id is written in hexadecimal,
- * since JSON numbers cannot hold it.
+ * The JSON in a conf change's context and in the bucket `members`. The id is written in hexadecimal, since JSON numbers
+ * cannot hold it.
  */
 export function memberToJson(member: MemberRecord): string {
   return JSON.stringify({ ...member, id: member.id.toString(16) });

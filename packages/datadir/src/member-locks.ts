@@ -12,7 +12,7 @@ import { processUsing } from "./process-using.js";
 /** Without `log`, the usual directory is assumed. `isExclusive` also keeps out programs that only read. */
 type Files = Readonly<{ database: string; log?: string | undefined; isExclusive?: boolean | undefined }>;
 
-/** The port for `lockDirectory`. */
+/** Locks one of Quorate's own lock files. `lockDirectory` takes this function as a dependency. */
 export const lockFile: LockFile = (path) => fileLocks.lockOwn(path, lockFileWithSqlite);
 
 /** Also false if it cannot be determined. That is safe, as SQLite protects readers, and the directory lock writers. */

@@ -43,6 +43,8 @@ export function readMemberLog(directory: string, logger: Logger = silentLogger):
     const snapshot = log.snapshots.findLast(({ index }) => index > 0);
     return { ...log, kind: "etcd", snapshot, tornBytes: 0 };
   }
+  // `includesCovered` also returns the entries before the last snapshot. `tail` holds the latest metadata, hard state
+  // and snapshot record.
   const reading = readLog({ directory, includesCovered: true }, { disk: new RealDisk(), logger }) as LogReadResult;
   const { tail, entries, torn } = reading;
   const { NodeID, ClusterID } = Metadata.decode(tail.metadata);

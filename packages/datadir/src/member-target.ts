@@ -50,7 +50,7 @@ export function unfinishedRestoreIn(names: readonly string[]): string | undefine
  * Checks that a member can be made there without overwriting anything. A directory counts as empty
  * when it holds only `lost+found`, the empty directories of a member, and what an interrupted
  * attempt has left.
- * @returns what interrupted attempts have left, apart from their stages.
+ * @returns what interrupted attempts have left, apart from their staging directories.
  * @throws DatadirError "datadir/not-empty", "datadir/exists".
  */
 export function checkEmptyTarget(target: MemberTarget): readonly string[] {

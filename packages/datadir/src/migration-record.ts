@@ -2,8 +2,9 @@ import { DatadirError } from "./datadir-error.js";
 import { memberFilesOf, type MemberFiles } from "./member-files/member-files.js";
 
 /**
- * Kept by a member that joined an etcd cluster or converted etcd's directory. It is a file beside
- * the database, so it survives a snapshot that replaces the database and is in none that is sent.
+ * In a migration, Quorate members replace the members of a running etcd cluster one by one. This record is kept by a
+ * member that joined an etcd cluster or converted etcd's directory. It is a file beside the database, so it survives a
+ * snapshot that replaces the database and is in none that is sent.
  */
 export type MigrationRecord = Readonly<{
   /** The releases that the etcd members were last seen to run, such as `3.4.23`. */

@@ -66,6 +66,7 @@ export class QuorateDatabase implements EtcdDatabase {
   }
 
   *#meta(): Generator<BucketEntry> {
+    // `facts` is what the file holds apart from the keys: the applied entry, the compacted revision and the buckets.
     const { facts, finishedCompaction } = this.#reader;
     const confState = facts.bucket("meta").get("confState");
     const version = facts.bucket("meta").get(metaNames.storageVersion);

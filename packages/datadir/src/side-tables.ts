@@ -13,7 +13,7 @@ type SideTablePolicy = Readonly<{
    * change.
    */
   digest: "data" | "settings" | "none";
-  /** The parts of the state under whose names a scrub compares it with the other members. */
+  /** The names under which a scrub, the periodic check for corruption, compares the table with the other members. */
   comparedAs: readonly string[];
 }>;
 

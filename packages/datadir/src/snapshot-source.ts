@@ -18,6 +18,7 @@ export const mismatchedWalAdvice =
  */
 export function readablePath(path: string, scratch: () => string): string {
   if (!isQuorateDatabase(path)) return path;
+  // A foreign log is a `-wal` file that belongs to another state of the database.
   const isForeign = hasForeignLog(path);
   if ((!isForeign && isWritable(dirname(path))) || isOpenInSqlite(path)) return path;
   const copy = join(scratch(), "source.db");

@@ -42,6 +42,7 @@ export class StoppedEtcd {
   readonly #applied: EntryId;
   readonly #entries: readonly Entry[];
   readonly #members: EtcdMembers;
+  /** etcd's `--max-learners` is not on disk, so an unapplied entry that adds a learner may have been rejected. */
   readonly #isLearnerLimitUnknown: boolean;
 
   /** @throws DatadirError. */
@@ -91,7 +92,10 @@ export class StoppedEtcd {
     return this.#entries.reduce((sum, { data }) => sum + data.length, 0);
   }
 
-  /** The initial migration record. It lists no releases, because the directory does not record etcd's. */
+  /**
+   * The initial state of a member that stays in etcd's cluster. It lists no etcd releases, because the directory does
+   * not record them. `mislisted` and `updated` are learners that etcd does or may list as voters.
+   */
   get migrationRecord(): MigrationRecord {
     const since = (ids: readonly MemberId[]) =>
       ids.length === 0 ? undefined : Object.fromEntries(ids.map((id) => [id.toString(16), this.#applied.index]));

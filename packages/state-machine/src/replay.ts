@@ -15,10 +15,13 @@ import { normalizeMessage } from "./wire/normalize-message.js";
 export { decodeLeniently } from "./wire/normalize-message.js";
 
 const mebibyte = 1 << 20;
-/** The side tables that a restore keeps. */
+/** The buckets other than keys that a restore keeps. */
 const restoredTables = sideTablesWhere(({ digest }) => digest !== "none");
 
-/** An entry from an etcd member may need normalizing. A request is decoded before it changes anything. */
+/**
+ * An entry from an etcd member may hold bytes that only etcd's decoder accepts, and is then encoded anew. The retry is
+ * safe, because a request is decoded before it changes anything.
+ */
 function withNormalizing<T>(data: Uint8Array, apply: (data: Uint8Array) => T): T {
   try {
     return apply(data);
@@ -41,6 +44,7 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes =
       // A replay looks up the keys that it writes, and reads little else.
       cacheBytes: 8 * mebibyte,
       caches: { recentBytes: 4 * mebibyte },
+      // Limits the write buffer, which holds the changes that are not yet in SQLite.
       headBytesMax: 8 * mebibyte,
       flushBytes: 4 * mebibyte,
       checkpointBytes: 32 * mebibyte,
@@ -72,6 +76,7 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes =
     get isFull() {
       return unfinished !== undefined || mvcc.isHeadFull();
     },
+    // `departures` says where the cluster deviated from the usual rules for this entry, to match older etcd members.
     apply({ index, term, kind, data }, revisionMax, departures) {
       // A restored cluster has new members, so changes of the membership do not matter.
       if (kind !== "normal" || data.length === 0 || departures?.includes("refused")) {

@@ -1,3 +1,4 @@
+// Reads an uploaded backup object back before it counts as stored. "The target" is the object store.
 import { ChunkReader } from "../format/chunk-reader.js";
 import type { ObjectStore } from "../store/object-store.js";
 import { StoreError } from "../store/store-error.js";
@@ -41,7 +42,8 @@ export function confirmUpload(store: ObjectStore, upload: Upload, accept: () => 
   const isCorrupt = (): boolean => problem === wrongContentProblem || problem === truncatedProblem;
   const confirm: UnconfirmedUpload["confirm"] = async (signal) => {
     if (!isCorrupt()) problem = await findProblem(store, upload, signal);
-    // Another uploader, or a restore, would take the object for a whole one. If this fails, the next look tries again.
+    // Another uploader, or a restore, would take the object for a complete one. If the deletion fails, the next call of
+    // `confirm` repeats it.
     if (isCorrupt()) await store.delete(upload.name, signal).catch(() => {});
     if (problem !== undefined) throw new UnconfirmedUpload(upload.name, problem, confirm);
     accept();

@@ -1,6 +1,10 @@
 // Decides whether an uploader continues a timeline of the archive or begins a new one. IDs and log indexes cannot
 // decide that, because a cloned or re-created cluster has the same ones. A timeline is continued if its last request is
 // also in the member's log or, where the log cannot tell, if the member is known to have written it.
+//
+// A timeline is the history of one cluster in a backup archive. A base is a copy of the database, and a segment holds
+// consecutive log entries. A request link is the index and digest of the latest client request in a log. Request IDs
+// are unique, so equal links mean equal histories.
 import type { Entry } from "@quorate/raft";
 import { ArchiveError } from "../archive-error.js";
 import { type RequestLink, lastRequestLink, requestLinkOf, type Segment } from "../format/content.js";
@@ -11,19 +15,21 @@ import { isCandidate, type RelationMarker, nameOf, conflictMarkers } from "./lin
 import { checkKey } from "./manage-timelines.js";
 import { type Archive, readObjectMetadata, readSegment, unlessCorrupt } from "./objects.js";
 
+/** An object that has been uploaded. */
 export type Written = Readonly<{ name: string; bytes: number }>;
 /** The last segment of a timeline, and the last request up to its end. */
 export type Tail = Readonly<{ name: string; at: Mark; link: RequestLink | undefined }>;
 /** `isUnread`: the base is known only from a listing, so it may be truncated until it has been read completely. */
 export type Base = Mark & Written & Readonly<{ isUnread?: boolean | undefined }>;
+/** Where an uploader continues. `logStart` is the first entry after the latest gap in the archived log. */
 export type Position = TimelineName & Readonly<{ tail?: Tail; base?: Base | undefined; logStart?: number }>;
 
 /** What identifies the history of a member. */
 export type LocalHistory = Readonly<{
   cluster: bigint;
-  /** The value under `restoredFromKey`. It admits a restored cluster that has a new ID. */
+  /** In a restored cluster, the ID of the cluster that was backed up. It lets the new ID use that cluster's archive. */
   restoredFrom?: Uint8Array | undefined;
-  /** The value under `restoredRevisionKey`, which a restore by release 0.6.0 or earlier does not write. */
+  /** The revision at which a restored cluster started. A restore by release 0.6.0 or earlier does not record it. */
   restoredRevision?: Uint8Array | undefined;
   /** An applied entry, or undefined if the log does not have it. */
   entryAt(index: number): Promise<Entry | undefined> | Entry | undefined;
@@ -43,7 +49,7 @@ export type LocalHistory = Readonly<{
 
 export type FoundPosition = Readonly<{
   position: Position;
-  /** The relation markers to write before the next segment. */
+  /** The markers to write before the next segment. They are empty objects whose names say how two timelines relate. */
   notes: RelationMarker[];
   catalog: readonly Timeline[];
   /** A timeline that keeps this one from being restored by default, once the markers are written. */
@@ -100,6 +106,7 @@ export async function findPosition(
   return { position: newTimeline, notes: markers, catalog, competitor };
 }
 
+/** A run is a series of segments without a gap. Only the last run can be continued. */
 async function positionIfContinued(
   archive: Archive,
   history: LocalHistory,

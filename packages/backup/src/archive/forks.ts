@@ -1,5 +1,9 @@
-// A clone of a member's disk has the same IDs and the same log as the original, so both can continue
-// one timeline. Their segments then hold different entries under the same indexes.
+// Detects forks. A clone of a member's disk has the same IDs and the same log as the original, so both can continue
+// one timeline, which is the history of one cluster in a backup archive. Their log segments then hold different entries
+// under the same indexes.
+//
+// A request link is the index and digest of the latest client request in a log. Request IDs are unique, so equal links
+// mean equal histories.
 import { Readable } from "node:stream";
 import { lastRequestLink } from "../format/content.js";
 import type { Overlap } from "./log-summary.js";
@@ -12,7 +16,8 @@ export async function findFork(archive: Archive, overlaps: readonly Overlap[]): 
   if (overlaps.length === 0) return undefined;
   const isFork = async (overlap: Overlap): Promise<boolean> => {
     const [earlier, later] = await Promise.all(
-      // Compares the last request that each segment has up to the end of the earlier one.
+      // Takes each segment's link as of the last entry (`at`) of the earlier one. `metadata.link` is the link from
+      // before the segment, and applies if the segment has no request up to there.
       overlap.map(async (name) => {
         const segment = await unlessCorruptOrMissing(readSegment(archive, name));
         return segment && lastRequestLink(segment.metadata.link, segment.entries, overlap[0].at.index);

@@ -2,6 +2,10 @@
 // which are empty objects whose names state the relation. A timeline is a candidate unless it is a copy or has been
 // replaced. With several candidates there is no default, because only the operator knows which cluster is the intended
 // one.
+//
+// A timeline is the history of one cluster in a backup archive. A marker has one of three relations. "after": the other
+// timeline existed when this one began. "apart": this one began without all the writes of the other. "beside": this one
+// was in use while the other existed.
 import {
   type Mark,
   type RelationMarkerName,
@@ -26,8 +30,8 @@ export type Lineage = Readonly<{
 }>;
 
 /**
- * The first and last point of a timeline. `from` is undefined without a base, and `end` if the segments were not
- * listed.
+ * The first and last point of a timeline. `from` is undefined if it has no copy of the database, and `end` if its log
+ * was not listed.
  */
 export type TimelineExtent = Readonly<{ id: string; from: Mark | undefined; end: Mark | undefined }>;
 

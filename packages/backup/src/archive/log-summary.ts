@@ -1,5 +1,8 @@
 // A timeline has hundreds of thousands of segments, so no reader keeps their names. A listing is
 // condensed into this summary while it streams, and a replay lists the segments that it needs again.
+//
+// A timeline is the history of one cluster in a backup archive. A base is a copy of the database, and a segment holds
+// consecutive log entries. A mark is a log index with its revision and time.
 import type { Mark, SegmentName } from "../format/names.js";
 
 /** Segments that hold consecutive entries. */
@@ -37,6 +40,7 @@ export class LogSummarizer {
   #segmentEntriesMax = 0;
   /** The number of bases before the end of the last segment. */
   #basesPassed = 0;
+  /** The last mark lies beside a base, a gap or a backward step, so the next mark must not replace it. */
   #keepsLastMark = true;
 
   /** @param baseIndexes ascending. */

@@ -1,4 +1,5 @@
-// The operator's commands for whole timelines: choosing the default, and deleting.
+// The operator's commands for whole timelines: choosing the default, and deleting. A timeline is the history of one
+// cluster in a backup archive.
 import { floorName, folderOf, deletedTimelineFloor } from "../format/names.js";
 import { allRanges, readCatalog, readOutlines, type Timeline } from "./catalog.js";
 import { nameOf, readRelationMarkers, markAsCopy } from "./lineage.js";
@@ -26,9 +27,11 @@ export async function deleteTimeline(archive: Archive, id: string): Promise<bool
   const deleted = catalog.find((timeline) => timeline.id === id);
   const name = deleted ? nameOf(deleted) : (await readOutlines(archive)).find(({ timeline }) => timeline === id);
   if (name === undefined) return false;
+  // A floor object gives up the history below its index. This one gives up all of it.
   const floor = floorName(name, deletedTimelineFloor);
   await checkKey(archive, deleted ?? catalog[0]);
-  // The copies of a replaced timeline become copies of its successor.
+  // A copy is a timeline over which another takes precedence. Those of a replaced timeline become copies of its
+  // successor.
   const successor = catalog.find((timeline) => timeline.id === deleted?.replacedBy);
   for (const copy of catalog) if (successor && copy.copyOf === id) await markAsCopy(archive, copy, successor);
   await writeEmpty(archive, floor);

@@ -1,6 +1,7 @@
 import type { SegmentMetadata } from "../format/content.js";
 import type { Mark } from "../format/names.js";
 
+/** A mark, which is a log index with its revision and time, as the uploader passes it in with a batch of entries. */
 export type BatchMark = Mark &
   Readonly<{
     /** The changes since the previous mark were made at an unknown time before this mark's. */

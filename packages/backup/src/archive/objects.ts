@@ -1,3 +1,5 @@
+// Lists, reads and deletes the objects of a backup archive. A base is a copy of the database, and a segment holds
+// consecutive log entries. `seal` and `unseal` compress and authenticate an object in frames.
 import { posix } from "node:path";
 import { Readable } from "node:stream";
 import { ArchiveError, corrupt } from "../archive-error.js";

@@ -1,3 +1,6 @@
+// A timeline is the history of one cluster in a backup archive. A base is a copy of the database, and a segment holds
+// consecutive log entries. A relation marker is an empty object whose name says how two timelines relate: "beside"
+// means that one was in use while the other existed.
 import type { TimelineName } from "../format/names.js";
 import { StoreError } from "../store/store-error.js";
 import { extentOf, type Timeline } from "./catalog.js";
@@ -11,6 +14,7 @@ import {
 } from "./lineage.js";
 import { type Archive, listObjects } from "./objects.js";
 
+/** `isCurrent` confirms that no other member has taken over the uploads. */
 type Uploader = Readonly<{ isCurrent(): Promise<boolean>; newestBase(): Base | undefined }>;
 
 /**
@@ -18,10 +22,11 @@ type Uploader = Readonly<{ isCurrent(): Promise<boolean>; newestBase(): Base | u
  * its own.
  */
 export class OtherTimelines {
+  /** A timeline because of which a restore would not take the uploader's own by default. */
   competitor: string | undefined;
   readonly #ownTimeline: TimelineName;
   readonly #pendingMarkers: RelationMarker[];
-  /** From the last complete listing. */
+  /** The first and last point of each timeline, from the last complete listing. */
   #extents = new Map<string, TimelineExtent>();
 
   constructor({ position, notes: markers, catalog, competitor }: FoundPosition) {

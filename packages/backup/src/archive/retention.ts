@@ -1,3 +1,6 @@
+// Deletes the expired part of a timeline, which is the history of one cluster in a backup archive. A base is a copy of
+// the database, and a segment holds consecutive log entries. The floor is the index below which retention has given up
+// the log. A mark is a log index with its revision and time.
 import { type BaseName, floorName, folderOf, type Mark } from "../format/names.js";
 import { allRanges, isBelowFloor, type RestoreRange, type Timeline } from "./catalog.js";
 import { nameOf } from "./lineage.js";

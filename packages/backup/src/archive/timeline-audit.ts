@@ -1,3 +1,5 @@
+// A timeline is the history of one cluster in a backup archive. A base is a copy of the database, and a segment holds
+// consecutive log entries.
 import type { Clock } from "@quorate/common";
 import type { Metadata } from "../format/content.js";
 import { type BaseName, type ObjectName, parseName } from "../format/names.js";
@@ -20,12 +22,14 @@ export class TimelineAudit {
   #baseFirstSeenMs = new Map<string, number>();
   /** A damaged base is not downloaded again each time that retention runs. */
   #corruptBases = new Set<string>();
+  /** Pairs of segments with common indexes whose entries have been found to agree. */
   #harmlessOverlaps = new Set<string>();
 
   constructor(clock: WriterClock) {
     this.#clock = clock;
   }
 
+  /** Whether two clusters have written different entries under the same indexes. */
   async isForked(archive: Archive, { log }: Timeline): Promise<boolean> {
     const keyOf = (overlap: Overlap): string => overlap.map(({ name }) => name).join();
     const unknown = log.overlaps.filter((overlap) => !this.#harmlessOverlaps.has(keyOf(overlap)));

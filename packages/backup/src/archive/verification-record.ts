@@ -8,7 +8,10 @@ export type VerificationRecord = Readonly<{
   timeMs: number;
   /** The first reason for which it has failed. */
   failure?: string | undefined;
-  /** The newest base of each timeline whose latest point cannot be restored from that base. */
+  /**
+   * For each cluster history (timeline) whose latest point cannot be restored from its newest database copy (base), the
+   * name of that base.
+   */
   basesToReplace: readonly string[];
 }>;
 
@@ -16,6 +19,7 @@ type Content = Metadata & Readonly<{ verification: VerificationRecord }>;
 
 /** @throws the store's error. */
 export async function writeVerification({ store, key, signal }: Archive, verification: VerificationRecord) {
+  // Every object begins with `Metadata`, whose required fields have no meaning here.
   const content: Content = { minLeaseTtlSeconds: 0, hashes: [], verification };
   await store.put(verificationName, seal(verificationName, [encodeMetadata(content)], key), signal);
 }

@@ -1,3 +1,6 @@
+// A timeline is the history of one cluster in a backup archive. A base is a copy of the database, and a segment holds
+// consecutive log entries. A mark is a log index with its revision and time. A request link is the index and digest of
+// the latest client request in a log. Request IDs are unique, so equal links mean equal histories.
 import { randomBytes } from "node:crypto";
 import { assert } from "@quorate/common";
 import type { Entry } from "@quorate/raft";
@@ -32,9 +35,9 @@ import { OtherTimelines } from "./other-timelines.js";
 import { markStepMs, prune, type Retention } from "./retention.js";
 import { TimelineAudit, type WriterClock } from "./timeline-audit.js";
 
-/** In the side table "cluster" of a restored database: the ID, in hex, of the cluster that it was restored from. */
+/** A key in the bucket "cluster" of a restored database. It holds the ID, in hex, of the cluster that was backed up. */
 export const restoredFromKey = "backupRestoredFrom";
-/** In the same table: the revision, in decimal, at which the restored cluster started. */
+/** A key in the same bucket. It holds the revision, in decimal, at which the restored cluster started. */
 export const restoredRevisionKey = "backupRestoredRevision";
 
 export type WriterOptions = LocalHistory &
@@ -53,6 +56,7 @@ export type Batch = Readonly<{
   entries: readonly Entry[];
   marks: readonly BatchMark[];
   hashes?: readonly RecordedHash[] | undefined;
+  /** The entries that were applied by the rules of an older etcd release, during a migration from etcd. */
   departures?: EtcdDeviations | undefined;
 }>;
 export type BaseCopy = Mark &
@@ -68,6 +72,7 @@ export class ArchiveWriter {
   readonly #options: WriterOptions;
   readonly #clock: WriterClock;
   readonly #name: TimelineName;
+  /** The last segment of the timeline. */
   #tail: Tail | undefined;
   #base: Base | undefined;
   /** The first entry after the latest gap. */
@@ -105,7 +110,8 @@ export class ArchiveWriter {
     signal?: AbortSignal,
   ): Promise<ArchiveWriter> {
     if (options.key?.legacy !== undefined) {
-      // An archive keeps its one key, so that members of the previous release can still continue it.
+      // Release 0.3.0 and earlier derived another key (`legacy`) from the same file. An archive keeps its one key, so
+      // that members of such a release can still continue it.
       const { legacy, ...key } = options.key;
       return ArchiveWriter.open({ ...options, key }, ports, signal).catch((error: unknown) => {
         if (!(error instanceof ArchiveError) || error.fault.code !== "archive/wrong-key") throw error;
@@ -262,7 +268,7 @@ export class ArchiveWriter {
   }
 
   /**
-   * Records that this timeline is still in use if others have appeared, which marks those as copies.
+   * Records that this timeline is still in use if others have appeared, so that it takes precedence over them.
    * @param isCurrent confirms that no other member has taken over.
    * @returns the new value of `competitor`.
    * @throws StoreError also if the listing lacks this timeline's newest base, which a restore would then not find.

@@ -8,6 +8,7 @@ const empty = Buffer.alloc(0);
 export class ChunkReader {
   readonly #chunks: AsyncIterator<Uint8Array> | Iterator<Uint8Array>;
   #rest: Buffer = empty;
+  /** The buffer that `borrow` reuses for its results. */
   #lent = empty;
 
   constructor(chunks: Chunks) {

@@ -1,4 +1,5 @@
-// What bases and segments hold inside their envelope: metadata as JSON, then a database or entries.
+// The content of backup objects before compression and encryption: metadata as JSON, then a copy of the database in a
+// *base*, or log entries in a *segment*.
 import { createHash } from "node:crypto";
 import { decodeEntry, type Entry } from "@quorate/raft";
 import { encodeEntryHeader } from "@quorate/raft/internal";
@@ -16,8 +17,9 @@ export type RecordedHash = Readonly<{ revision: number; compactRevision: number 
 export type RequestLink = Readonly<{ index: number; digest: string }>;
 
 /**
- * How a migrating cluster deviated from the usual rules for one entry, to keep the same state as its etcd members. It
- * rejected the entry, or applied it without one of three checks.
+ * How a cluster that was migrating from etcd deviated from the usual rules for one entry, to keep the same state as its
+ * etcd members. It rejected the entry, or applied it without checking alarms, permissions, or the key range of a
+ * granted permission.
  */
 export type Departure = "refused" | "alarms" | "permissions" | "grantRange";
 
@@ -35,7 +37,7 @@ export type Metadata = Readonly<{
 
 export type SegmentMetadata = Metadata &
   Readonly<{
-    /** The last request before the first entry. Absent at the start of a timeline and after a gap. */
+    /** The last request before the first entry. Absent at the start of a cluster's archived history and after a gap. */
     link?: RequestLink | undefined;
     marks: readonly (readonly [index: number, revision: number, timeMs: number])[];
     /** The indexes of marks whose changes were made at an unknown time since the mark before. */

@@ -1,3 +1,4 @@
+// The names of a backup archive's objects. An archive holds *timelines*, each the history of one cluster.
 import { ArchiveError } from "../archive-error.js";
 
 export const formatVersion = 1;

@@ -1,4 +1,6 @@
-// Two clusters that have continued one timeline leave two branches, which a restore names as ID/1 and ID/2.
+// Two clusters that have continued one timeline leave two branches, which a restore names as ID/1 and ID/2. A timeline
+// is the history of one cluster in a backup archive. A request link is the index and digest of the latest client
+// request in a log. Request IDs are unique, so equal links mean equal histories.
 import { indexBeforeFork } from "../archive/forks.js";
 import type { Overlap } from "../archive/log-summary.js";
 import { ArchiveError } from "../archive-error.js";
@@ -31,7 +33,7 @@ export class BranchFilter {
   }
 
   /**
-   * @param link the branch's last request up to entry `index`.
+   * @param link the branch's request link as of entry `index`.
    * @returns the segment if it continues the branch.
    * @throws ArchiveError for a damaged or lost segment, because it may be this branch's.
    */

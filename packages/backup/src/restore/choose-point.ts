@@ -1,3 +1,5 @@
+// Chooses what a restore starts from. A timeline is the history of one cluster in a backup archive. A range is a part
+// of it without a gap, and a base is a copy of the database. A mark is a log index with its revision and time.
 import { allRanges, type RestoreRange, type Timeline } from "../archive/catalog.js";
 import { defaultTimeline, isCandidate } from "../archive/lineage.js";
 import type { Overlap } from "../archive/log-summary.js";
@@ -14,7 +16,7 @@ export type Plan = Readonly<{
   /** The bases from which the target can be reached, the closest first. */
   bases: readonly BaseName[];
   target: Readonly<{ kind: keyof Mark; value: number }>;
-  /** For a target that is a time. */
+  /** For a target that is a time, the log indexes between which that time lies. */
   place?: TimePosition | undefined;
   /** Set if two clusters have written to the timeline. */
   fork?: Overlap | undefined;
@@ -45,8 +47,9 @@ export function intendedTimeline(catalog: readonly Timeline[], timelineId: strin
 }
 
 /**
- * Finds the timeline and the bases for a target. Unless `timelineId` names one, copies are left out,
- * and any point but the latest must be in exactly one timeline, which is the default one or has no rival.
+ * Finds the timeline and the bases for a target. Unless `timelineId` names one, timelines over which another takes
+ * precedence (`copyOf`) are left out. Any point but the latest must be in exactly one timeline, which is the default
+ * one or conflicts with no other (`rivalOf`).
  * @throws ArchiveError "archive/no-such-point", which names the nearest points.
  */
 export function choosePoint(catalog: readonly Timeline[], target: Target, timelineId?: string): Plan {

@@ -1,3 +1,4 @@
+// Maps the time that a restore asks for to log indexes. A mark is a log index with its revision and time.
 import type { RestoreRange } from "../archive/catalog.js";
 import { clockSkewMsMax } from "../archive/mark-times.js";
 import type { Mark } from "../format/names.js";

@@ -1,3 +1,6 @@
+// Reads the archived log for a restore. A timeline is the history of one cluster in a backup archive. A range is a part
+// of it without a gap. A request link is the index and digest of the latest client request in a log. Request IDs are
+// unique, so equal links mean equal histories.
 import type { RestoreRange, Timeline } from "../archive/catalog.js";
 import { nameOf } from "../archive/lineage.js";
 import { type Archive, listSegments } from "../archive/objects.js";
@@ -10,7 +13,7 @@ import { type PrefetchedSegment, readAhead } from "./read-ahead.js";
 export type LogSource = Readonly<{
   timeline: Timeline;
   range: RestoreRange;
-  /** In a forked timeline, the first segment of the branch to follow. */
+  /** If two clusters have written to the timeline, the first segment of the branch to follow. */
   branch?: SegmentName | undefined;
 }>;
 

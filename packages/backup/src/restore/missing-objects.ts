@@ -1,3 +1,6 @@
+// A timeline is the history of one cluster in a backup archive. A base is a copy of the database, and a segment holds
+// consecutive log entries. A run is a series of segments without a gap. The floor is the index below which retention
+// has given up the log.
 import { allRanges, isBelowFloor, type Timeline } from "../archive/catalog.js";
 import { type Archive, readObjectMetadata } from "../archive/objects.js";
 import { ArchiveError } from "../archive-error.js";

@@ -1,7 +1,10 @@
 import { ArchiveError } from "../archive-error.js";
 import type { Mark } from "../format/names.js";
 
-/** An object that cannot be used, and the last point before it that can be restored. */
+/**
+ * A backup object that cannot be used, the cluster history (timeline) that it belongs to, and the last point before it
+ * that can be restored.
+ */
 export type Problem = Readonly<{ error: ArchiveError; timeline: string; lastGood: Mark | undefined }>;
 
 export const describeMark = ({ revision, timeMs }: Mark): string =>

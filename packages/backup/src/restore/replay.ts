@@ -1,3 +1,5 @@
+// A base is a copy of the database, and a segment holds consecutive log entries. A range is a part of the archived
+// history without a gap. A mark is a log index with its revision and time.
 import { mkdir, open, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { type Archive, readBase } from "../archive/objects.js";
@@ -89,6 +91,7 @@ export class Replay {
       const marks = ahead.filter(({ index }) => next === undefined || index < next.index);
       if (next !== undefined && segment.metadata.untimed?.includes(next.index) === true) this.untimed = next;
       const firstIndex = segment.entries[0]?.index ?? 0;
+      // The entries that the cluster applied by the rules of an older etcd release.
       const departures = new Map(segment.metadata.departures);
       for (const mark of marks) {
         while (replica.index < mark.index && !hasReachedTarget()) {

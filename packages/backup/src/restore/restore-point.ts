@@ -1,3 +1,5 @@
+// A timeline is the history of one cluster in a backup archive. A base is a copy of the database in it. A timeline has
+// a fork if two clusters have written to it, as after a disk was cloned.
 import { join } from "node:path";
 import type { Timeline } from "../archive/catalog.js";
 import { findFork, indexBeforeFork } from "../archive/forks.js";
@@ -104,6 +106,7 @@ async function openFirstUsable(
   }
 }
 
+/** `untimed` is set if some changes have no known time, and may lie before or after the requested one. */
 function requireCertain(plan: Plan, { reached, untimed }: Replay): void {
   const { timeline, target, fork, branch } = plan;
   if (fork !== undefined && branch === undefined && reached.index > indexBeforeFork(fork))

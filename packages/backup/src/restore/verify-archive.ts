@@ -1,3 +1,5 @@
+// Verifies a backup archive by restoring it. A timeline is the history of one cluster in it, and a base is a copy of
+// the database.
 import { allRanges, type Timeline } from "../archive/catalog.js";
 import type { Archive } from "../archive/objects.js";
 import type { VerificationRecord } from "../archive/verification-record.js";
@@ -49,7 +51,8 @@ export async function verifyArchive(
     };
     const verified = await verifyTimeline(archive, { timeline, directory }, { ...ports, onProgress });
     finished += timeline.end.index - startOf(timeline);
-    // Each branch of a fork can be restored by name. `planErrors` has the fork if a restore would meet it without one.
+    // A fork, where two clusters have written to one timeline, is no failure, because each branch can be restored by
+    // name. `planErrors` reports it if a restore without a name would meet it.
     const problems = verified.problems.filter(({ error }) => error.fault.code !== "archive/no-such-point");
     timelines.push({ id: timeline.id, ...verified, problems });
     basesToReplace.push(...baseToReplace(timeline, verified));
@@ -60,7 +63,9 @@ export async function verifyArchive(
   return { timelines, failures, record: hasOtherKey ? undefined : { failure: failures[0], basesToReplace } };
 }
 
-/** The newest base, if it or the log after it is damaged. */
+/**
+ * The newest base, if it or the log after it is corrupt. `spare` holds the errors of objects that others can replace.
+ */
 function baseToReplace(timeline: Timeline, { problems, spare, latest }: Verified): string[] {
   const range = allRanges(timeline).at(-1);
   const base = range?.bases.at(-1);

@@ -1,3 +1,5 @@
+// A timeline is the history of one cluster in a backup archive. A base is a copy of the database, and a segment holds
+// consecutive log entries. The floor is the index below which retention has given up the log.
 import { join } from "node:path";
 import { allRanges, isBelowFloor, type RestoreRange, readOutlines, type Timeline } from "../archive/catalog.js";
 import { findFork, indexBeforeFork } from "../archive/forks.js";
@@ -41,6 +43,7 @@ class Verification {
   readonly #directory: string;
   readonly #ports: ReplayPorts;
   readonly #problems = new Map<string, Problem>();
+  /** The errors of objects that others can replace, by message. */
   readonly #redundantErrors = new Map<string, ArchiveError>();
   #objects = 0;
   #lastSegment: string | undefined;

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { CallSlots } from "./call-slots.js";
 import type { StorePurpose } from "./object-store.js";
 
+/** The number of slots, which is that of concurrent calls, by what the store is used for. */
 const callsMax = { backup: 2, witness: 1 };
 const mountsAgeMaxMs = 1000;
 const slowCallMs = 250;
@@ -14,6 +15,7 @@ export type Mount = Readonly<{ id: string; path: string; isNetworkShare: boolean
 /** Runs a call once a slot is free. */
 export type RunInSlot = <T>(call: () => Promise<T>, signal?: AbortSignal) => Promise<T>;
 
+/** `calls` counts the calls that run or wait for a slot. */
 type SharedSlots = { slots: CallSlots; calls: number; directory: string; mount: Mount | undefined };
 
 export class DirectorySlots {

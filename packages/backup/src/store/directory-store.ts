@@ -19,7 +19,10 @@ const temporaryPrefix = ".upload-";
 
 type Operation = "write" | "read" | "list" | "delete";
 type Query = Readonly<{ prefix: string; after: string; signal: AbortSignal | undefined }>;
-/** The system calls of one operation. Their errors are StoreErrors. */
+/**
+ * Makes the system calls of one operation, each when the mount's limit of concurrent calls allows. Their errors are
+ * StoreErrors.
+ */
 type OperationCalls = InSlot &
   Readonly<{
     /** Runs also after an abort, and never rejects. */
@@ -44,7 +47,9 @@ function unlessExists(error: unknown): false {
 export class DirectoryStore implements ConditionalStore {
   readonly #root: string;
   readonly #purpose: StorePurpose;
+  /** A backup's directory is created on demand. That of a witness, the arbiter of two voters, must already exist. */
   readonly #createsRoot: boolean;
+  /** The folders from which abandoned temporary files have been removed. */
   readonly #cleanedFolders = new Set<string>();
   /** The root without symbolic links, once it is known. It tells on which share the store is. */
   #realRoot: string | undefined;

@@ -23,7 +23,7 @@ export type FolderCalls = Readonly<{
   entries(path: string, names: readonly string[]): Entry[];
 }>;
 
-/** About 2 MiB of a segment's names. A larger folder is read once for each batch. */
+/** About 2 MiB of names of archived log segments. A larger folder is read once for each batch. */
 export const batchNamesMax = 32_768;
 
 /**

@@ -4,7 +4,7 @@ import type { Entry, NameFilter } from "./folder-calls.js";
 const entriesPerCall = 256;
 const slash = 0x2f;
 
-/** Makes system calls in one of the store's slots. */
+/** Makes system calls once the store's limit of concurrent calls allows. */
 export type InSlot = <T>(work: (file: FileCall) => Promise<T>) => Promise<T>;
 
 /**

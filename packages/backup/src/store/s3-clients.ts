@@ -31,7 +31,7 @@ const renewEveryMs = 1000;
 /** The SDK passes this on to its credential sources, which otherwise read each file once in the life of the process. */
 const readsFilesAgain = { ignoreCache: true };
 
-/** The page that each query has received. It passes by the SDK's parser. */
+/** The listing page that each query has received. Its objects bypass the SDK's slower parser. */
 const pages = new WeakMap<object, ListingPage>();
 
 type Agents = ReturnType<typeof s3Agents>;

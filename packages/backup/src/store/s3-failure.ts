@@ -8,7 +8,7 @@ type SdkError = Error & {
 
 const hints: Readonly<Record<string, string>> = {
   NoSuchBucket: "the bucket does not exist",
-  // A read of a missing object does not come here, so a listing was taken for one.
+  // A read of a missing object is handled elsewhere, so the server has mistaken a listing request for a read.
   NoSuchKey: "the endpoint must name an S3 server, without the bucket",
   NotListing: "the response is not an S3 listing; the endpoint must name an S3 server, without the bucket",
   IncompleteListing: "the listing is cut off or malformed",
@@ -42,7 +42,7 @@ export async function describeS3Failure(
   const status = $metadata?.httpStatusCode;
   const kind = asErrorName(name) ?? "Error";
   if (status !== undefined) {
-    // Without credentials it was their source that has responded, and there is nothing to hide.
+    // If there are no credentials, the response came from the credential source, and there is no secret to remove.
     const serverMessage = withoutSecrets(
       page?.replaceAll(/<[^<>]*>/g, " ") ?? message,
       await secrets().catch(() => []),

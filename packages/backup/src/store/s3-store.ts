@@ -33,7 +33,10 @@ export class S3Store implements ConditionalStore {
   readonly #prefix: string;
   readonly #options: S3Options;
   readonly #clients: S3Clients;
-  /** A witness has deadlines of seconds, and must learn of a refusal at once. */
+  /**
+   * Undefined for a witness, the arbiter of two voters, which has deadlines of seconds and must learn of throttling at
+   * once.
+   */
   readonly #throttling: Throttling | undefined;
 
   constructor(location: { bucket: string; prefix: string }, options: S3Options & Readonly<{ purpose?: StorePurpose }>) {
@@ -153,8 +156,8 @@ export class S3Store implements ConditionalStore {
   }
 
   /**
-   * One mark holds both the endpoint and the object's time, because a replica keeps the time, and a new server may take
-   * over the endpoint. The endpoint comes from the options or the SDK's settings.
+   * One identifier holds both the endpoint and the object's time, because a replicated bucket keeps the time, and a new
+   * server may take over the endpoint. The endpoint comes from the options or the SDK's settings.
    */
   identify(name: string, signal?: AbortSignal): Promise<readonly string[]> {
     const find: Request<string[]> = async (s3, options) => {

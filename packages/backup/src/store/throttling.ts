@@ -12,6 +12,7 @@ type SdkError = Readonly<{ $metadata?: { httpStatusCode?: number } }>;
 /** Repeats the requests of one store that its server throttles. The SDK gives up after three attempts within a second. */
 export class Throttling {
   readonly #pause: (ms: number, signal: AbortSignal | undefined) => Promise<unknown>;
+  /** Counts the successful requests of all callers, which show that the server is still up. */
   #served = 0;
 
   constructor(pause = (ms: number, signal: AbortSignal | undefined) => sleep(ms, undefined, { signal })) {

@@ -116,7 +116,9 @@ export class Maintenance {
     return Promise.all(endpoints.urls().map(check));
   }
 
-  /** Whether the member is ready, by gRPC's health service. etcd says so as long as it runs. @throws ClientError */
+  /**
+   * Whether the member is ready, by gRPC's health service. etcd reports ready as long as it runs. @throws ClientError
+   */
   async isServing(options: CallOptions = {}): Promise<boolean> {
     const response = await this.#caller
       .call(rpcs.healthCheck, { service: "readiness" }, options)

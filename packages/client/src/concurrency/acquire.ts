@@ -15,6 +15,7 @@ type AcquireRequest = Readonly<{
   timeoutMessage: string;
   /** Called when another call is ahead. It can throw to give up. */
   beforeWaiting?: (() => void) | undefined;
+  /** Creates the caller's key in the queue. An `Acquisition` is one call's use of that key, including its cleanup. */
   enter(acquisition: Acquisition, signal: AbortSignal): Promise<QueueKey>;
 }>;
 
@@ -28,6 +29,7 @@ export async function acquire({ caller, leases }: WaitQueuePorts, request: Acqui
     timeoutMs === undefined
       ? undefined
       : caller.ports.clock.after(checkedMs("timeoutMs", timeoutMs), () => timeoutAbort.abort());
+  // `follow` mirrors the signal in a native one, because `AbortSignal.any` does not work with a polyfill.
   const callerSignal = follow(signal);
   try {
     // Once the lock is held, `Ownership` reports a loss of the call's own lease. Before that, the loss fails the wait.

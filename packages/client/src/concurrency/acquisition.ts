@@ -38,6 +38,7 @@ export class Acquisition {
   #uncertainCreates = 0;
   #uncertainUntilMs = 0;
   #removing: Promise<bigint> | undefined;
+  /** The call has released the key or given up, and only its cleanup remains. */
   #hasLeft = false;
 
   constructor(caller: Caller, waitQueue: WaitQueue, lease: HeldLease) {
@@ -100,6 +101,7 @@ export class Acquisition {
     try {
       await this.#remove();
     } finally {
+      // `detached` runs the cleanup outside the caller's trace.
       void detached(() => this.#cleanUp());
     }
   }
@@ -132,6 +134,7 @@ export class Acquisition {
     if (this.#hasLeft) return;
     this.#hasLeft = true;
     const { clock, random } = this.#caller.ports;
+    // This signal is aborted when the client stops renewing the lease, whose expiry then deletes the key.
     const signal = this.#lease.renewals;
     const expectsKey = () => this.#uncertainCreates > 0 && this.#acquisitions.size === 1;
     let failures = 0;

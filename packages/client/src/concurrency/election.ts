@@ -94,6 +94,7 @@ export class Election {
     returned: AbortSignal,
   ): AsyncGenerator<Entry<string, Uint8Array>, void, undefined> {
     checkCallOptions(given);
+    // `follow` mirrors the signal in a native one, because `AbortSignal.any` does not work with a polyfill.
     const followed = follow(given.signal);
     const signal = AbortSignal.any([followed.signal, returned]);
     const options = { ...given, signal, hasLeader: given.hasLeader ?? true };

@@ -24,7 +24,7 @@ export type LockOptions = Pick<CallOptions, "signal"> & {
 
 /** A lock that is held. */
 export class Lock implements AsyncDisposable {
-  /** The key that stands for it in the store. */
+  /** The key in the store that represents this holder of the lock. */
   readonly key: Uint8Array;
   /**
    * The create revision of the key, which is a fencing token: it increases from holder to holder. Send it to the

@@ -34,6 +34,7 @@ export class Ownership {
       if (this.#isEnded) return;
       const isLeaseLossHandled = belongsTo === "caller" && lease.isLossHandled;
       this.#lose(error, isLeaseLossHandled);
+      // `isGivenUp` means that the application has released or abandoned the lease.
       if (!isLeaseLossHandled || this.#isSignalObserved || lease.isGivenUp) return;
       // The holder listens only to its lease. Renewals end too, because nobody is expected to release a lost lease.
       const message = `lease ${lease.id.toString(16)} is lost with its lock or leadership: ${error.message}`;

@@ -90,6 +90,7 @@ export async function runStm<T>(
     const lockConditions = lock === undefined ? [] : [keys.compare.createRevision(lock.key, "=", lock.revision)];
     const readLockKey = lock === undefined ? [] : [keys.op.get(lock.key, { keysOnly: true })];
     const txn = { if: [...lockConditions, ...conditions], success: operations, failure: readLockKey };
+    // Counts the attempts of the commit whose outcome is unknown.
     let uncertain = 0;
     const response = await commitTxn(caller, txn, { ...nextCallOptions(), onUncertain: () => uncertain++ });
     if (response.succeeded) return result;

@@ -16,6 +16,7 @@ import type { SocketSignals } from "./socket-signals.js";
 
 /** A proxy that has not opened a tunnel in this time is asked again; gRPC's usual limit for a connection. */
 const tunnelTimeoutMs = 20_000;
+/** The URI scheme of `AbortableResolver`, with which closing a channel also destroys its sockets. */
 const closableScheme = "quorate";
 /** The channel option with the channel's `SocketSignals`. */
 export const socketSignalsOption = "quorate.closed";

@@ -8,7 +8,7 @@ import type { Codecs } from "./entry.js";
 /** The operator of a comparison. The stored value is on its left. */
 export type Relation = "=" | "!=" | "<" | ">";
 
-/** One condition of a transaction. Over a span it must hold for every key there is in it. */
+/** One condition of a transaction. For a span, which is a range of keys, it must hold for every key in the range. */
 export type Comparison = {
   /** @internal */
   readonly compare: Compare;

@@ -3,7 +3,7 @@ import type { KeyValue } from "@quorate/proto";
 import { ClientError } from "../client-error.js";
 import type { Codec } from "../codec.js";
 
-/** A key with its value and history. */
+/** A key with its value, revisions and lease. */
 export type Entry<K, V> = {
   readonly key: K;
   readonly value: V;

@@ -27,7 +27,7 @@ import {
 } from "./operation.js";
 import { type Page, type PageOptions, readPages, streamEntries } from "./pages.js";
 
-/** What a keyspace needs of its client. */
+/** What a keyspace needs of its client. `hubFor` returns the stream that watches with these options share. */
 export type KeyspacePorts = { readonly caller: Caller; readonly hubFor: (options: WatchOptions) => WatchHub };
 
 /** The store seen through codecs for its keys and values. */
@@ -64,7 +64,10 @@ export class Keyspace<K, V> {
     return (await this.read(key, options)).entries[0];
   }
 
-  /** A key or a span in one answer, with everything that etcd's Range says. For large spans: `pages`. @throws ClientError */
+  /**
+   * Reads a key or a span of keys in one response, with all results of etcd's Range. Use `pages` for large spans.
+   * @throws ClientError
+   */
   async read(target: K | Span<K>, options: CallOptions & ReadOptions = {}): Promise<ReadResult<K, V>> {
     const request = rangeRequest(target, options, this.#codecs);
     return readResult(await this.#ports.caller.call(rpcs.range, request, options), codecsFor(request, this.#codecs));
@@ -106,7 +109,10 @@ export class Keyspace<K, V> {
     for await (const page of this.pages(target, options)) yield* page.entries;
   }
 
-  /** The same, as the member streams it: one request, whatever the size. @throws ClientError "etcd/compacted" */
+  /**
+   * Like `entries`, but the member streams the range in response to a single request. @throws ClientError
+   * "etcd/compacted"
+   */
   stream(target: K | Span<K>, options: PageOptions = {}): AsyncGenerator<Entry<K, V>, void, undefined> {
     return streamEntries(this.#ports.caller, target, options, this.#codecs);
   }

@@ -183,7 +183,7 @@ export class Operations<K, V> {
     return { ...read, read: (response) => read.read(response).entries[0] };
   }
 
-  /** Reads a key or a span. */
+  /** Reads a key or a span, which is a range of keys. */
   read(target: K | Span<K>, options: ReadOptions = {}): Operation<ReadResult<K, V>> {
     const value = rangeRequest(target, options, this.#codecs);
     return {

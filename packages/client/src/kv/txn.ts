@@ -15,13 +15,13 @@ export type ResultsOf<Ops extends readonly Operation<unknown>[]> = {
   readonly [Index in keyof Ops]: Ops[Index] extends Operation<infer Result> ? Result : never;
 };
 
-/** A transaction: one step for the whole cluster, at one revision. */
+/** A transaction, which the cluster applies atomically at one revision. */
 export type Txn<Success extends readonly Operation<unknown>[], Failure extends readonly Operation<unknown>[]> = {
-  /** All must hold; none at all always does. */
+  /** The conditions, which must all hold. An empty list holds. */
   readonly if?: readonly Comparison[] | undefined;
-  /** Done when all conditions hold. */
+  /** The operations that run if all conditions hold. */
   readonly success?: Success | undefined;
-  /** Done when one does not. */
+  /** The operations that run otherwise. */
   readonly failure?: Failure | undefined;
 };
 

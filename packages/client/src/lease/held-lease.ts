@@ -8,8 +8,12 @@ export type HeldLeaseActions = {
   /** Ends the renewals. */
   readonly stopRenewing: () => void;
   readonly revoke: (options: CallOptions | undefined) => Promise<unknown>;
-  /** Shared by all leases of a client, because several objects can stand for one lease. */
+  /**
+   * The keys that locks and elections use, each with its queue of calls. All leases of a client share the map, because
+   * several objects can stand for one lease.
+   */
   readonly ownerKeys?: Map<string, Set<unknown>>;
+  /** Returns a signal that is aborted when the client stops renewing this ID, or undefined if it already has. */
   readonly renewals?: () => AbortSignal | undefined;
 };
 

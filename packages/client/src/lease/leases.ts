@@ -55,7 +55,10 @@ function wholeSeconds(ttlSeconds: number): bigint {
 /** Pauses before the attempts to revoke a failed grant, which may reach the cluster after the first of them. */
 const undoPausesMs = [0, 1_000, 5_000];
 
-/** Renewals of a new lease that may be slow before it is returned with the time that it has left. */
+/**
+ * How often a new lease is renewed again because the last request was slow. Then it is returned with the time that it
+ * has left.
+ */
 const refreshesMax = 3;
 
 /** Does not use the injected `random`, because clients with the same seed would choose the same IDs. */
@@ -73,6 +76,7 @@ function tooSlowError(id: bigint, cause?: unknown): ClientError {
 export class Leases {
   readonly #caller: Caller;
   readonly #hub: KeepAliveHub;
+  /** The keys that locks and elections use, each with its queue of calls. All held leases share this map. */
   readonly #ownerKeys = new Map<string, Set<unknown>>();
 
   constructor(caller: Caller, options: StreamOptions = {}) {
@@ -86,6 +90,8 @@ export class Leases {
     // The ID is chosen here, so that the lease can be revoked even if the response never arrives.
     const request = { TTL: wholeSeconds(ttlSeconds), ID: options.id || newLeaseId() };
     const onUncertain = () => {
+      // This attempt may have granted the lease. Unless the caller chose the ID, it is revoked, and the retry uses a
+      // new one.
       if (request.ID === options.id) return;
       void detached(() => this.#revokeUncertainGrant(request.ID, options));
       request.ID = newLeaseId();

@@ -18,10 +18,16 @@ export class ProgressRequests {
   readonly #stopped = new AbortController();
   /** Whether the endpoint gets periodic requests. Undefined until it has been probed. */
   #isSupported: boolean | undefined;
-  /** The members that were probed, by ID, and whether they are reliable. A load balancer leads to several. */
+  /**
+   * The members that were probed, by ID, and whether they report progress only after they have sent all events. A load
+   * balancer leads to several.
+   */
   readonly #reliable = new Map<bigint, boolean>();
   #isProbing = false;
-  /** An upper bound: a member ignores a request while a watcher is behind. */
+  /**
+   * The number of requests without a response. It is an upper bound, because a member ignores a request while a watcher
+   * is behind.
+   */
   #outstanding = 0;
   /** How many of the next responses may be for a request of the application. */
   #responsesForApplication = 0;

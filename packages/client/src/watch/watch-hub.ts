@@ -101,6 +101,7 @@ export class WatchHub {
 
   #create(watcher: Watcher): void {
     watcher.forgetFragments();
+    // The response to that earlier request may arrive ahead of this watcher's events, and must not advance it.
     watcher.followsProgressRequest = this.#progress?.isOutstanding === true;
     this.#creating.push(watcher);
     const value = watcher.createRequest();

@@ -61,7 +61,7 @@ export type WatchBatch<K, V> = {
 
 type RawBatch = { readonly events: readonly Event[]; readonly header: Header };
 
-/** What a watch needs of its client. */
+/** What a watch needs of its client. `hub` multiplexes the client's watches on one stream. */
 export type WatchPorts = { readonly hub: WatchHub; readonly clock: Clock; readonly timeoutMs: number };
 
 /**

@@ -32,7 +32,9 @@ export class Watcher {
   clusterId: bigint | undefined;
   /** Whether a progress request was outstanding when its creation was requested. */
   followsProgressRequest = false;
+  /** The watch is cancelled on the member until its slow consumer has caught up. */
   isSuspended = false;
+  /** How often the auth token was renewed since a member last created this watch. */
   tokenRenewals = 0;
   disconnectedSinceMs = 0;
   /** This only stands in for a cancelled watcher whose create request still awaits its response. */

@@ -20,6 +20,7 @@ type Probe = {
   startMs: number;
   abortController: AbortController;
   timers: Timer[];
+  /** Another endpoint has responded meanwhile, and this probe has been given a deadline based on that one's time. */
   hasRelativeDeadline: boolean;
 };
 
@@ -198,6 +199,7 @@ export class EndpointPolicy<Endpoint> {
     return this.#endpoints.length > 1 && !this.#isClosed;
   }
 
+  /** Lower is better: serving, serving with an overdue probe, failing but reachable, and unreachable or unknown. */
   #rank(health: EndpointHealth<Endpoint>): number {
     if (isServing(health)) return this.#probeAgeMs(health) > overdueMs(health) ? 1 : 0;
     return health.failure?.responds ? 2 : 3;

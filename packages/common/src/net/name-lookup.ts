@@ -6,7 +6,10 @@ import { LookupCache } from "./lookup-cache.js";
 
 /** Node runs only this many system lookups at a time. Further ones are queued behind unrelated names. */
 const systemLookupsMax = 2;
-/** How long a queued system lookup may take before a direct lookup is started beside it. */
+/**
+ * How long a queued system lookup may take before a direct lookup, which reads the hosts file and queries DNS itself,
+ * is started beside it.
+ */
 const directLookupDelayMs = 100;
 const queued = new Map<string, Promise<readonly string[]>>();
 let systemLookups = 0;

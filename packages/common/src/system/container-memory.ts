@@ -2,8 +2,8 @@ import { totalmem } from "node:os";
 import { cgroupsOf, type ReadText, readText } from "./cgroup.js";
 
 /**
- * Version 1 reports the kernel's memory together with its reclaimable caches, which can grow to the limit. This much covers
- * the page tables and stacks of a member and a command; the rest is taken for a cache.
+ * cgroup v1 reports the kernel's memory together with its reclaimable caches, which can grow to the limit. This much
+ * covers the page tables and stacks of a member and one command-line tool; the rest is assumed to be cache.
  */
 const v1KernelBytesMax = 8 * 1024 * 1024;
 
@@ -11,7 +11,10 @@ const v1KernelBytesMax = 8 * 1024 * 1024;
 type ContainerMemory = Readonly<{
   /** The lowest limit of the machine, the cgroup and its ancestors. */
   limitBytes(): number;
-  /** The cgroup's own limit minus the memory of other processes and in-memory files. Infinite without a limit. */
+  /**
+   * The cgroup's own limit minus the memory of other processes and in-memory files. Infinite without a limit.
+   * `ownBytes` is the memory of this process.
+   */
   availableBytes(ownBytes: number): number;
   /** What else is charged to the cgroup and cannot be reclaimed: kernel memory and socket buffers. */
   overheadBytes(): number;
@@ -63,7 +66,7 @@ export function containerMemory(read: ReadText = readText, machineBytes = totalm
       const isAlone = processes().length <= 1;
       const total = (name: string): number => field(stat, ownGroup.isV2 ? name : `total_${name}`);
       // These lists hold anonymous memory and files in memory, but not what a process has freed lazily.
-      // Locked pages, ramfs and a tmpfs with `noswap`, which Kubernetes mounts, are on the last one.
+      // Locked pages, ramfs and a tmpfs with `noswap`, which Kubernetes mounts, are on the list "unevictable".
       const usedBytes = total("active_anon") + total("inactive_anon") + total("unevictable");
       const fileBytes = Math.max(total("shmem"), total("unevictable"));
       return limitBytes - (isAlone ? fileBytes : Math.max(usedBytes - ownBytes, 0));

@@ -7,7 +7,7 @@ const shell = "/bin/sh";
 
 /**
  * Ends this process without waiting for its other threads. Returns if this system offers no way to.
- * @param moduleUrl as for `loadSystemCalls`.
+ * @param moduleUrl the URL of a module whose package depends on koffi, the FFI package that calls `_exit`.
  */
 export function tryExitAtOnce(code: number, moduleUrl: string): void {
   ifAvailable(() => loadSystemCalls(moduleUrl).call("void _exit(int status)")(code));
@@ -15,7 +15,7 @@ export function tryExitAtOnce(code: number, moduleUrl: string): void {
   if (process.execve !== undefined && existsSync(shell)) process.execve(shell, ["sh", "-c", `exit ${code}`], {});
 }
 
-/** As `process.exit`, which would wait for a lookup until a dead name server has timed out. */
+/** As `process.exit`, which would wait for a running DNS lookup until a dead name server has timed out. */
 export function exitDespiteLookups(code: number, moduleUrl: string): never {
   // As the last listener, so that the others run.
   if (isSystemLookupRunning()) process.once("exit", () => tryExitAtOnce(code, moduleUrl));

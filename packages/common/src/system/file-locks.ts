@@ -24,14 +24,16 @@ const flock = { shared: 1, exclusive: 2, none: 8, withoutWaiting: 4 } as const;
 export class FileLocks {
   readonly #moduleUrl: string;
 
-  /** @param moduleUrl see `loadSystemCalls`. */
+  /**
+   * @param moduleUrl the URL of a module whose package depends on koffi, the FFI package that makes the system calls.
+   */
   constructor(moduleUrl: string) {
     this.#moduleUrl = moduleUrl;
   }
 
   /**
    * Locks an empty file of Quorate's, and creates it if necessary.
-   * @param fallback takes a conflicting lock where the call is unavailable.
+   * @param fallback takes an equivalent lock in another way, where the system call is unavailable.
    */
   lockOwn(path: string, fallback?: (path: string) => Unlock | undefined): Unlock | undefined {
     let unlock: Unlock | undefined;

@@ -24,7 +24,7 @@ const stickyBit = 0o1000;
 
 const isRoot = (): boolean => process.geteuid?.() === 0;
 
-/** A database, a log and the files that every start creates beside them. */
+/** Matches the names of a member's database, its WAL segments, and the files that every start creates beside them. */
 const dataName = /^(db|lock|owner\.(format|generation)|[\da-f]{16}-[\da-f]{16}\.wal)$/;
 
 /** Where a member's data is, seen from each directory in which it creates files. */

@@ -1,8 +1,8 @@
 import process from "node:process";
 
 /**
- * The optional flag groups of each V8 version. V8 complains about unknown flags, so an unlisted version gets none of
- * them.
+ * The groups of tuning flags that each V8 version supports, under names that callers pass to `ifV8Has`. V8 complains
+ * about unknown flags, so an unlisted version gets none of them.
  */
 const versions: Readonly<Record<string, readonly string[]>> = {
   "12.4": ["young-buffers"],

@@ -11,6 +11,7 @@ const chainLengthMax = 100;
 /** Reads the certificate chains of connections, and bounds the memory that older Node versions leak in doing so. */
 export class ChainReader {
   readonly #limits: Readonly<{ knownChainsMax: number; leakedBytesMax: number }>;
+  /** The chains that have been read, by their fingerprints. The least recently used comes first. */
   readonly #known = new Map<string, Chain>();
   /** Unknown until a chain with intermediates has been read. */
   #isLeaking: boolean | undefined;

@@ -6,13 +6,16 @@ import type { ConversionProgress, InPlaceTarget } from "./convert-in-place.js";
 import type { EtcdSnapshot } from "./snapshot-from-etcd.js";
 import type { QuorateSnapshot } from "./snapshot-to-etcd.js";
 
-/** What a thread converts. */
+/** What a thread converts: an etcd data directory to Quorate's format, or a snapshot in either direction. */
 export type Conversion =
   | (Readonly<{ kind: "directory" }> & InPlaceTarget)
   | (Readonly<{ kind: "from-etcd" }> & EtcdSnapshot)
   | (Readonly<{ kind: "to-etcd" }> & QuorateSnapshot);
 
-/** The result of each kind of conversion. */
+/**
+ * The result of each kind of conversion. `kept` lists the directories that hold etcd's old files, and
+ * `mislistedLearners` the learners that etcd lists as voters.
+ */
 export type ConversionResults = Readonly<{
   directory: Readonly<{ kept: readonly string[]; tookMs: number }>;
   "from-etcd": Readonly<{ mislistedLearners: readonly MemberId[] }>;

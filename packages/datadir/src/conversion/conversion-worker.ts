@@ -1,3 +1,4 @@
+// The thread that converts a data directory or a snapshot between etcd's and Quorate's formats.
 import { parentPort, workerData } from "node:worker_threads";
 import { withDefaultPorts } from "@quorate/common";
 import { asDatadirError, DatadirError } from "../datadir-error.js";

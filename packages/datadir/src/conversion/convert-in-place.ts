@@ -35,12 +35,12 @@ const etcdLogFile = /\.(?:wal|tmp|broken)$/;
 const etcdSnapFile = /^(?:db|db\.tmp.*|tmp\d+|[\da-f]{16}(?:-[\da-f]{16})?\.snap(?:\.db|\.broken)?)$/;
 
 /**
- * Replaces the files of a stopped etcd member with those of a migrating Quorate member that has the
- * same ids, term, vote and log position. Call it again after a crash.
+ * Replaces the files of a stopped etcd member with those of a Quorate member that takes its place in etcd's cluster,
+ * with the same ids, term, vote and log position. Call it again after a crash.
  *
- * The new files are built beside etcd's, which stay valid. One rename then creates the guard (see `guardName`) in the
- * log directory. After a crash before that rename, the conversion starts over. After it, etcd cannot start. Once the
- * guard is removed, etcd fails on Quorate's database.
+ * The new files are built beside etcd's, which stay valid. One rename then creates the guard, a directory that etcd
+ * takes for a log file and cannot open. After a crash before that rename, the conversion starts over. After it, etcd
+ * cannot start. Once the guard is removed, etcd fails on Quorate's database.
  * @returns the directories that hold etcd's files.
  * @throws DatadirError.
  */
@@ -94,6 +94,7 @@ class InPlaceConversion {
   }
 
   async run(): Promise<void> {
+    // "member" means that etcd's log is in place, and "converting" that the guard exists.
     const found = findEtcdFiles(this.#target);
     // Another process may have done the work before this one got the lock.
     if (found !== "member" && found !== "converting") return;

@@ -2,7 +2,9 @@ import { type StatsFs, statfsSync } from "node:fs";
 import { freeBytesOf } from "@quorate/common/internal";
 import { DatadirError } from "../datadir-error.js";
 
-/** Left free by a conversion, so that the member can still write its log. */
+/**
+ * Left free when files are converted between etcd's and Quorate's formats, so that the member can still write its log.
+ */
 const reserveBytes = 16 * 1024 * 1024;
 
 /**

@@ -56,7 +56,10 @@ export function snapshotFromEtcd(snapshot: EtcdSnapshot): readonly MemberId[] {
   }
 }
 
-/** Raft's configuration says who is a member and who votes. The two tables only add names and URLs. */
+/**
+ * Raft's configuration says who is a member and who votes. The v2 store and the database (`stored`) only add names and
+ * URLs.
+ */
 function membershipIn({ from, v2Store, voters, learners }: EtcdSnapshot, stored: Membership): EtcdMembers {
   const { keys, v2 } = readV2Store(v2Store, from);
   if (keys.length > 0) {

@@ -71,6 +71,7 @@ function keepsLastDeletion(release: string): boolean {
   return Number.parseInt(release.split(".")[2] ?? "0", 10) >= (keepsLastDeletionFrom[minorOf(release) ?? 4] ?? 0);
 }
 
+/** @param keepsDeletion whether the receiver's compaction keeps a deletion at the compacted revision itself. */
 function viewFor(database: EtcdDatabase, minor: number, keepsDeletion: boolean): EtcdDatabase {
   const { scheduledCompaction, finishedCompaction } = readMeta(database);
   // An unfinished compaction may have left records that the deletion hides. etcd completes it itself.

@@ -34,6 +34,7 @@ export function readLegacyMembers(
 ): EtcdMembers {
   const base = log.snapshots.findLast(({ index }) => index > 0 && index <= applied);
   const { tree = {}, learners = [] } = base === undefined ? {} : readV2Snapshot(directory, base);
+  // The directory does not name etcd's release, so the log is replayed with and without the older releases' bug.
   const older = new V2MemberTable(tree, learners, { mislistsUpdated: true });
   const newer = new V2MemberTable(tree, learners);
   for (const entry of log.membershipAndV2Entries) {
@@ -57,7 +58,9 @@ export class V2MemberTable {
   #writes = 0;
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #removed = new Set<MemberId>();
+  /** Learners that the v2 store lists as voters. */
   readonly #mislisted = new Set<MemberId>();
+  /** Members whose peer URLs a replayed entry has changed. */
   readonly #updated = new Set<MemberId>();
   readonly #mislistsUpdated: boolean;
 

@@ -5,6 +5,6 @@ import type { MemberRecord } from "../member-json.js";
 export type Membership = Readonly<{
   members: readonly MemberRecord[];
   removed: readonly MemberId[];
-  /** Present if the v2 store has a cluster version, which then takes precedence. */
+  /** The cluster version in etcd's v2 store, if it has one. It takes precedence over the version in the v3 database. */
   clusterVersion?: string | undefined;
 }>;

@@ -17,7 +17,10 @@ const changeTypes = {
 } as const satisfies Record<MemberChange["kind"], number>;
 const changeKinds = Object.keys(changeTypes) as MemberChange["kind"][];
 
-/** A member's context is JSON. That of a requested change has this byte and the request id in front. */
+/**
+ * The context of a configuration change is JSON. If a client requested the change, this byte and the request ID come
+ * first.
+ */
 const requestIdMarker = 1;
 const requestIdPrefixBytes = 9;
 
@@ -116,7 +119,8 @@ function contextToEtcd({ kind, member }: MemberChange, json: string, keys: Conte
   const record = { ...memberFromJson(json), id: member, isLearner: kind === "add-learner" };
   if (record.peerURLs.length === 0) throw withCode("datadir/bad-entry", new Error("its member has no peer URL"));
   const text = memberToEtcdJson(record);
-  // etcd ignores the limit. Quorate members that get the entry through etcd judge it alike.
+  // etcd ignores `learnersMax`. It is included so that Quorate members which get the entry through etcd use the same
+  // limit.
   return typeof keys.learnersMax === "number" ? `${text.slice(0, -1)},"learnersMax":${keys.learnersMax}}` : text;
 }
 

@@ -24,7 +24,9 @@ const clientPath = /^\/[12]\//;
 const authEnabledPath = "/2/enabled";
 /** etcd treats an earlier expiry time as no expiry. */
 const firstExpiryMs = Date.UTC(2000, 0);
-/** Begins the name of an appended key while the store's index is unknown. */
+/**
+ * A POST appends a key that is named after the store's index. While that index is unknown, the name begins with this.
+ */
 const unknownName = "*";
 
 /**

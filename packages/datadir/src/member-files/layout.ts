@@ -33,6 +33,7 @@ export const stateFiles = {
   logOutdated: { base: "snapshots", name: "log-outdated", describes: "member" },
   /** The restore or import that the data comes from. */
   origin: { base: "database", name: ".origin", describes: "member" },
+  /** The state of a migration, in which Quorate members replace the members of a running etcd cluster. */
   migration: { base: "database", name: ".migration", describes: "member" },
   /** Tells the next start that the database cannot be trusted. */
   suspect: { base: "database", name: ".suspect", describes: "member" },
@@ -40,15 +41,21 @@ export const stateFiles = {
   location: { base: "database", name: ".location", describes: "member" },
   /** The last segment of the continuous backup whose entries the member is known to have applied. */
   archived: { base: "database", name: ".archived", describes: "member" },
-  /** The store of the witness that the member has verified with its peer. */
+  /**
+   * Identifies the witness, the object store that arbitrates between two voters, once the member has verified it with
+   * its peer.
+   */
   witness: { base: "database", name: ".witness", describes: "member" },
-  /** The scrub schedule and the repair history. */
+  /** The schedule of scrubs, which are periodic checks for corruption, and the repair history. */
   integrity: { base: "database", name: ".integrity", describes: "disk" },
   /** The log may outlive the database's volume, so it has a copy of `origin`. */
   logOrigin: { base: "log", name: "owner.origin", describes: "member" },
   /** Tells apart clusters that were bootstrapped with the same settings. */
   generation: { base: "log", name: "owner.generation", describes: "member" },
-  /** The cluster was forced from this member, or restored from an empty snapshot, so old members may still call. */
+  /**
+   * The cluster was made from this member with --force-new-cluster, or restored from an empty snapshot, so members of
+   * the old cluster may still connect.
+   */
   recovered: { base: "log", name: "owner.recovered", describes: "member" },
   /** The data format in which the log rebuilds the database. */
   format: { base: "log", name: "owner.format", describes: "member" },

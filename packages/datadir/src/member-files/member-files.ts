@@ -13,7 +13,7 @@ import {
   stateFiles,
 } from "./layout.js";
 
-/** Without `log`, the log is on another disk, and no files are kept beside it. */
+/** `log` is absent if the WAL is on another disk than this object's. No state files are kept beside it then. */
 type MemberFilePaths = Pick<Directories, "member" | "snapshots" | "database"> & Readonly<{ log?: string | undefined }>;
 
 /**
@@ -23,6 +23,7 @@ type MemberFilePaths = Pick<Directories, "member" | "snapshots" | "database"> & 
 export class MemberFiles {
   readonly places: MemberFilePaths;
   readonly #disk: Disk;
+  /** Whether `write` runs in Node's thread pool instead of on the injected disk. */
   readonly #isBackground: boolean;
   /** How often `writeNow` has written each file. A queued `write` is cancelled when this count changes. */
   readonly #syncWriteCounts = new Map<StateFile, number>();
@@ -136,6 +137,7 @@ export class MemberFiles {
     assert(log !== undefined, "the log is on this disk");
     const disk = this.#disk;
     const segments = (disk.exists(log) ? disk.list(log) : []).filter((name) => name.endsWith(".wal"));
+    // The state file `logOutdated` says that the log must not be used again. It has to be moved even without a log.
     if (segments.length === 0 && !disk.exists(database) && !this.has("logOutdated") && !this.isHalfMoved) return [];
     const states = (Object.keys(stateFiles) as StateFile[]).filter((file) => stateFiles[file].describes === "member");
     const memberFileNames = [...databaseFilesOf(database), ...states.map((file) => this.path(file))].map((path) =>

@@ -50,6 +50,7 @@ export function isAuthField(field: number): boolean {
 
 /** Applies a request that reads or changes users, roles and permissions, or a login. */
 export function applyAuth(state: MemberState, data: Uint8Array, view: EntryView, context: ApplyContext): Outcome {
+  // During a migration from etcd, `waived` names the checks that the older etcd members skip for this entry.
   if (!nonAdminFields.has(view.field) && context.waived?.permissions !== true) {
     const authorize = () => state.auth.authorizeAdmin(context.identity);
     const trace = state.auth.isEnabled ? context.trace : undefined;
@@ -161,6 +162,7 @@ function logIn(
   context: ApplyContext,
 ): AuthResult {
   const { auth, compatibility } = state;
+  // A token is needed only if a client waits here, or if every member must know it, as with simple tokens.
   if (context.isReplay || !(context.isAwaited || auth.replicatesLogins)) return {};
   const issue = (offset: number = compatibility.tokenIndexOffset) =>
     auth.login({

@@ -21,7 +21,8 @@ import { MessageBuilder } from "../wire/message-builder.js";
 /**
  * Applies a membership change to Raft, to the member table and to the persisted `ConfState`. A change that is invalid
  * for the current members is rejected identically on every member, and has no effect.
- * @param learnersMax this member's configured limit. It applies to entries from etcd, which carry no limit.
+ * @param learnersMax this member's configured limit. It applies to entries from etcd, which carry no limit. During a
+ * migration from etcd, `rejection` and `extraLearners` make the outcome match that of the older etcd members.
  */
 export function applyConfChange(
   state: MemberState,
@@ -50,7 +51,8 @@ export function applyConfChange(
 
 /** Applies a change that `findMemberChangeError` has accepted. */
 export function applyToMembership(membership: Membership, writer: MembershipWriter, change: MemberChange): void {
-  // Only a race or version 0.5.0 proposes a third voter beside a witness. That version applies it, so this one must too.
+  // A witness is an object store that decides which of two voters may continue alone. Only a race or version 0.5.0
+  // proposes a third voter beside one. That version applies the change, so this one must too.
   if (membership.witness !== undefined && (addsThirdVoter(membership, change) || membership.voters().length > 2))
     membership.setWitness(writer, undefined);
   if (change.kind === "add") return membership.put(writer, change.record);

@@ -42,7 +42,10 @@ export function applyLeaseCheckpoint(
   return { kind: "done", response: emptyBytes, committed: txn.commit() };
 }
 
-/** Finishes the migration, unless a member was added after the proposer found all to be Quorate. */
+/**
+ * Ends the migration, the period in which etcd may be a member, unless a member was added after the proposer found all
+ * to be Quorate.
+ */
 export function applyMigrationFinish(state: MemberState, { members }: MigrationFinish, context: ApplyContext): Outcome {
   const { compatibility, membership } = state;
   const alreadyFinished = compatibility.isFinished;

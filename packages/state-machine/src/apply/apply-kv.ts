@@ -1,3 +1,6 @@
+// Applies puts, deletions, transactions and compactions. `WaitingSteps` are generators that yield between slices of
+// work, so that a large entry does not block the thread. `state.operations.add` counts ranges, puts and deletes for
+// etcd's metrics, and `context.isAwaited` says that a client of this member waits for the response.
 import type { Revision, WaitingSteps } from "@quorate/common";
 import { MvccError, type Write, type WriteTransaction, type Written } from "@quorate/mvcc";
 import { isCorruptionError, keyRangeFromWire } from "@quorate/mvcc/internal";

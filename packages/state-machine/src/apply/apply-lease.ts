@@ -52,7 +52,9 @@ export function* applyLeaseWork(state: MemberState, work: LeaseWork, context: Ap
   const writes: Write[] = [];
   /** For each expired lease, the index in `writes` of the deletion of its keys. */
   const expiredWriteIndexes = new Map<LeaseId, number>();
+  // The leader made the batch at an earlier state. Only the parts that still hold are applied.
   const { expired, checkpoints } = state.lessor.validWork(entryOf(work), context.term);
+  // `revisionMax` is set by a point-in-time restore, which may stop in the middle of this entry.
   let revisionsLeft = (context.revisionMax ?? Number.POSITIVE_INFINITY) - state.mvcc.revision;
   for (const id of expired) {
     if (revisionsLeft <= 0) break;
@@ -98,6 +100,7 @@ function revoke(
   keyCount: number,
   { trace }: ApplyContext,
 ): void {
+  // Counts the keys as deletes in etcd's metrics.
   operations.add(0, 0, keyCount);
   const end = () => lessor.revoke(id, keyCount);
   if (trace === undefined || leaseSpans === undefined) end();

@@ -43,7 +43,8 @@ const rejectedWhenCorrupt: ReadonlySet<number> = new Set([
 
 /**
  * Applies one request from the log. The response and the state change are the same on every member. Alarms are checked
- * first, as in etcd. A request that may touch any number of keys is applied in steps.
+ * first, as in etcd. A request that may touch any number of keys returns a generator, which yields between slices of
+ * work.
  * @throws AssertionError for an unknown request, because skipping it would let members diverge.
  */
 export function applyRequest(
@@ -52,6 +53,7 @@ export function applyRequest(
   view: EntryView,
   context: ApplyContext,
 ): KvOutcome | WaitingSteps<KvOutcome> {
+  // During a migration from etcd, `waived` names the checks that the older etcd members skip for this entry.
   const checksAlarms = context.waived?.alarms !== true;
   if (checksAlarms && rejectedWhenCorrupt.has(view.field) && state.alarms.isActive(AlarmType.CORRUPT)) {
     return reject({ code: "server/corrupt" });

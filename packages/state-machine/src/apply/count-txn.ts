@@ -2,6 +2,7 @@ import type { PutRequest } from "@quorate/proto";
 import type { OperationCounts } from "../state/operation-counts.js";
 import type { TxnPlan } from "./txn-plan.js";
 
+/** `checks` counts the reads that etcd makes for comparisons and for validating puts. */
 type Tally = { checks: number; ranges: number; puts: number; deletes: number };
 
 /** How often etcd reads the key of a put. */

@@ -9,6 +9,7 @@ import { planTxn, sizeOfTxn, type TxnPlan } from "./txn-plan.js";
  */
 export class RetainedTxn {
   readonly snapshot: Snapshot;
+  /** The number of operations and comparisons, in both branches and at all depths. */
   readonly operations: number;
   /** Undefined until `chooseBranches` has run, and again after `release`. */
   protected plan: TxnPlan | undefined;
@@ -22,7 +23,7 @@ export class RetainedTxn {
     this.#request = request;
   }
 
-  /** @see DeferredResponse.release */
+  /** Frees what `chooseBranches` can recompute, including the writes that were replayed on the snapshot. */
   release(): void {
     this.#encoded ??= TxnRequest.encode(this.#request as TxnRequest);
     this.#request = undefined;

@@ -47,6 +47,7 @@ export function* planTxn(request: TxnRequest, snapshot: Snapshot): Steps<TxnPlan
   let compared = 0;
   for (const compare of request.compare) {
     compared++;
+    // Yields when the current slice of work is used up, so that other requests can run.
     if (snapshot.isStepOver()) yield;
     succeeded =
       compare.rangeEnd.length === 0 ? holdsForKey(compare, snapshot) : yield* holdsForRange(compare, snapshot);

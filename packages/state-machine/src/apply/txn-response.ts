@@ -1,3 +1,5 @@
+// Writes the responses of transactions and deletions after they have been applied. `Steps` are generators that yield
+// between slices of work, so that other work can run.
 import type { Revision, SpanContext, Steps } from "@quorate/common";
 import { varintLength } from "@quorate/common/internal";
 import type { Snapshot } from "@quorate/mvcc";
@@ -56,6 +58,7 @@ export class AppliedTxnResponse extends RetainedTxn implements DeferredResponse 
     return writeTxnResponse(out.raw(this.#header), { plan, snapshot, counts: this.#counts, trace });
   }
 
+  /** Traces the ranges of the next `write` as children of `parent`. */
   traceNext(parent: SpanContext): void {
     this.#trace = parent;
   }

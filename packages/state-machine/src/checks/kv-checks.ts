@@ -61,6 +61,7 @@ export function checkTxn(request: TxnRequest, operationsMax: number): ServerErro
   return checkTxnArguments(request, operationsMax) ?? findOverlap(request.success) ?? findOverlap(request.failure);
 }
 
+/** @param budget what the enclosing transactions have left of `--max-txn-ops`. */
 function checkTxnArguments(request: TxnRequest, budget: number): ServerErrorDetail | undefined {
   const operations = Math.max(request.compare.length, request.success.length, request.failure.length);
   if (operations > budget) return { code: "server/too-many-operations" };

@@ -5,7 +5,7 @@ const bucket: SideTable = "alarm";
 /** How many deactivated alarms are remembered. Clients can raise any number of alarms for nonexistent members. */
 const seenMax = 100;
 
-/** Where alarms are kept: a side table of the store. */
+/** Where alarms are kept. A side table holds replicated state other than keys, like a bucket of etcd. */
 export interface AlarmStore {
   bucket(name: string): ReadonlyMap<string, Uint8Array>;
 }

@@ -12,7 +12,10 @@ const oldestMinor = 4;
 /** What a peer was last seen to run. */
 export type PeerKind = Readonly<{ kind: "etcd"; version: string } | { kind: "quorate" }>;
 
-/** What Quorate members tell each other about the etcd members, so that all apply the log alike. */
+/**
+ * What Quorate members tell each other about the etcd members, so that all apply the log alike. Older etcd releases
+ * list a learner as a voter once its peer URLs are updated; such a learner is called mislisted.
+ */
 export type EtcdFacts = Pick<MigrationRecord, "etcdReleases" | "mislistedLearners">;
 
 /** The record of a member that takes part in a migration, and how to replace it. A change is durable before the store writes again. */
@@ -66,12 +69,18 @@ export class EtcdCompatibility {
     return this.isMigrating && this.etcdMinor !== undefined ? this.#membership.clusterVersion : undefined;
   }
 
-  /** An etcd follower would apply entries on an early commit notification before it has persisted them. */
+  /**
+   * An early commit tells a follower the commit index that holds once it has stored the entries. An etcd follower would
+   * apply them before it has persisted them.
+   */
   get mayNotifyCommitEarly(): boolean {
     return !this.isMigrating;
   }
 
-  /** An etcd member votes at once after a restart, although it may just have confirmed a leader. */
+  /**
+   * Whether a read may rely on a quorum's recent confirmation of the leader. An etcd member votes at once after a
+   * restart, although it may just have confirmed one.
+   */
   get mayReuseLeaderConfirmation(): boolean {
     return !this.isMigrating;
   }
@@ -135,7 +144,10 @@ export class EtcdCompatibility {
     return (this.etcdMinor ?? oldestMinor) < 6 ? 1 : configured;
   }
 
-  /** Whether some release of the cluster's version, which may join at any time, has the older behaviour. */
+  /**
+   * `difference` is a behaviour that changed between etcd releases. Says whether some release of the cluster's version,
+   * which may join at any time, has the older one.
+   */
   mayHaveOlderBehaviour(difference: EtcdDifference): boolean {
     return this.isMigrating && fixedIn(difference, `3.${this.etcdMinor ?? oldestMinor}.0`) !== undefined;
   }

@@ -23,6 +23,9 @@ export class EtcdDeviationLog {
     return this.#unknownThrough;
   }
 
+  /**
+   * `rejection` is set if the entry was rejected to match older etcd, and `waived` names the checks that were skipped.
+   */
   record(index: number, { rejection, waived }: EtcdApplyOverrides): void {
     const checks = (["alarms", "permissions", "grantRange"] as const).filter((check) => waived?.[check] === true);
     const deviations: readonly Departure[] = rejection === undefined ? checks : ["refused"];

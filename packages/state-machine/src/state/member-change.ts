@@ -18,12 +18,16 @@ export type MemberChange =
   | Readonly<{ kind: "remove"; id: MemberId }>
   | Readonly<{ kind: "update"; record: MemberRecord }>
   | Readonly<{ kind: "promote"; id: MemberId }>
-  /** Adds or removes the witness. It changes who is a quorum, so Raft must order it among the other changes. */
+  /**
+   * Adds or removes the witness, an object store that lets one of two voters continue alone. It changes who is a
+   * quorum, so Raft must order it among the other changes.
+   */
   | Readonly<{ kind: "witness"; witness: WitnessAddress | undefined }>;
 
 type ConfChangeContext = Readonly<{
   isPromote?: boolean;
   learnersMax?: number;
+  /** The original ConfChange in base64, if an etcd member wrote the entry. */
   etcd?: string;
   witness?: WitnessAddress | null;
 }>;

@@ -19,7 +19,7 @@ export type WitnessAddress = Readonly<{ url: string; id: string }>;
 
 const removedMark = Buffer.from("removed");
 
-/** Where members are kept: a side table of the store. */
+/** Where members are kept. A side table holds replicated state other than keys, like a bucket of etcd. */
 export interface MembershipStore {
   bucket(name: string): ReadonlyMap<string, Uint8Array>;
 }
@@ -34,6 +34,7 @@ export class Membership {
   readonly cluster: ClusterId;
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #removed = new Set<MemberId>();
+  /** The members that a joining member has fetched from its peers. They stand in until the log names them. */
   #assumed: readonly MemberRecord[];
   #removedButConnected: readonly MemberId[] = [];
   #forceRemoved: readonly MemberId[] = [];

@@ -28,5 +28,6 @@ export const leaseGrantCost = 64;
 
 /** The size that counts against the quota: the database file plus the unflushed write buffer. */
 export function databaseBytesOf(mvcc: Mvcc): number {
+  // `chargedBytes` is the size of the file, with very compressible records counted at their original size.
   return mvcc.chargedBytes() + mvcc.writeBufferBytes();
 }

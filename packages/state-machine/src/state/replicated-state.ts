@@ -31,13 +31,20 @@ export type MemberState = Readonly<{
   leaseSpans?: LeaseSpans | undefined;
 }>;
 
-/** The checks that are skipped for an entry, because the cluster's older etcd release would not reject it. */
+/**
+ * The checks that are skipped for an entry, because the cluster's older etcd release would not reject it. `grantRange`
+ * is the validation of a granted permission's key range.
+ */
 export type WaivedChecks = Readonly<{ alarms: boolean; permissions: boolean; grantRange: boolean }>;
 
-/** How a migrating member deviates from etcd 3.7.1 for one entry, to keep the same state as the older etcd members. */
+/**
+ * How a member of a cluster that is migrating from etcd deviates from etcd 3.7.1 for one entry, to keep the same state
+ * as the older etcd members.
+ */
 export type EtcdApplyOverrides = Readonly<{
   rejection?: ErrorDetail;
   waived?: WaivedChecks;
+  /** Raises the learner limit for this entry. */
   extraLearners?: number;
   /** Replaces the entry's bytes, which only etcd's decoder accepts. */
   data?: Uint8Array;
@@ -107,6 +114,7 @@ export function headerAt(state: MemberState, revision: Revision, term: Term): Ui
 type StartupState = Readonly<{
   /** The members to assume until the log has named them. */
   knownMembers?: readonly MemberRecord[] | undefined;
+  /** The members that `--force-new-cluster` removes. */
   forceRemoved?: readonly MemberId[];
   migration?: StoredMigration | undefined;
 }>;

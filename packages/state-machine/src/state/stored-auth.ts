@@ -5,12 +5,13 @@ import { keyRangeFromWire } from "@quorate/mvcc/internal";
 import { type Permission, Role as StoredRole, User as StoredUser } from "@quorate/proto";
 import { decodeLeniently } from "../wire/normalize-message.js";
 
-/** The names and the contents of these side tables are etcd's. */
+/** Side tables are the store's buckets other than keys. These have the same names and contents as in etcd. */
 const statusBucket: SideTable = "auth";
 const userBucket: SideTable = "authUsers";
 const roleBucket: SideTable = "authRoles";
 const enabledKey = "authEnabled";
 const revisionKey = "authRevision";
+// The two special values of `rangeEnd`: one zero byte for no upper bound, and no bytes for a single key.
 const openEnd = new Uint8Array(1);
 const noEnd = new Uint8Array(0);
 

@@ -31,8 +31,9 @@ export function encodeV2Attributes(
 }
 
 /**
- * The entry that finishes a migration. To etcd it is a request for the list of alarms with an
- * unknown field beside it, so it harms no etcd that was added at the same time or joins after a refusal.
+ * The entry that finishes a migration, after which etcd may no longer be a member. To etcd it is a request for the list
+ * of alarms with an unknown field beside it, so it harms no etcd that was added at the same time or joins after the
+ * entry was rejected.
  */
 export function encodeMigrationFinish(members: readonly MemberId[], id: RequestId): Uint8Array {
   const writer = new Writer();

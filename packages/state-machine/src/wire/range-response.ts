@@ -40,6 +40,8 @@ export function* writeRange(
   query: RangeQuery,
   trace: SpanContext | undefined,
 ): Steps<undefined> {
+  // While `out` only measures the response, the values are not needed. A long range arrives from reader threads as
+  // encoded chunks (`pieces`), and `waitFor` tells the caller when it must wait for the next one.
   const streamingQuery: RangeQuery = {
     ...query,
     needsValues: () => out.isBuffering,

@@ -1,3 +1,5 @@
+// `Steps` are generators that yield between slices of work, so that other work can run. One such slice is called a
+// step.
 import { assert, free, giveAway, type SpanContext, type Steps, type Wait } from "@quorate/common";
 import { varintLength } from "@quorate/common/internal";
 import type { RangePiece, Snapshot } from "@quorate/mvcc";
@@ -107,6 +109,7 @@ export class ResponseWriter {
     if (this.#parts === undefined) return;
     assert(bytes !== undefined, "a response that is kept gets its values");
     this.endStep();
+    // `giveAway` marks the buffer as used by this response alone, so that `free` can release it once it is sent.
     this.#parts.push(giveAway(bytes));
   }
 

@@ -18,8 +18,10 @@ export type Extensions = Readonly<{
   maySignCertificates: boolean;
   /** The same for digitalSignature. */
   maySignHandshakes: boolean;
+  /** The extended key usages. */
   purposes: readonly string[] | undefined;
   names: Names;
+  /** The exact bytes of the subjectAltName extension, in hexadecimal. */
   rawNames: string | undefined;
   constraints: NameConstraints | undefined;
   policies: Policies;
@@ -47,7 +49,10 @@ const ids = {
 
 type SyntaxCheck = (value: Element) => boolean;
 
-/** A sequence whose children have the tags of a pattern, and each pass a check. */
+/**
+ * A check for a SEQUENCE. `shape` must match its children's tags, each in hexadecimal and followed by a space, and
+ * every child must pass `each`.
+ */
 function sequence(shape: RegExp, each: SyntaxCheck = () => true): SyntaxCheck {
   return (value) => value.tag === tags.sequence && shape.test(shapeOf(value)) && value.children.every(each);
 }

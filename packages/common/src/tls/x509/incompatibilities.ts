@@ -4,6 +4,10 @@ import type { Incompatibility } from "../types.js";
 import { parseCertificate } from "./parse-certificate.js";
 import { unsupportedConstraintsMessage, hasUnsupportedConstraints, insecureSignatureMessage } from "./validate-path.js";
 
+/**
+ * Finds what etcd may accept in these certificates but Quorate rejects. `isCertain` is false if only some connections
+ * would fail.
+ */
 export function incompatibilitiesOf(
   certificates: readonly X509Certificate[],
   use: "server" | "client" | "authorities",

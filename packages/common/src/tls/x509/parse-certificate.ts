@@ -15,6 +15,7 @@ export type ParsedCertificate = Omit<Extensions, "malformed"> &
     issuer: string;
     isSelfIssued: boolean;
     publicKey: string;
+    /** Whether Go can use the key, and for what. `signatureClass` says the same of the signature algorithm. */
     keyClass: KeyClass;
     signatureClass: SignatureClass;
     /** The size of the issuer's RSA key, which is that of the signature. */

@@ -16,6 +16,7 @@ const anyPolicy = "551d2000";
  */
 export function satisfiesPolicies(path: readonly Readonly<{ policies: Policies; isSelfIssued: boolean }>[]): boolean {
   let expected = new Set([anyPolicy]);
+  // The RFC's counters explicit_policy, policy_mapping and inhibit_anyPolicy.
   let [explicit, mapping, any] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
   for (const [index, { policies, isSelfIssued }] of path.entries()) {
     const isLeaf = index === path.length - 1;

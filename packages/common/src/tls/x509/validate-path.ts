@@ -11,7 +11,7 @@ export type PathOptions = Readonly<{
   anchors: readonly Anchor[];
   role: "client" | "server";
   nowMs: number;
-  /** Whether what `findDeviation` reports is accepted. */
+  /** Whether harmless deviations from Go's rules are accepted. Set it only if OpenSSL has accepted the chain. */
   isTolerant: boolean;
 }>;
 

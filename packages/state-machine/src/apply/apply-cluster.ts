@@ -28,7 +28,7 @@ export function applyAlarm(state: MemberState, request: AlarmRequest, context: A
     case AlarmAction.DEACTIVATE:
       responseAlarms = state.alarms.deactivate(txn, requestedAlarm);
       break;
-    default: // etcd's members die of this one; the front refuses it, and so does every member
+    default:
       // etcd's members crash on an unknown action. Here the API layer rejects it, and apply does so again.
       txn.abort();
       return reject({ code: "server/unknown-alarm-action", action: request.action });

@@ -68,7 +68,7 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
   "CLI code that `quorateutl` shares": [
     "etcdctl command-line offline-tools binary guides",
     "apps/ctl/{src/*.*,src/!(offline|commands)/**,scripts/**,*.json}",
-    "apps/ctl/src/commands/{completion,defrag,help,snapshot,version,{du,message,offline}-forms}.ts",
+    "apps/ctl/src/commands/{completion,defrag,help,snapshot,version,offline-commands,{du,message}-forms}.ts",
   ],
   "`quorateutl`": ["offline-tools exchange binary guides", "apps/ctl/src/offline/{*,backup/snapshot-file.ts}"],
   "`quorateutl backup`": [

@@ -73,6 +73,7 @@ export class EmbeddedCluster implements Cluster {
       a !== b && (this.#isolated.has(a) || this.#isolated.has(b));
     await Promise.all(
       this.members.map((member) =>
+        // Each member gets the peer URLs that it must not reach, which simulates a network partition.
         member.partition(this.members.filter((other) => isCut(member, other)).flatMap(({ peerUrls }) => peerUrls)),
       ),
     );

@@ -21,13 +21,14 @@ export class EmbeddedMember implements ClusterMember {
   readonly #options: EmbeddingOptions;
   #initialCluster: string | undefined;
   #unreachable: readonly string[] = [];
+  /** The current or last run of the member, from a start to a stop or kill. */
   #incarnation: MemberIncarnation | undefined;
   #restarted: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
   /** Counts calls of `kill` and `stop`, which cancel a restart that is under way. */
   #interruptions = 0;
 
-  /** Reserves ports and a directory, and starts nothing yet. */
+  /** Creates a member with reserved ports and a directory, and starts nothing yet. */
   static async resources(options: MemberOptions, index = 0): Promise<EmbeddedMember> {
     const { rootPassword, startTimeoutMs, onError, ...settings } = options;
     checkOptions(options);

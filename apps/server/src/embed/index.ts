@@ -14,6 +14,7 @@ import { initialClusterOf } from "./member-resources.js";
  */
 export async function startMember(options: MemberOptions = {}): Promise<Member> {
   checkNodeVersion("quorate");
+  // This only reserves the member's ports and directory.
   const member = await EmbeddedMember.resources(options);
   try {
     await member.start();

@@ -11,7 +11,8 @@ const threadFile = new URL(
 
 /**
  * One incarnation of a member, from a start to a stop or kill, in a worker thread. Terminating the thread closes
- * everything that it has opened. A repair replaces the thread without ending this object.
+ * everything that it has opened. A member that restarts itself to repair a corrupt database gets a new thread, without
+ * ending this object.
  */
 export class MemberIncarnation {
   readonly #serving = Promise.withResolvers<bigint>();

@@ -17,6 +17,7 @@ import { flagsOf } from "./setting-options.js";
 
 const host = parentPort as MessagePort;
 const { settings, rootPassword, unreachable } = workerData as ThreadData;
+/** Simulates a network partition, by keeping the member from connecting to these peers. */
 const partition = new Partition(unreachable);
 const ports = { clock: new RealClock(), random: new RealRandom(), turn: realTurn, wait: realWait };
 let member: Member | undefined;
@@ -110,7 +111,7 @@ function createStarter(writeCodeCache: () => Promise<void>): StartMember {
     })(context);
 }
 
-/** @param writeCodeCache writes the code cache, unless it is there. */
+/** @param writeCodeCache saves V8's compiled code for faster later starts, unless it is saved already. */
 export function runMember(writeCodeCache: () => Promise<void>): void {
   host.on("message", (message: ToThread) => {
     if (message.kind === "stop") return stop();

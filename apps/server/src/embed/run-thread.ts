@@ -15,6 +15,7 @@ export function runMemberThread(file: string): void {
   // Separate from the daemon's code cache, which depends on the daemon's V8 flags. `process.env` is this thread's copy.
   const caches = process.env.NODE_COMPILE_CACHE || join(directory, "../../../../node_modules/.cache");
   process.env.NODE_COMPILE_CACHE = join(caches, "quorate-embedded");
+  // The installed files are held open, so that the member can still load them after an upgrade has replaced them.
   const { codeCache, requireExternal } = openBundle(directory, holdInstalledFiles([directory, consoleDirectory]));
   try {
     requireExternal(sqliteAddon);

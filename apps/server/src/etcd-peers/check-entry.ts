@@ -23,13 +23,14 @@ export type ClusterConstraints = Readonly<{
   isMember(member: MemberId): boolean;
 }>;
 
+/** The request types that etcd knows. Quorate's own have the field numbers from `leaseWork` on. */
 const etcdFields: ReadonlySet<number> = new Set(
   Object.values(EntryField).filter((field) => field < EntryField.leaseWork),
 );
 
 /**
- * Returns the reason why an entry from a peer must not enter the log, if any. Apply, here and in etcd, relies on the
- * checks that a member makes before it proposes, so they are repeated.
+ * Returns the reason why an entry from an etcd peer must not enter the log, if any. Apply, here and in etcd, relies on
+ * the checks that a member makes before it proposes, so they are repeated.
  */
 export function findRejectionReason({ kind, data }: ProposedEntry, cluster?: ClusterConstraints): string | undefined {
   if (kind !== "normal") return findConfChangeRejection({ kind, data });

@@ -45,7 +45,8 @@ export type SnapshotTranslator = Readonly<{
 }>;
 
 /**
- * A migrating member's connections to its etcd peers, with which HTTP routes and request translators are registered.
+ * The connections to etcd peers of a member whose cluster migrates from etcd, and so has members of both kinds. HTTP
+ * routes and request translators are registered with it.
  */
 export interface EtcdPeers {
   readonly member: Member;

@@ -3,7 +3,7 @@ import { serveMemberStatus } from "./serve-member-status.js";
 import { serveRequests } from "./serve-requests.js";
 import { serveSnapshots } from "./serve-snapshots.js";
 
-/** Each of these registers its routes and translators. */
+/** Each of these registers HTTP routes for etcd's requests, and translators for this member's requests to etcd. */
 const installers: readonly ((peers: EtcdPeers) => void)[] = [serveMemberStatus, serveRequests, serveSnapshots];
 
 /** Registers everything in etcd's peer protocol other than Raft messages. */

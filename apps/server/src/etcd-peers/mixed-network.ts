@@ -50,10 +50,12 @@ export async function loadMixedNetwork(): Promise<
 }
 
 /**
- * The peer network of a migrating member. It speaks etcd's protocol with each peer that runs etcd
- * and Quorate's with the others. When the migration is finished, only Quorate's is left.
+ * The peer network of a member during a migration, in which Quorate members replace those of a running etcd cluster. It
+ * speaks etcd's protocol with each peer that runs etcd and Quorate's with the others. When the migration is finished,
+ * only Quorate's is left.
  */
 export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
+  /** Carries Raft messages to etcd peers one by one, bypassing the message batches of Quorate's protocol. */
   readonly direct: RaftExchange;
   readonly #dependencies: MixedNetworkDependencies;
   readonly #ports: PeerNetworkPorts;
@@ -75,7 +77,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
     const peerUrls = config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
     this.#rafthttp = new RafthttpClass({ ...options, peerUrls }, this.#owner(), ports);
     this.direct = new RaftExchange({ state, rafthttp: this.#rafthttp }, ports);
-    // Later, because the entry that finishes the migration is still being applied.
+    // The network is switched later, because the entry that finishes the migration is still being applied.
     state.compatibility.onFinish(() => ports.clock.after(0, () => this.#finish()));
   }
 
@@ -111,8 +113,10 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   }
 
   /**
-   * The version that this member advertises to etcd. One above the cluster's version would let that rise, and a lower
-   * one makes etcd 3.5 lower it. A member that replays its log passes through former versions, so it follows its peers.
+   * The version that this member advertises to etcd. A version above the cluster's would let etcd raise the cluster
+   * version, and a lower one makes etcd 3.5 lower it. A member that replays its log passes through former versions, so
+   * it
+   * follows its peers.
    */
   advertisedEtcdVersion(): string {
     const { state, options } = this.#dependencies;
@@ -167,6 +171,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
     void send().then(done);
   }
 
+  /** Sends a request to a peer and returns its response. For an etcd peer, both are translated. */
   async ask(to: MemberId, request: Uint8Array, options: { timeoutMs: number }): Promise<Uint8Array> {
     if (this.#nativeNetwork.status(to) !== undefined || !this.direct.carries(to))
       return this.#nativeNetwork.ask(to, request, options);
@@ -189,6 +194,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
     return this.#nativeNetwork.status(member) ?? this.#rafthttp.status(member);
   }
 
+  /** Reports that the connection to a peer may be dead. This concerns only Quorate peers. */
   suspect(member: MemberId): void {
     this.#nativeNetwork.suspect(member);
   }
@@ -233,6 +239,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
     return this.#snapshots;
   }
 
+  /** The callbacks through which the rafthttp transport reaches this member. A peer's program is etcd or Quorate. */
   #owner(): RafthttpOwner {
     const { options, state } = this.#dependencies;
     return {

@@ -17,7 +17,10 @@ type Dependencies = Readonly<{
   rafthttp: Pick<Rafthttp, "send" | "programOf">;
 }>;
 
-/** Exchanges Raft messages with the etcd members. */
+/**
+ * Exchanges Raft messages with the etcd members of a cluster that migrates from etcd. The route is direct in that it
+ * takes single messages, and not the encoded batches of Quorate's peer protocol.
+ */
 export class RaftExchange implements DirectRoute {
   readonly #dependencies: Dependencies;
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
@@ -35,6 +38,7 @@ export class RaftExchange implements DirectRoute {
     this.#core = receiver;
   }
 
+  /** Whether messages to this peer take this route, which they do if it runs etcd. */
   carries(to: MemberId): boolean {
     return this.#dependencies.rafthttp.programOf(to)?.kind === "etcd";
   }

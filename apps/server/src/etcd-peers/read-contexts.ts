@@ -2,8 +2,8 @@ import type { Random } from "@quorate/common";
 import type { ReadContextMapper } from "./translate-message.js";
 
 /**
- * Raft answers a heartbeat in the event loop iteration in which it arrives. If a context is evicted nevertheless, the
- * leader sends it again.
+ * The most heartbeat contexts that are kept for the responses. Raft answers a heartbeat in the event loop iteration in
+ * which it arrives. If a context is evicted nevertheless, the leader sends it again.
  */
 const rememberedMax = 4096;
 const heartbeatContextBytesMax = 256;
@@ -18,6 +18,7 @@ const suffixBytes = incarnationBytes + 8;
  * reused one confirms later reads, which may then be stale.
  */
 export class ReadContexts implements ReadContextMapper {
+  /** Random bytes, which keep contexts unique across restarts. */
   readonly #incarnation: Uint8Array;
   readonly #remembered = new Map<number, Uint8Array>();
   #heartbeatCount = 0;
@@ -27,6 +28,7 @@ export class ReadContexts implements ReadContextMapper {
     this.#incarnation = random.bytes(incarnationBytes);
   }
 
+  /** Stores a heartbeat's context. @returns the number for which `echo` gives it back. */
   remember(context: Uint8Array): number {
     if (context.length > heartbeatContextBytesMax) throw new Error("the context of a heartbeat is too long");
     this.#remembered.set(++this.#heartbeatCount, context.slice());
@@ -49,6 +51,7 @@ export class ReadContexts implements ReadContextMapper {
     return unique;
   }
 
+  /** Removes the suffix that `unique` has appended. */
   original(context: Uint8Array): Uint8Array {
     return context.length > suffixBytes ? context.subarray(0, -suffixBytes) : context;
   }

@@ -14,9 +14,10 @@ import { chunkBytes, removeTemporary, temporaryPath } from "./snapshot-files.js"
 const checkEveryBytes = 8_388_608;
 
 /**
- * Converts a snapshot from an etcd leader and gives it to the core like one from a Quorate leader.
- * etcd keeps its log until it has the response, so the response waits for the conversion. The
- * transport admits one upload at a time.
+ * Converts a snapshot from an etcd leader into Quorate's database format, and gives it to the core (which runs Raft)
+ * like
+ * one from a Quorate leader. etcd keeps its log until it has the response, so the response waits for the conversion.
+ * The transport admits one upload at a time.
  */
 export async function receiveSnapshot(
   peers: EtcdPeers,
@@ -45,6 +46,7 @@ export async function receiveSnapshot(
       { kind: "from-etcd", ...snapshot, cacheBytes: config.memory.conversionCacheBytes },
       { signal },
     );
+    // Older etcd releases list a learner as a voter after an update of its URLs, although it stays a learner in Raft.
     for (const id of mislistedLearners) member.state.compatibility.recordMislistedLearner(id, index);
     await Promise.all([member.files.settled(), removeTemporary(upload)]);
     await deliverToCore(peers, { from, header, path: converted });

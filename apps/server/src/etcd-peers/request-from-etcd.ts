@@ -38,7 +38,7 @@ type Send = (
 const protobufHeaders = { "content-type": "application/protobuf" };
 
 /**
- * `PeerNetwork.ask` for an etcd member: translates a request of Quorate's peer protocol to etcd's HTTP route, and the
+ * Sends a request of Quorate's peer protocol to an etcd member. The request is translated to etcd's HTTP route, and the
  * response to what a Quorate member would send.
  * @throws PeerError "peer/refused" for etcd's errors, malformed responses and requests that etcd has no route for.
  */
@@ -88,7 +88,7 @@ async function timeToLive(body: Uint8Array, send: Send): Promise<Uint8Array> {
   if (isLeaseUnknown(response)) return LeaseTimeToLiveResponse.encode({ ID, TTL: -1n });
   const found = LeasepbLeaseInternalResponse.decode(requireOk(response).body).LeaseTimeToLiveResponse;
   if (found?.ID !== ID) throw new Error("the response is about another lease");
-  // etcd 3.4 reports such a TTL when it is not the leader. A new leader extends leases, but never by years.
+  // etcd 3.4 reports a TTL years above the granted one when it is not the leader. A new leader extends leases far less.
   if (found.TTL - found.grantedTTL > 100_000_000n) throw new Error("not a primary lessor");
   return LeaseTimeToLiveResponse.encode({ ...found, header: undefined });
 }

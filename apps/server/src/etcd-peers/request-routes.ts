@@ -24,7 +24,7 @@ import {
 /** An HTTP request of an etcd member. `clusterId` is its `X-Etcd-Cluster-ID`, which older releases omit. */
 export type EtcdRequest = Readonly<{ method: string; path: string; body: Uint8Array; clusterId?: string | undefined }>;
 
-/** This member. `answer` handles a request of Quorate's peer protocol, as if a Quorate member had sent it. */
+/** This member. `respond` handles a request of Quorate's peer protocol, as if a Quorate member had sent it. */
 export type LocalMember = Readonly<{
   cluster: bigint;
   respond(request: Uint8Array): Promise<Uint8Array>;

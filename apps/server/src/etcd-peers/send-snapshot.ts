@@ -5,7 +5,10 @@ import { decodeSnapshotHeader } from "../core/snapshot/snapshot-header.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 import { chunksOf, removeTemporary, temporaryPath } from "./snapshot-files.js";
 
-/** Raft asks for a failed snapshot again with the next heartbeat, and each attempt converts the whole database. */
+/**
+ * The pause before a failure is reported. Raft asks for a failed snapshot again with the next heartbeat, and each
+ * attempt converts the whole database.
+ */
 const failedDelayMs = 1000;
 
 /** Converts a copy of the database into the file that an etcd member expects, and uploads that. */
@@ -18,6 +21,7 @@ export async function sendSnapshot(peers: EtcdPeers, to: MemberId, source: Snaps
   try {
     await removeTemporary(path);
     const conversion = { kind: "to-etcd", from: source.path, to: path, release: peers.versionOf(to) } as const;
+    // Older etcd releases list a learner as a voter after an update of its URLs, and the snapshot must do the same.
     const mislistedLearners = member.state.compatibility.mislistedLearners(index + 1);
     const { v2Store } = await convertInThread({ ...conversion, mislistedLearners }, { signal });
     const { voters, learners } = confState;

@@ -4,7 +4,10 @@ import { PeerRequestKind } from "../core/peers/peer-requests.js";
 import { methodNotAllowed, textResponse } from "../api/http/responses.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 
-/** Translates the requests for a member's version, condition and catch-up, and serves etcd's downgrade status route. */
+/**
+ * Translates three requests of Quorate's peer protocol for an etcd member: for its version, for its status report
+ * (condition), and to confirm that it has applied all committed entries. Also serves etcd's downgrade status route.
+ */
 export function serveMemberStatus(peers: EtcdPeers): void {
   const { state, core } = peers.member;
   const fetchVersion = async (to: MemberId, timeoutMs: number): Promise<string> => {

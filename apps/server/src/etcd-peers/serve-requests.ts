@@ -11,6 +11,7 @@ export function serveRequests(peers: EtcdPeers): void {
     cluster: member.cluster,
     respond: (request) => peers.receiver.answer(member.id, request),
     revision: () => member.state.mvcc.revision,
+    // An etcd leader raises the CORRUPT alarm for a different hash, so it gets only one that is known to match.
     mayRevealHash: (revision) => peers.member.core.migration.mayRevealHash(revision),
   };
   for (const served of Object.values(etcdRequestPaths)) {

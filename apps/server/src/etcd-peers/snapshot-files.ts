@@ -19,7 +19,7 @@ export async function removeTemporary(...paths: readonly string[]): Promise<void
   }
 }
 
-/** The file is opened when the first piece is asked for, and closed when the loop ends. */
+/** The file is opened when the first chunk is requested, and closed when the iteration ends. */
 export async function* chunksOf(path: string): AsyncGenerator<Uint8Array> {
   yield* createReadStream(path, { highWaterMark: chunkBytes });
 }

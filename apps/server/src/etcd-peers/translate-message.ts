@@ -185,6 +185,7 @@ function contextFromEntries(entries: readonly RaftpbEntry[]): Uint8Array {
   return context.slice();
 }
 
+/** `read` is the number by which Quorate's leader matches heartbeat responses to ReadIndex requests. */
 function readToEtcd(read: number): Uint8Array {
   const context = Buffer.alloc(8);
   context.writeBigUInt64BE(BigInt(read));

@@ -23,5 +23,5 @@ export type OpenedFeatures = {
   [Name in keyof typeof rpcsByFeature]: Feature<keyof (typeof rpcsByFeature)[Name] & string>;
 };
 
-/** The RPCs of all features. API threads load this file, but not the handlers. */
+/** The RPCs of all features. The optional threads that serve client sockets load this file, but not the handlers. */
 export const featureRpcs: readonly Rpc[] = Object.values(rpcsByFeature).flatMap((rpcs) => Object.values<Rpc>(rpcs));

@@ -22,26 +22,31 @@ import type { WitnessStatus } from "./witness/status.js";
 export type FeatureAccess = Readonly<{
   /** The description of this member's log history, for a peer that suspects that its own log is stale or foreign. */
   history(): PeerHistory;
-  /** Decides what to do when the peer port has rejected a call because the two members' data has different origins. */
+  /**
+   * Decides what to do when the peer port has rejected a call because the two members' data has different origins, such
+   * as different restored snapshots.
+   */
   onOriginMismatch: NonNullable<OriginChecker["mismatch"]>;
   /** Whether this member should exit, now that the given peer reports that it was removed from the cluster. */
   believesRemoval(by: MemberId): boolean;
   /** Compares the data of this member with that of the others. */
   corruptionCheck: CorruptionCheck;
-  /** Keeps the log safe for etcd members. */
+  /** Keeps the log safe for etcd members while the cluster migrates from etcd. */
   migration: Migration;
   /** Retains traces of slow and failed requests. */
   traces: RequestTraces;
   /** Undefined without `--backup-url`. */
   backup: MemberBackup | undefined;
-  /** Scrubs, and the response to corruption. */
+  /** Scrubs (full verifications of the WAL and the database), and the response to corruption. */
   integrity: Integrity;
+  /** Whether a cluster of two voters and a witness (an external object store) would survive the loss of either. */
   witnessStatus: Pick<WitnessStatus, "isRedundant">;
   /** Counts the reads that an API thread has served itself. */
   addLoad(period: LoadPeriod): void;
 }>;
 
 type FeatureDependencies = Readonly<{
+  /** The restore or import from etcd that the member's data came from, as read at startup. */
   origin: OriginRecord;
   /** Present for a member that is migrating from etcd. */
   openMigration: OpenMigration | undefined;
@@ -67,6 +72,8 @@ export function openFeatures(
   const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage, witness };
   const { originCheck, corruptionCheck } = maintenance;
   kernel.memberConditions.include(() => {
+    // The generation, a hash of the cluster's first request, tells apart clusters with the same IDs. It is not reported
+    // for a cluster that has had a member which records none, such as etcd (`isMixed`).
     const { generation = "", isMixed } = originCheck.history().claim;
     return { store: { generation: isMixed === true ? "" : generation } };
   });

@@ -32,11 +32,14 @@ const streamApis: Readonly<Record<string, string>> = {
 
 type Duration = { observe(seconds: number): void };
 
+/** A slow or failed request that the member has kept for diagnosis. */
 type RetainedRequest = Readonly<{
   path: string;
   code: number;
   id: string;
+  /** The ID of the client's trace, or an empty string. */
   clientTrace: string;
+  /** The ID of the trace that the member has exported, or an empty string. */
   traceId: string;
   startWallMs: number;
   tookMs: number;

@@ -39,7 +39,10 @@ const families: Readonly<Record<string, readonly [help: string, read: Read]>> = 
   quorate_backup_gaps_total: ["Gaps that this member has recorded in the archive.", (_, totals) => totals.gaps],
 };
 
-/** The metrics of continuous backup. A member without it has none of them. */
+/**
+ * The metrics of continuous backup, in which one member (the uploader) writes log segments and copies of the database
+ * (bases) to an archive. A member without it has none of them. `metrics.own` registers a metric that etcd lacks.
+ */
 export function collectBackup(metrics: Metrics, backup: MemberBackup): void {
   const cells = Object.entries(families).map(([name, [help, read]]) => {
     const type = name.endsWith("_total") ? "counter" : "gauge";

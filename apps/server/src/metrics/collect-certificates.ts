@@ -2,7 +2,10 @@ import type { Metrics } from "@quorate/telemetry";
 import type { Family, GaugeCell } from "@quorate/telemetry/internal";
 import { type CertificateExpiry, warningTimeMs } from "../certificates/expiry.js";
 
-/** The expiry of each loaded certificate and authority, and of the certificates of recent clients. */
+/**
+ * The expiry of each loaded certificate and authority, and of the certificates of recent clients. `metrics.own`
+ * registers a metric that etcd lacks.
+ */
 export function collectCertificates(metrics: Metrics, list: () => readonly CertificateExpiry[]): void {
   const gauge = (name: string, help: string) =>
     metrics.own(name, { type: "gauge", help, labels: ["source", "subject", "serial"] }) as Family<GaugeCell>;

@@ -36,7 +36,11 @@ const families: Readonly<Record<string, readonly [help: string, read: Read]>> = 
   ],
 };
 
-/** The metrics of scrubs and repairs. @param condition undefined while the member is starting. */
+/**
+ * The metrics of scrubs (full verifications of the WAL and the database) and of repairs of the corruption that a member
+ * finds. `metrics.own` registers a metric that etcd lacks.
+ * @param condition the member's current report on these; undefined while the member is starting.
+ */
 export function collectIntegrity(metrics: Metrics, condition: () => IntegrityCondition | undefined): void {
   const cells = Object.entries(families).map(([name, [help, read]]) => {
     const type = name.endsWith("_total") ? "counter" : "gauge";

@@ -33,7 +33,9 @@ const peerGauges: Readonly<Record<string, readonly [help: string, read: (peer: P
 };
 
 /**
- * Metrics that etcd lacks: the lengths of the member's queues, and the state of its peers. All are read at each scrape.
+ * Metrics that etcd lacks, which `metrics.own` registers: the lengths of the member's queues, and the state of its
+ * peers.
+ * All are read at each scrape.
  */
 export function collectLoad(metrics: Metrics, member: Member): void {
   const gauge = (name: string, help: string, labels: readonly string[] = []): Family<GaugeCell> => {

@@ -30,6 +30,7 @@ export function collectMember(metrics: Metrics, dependencies: { member: Member; 
     etcd.etcd_debugging_mvcc_watch_stream_total.set(member.core.watchStreams);
     addDelta("events", etcd.etcd_debugging_mvcc_events_total, watches.eventsTotal);
     const { ranges, deletes, txns } = member.state.operations;
+    // etcd reads the previous value of a watch event with a range, and counts that too.
     addDelta("ranges", etcd.etcd_mvcc_range_total, ranges + member.watchHub.previousValuesTotal);
     addDelta("deletes", etcd.etcd_mvcc_delete_total, deletes);
     addDelta("txns", etcd.etcd_mvcc_txn_total, txns);
@@ -46,7 +47,8 @@ function collectStore(etcd: EtcdMetrics, mvcc: Mvcc): void {
 }
 
 /**
- * Sets series that are out of date to zero: those of an earlier version, and of removed members.
+ * Returns a function that updates the metrics of the cluster. It sets series that are out of date to zero: those of an
+ * earlier version, and of removed members.
  */
 function clusterCollector(etcd: EtcdMetrics, { state }: Member): () => void {
   const self = state.member.toString(16);

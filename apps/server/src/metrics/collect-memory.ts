@@ -9,11 +9,12 @@ import { createDeltaTracker } from "./count-calls.js";
 type MemorySources = Readonly<{
   budget: MemoryBudget;
   member: Member;
+  /** Monitors the memory use of the process against the budget. */
   guard: MemoryGuard | undefined;
   transport(): Readonly<{ requestBytes: number; unsentBytes: number }>;
 }>;
 
-/** Exports the memory budget, and what each consumer uses of it. */
+/** Exports the memory budget, and what each consumer uses of it. `metrics.own` registers a metric that etcd lacks. */
 export function collectMemory(metrics: Metrics, { budget, member, guard, transport }: MemorySources): void {
   const gauge = (name: string, help: string, labels: readonly string[] = []): Family<GaugeCell> =>
     metrics.own(name, { type: "gauge", help, labels }) as Family<GaugeCell>;

@@ -12,7 +12,7 @@ export function sumOfLoads(loads: readonly ClientLoad[]): ClientLoad {
   return { proposals: sum("proposals"), connections: sum("connections"), streams: sum("streams") };
 }
 
-/** Exports the current `ClientLoad`. `find` is called at each scrape. */
+/** Exports the current `ClientLoad`, from `find` at each scrape. `metrics.own` registers a metric that etcd lacks. */
 export function collectClientLoad(metrics: Metrics, find: () => ClientLoad): void {
   const gauge = (name: string, help: string): GaugeCell =>
     metrics.own(name, { type: "gauge", help, labels: [] }).with() as GaugeCell;

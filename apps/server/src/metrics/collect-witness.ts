@@ -6,6 +6,10 @@ import type { Member } from "../lifecycle/member/member.js";
 type Core = Pick<Member["core"], "witness" | "witnessStatus">;
 type Read = (now: WitnessReport & Core["witness"]["totals"] & Readonly<{ isRedundant: boolean }>) => number | boolean;
 
+/**
+ * The witness is an object store whose records name the voters that have all acknowledged writes. A claim is a record
+ * that names one of two voters, which may then serve alone. A release ends that with a record that names both again.
+ */
 const families: Readonly<Record<string, readonly [help: string, read: Read]>> = {
   quorate_witness_redundant: [
     "Whether the cluster would survive the loss of either voter (1) or not (0).",
@@ -21,7 +25,7 @@ const families: Readonly<Record<string, readonly [help: string, read: Read]>> = 
   quorate_witness_failures_total: ["Failed accesses to the witness.", ({ failures }) => failures],
 };
 
-/** The series exist only while the cluster has a witness. */
+/** The series exist only while the cluster has a witness. `metrics.own` registers a metric that etcd lacks. */
 export function collectWitness(metrics: Metrics, core: Core): void {
   const all = Object.entries(families).map(([name, [help, read]]) => {
     const type = name.endsWith("_total") ? "counter" : "gauge";

@@ -4,7 +4,7 @@ import type { GrpcServices } from "@quorate/transport";
 /** Adds to a counter the increase of a running total since the last call with that name. */
 export type AddDelta = (name: string, cell: { add(amount: number): void }, value: number) => void;
 
-/** Creates a `AddDelta`, which remembers the last value of each running total. */
+/** Creates an `AddDelta`, which remembers the last value of each running total. */
 export function createDeltaTracker(): AddDelta {
   const lastTotals = new Map<string, number>();
   return (name, cell, value) => {
@@ -22,7 +22,7 @@ export function countCalls(metrics: Metrics, services: GrpcServices, addDelta = 
       addDelta(`${route.path} started`, method.started, route.started);
       // etcd counts the end of a request stream as a received message.
       addDelta(`${route.path} received`, method.received, route.received + route.requestsEnded);
-      // etcd also counts the error of a unary call as a message.
+      // `handled` counts the finished calls by status code. etcd also counts the error of a unary call as a message.
       const sent = route.kind === "unary" ? route.handled.reduce((sum, count) => sum + count, 0) : route.sent;
       addDelta(`${route.path} sent`, method.sent, sent);
       route.handled.forEach((count, code) => {

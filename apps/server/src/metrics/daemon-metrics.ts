@@ -22,6 +22,7 @@ export function createDaemonMetrics(config: Config, runtime: string): Metrics {
   const { etcd } = metrics;
   etcd.etcd_server_version.with(serverVersion).set(1);
   etcd.etcd_server_go_version.with(`node-${runtime}`).set(1);
+  // These are etcd's feature gates.
   for (const { name, stage, isOn } of config.gates)
     etcd.etcd_server_feature_enabled.with(name, stage).set(isOn ? 1 : 0);
   etcd.etcd_server_quota_backend_bytes.set(config.store.quotaBytes ?? config.store.configuredQuotaBytes);

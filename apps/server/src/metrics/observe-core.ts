@@ -38,8 +38,8 @@ const operationNames: Readonly<Record<number, string>> = {
 };
 
 /**
- * Records the core's events in metrics with etcd's names. Series are looked up once, so that an event costs an
- * addition.
+ * Records the events of the core (Raft, apply and reads) in metrics, mostly with etcd's names. `metrics.own` registers
+ * those that etcd lacks. Series are looked up once, so that an event costs an addition.
  */
 export function observeCore(metrics: Metrics, prefixes?: PrefixMetrics): CoreObserver {
   const { etcd } = metrics;
@@ -83,6 +83,7 @@ export function observeCore(metrics: Metrics, prefixes?: PrefixMetrics): CoreObs
       if (field === EntryField.leaseRevoke) etcd.etcd_debugging_lease_revoked_total.add();
     },
     changed,
+    // A very large entry is applied in steps, and reports its changes in parts.
     changedPart: (changes) => changed({ changes }),
     rangeServed: (seconds, isSuccess) => {
       etcd.etcd_mvcc_range_total.add();

@@ -15,7 +15,7 @@ type PrefixCounters = Readonly<{
 
 /**
  * Counts keys and writes under the prefixes in the settings. Prefixes are configured and not discovered, since a reader
- * of the metrics may have no permission to read keys.
+ * of the metrics may have no permission to read keys. `metrics.own` registers a metric that etcd lacks.
  */
 export class PrefixMetrics {
   readonly #counters: readonly PrefixCounters[];

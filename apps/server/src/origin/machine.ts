@@ -12,7 +12,10 @@ import { decodeOrigin, encodeOrigin } from "@quorate/datadir/internal";
 import type { MemoryLog } from "@quorate/raft";
 import type { OriginStatement } from "./statement.js";
 
-/** The marker files. `stateFiles` in the package `datadir` has their paths. */
+/**
+ * The marker files: small files in which a member records facts about its data. "logOrigin" is the copy of "origin"
+ * that is kept with the log. `stateFiles` in the package `datadir` has their paths.
+ */
 export type Marker = "origin" | "logOrigin" | "generation" | "recovered" | "migration";
 export type Markers = Readonly<{ has(file: Marker): boolean; read(file: Marker): string | undefined }>;
 
@@ -44,7 +47,10 @@ export type LogShape = Readonly<{
 export type DataDirectoryView = Readonly<{
   markers: Markers;
   hasDatabase: boolean;
-  /** Reads the whole database. Undefined if it is empty, or is not at the log's snapshot record. */
+  /**
+   * A digest of the database's content and its revision, for which the whole database is read. Undefined if the
+   * database is empty, or is not at the log's snapshot record.
+   */
   fingerprint(): Fingerprint | undefined;
 }>;
 
@@ -89,7 +95,7 @@ export function openDirectory(
   return { record, writes: [...writes, ...storeRecord(record)] };
 }
 
-/** A start with --force-new-cluster writes this before it changes the log. */
+/** The write of the "recovered" marker. A start with --force-new-cluster performs it before it changes the log. */
 export const markRecovered: MarkerWrite = { file: "recovered", text: "" };
 
 /** Whether an operator has made a new cluster of this data, so that members of the old one may still call. */
@@ -139,6 +145,7 @@ export type OriginState = Readonly<{
   /** The commit index when the log was opened. */
   openedCommit: number;
   isRecovered: boolean;
+  /** The member takes part in a migration from an etcd cluster, or once did. */
   isMigrated: boolean;
   /** The data was migrated or imported from etcd, which does not record how a cluster began. */
   isFromEtcd: boolean;
@@ -215,7 +222,7 @@ export function step(state: OriginState, event: OriginEvent): Transition {
   }
 }
 
-/** The most member IDs in `known`, which keeps a statement below 2 KiB. */
+/** The most current and removed member IDs that a statement lists in `known`, which keeps it below 2 KiB. */
 const knownMax = 64;
 
 /** What the member states in every call to a peer. */
@@ -285,6 +292,7 @@ function hashFirstRequest({ log, applied }: LogPosition, after: number): string 
   return undefined;
 }
 
+/** Updates the state from the origin statement of an admitted peer. */
 function learnFromPeer(before: OriginState, { self, own, theirs }: OriginEvent & { kind: "admitted" }): Transition {
   // A member that has run trusts only a peer that has seen it run. Any other may belong to a second cluster.
   const isCredible = theirs?.started?.includes(self) === true || own.started?.includes(self) !== true;
@@ -299,6 +307,7 @@ function learnFromPeer(before: OriginState, { self, own, theirs }: OriginEvent &
   return theirs === undefined || theirs.isMixed === true ? markMixed(state) : { state, writes: [] };
 }
 
+/** Records that the cluster has had a member that states no origin: etcd, or an early release. */
 function markMixed(state: OriginState): Transition {
   const { record } = state;
   if (record?.snapshot === undefined || record.isMixed === true) return { state, writes: [] };

@@ -9,6 +9,7 @@ export type OriginStatement = Readonly<{
    * "empty": a joining member without data. "log": the data came through the log, with no restore or import on record.
    */
   kind: "empty" | "log" | "imported" | "restored";
+  /** The content digest and revision of the snapshot from which the data was restored. */
   snapshot?: Fingerprint | undefined;
   /** Distinguishes clusters with the same IDs: a hash of the cluster's first request. See `findGeneration`. */
   generation?: string | undefined;

@@ -1,5 +1,6 @@
 // Decides whether a member admits a peer's call, rejects it, or has to stop because the call proves that it has lost
-// its own log. The decision is a pure function of the two members' origin statements and member lists.
+// its own log. The decision is a pure function of the two members' member lists and origin statements, in which each
+// says whether its data was bootstrapped, restored from a snapshot or imported from etcd.
 // `lifecycle/start/plan.ts` makes the checks that need no peer.
 import { hasLostLog, isConflict, type OriginStatement, predatesPeerCluster } from "./statement.js";
 
@@ -19,7 +20,7 @@ export type Callee = Readonly<{
   isFromEtcd: boolean;
 }>;
 
-/** A peer's call. etcd and the first releases send no origin statement. */
+/** A peer's call. `claim` is its origin statement, which etcd and the first releases do not send. */
 export type Call = Readonly<{ from: bigint; to: bigint; isSameCluster: boolean; claim: OriginStatement | undefined }>;
 
 export type Verdict =
@@ -30,9 +31,11 @@ export type Verdict =
   | "refuse-data"
   /** The caller belongs to a cluster that split from this one at a restore or --force-new-cluster. */
   | "refuse-branch"
+  /** The caller has run before, but its log is new. */
   | "refuse-lost-log"
   /** One of the two members is still replaying its log. */
   | "refuse-for-now"
+  /** The caller has seen this member run, but this member's log is new. */
   | "stop-lost-log"
   /** This member runs a cluster of its own, although it should be a member of the caller's: it has lost that log. */
   | "stop-second-store";
@@ -75,6 +78,7 @@ function isSecondStore(own: Callee, { to, isSameCluster, claim: theirs }: Call):
   // Up to version 0.4.0, the removals were the only trace of --force-new-cluster.
   if (own.removed.some((id) => theirs?.started?.includes(id) ?? true)) return false;
   const { kind, generation } = own.originStatement;
+  // A generation is the hash of a cluster's first request, so an equal one means the same cluster.
   if (kind === "restored") return generation !== undefined && generation === theirs?.generation;
   if (isSameCluster && to === own.id) return true;
   // A new bootstrap derives the original member and cluster IDs again. In the real cluster, a replacement may since

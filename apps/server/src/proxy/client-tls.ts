@@ -17,7 +17,7 @@ type Flags = FlagValues<typeof grpcProxyFlags>;
 
 /**
  * The TLS settings for connections to members; undefined if no TLS flag is set.
- * @throws CannotStart for unusable files, and for a certificate with a common name, since members would authenticate
+ * @throws StartupError for unusable files, and for a certificate with a common name, since members would authenticate
  * all the proxy's clients as that user.
  */
 export function memberTls(flags: Flags, clock: Clock): MemberTls | undefined {
@@ -58,7 +58,7 @@ export function memberHttpTls(tls: MemberTls = {}): PeerTls {
   };
 }
 
-/** The TLS settings of the proxy's listener; undefined for plaintext. @throws CannotStart */
+/** The TLS settings of the proxy's listener; undefined for plaintext. @throws StartupError */
 export function listenerTls(flags: Flags, host: string): TlsSettings | undefined {
   const { "cert-file": certFile, "key-file": keyFile, "auto-tls": isAutomatic } = flags;
   const trustedCaFile = flags["trusted-ca-file"];

@@ -20,7 +20,7 @@ export type DiscoveredMember = Route & Readonly<{ url: string }>;
 
 const handshakeTimeoutMs = 5_000;
 
-/** Finds members by the SRV records of their client ports. @throws CannotStart if there are none. */
+/** Finds members by the SRV records of their client ports. @throws StartupError if there are none. */
 export async function discoverMembers(
   { domain, suffix, isInsecure }: ServiceDomain,
   resolveService: ResolveService,
@@ -49,7 +49,7 @@ function memberOf({ name, port, priority, weight = 0 }: ServiceRecord, scheme: s
 /**
  * Drops members whose certificate cannot be verified. A client of a TCP gateway sees only the gateway's address, and
  * often cannot verify the member's name itself.
- * @throws CannotStart if no member is left.
+ * @throws StartupError if no member is left.
  */
 export async function verifyMembers(
   members: readonly DiscoveredMember[],

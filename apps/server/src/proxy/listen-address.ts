@@ -1,6 +1,6 @@
 import { StartupError } from "./startup-error.js";
 
-/** Reads `host:port`. An empty host stands for all addresses. @throws CannotStart */
+/** Reads `host:port`. An empty host stands for all addresses. @throws StartupError */
 export function readAddress(text: string): { host: string; port: number } {
   const [, bracketed, plain = "", digits = ""] = /^(?:\[([^\]]*)\]|([^:]*)):(\d+)$/.exec(text) ?? [];
   const port = Number(digits);

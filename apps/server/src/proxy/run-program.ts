@@ -24,6 +24,7 @@ export async function runProgram(name: ProgramName, ports: ProgramPorts): Promis
   return run(name, { table: grpcProxyFlags, start: startGrpcProxy }, ports);
 }
 
+/** `table` defines the program's flags. */
 type ProgramDefinition<Table extends FlagTable> = Readonly<{
   table: Table;
   start: (flags: FlagValues<Table>, ports: ProgramPorts) => Promise<RunningProgram>;
@@ -34,6 +35,7 @@ async function run<Table extends FlagTable>(
   definition: ProgramDefinition<Table>,
   ports: ProgramPorts,
 ): Promise<void> {
+  // `world` is the injected process: its arguments, output, signals and exit.
   const { world } = ports;
   const args = world.argv.slice(1);
   const at = commandIndex(args, definition.table);

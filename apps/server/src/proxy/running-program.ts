@@ -4,8 +4,9 @@ import type { ProcessInfo } from "../api/http/debug-pages.js";
 import type { Wait } from "../api/http/profiles.js";
 import type { ProcessContext } from "../lifecycle/process/daemon.js";
 
-/** The injected environment of the gateway and the gRPC proxy. */
+/** The injected environment of the TCP gateway and the gRPC proxy. */
 export type ProgramPorts = Readonly<{
+  /** The process's access to its surroundings: arguments, output, signals, name resolution and exit. */
   world: ProcessContext;
   clock: Clock;
   random: Random;

@@ -19,7 +19,11 @@ import type { gatewayFlags } from "./flags/flags.js";
 type Flags = FlagValues<typeof gatewayFlags>;
 type Address = Readonly<{ host: string; port: number }>;
 
-/** Starts a gateway for TCP connections. @throws CannotStart */
+/**
+ * Starts a gateway, which forwards TCP connections to members. A route is the address of one member, and `ports.world`
+ * is the injected process, with its output and name resolution.
+ * @throws StartupError
+ */
 export async function startGateway(flags: Flags, ports: ProgramPorts): Promise<RunningProgram> {
   const { world } = ports;
   const [listen, configuredRoutes] = readAll(
@@ -45,7 +49,7 @@ export async function startGateway(flags: Flags, ports: ProgramPorts): Promise<R
   return { logger, stop: () => gateway.stop() };
 }
 
-/** A gateway that lists itself as an endpoint would connect to itself endlessly. @throws CannotStart */
+/** A gateway that lists itself as an endpoint would connect to itself endlessly. @throws StartupError */
 async function rejectSelfAsEndpoint(routes: readonly Route[], listen: Address, { world }: ProgramPorts): Promise<void> {
   const resolve = async (host: string): Promise<string[]> => [await world.resolve(host).catch(() => host)].flat();
   const listenIp = boundAddress(await resolve(listen.host));

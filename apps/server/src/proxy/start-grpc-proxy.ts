@@ -44,7 +44,10 @@ const overheadBytes = 524_288;
 /** How long running calls may take to finish at a stop. */
 const graceMs = 2_000;
 
-/** Starts a proxy for etcd's API. @throws CannotStart */
+/**
+ * Starts a proxy for etcd's API. `ports.world` is the injected process, with its output and network access.
+ * @throws StartupError
+ */
 export async function startGrpcProxy(flags: Flags, ports: ProgramPorts): Promise<RunningProgram> {
   const [configuredTls] = readAll(
     () => memberTls(flags, ports.clock),
@@ -186,6 +189,7 @@ class GrpcProxy implements RunningProgram {
     });
   }
 
+  /** The dependencies of the pages, which are the plain HTTP endpoints for health, metrics and profiles. */
   #pagesPorts() {
     const { world, process, wait } = this.#ports;
     const { askPeer: fetchFromMember } = world;
@@ -273,7 +277,7 @@ function validateFlags(flags: Flags): void {
   if (problems.length > 0) throw new StartupError(problems.join("; "));
 }
 
-/** Parses `--metrics-addr`. @throws CannotStart */
+/** Parses `--metrics-addr`. @throws StartupError */
 function parseMetricsUrl(url: string): { address: { host: string; port: number }; isSecure: boolean } {
   const [, scheme, rest = ""] = /^(https?):\/\/([^/?#]+)/i.exec(url) ?? [];
   if (scheme === undefined) {

@@ -3,7 +3,7 @@ export class StartupError extends Error {
   override readonly name = "CannotStart";
 }
 
-/** Runs several readers of settings, and reports all their errors together. @throws CannotStart */
+/** Runs several readers of settings, and reports all their errors together. @throws StartupError */
 export function readAll<Values extends readonly unknown[]>(
   ...reads: { readonly [At in keyof Values]: () => Values[At] }
 ): Values {

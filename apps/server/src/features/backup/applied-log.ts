@@ -7,9 +7,12 @@ import { readWal } from "../../core/snapshot/read-wal.js";
 import { isChange } from "./is-change.js";
 import { entryOverheadBytes, type Journal, type JournalPoint } from "./journal.js";
 
+/** Consecutive applied entries for one segment, which is a piece of the log in the backup archive. */
 export type EntryBatch = Readonly<{
   entries: readonly Entry[];
+  /** The journal points of these entries: the revision and time after each batch in which they were applied. */
   marks: readonly JournalPoint[];
+  /** The entries that this member has applied as an older etcd release does, during a migration from etcd. */
   departures?: EtcdDeviations;
 }>;
 
@@ -71,7 +74,10 @@ export class AppliedLog {
     return older && this.#toReplayable(batchOf(older.concat(recent.reverse().slice(1)), marks));
   }
 
-  /** The last entries, back to one with data, by which the next uploader recognizes this history in the archive. */
+  /**
+   * The last entries, back to one with data. The next member that uploads recognizes this cluster's history in the
+   * archive by them.
+   */
   async latest(signal: AbortSignal): Promise<EntryBatch> {
     const { last } = this.#journal;
     const entries: Entry[] = [];
@@ -117,7 +123,10 @@ export class AppliedLog {
   }
 }
 
-/** Clears `isUntimed` on points whose entries change nothing, since an unreliable time does not matter for them. */
+/**
+ * Builds a batch. `isUntimed` marks a point with an unreliable time. If the point's entries change nothing, its time
+ * does not matter, so it reuses the previous point's time (`keepsTime`) instead.
+ */
 function batchOf(entries: readonly Entry[], points: readonly JournalPoint[]): EntryBatch {
   const first = entries[0]?.index ?? 0;
   const marks = points.map((point, n) => {

@@ -5,8 +5,8 @@ import { RetriedJob } from "./retried-job.js";
 
 const checkEveryMs = 5000;
 /**
- * How often the newest segment and base snapshot are read again. A read takes up to 1 MiB, as a base nearly always
- * does.
+ * How often the newest log segment (`tail`) and the newest copy of the database (`base`) are read again. A read takes
+ * up to 1 MiB, as that of a base nearly always does.
  */
 const rereadIntervalMs = { tail: 60_000, base: 900_000 };
 /**
@@ -16,8 +16,8 @@ const rereadIntervalMs = { tail: 60_000, base: 900_000 };
 const missingMsMax = 10_000;
 
 /**
- * Periodically checks the archive for changes that the uploader did not make: objects that have disappeared or become
- * unreadable, timelines of other clusters, and results of `backup verify`.
+ * Periodically checks the backup archive for changes that the uploading member did not make: objects that have
+ * disappeared or become unreadable, timelines (backed-up histories) of other clusters, and results of `backup verify`.
  */
 export class ArchiveCheck {
   verification: VerificationRecord | undefined;
@@ -60,6 +60,7 @@ export class ArchiveCheck {
       this.#dueMs = this.#nowMs() + checkEveryMs;
       await this.assertEndExists(writer, signal);
       const isCurrent = async (): Promise<boolean> => (await source.catchUp()) && source.leadership.isLeader;
+      // A competitor is the timeline of another cluster that uses the same archive.
       const competitor = await writer.meetOthers(isCurrent, signal);
       if (competitor !== undefined && competitor !== this.#loggedCompetitor)
         ports.logger.warn(competitorMessage(options.url, writer.timeline, competitor));

@@ -3,9 +3,10 @@ import type { BackupContext } from "./backup-context.js";
 const writeEveryMs = 30_000;
 
 /**
- * Saves the name of the last archive segment whose entries this member is known to have applied. If the archive still
- * ends there, the name identifies the member's timeline after a restart. The log cannot identify it once a snapshot has
- * replaced the log, or once the log has been truncated during an outage of the target.
+ * Saves the name of the last log segment in the backup archive whose entries this member is known to have applied. An
+ * archive can hold the histories (timelines) of several clusters. If one still ends at that segment, the name
+ * identifies it as the member's after a restart. The log cannot identify it once a snapshot has replaced the log, or
+ * once the log has been truncated during an outage of the backup target.
  */
 export class ArchiveEndFile {
   readonly #context: BackupContext;
@@ -21,6 +22,7 @@ export class ArchiveEndFile {
 
   write(): void {
     const { archiveState, journal, options, ports } = this.#context;
+    // The checkpoint is the upload position in the archive, and its tail is the newest segment.
     const tail = archiveState.checkpoint?.tail;
     if (tail === undefined || tail.name === archiveState.recordedEnd || tail.at.index > journal.last.index) return;
     archiveState.recordedEnd = tail.name;

@@ -14,14 +14,14 @@ export type BackupOptions = Pick<BackupSettings, "url" | "lagMaxMs" | "baseEvery
     minLeaseTtlSeconds: number;
     /**
      * Set after `--force-new-cluster` or on copied data. The old cluster may still exist, so this one needs a new
-     * timeline.
+     * timeline, which is the history of one cluster in the backup archive.
      */
     startsTimeline: boolean;
     /** This data directory has been part of a timeline before this start. */
     isEstablished?: boolean;
     /** Called once the cluster has its first timeline, or the one that `startsTimeline` asked for. */
     onOwnTimeline?(): void;
-    /** The most bytes of entries that the uploader retains in memory. Beyond this it reads the WAL. */
+    /** The most bytes of entries that the uploading member retains in memory. Beyond this it reads the WAL. */
     retainedBytesMax: number;
   }>;
 
@@ -29,6 +29,7 @@ export type BackupPorts = Readonly<{ clock: Clock; logger: Logger; disk: Disk; s
 
 /** What a member knows about the archive, from its own uploads or from the leader. */
 export type ArchiveState = {
+  /** The upload position: the timeline, its newest log segment (`tail`) and its newest database copy (`base`). */
   checkpoint: WriterCheckpoint | undefined;
   /** When the checkpoint was current, on the monotonic clock. */
   checkpointMs: number;
@@ -38,6 +39,7 @@ export type ArchiveState = {
   restorableIndex: number;
   startsTimeline: boolean;
   isEstablished: boolean;
+  /** Revisions that the archive cannot restore. `beforeRevision` is 0 until a new base has closed the gap. */
   gap: { afterRevision: number; beforeRevision: number } | undefined;
 };
 
@@ -46,6 +48,7 @@ export type BackupContext = Readonly<{
   source: BackupSource;
   options: BackupOptions;
   ports: BackupPorts;
+  /** The revision and time after each batch of applied entries. */
   journal: Journal;
   log: AppliedLog;
   archiveState: ArchiveState;

@@ -11,6 +11,7 @@ export type BackupSource = Readonly<{
   state: MemberState;
   log: MemoryLog;
   copies: Pick<PeerCopies, "backup">;
+  /** The entries that were applied as by an older etcd release, which a restore must apply in the same way. */
   departures: EtcdDeviationLog;
   tracer?: Tracer | undefined;
   leadership: Readonly<{ leader: MemberId | undefined; isLeader: boolean }>;
@@ -28,8 +29,9 @@ export interface MemberBackup {
   /** Called after a batch of entries has been applied, while they are still in the in-memory log. */
   applied(): void;
   handlePeerRequest(request: Uint8Array): Uint8Array;
-  /** Asks the uploader, whichever member that is, for a base snapshot. False: there is no uploader. */
+  /** Asks the uploading member (the leader) to upload a full copy of the database. False: no member uploads. */
   requestBase(): Promise<boolean>;
+  /** The backup's part of this member's status report. */
   condition(): BackupCondition;
   /** Counters since the start of the process. */
   readonly totals: Readonly<{ bytes: number; segments: number; bases: number; failures: number; gaps: number }>;

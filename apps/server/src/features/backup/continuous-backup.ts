@@ -27,6 +27,7 @@ type LeaderResponse = Readonly<{
 
 const tickMsMax = 100;
 const leaderPollIntervalMs = 1000;
+/** How often a follower tests its own access to the leader's archive. */
 const probeEveryMs = 30_000;
 /** Each trial write leaves a version in a versioned bucket. */
 const probeWriteEveryMs = 900_000;
@@ -167,6 +168,7 @@ export class ContinuousBackup implements MemberBackup {
     return isDone;
   }
 
+  /** A follower's periodic work: it polls the leader's checkpoint and probes the archive. */
   #standBy(): void {
     const nowMs = this.#context.ports.clock.monotonicMs();
     if (nowMs < this.#pollDueMs || this.#context.source.leadership.leader === undefined) return;

@@ -8,7 +8,7 @@ export type DataLocation = Readonly<{
   hasChanged: boolean;
   /** True if `confirm` has ever been called for this data. */
   isRecorded: boolean;
-  /** Records the present location, once the data belongs to a timeline. */
+  /** Records the present location. It is called once the data has its own history (timeline) in the backup archive. */
   confirm(): void;
 }>;
 

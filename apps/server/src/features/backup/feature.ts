@@ -24,7 +24,10 @@ type Kernel = KernelView<
 export type BackupDependencies = Pick<BackupSource, "departures"> &
   Readonly<{ create: ((source: BackupSource) => MemberBackup) | undefined }>;
 
-/** Connects continuous backup to the kernel and to the other members. The uploader's code is loaded by the daemon. */
+/**
+ * Connects continuous backup to the kernel and to the other members. The daemon loads the backup's implementation and
+ * passes it as `create`. `departures` records the entries that were applied as by an older etcd release.
+ */
 export function openBackupFeature(
   kernel: Kernel,
   { create, departures }: BackupDependencies,

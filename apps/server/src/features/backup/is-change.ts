@@ -13,7 +13,7 @@ const withoutEffect: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * Whether an entry is worth an upload. Elections, logins and lease checkpoints are not: they wait
+ * Whether an entry is worth an upload to the backup archive. Elections, logins and lease checkpoints are not: they wait
  * for the next change. A lease that is restored without its last checkpoint only lives longer.
  */
 export function isChange({ kind, data }: Entry): boolean {

@@ -21,7 +21,7 @@ export type JournalPoint = Mark &
 export const entryOverheadBytes = 160;
 /** At this many points the older half is downsampled: times get coarser, and no entry is lost. */
 const pointsMax = 16_384;
-/** Downsampling keeps a point after this many bytes, because a segment can end only at a point. */
+/** Downsampling keeps a point after this many bytes, because an uploaded log segment can end only at a point. */
 const pointEveryBytes = 1_048_576;
 /** A point's time is trusted if it is known to be late by no more than this. */
 const lateMsMax = 2500;
@@ -30,11 +30,11 @@ const jumpMsMin = 1000;
 
 /**
  * Records the revision and time after each batch of applied entries, which a restore to a given revision or time needs
- * and the Raft log lacks. Every member does so, to be able to take over as the uploader. The uploader also retains the
- * entries themselves, up to a limit.
+ * and the Raft log lacks. Every member does so, to be able to take over as the uploader, the member that writes the
+ * backup archive. The uploader also retains the entries themselves, up to a limit.
  */
 export class Journal {
-  /** Entries up to here are known to need no upload, although `lastChangeIndex` may say so. */
+  /** Entries up to here are known to need no upload, even if `lastChangeIndex` counts one of them as a change. */
   unchangedThroughIndex = 0;
   readonly #source: Pick<BackupSource, "state" | "log" | "leadership">;
   readonly #clock: Clock;

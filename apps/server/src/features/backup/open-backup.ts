@@ -10,7 +10,7 @@ import { ContinuousBackup } from "./continuous-backup.js";
 import { readDataLocation } from "./data-location.js";
 
 /**
- * Checks the settings and reads the key, without contacting the target.
+ * Checks the backup settings and reads the encryption key, without contacting the backup target.
  * @returns the reason if a setting is wrong.
  */
 export function openBackup(
@@ -28,6 +28,8 @@ export function openBackup(
     const key = keyFile === undefined ? undefined : parseKey(readFileSync(keyFile));
     return (source, member, { clock, logger }) => {
       const location = readDataLocation(member.files, peerUrls, logger);
+      // A timeline is one cluster's history in the archive. Copied data needs its own, since the original may still
+      // run.
       const startsTimeline = member.startsTimeline || location.hasChanged;
       return new ContinuousBackup(
         source,

@@ -78,6 +78,7 @@ export class RetriedJob {
       this.error = (error as Error).message;
       this.#delayMs = Math.min(Math.max(retryMs[0], this.#delayMs * 2), retryMs[1]);
       this.#dueMs = this.#clock.monotonicMs() + this.#delayMs;
+      // Two errors that differ only in their paths count as a repetition.
       report(this.error, this.error.replace(/\S*\/\S*/g, "") === before?.replace(/\S*\/\S*/g, ""));
     } finally {
       abort.abort();

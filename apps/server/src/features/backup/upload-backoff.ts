@@ -7,7 +7,10 @@ const resetAfterMs = 3_600_000;
 const listingsMax = 15;
 const listEveryMs = 1000;
 
-/** Exponential backoff for uploads that the target accepts but does not keep. The first retry is immediate. */
+/**
+ * Exponential backoff for uploads that the backup target accepts but does not keep. Such an upload is unconfirmed: the
+ * target reported success, but reading the object back has failed. The first retry is immediate.
+ */
 export class UploadBackoff {
   readonly #pauseMs: readonly [first: number, max: number];
   readonly #clock: Pick<Clock, "monotonicMs" | "after">;
@@ -82,7 +85,7 @@ export class UploadBackoff {
     return true;
   }
 
-  /** Drops the unconfirmed upload, because its writer is no longer used. */
+  /** Drops the unconfirmed upload, because the `ArchiveWriter` that made it is no longer used. */
   forgetUpload(): void {
     this.#pending = undefined;
   }

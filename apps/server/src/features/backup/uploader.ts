@@ -26,7 +26,7 @@ const chunkBytes = 262_144;
  * megabytes accumulate. A young-generation collection for each MiB frees them before they are promoted.
  */
 const gcEveryChunks = 4;
-/** An older checkpoint may be far behind the archive, so the archive is listed instead. */
+/** An older checkpoint (the last known upload position) may be far behind, so the archive is listed instead. */
 const checkpointAgeMaxMs = 30_000;
 const firstPruneMs = 5000;
 const pruneEveryMs = 3_600_000;
@@ -38,8 +38,9 @@ const quickHashBytesMax = 33_554_432;
 const lossMessage = `the backup target has lost objects, so a new base snapshot is needed; if that happens again, ${backoffMessageSuffix}`;
 
 /**
- * Exists while this member is the uploader. It runs three independent jobs: uploading log segments, uploading base
- * snapshots, and deleting expired objects.
+ * Writes the backup archive, and exists only while this member is the one that uploads, normally the leader. It runs
+ * three independent jobs: uploading log segments, uploading base snapshots (copies of the database), and deleting
+ * expired objects. All objects belong to a timeline, which is the history of one cluster in the archive.
  */
 export class Uploader {
   readonly #context: BackupContext;
@@ -80,6 +81,7 @@ export class Uploader {
       return void this.#logJob.attempt((signal, onProgress) =>
         withSpan(tracer, "core.backup-open", () => this.#open(signal, onProgress)),
       );
+    // The writer is overtaken if its timeline has segments that may be another cluster's.
     if (this.#check.isLost || writer.isOvertaken) return this.#discardWriter(writer);
     this.#recordCheckpoint(writer);
     if (!writer.needsBase) this.#hasLostObjects = false;
@@ -116,6 +118,7 @@ export class Uploader {
     const oldest = writer?.oldest;
     const waiting = journal.firstChangeAfter(archiveState.restorableIndex);
     const { verification } = this.#check;
+    // A competitor is the timeline of another cluster that uses the same archive.
     const competitor = writer?.competitor && competitorMessage(options.url, writer.timeline, writer.competitor);
     const uploadError = this.#logJob.error ?? this.#baseJob.error;
     const archiveError =
@@ -410,5 +413,6 @@ export class Uploader {
  * look like a gap, or if it has no entry with data yet, by which a restarted member would recognize it.
  */
 function needsSegment({ checkpoint, base }: ArchiveWriter): boolean {
+  // `tail` is the newest segment, and `link` identifies the last archived entry with data.
   return checkpoint?.tail.link === undefined || (base?.index ?? 0) > checkpoint.tail.at.index;
 }

@@ -1,7 +1,7 @@
 import { type Span, SpanStatusCode, type Tracer } from "@opentelemetry/api";
 import { CodedError } from "@quorate/common";
 
-/** Runs one attempt of an uploader's job as a trace of its own. */
+/** Runs one attempt of a backup job as a trace of its own. */
 export async function withSpan(
   tracer: Tracer | undefined,
   name: "core.backup-open" | "core.backup-log" | "core.backup-base" | "core.backup-retention",
@@ -11,7 +11,7 @@ export async function withSpan(
   try {
     await work(span);
   } catch (error) {
-    // The message is left out, because that of a corrupt record names its key.
+    // The error message is left out of the span, because the message about a corrupt record contains the record's key.
     span?.setAttribute("error.type", error instanceof CodedError ? error.code : "backup/failed");
     span?.setStatus({ code: SpanStatusCode.ERROR });
     throw error;

@@ -2,14 +2,15 @@ import { type WaitContext, findWaitCause, type Stage, type WaitCause } from "./w
 
 export type Period = Readonly<{ startMs: number; endMs: number }>;
 
+/** The period that a request spent in one stage, such as replication, with what that stage normally waits for. */
 export type Wait = Period & Stage;
 
 /** A length of time for which a request waited, with its cause. */
 export type AttributedWait = WaitCause & Readonly<{ ms: number }>;
 
 /**
- * Splits the waits of a request wherever an interruption begins or ends or the leader changes, and finds the cause of
- * each interval.
+ * Splits the waits of a request wherever the leader changes or an interruption (a member's pause, a faulty link or a
+ * slow disk) begins or ends, and finds the cause of each interval.
  */
 export function attributeWaits(waits: readonly Wait[], context: WaitContext): AttributedWait[] {
   const periods = [...context.interruptions.values()].flat();

@@ -10,6 +10,7 @@ import { type RevisionMetadataTable, emptyRevision } from "./revision-metadata.j
 import type { ApplyMonitor } from "../../core/condition/apply-monitor.js";
 import type { RevisionMetadataStore } from "./revision-metadata-store.js";
 
+/** The most revisions that one request can look up. */
 const revisionsMax = 10_000;
 
 type Dependencies = Readonly<{

@@ -18,7 +18,10 @@ const reportWindowMs = 600_000;
 /** The findings of other features. It must not reject. */
 export type MoreFindings = (members: readonly MemberCondition[]) => Promise<Finding[]>;
 
-/** Collects the conditions and slow requests of all members, and analyzes them. */
+/**
+ * Collects the conditions and slow requests of all members, and analyzes them. `relayed` holds the conditions that the
+ * client got from other endpoints, which stand in for the members that this one cannot reach.
+ */
 export async function diagnose(
   { state, leadership, memberConditions, options, ports }: KernelView<"state" | "leadership" | "memberConditions">,
   { relayed }: DiagnoseRequest,

@@ -9,6 +9,7 @@ export type SpanRecord = Readonly<{
   startMs: number;
   /** Undefined while the span is open. */
   endMs: number | undefined;
+  /** The span's attributes. */
   facts?: readonly Fact[];
 }>;
 
@@ -59,7 +60,10 @@ export function memberSpansOf(
   return { member, isLeader, spanRecords, committedMs: committed?.atMs };
 }
 
-/** Converts spans for a peer. Times become offsets from `nowMs`, since monotonic clocks differ between members. */
+/**
+ * Converts spans for a peer. An `EntryPart` is the wire form of `MemberSpans`, and its `led` is `isLeader`. Times
+ * become offsets from `nowMs`, since monotonic clocks differ between members.
+ */
 export function toWireMemberSpans({ isLeader, spanRecords }: MemberSpans, index: LogIndex, nowMs: number): EntryPart {
   const spans = spanRecords.map((spanRecord) => toWireSpan(spanRecord, nowMs));
   return EntryPart.create({ index: BigInt(index), led: isLeader, spans });

@@ -10,7 +10,7 @@ const reportedMax = 16;
  */
 const criticalShare = 1 / 5;
 
-/** The certificates that are overdue for renewal, for a member's condition. */
+/** The certificates that are overdue for renewal, for the status report (condition) that a member gives a diagnosis. */
 export function selectExpiring(certificates: readonly CertificateExpiry[], nowMs: number): ExpiringCertificate[] {
   const due = certificates.filter((one) => nowMs >= warningTimeMs(one)).sort((a, b) => a.notAfterMs - b.notAfterMs);
   const loaded = due.filter(({ source }) => source !== clientSource).slice(0, reportedMax);

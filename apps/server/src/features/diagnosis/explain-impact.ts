@@ -9,6 +9,7 @@ import { isDown, nameOf } from "./find-absent.js";
 import type { Evidence } from "./find-problems.js";
 import { leaderChangeReasons } from "./leader-change-reasons.js";
 
+/** Each cause is a finding (one diagnosed problem) with its symptoms. `risk` says what one more failure would do. */
 type CauseAnalysis = { causes: Cause[]; risk: string };
 type Members = readonly MemberCondition[];
 /** The reason for a reaction, as a clause, and the kinds of findings that can cause it. */
@@ -114,6 +115,7 @@ function describeClientRedirects(members: Members): Reaction[] {
     const trigger = redirectTriggers.get(service?.cause ?? "");
     if (trigger === undefined) return [];
     const sentence = `Member ${memberName} sends its clients to other members because ${trigger[0]}.`;
+    // `service.cause` is the reason why the member does not serve its clients normally.
     const mayBeCausedByOthers = service?.cause === "no-quorum" || service?.cause === "no-leader";
     return [{ sentence, member: memberId, kinds: trigger[1], mayBeCausedByOthers }];
   });
@@ -124,6 +126,7 @@ function describeRisk(links: readonly ClusterLink[], members: Members): string {
   const running = members
     .filter((member) => !member.learner && !isDown(member, members))
     .map(({ memberId }) => memberId);
+  // A claimant could continue without the other voter, by recording a claim at the witness (a shared object store).
   const claimants = members.filter((member) => !member.learner && canClaim(member, members));
   const usableLinks = links.filter(({ state }) => state !== "cut" && state !== "drops-large-packets");
   /** A leader needs its own link to each member of a quorum. */

@@ -31,6 +31,7 @@ export function explainRequest(request: RetainedRequest, view: ClusterView): Exp
 function attributedWaitsOf(request: RetainedRequest, view: ClusterView): AttributedWait[] {
   const { work, steps, interruptions, leaders, startMs, endMs } = request;
   const { self, nameOf } = view;
+  // Steps are the calls that the member has made to itself to serve a lock or an election.
   if (steps !== undefined) {
     const holder = { kind: "other", description: "waiting for another holder or candidate", culprits: [] } as const;
     return steps.flatMap((step) =>
@@ -169,8 +170,8 @@ function mainThreadOf(member: MemberId, nameOf: NameOf): Stage {
 }
 
 /**
- * A stage of the request's own work. It lists no `members`, since it causes a busy main thread and is not delayed by
- * it.
+ * A stage of the request's own work. Its `members`, whose pauses could be blamed for the wait, is empty: this work is
+ * the cause of a busy main thread, and not its victim.
  */
 function workOn(doing: string, member: MemberId, nameOf: NameOf): Stage {
   return { kind: "work", description: `${doing} on member ${nameOf(member)}`, culprits: [member], members: [] };

@@ -4,7 +4,7 @@ import { type MemberSpans, findSpan } from "./entry-spans.js";
 import type { RetainedRequest } from "./retained-request.js";
 import { addApply, addRequest, type NameOf, SpanTree } from "./span-tree.js";
 
-/** The stages of a request, with the names and parents that they have in an exported trace. */
+/** The stages of a request, with the span names and parents that they have in a trace that is sent to a collector. */
 export function exportedSpansOf(request: RetainedRequest, self: MemberId, nameOf: NameOf): TraceSpan[] {
   const tree = new SpanTree(request, nameOf);
   addRequest(tree, request, self, { readIndex: "raft.read-index", range: "mvcc.range", addWrite });

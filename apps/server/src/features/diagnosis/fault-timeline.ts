@@ -39,6 +39,7 @@ export function timeOfChange({ timeUs, leaderId }: LeaderChange, members: Member
   return toLocalClockMs(timeUs, leaderId, members);
 }
 
+/** When a fault began. Members report these onsets by kind: "silent" and "late" describe how a peer responds. */
 function onsetOf(fault: Finding, { members, nowMs }: EvidenceSubset): number | undefined {
   const isAbout = (id: bigint): boolean => fault.memberIds.includes(id);
   const reported = (kind: OnsetKind, matches: (reporter: bigint, peer: bigint) => boolean): number[] =>

@@ -40,6 +40,7 @@ export function openDiagnosis(
   const metadata = new RevisionMetadataTable();
   const metadataStore = new RevisionMetadataStore(metadata, ports);
   const changesHandler = new ChangesHandler({ ...kernel, metadata, metadataStore }, ports);
+  // A member's condition is the status report that it contributes to a diagnosis.
   kernel.memberConditions.include(() => ({
     ...slowClientOf(kernel.state.mvcc, ports.clock.monotonicMs()),
     service: {

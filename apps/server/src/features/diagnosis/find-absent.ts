@@ -7,7 +7,7 @@ import { finding } from "../../core/condition/finding.js";
 import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";
 import { reportedWitness } from "../../core/contract/reported-witness.js";
 
-/** All members, beginning with the one that serves the diagnosis. */
+/** The status reports (conditions) of all members, beginning with the one that serves the diagnosis. */
 type Members = readonly MemberCondition[];
 
 /** A member that is short of CPU time can be silent for this long before it counts as down. */
@@ -52,6 +52,7 @@ function describeMinority(members: Members): Finding {
 function recoveryAdvice(members: Members): string {
   const voters = members.filter(({ learner }) => !learner);
   const away = voters.filter((member) => isDown(member, members));
+  // With a witness, an external object store, one of two voters may serve alone after it has recorded a claim there.
   const required = reportedWitness(members)
     ? "both voting members, or a claim at the witness, are"
     : `a majority of the ${voters.length} voting members is`;

@@ -43,7 +43,8 @@ function checkMemberBackup({ backup, memberId, memberName: member, leader, learn
     const cause = backup.basePending ? ", and a base snapshot is pending" : "";
     return found(severity, "backup-lag", `The backup at member ${member} ${behind}${cause}.`, advice);
   }
-  // An empty timeline means that a new leader is still looking for its position in the archive.
+  // The timeline names this cluster's history in the archive, and is empty while a new leader still looks for it.
+  // A base snapshot is the copy of the database from which a restore starts.
   if (backup.timeline !== "" && backup.baseRevision === 0n) {
     const sentence = `The backup at member ${member} has no base snapshot yet, so its timeline cannot be restored.`;
     return found(Severity.WARNING, "backup-lag", sentence, `Wait for its upload. ${advice}`);

@@ -10,6 +10,7 @@ import type { WaitKind } from "./wait-cause.js";
 
 type EvidenceSubset = Pick<Evidence, "members" | "slowRequests" | "nowMs">;
 
+/** The findings that any delay at a member can cause. "witness-alone": one of two voters serves without the other. */
 const lagKinds: FindingKind[] = ["member-behind", "slow-request", "no-leader", "witness-alone"];
 const cpuShortageEffects: FindingKind[] = ["slow-link", "cut-link", "busy-member", "slow-watcher", ...lagKinds];
 
@@ -59,7 +60,7 @@ const clusterWideKinds: readonly string[] = [
   "measuring-prefixes",
 ] satisfies FindingKind[];
 
-/** Groups findings into causes, the worst first. Each finding appears once, as a cause or as a symptom. */
+/** Groups findings (diagnosed problems) into causes, the worst first. Each appears once, as a cause or as a symptom. */
 export function findCauses(findings: readonly Finding[], known: EvidenceSubset): Cause[] {
   const isOfCertificate = (one: Finding): boolean =>
     findings.some((cause) => cause.kind === "certificate-expired" && explains(cause, one, known));

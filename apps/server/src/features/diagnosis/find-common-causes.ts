@@ -72,6 +72,7 @@ export function findSharedShortages(findings: readonly Finding[], members: Membe
   });
 }
 
+/** The members that have one of these pairwise findings with every other running member. */
 function findSuspects(pairs: readonly Finding[], running: Members): Members {
   if (running.length < 3) return [];
   return running.filter((member) => findingsAbout([member], pairs).length === running.length - 1);

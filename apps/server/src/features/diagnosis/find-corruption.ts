@@ -9,7 +9,7 @@ const checkDisk = "Check its disk and memory (see dmesg).";
 const bugAdvice = "Report it with the member's log. Overwrite or delete the key, then run: compaction, scrub.";
 const restore = 'If no other member has intact data, restore a backup with "quorateutl snapshot restore".';
 
-/** Reports corruption, and repairs that are under way or recent. */
+/** Reports corruption, and repairs (a member's replacement of its corrupt database) that are under way or recent. */
 export function findCorruption(members: readonly MemberCondition[], nowMs: number): Finding[] {
   return members.flatMap(({ integrity, memberId, memberName: member }) => {
     if (integrity === undefined) return [];

@@ -9,7 +9,10 @@ const hostAdvice = "Reduce the other load on its host, or move it to a host with
 
 /** A member that waits for a CPU for this share of the time is saturated, although it is not yet short of CPU time. */
 const saturatedPercent = 10;
-/** A probe waits for each main thread more than once, and ticks sample only some of the delays. */
+/**
+ * A probe, which measures a link's round trip, waits for each main thread more than once. A member samples the delay of
+ * its main thread (`delayMaxUs`) only at Raft ticks, and so misses some delays.
+ */
 const delaysPerProbe = 3n;
 
 /** Whether the main threads at the ends of a link account for its round-trip time. */
@@ -29,7 +32,7 @@ export function mayBeDueToLoad(roundTripUs: bigint, one: MemberCondition, other:
   return delaysPerProbe * (one.delayMaxUs + other.delayMaxUs) >= roundTripUs;
 }
 
-/** Between two saturated members, the load alone can make round trips late often enough to be graded as a fault. */
+/** Between two saturated members, the load alone can delay round trips so often that they rate their link as faulty. */
 export function mayBeGradedByLoad(roundTripUs: bigint, one: MemberCondition, other: MemberCondition): boolean {
   // A member that sends its clients away for that reason must not go unreported.
   if ([one, other].some(({ service }) => service?.cause === "slow-link")) return false;
@@ -77,7 +80,7 @@ function describeWaiting(member: MemberCondition): Finding {
   );
 }
 
-/** It has not responded in time, so only its last report to a peer is known. */
+/** Describes a member that has not responded to the diagnosis, from its last report to a peer. */
 function describeSilent(member: MemberCondition, members: readonly MemberCondition[]): Finding[] {
   const reported = starvationOfSilent(member, members);
   if (reported === undefined) return [];

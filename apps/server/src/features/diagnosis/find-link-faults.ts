@@ -18,6 +18,7 @@ export function findLinkFaults(links: readonly ClusterLink[], members: readonly 
     if (!isLinkFault(fault)) return [];
     const [one, other] = [nameOf(oneId, members), nameOf(otherId, members)];
     const [from, to] = fromId === oneId ? [one, other] : [other, one];
+    // `fromId` is the sender of the faulty direction, or 0 if that direction is unknown.
     const isDirected = fromId !== 0n;
     const link = isDirected
       ? `The link from member ${from} to member ${to}`

@@ -20,7 +20,7 @@ import { type FindingKind, finding, isNearQuota } from "../../core/condition/fin
 
 /** The input of a diagnosis. */
 export type Evidence = Readonly<{
-  /** All members, beginning with the one that serves the diagnosis. */
+  /** Each member's status report, beginning with the one that serves the diagnosis. `silent`: it has not responded. */
   members: readonly MemberCondition[];
   hasLeader: boolean;
   alarms: readonly AlarmMember[];
@@ -33,13 +33,15 @@ export type Evidence = Readonly<{
 
 /** A single fsync this long is reported, even if the median is normal. */
 const stuckSyncUs = 1_000_000;
+/** Replaces `stuckSyncUs` for the pending disk operation of a member that is short of CPU time. */
 const throttledStuckUs = 8_000_000;
 const clockDifferenceUsMax = 1_000_000;
+/** A main thread that was blocked for this long at once is reported. */
 const busyUsMax = 1_000_000;
 const entriesBehindMax = 5000;
 const pendingEventsMax = 1000;
 
-/** Derives the findings from the evidence, the most severe first. It is a pure function. */
+/** Derives the findings, each one problem with advice, from the evidence. The most severe come first. It is pure. */
 export function findProblems(evidence: Evidence): Finding[] {
   // A member that is being repaired reports no measurements.
   const members = evidence.members.filter((member, at) => at === 0 || (member.integrity?.repairState ?? "") === "");

@@ -7,6 +7,7 @@ import { isRoundTripCpuBound, mayBeDueToLoad, mayBeGradedByLoad } from "./find-c
 
 type Members = readonly MemberCondition[];
 
+/** The states of a link from worst to best. If the two ends disagree, the worse state counts. */
 const precedence: readonly LinkState[] = [...linkFaults, "unsteady", "good"];
 
 /** Replaces the members that have not responded with what the client has learned through other endpoints. */
@@ -50,7 +51,7 @@ export function mergeLinks(members: Members, heartbeatMs: number): ClusterLink[]
   );
 }
 
-/** The member whose outgoing direction of a link is blocked, or 0 unless both ends have reported and differ. */
+/** The member whose outgoing direction of a link is blocked. It is 0 if the two ends' reports do not show that. */
 function findBlockedSender([one, other]: readonly PeerCondition[]): bigint {
   if (one?.link === undefined || other?.link === undefined) return 0n;
   const isSilent = [one, other].map(({ link }) => link?.state === "cut" || link?.state === "drops-large-packets");
@@ -69,7 +70,8 @@ export function mergeLeaderChanges(members: Members): LeaderChange[] {
   );
   records.sort((a, b) => Number(b.change.term - a.change.term) || Number(a.change.timeUs - b.change.timeUs));
   return [...Map.groupBy(records, ({ change }) => change.term).values()].flatMap((all) => {
-    // A leader can make several claims at the witness (to serve alone) in one term, and only it knows of them.
+    // With a witness (an external object store), one of two voters can claim the right to serve alone. A leader can
+    // make several such claims in one term, and only it knows of them.
     const claims = all.map(({ change }) => change).filter(({ reason }) => reason === "witness-claim");
     const group = all.filter(({ change }) => !claims.some(({ previousId }) => previousId === change.previousId));
     const base = (group.find(({ by, change }) => by === change.leaderId) ?? group[0])?.change;

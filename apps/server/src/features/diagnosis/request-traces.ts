@@ -43,7 +43,10 @@ const collectBatchMax = 64;
 const pendingMax = 256;
 /** The number of entries at the end of the log that are searched for requests that were never applied. */
 const logSearchEntriesMax = 10_000;
-/** For a request that took this long, the peers' interruptions are collected even if it has no log entry. */
+/**
+ * For a request that took this long, the peers' interruptions (pauses, faulty links, slow disks) are collected even if
+ * it has no log entry.
+ */
 const interruptionQueryMinMs = 100;
 /** Collection is retried for this many requests that lack a peer's report, within `retryWindowMs` of their end. */
 const retriedRequestsMax = 16;
@@ -226,6 +229,7 @@ export class RequestTraces {
     return { ...request, steps: call.steps?.map((step) => this.#stepOf(request, step)) };
   }
 
+  /** A step is a call that the member has made to itself to serve a lock or an election. */
   #stepOf(request: RetainedRequest, step: CallStep): RetainedRequest {
     const { path, request: query, startMs, endMs = request.endMs } = step;
     // After a long wait for a lock, the stages of its first steps may have been overwritten.
@@ -350,6 +354,7 @@ export class RequestTraces {
     }
   }
 
+  /** Responds to a peer with this member's spans (`parts`) for the given entries, and with its interruptions. */
   async #handleEntrySpansRequest({ indexes }: EntryPartsRequest): Promise<Uint8Array> {
     const nowMs = this.#clock.monotonicMs();
     const parts = indexes.slice(0, collectBatchMax).flatMap((wanted) => {

@@ -41,7 +41,7 @@ export type RetainedRequest = {
   leaders: readonly KnownLeader[];
 };
 
-/** What a request made the core do. */
+/** What a request made the core do, which is the part of the server that runs Raft, apply and reads. */
 export type Work =
   /** The request was served without the core, or by a part of the core that records no stages. */
   | { readonly kind: "none" }

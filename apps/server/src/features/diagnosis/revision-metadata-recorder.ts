@@ -26,6 +26,7 @@ export class RevisionMetadataRecorder implements ChangeRecorder {
     // Entries that are replayed at startup or applied while catching up were committed at an unknown earlier time.
     const wallMs = this.#clock.wallMs();
     if (isReplay || !this.#applyMonitor.isTimely(term, nowMs, wallMs)) return;
+    // Only the member whose client awaits the response knows that client.
     const client =
       view.field === EntryField.leaseWork ? leaseExpiryClient : isAwaited ? metadata.clientOf(view.serial) : "";
     const author = { user: identity?.user ?? "", client };

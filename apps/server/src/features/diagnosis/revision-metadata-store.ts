@@ -7,7 +7,10 @@ const writeIntervalMs = 1_000;
 /** The file's contents are cached this long, since one lookup of a key's history is usually followed by more. */
 const readCacheMs = 10_000;
 
-/** Appends new revision metadata to a file once a second, in the background, and reads older metadata back from it. */
+/**
+ * Appends new revision metadata (when each revision was created, and by whom) to a file once a second, in the
+ * background, and reads older metadata back from it.
+ */
 export class RevisionMetadataStore {
   readonly #metadata: RevisionMetadataTable;
   readonly #file: RotatingFile | undefined;
@@ -82,7 +85,9 @@ export class RevisionMetadataStore {
     this.#isWriting = false;
   }
 
-  /** A failed write, as on a full disk, only loses metadata after the next start. Repeated failures are logged once. */
+  /**
+   * After a failed write, as on a full disk, the metadata is kept until a restart. Repeated failures are logged once.
+   */
   #failed(error: unknown): void {
     if (!this.#hasFailed) this.#logger.warn("cannot write down when revisions were made", { error: String(error) });
     this.#hasFailed = true;

@@ -8,7 +8,11 @@ import { formatDuration } from "./explain-request.js";
 const reportWindowMs = 600_000;
 const ongoingDelayAgeMaxUs = 1_000_000;
 
-/** @param nowMs on the monotonic clock. */
+/**
+ * This member's report on the client that has last delayed a compaction or defragmentation. The store's `owner`
+ * schedules those operations on the database file.
+ * @param nowMs on the monotonic clock.
+ */
 export function slowClientOf(mvcc: MemberStore, nowMs: number): Partial<MemberCondition> {
   const slow = mvcc.owner.slowClient;
   if (slow === undefined || nowMs - slow.atMs > reportWindowMs) return {};

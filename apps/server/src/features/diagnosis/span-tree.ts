@@ -17,7 +17,11 @@ export function spansOf(request: RetainedRequest, self: MemberId, nameOf: NameOf
   return tree.spans;
 }
 
-/** Adds the request's own span, its time in the queue, its stages and its steps. */
+/**
+ * Adds the request's own span, its time in the queue, its stages and its steps, which are the calls that the member has
+ * made to itself for a lock or an election.
+ * @param style the span names and the layout of a write, which differ between a verbose and an exported trace.
+ */
 export function addRequest(
   tree: SpanTree,
   request: RetainedRequest,

@@ -19,7 +19,9 @@ const peerTimeoutMs = 3000;
 
 const unknownTraceError = { errorDetail: { code: "server/unknown-trace" } } as const;
 
-/** Serves `Traces` and `Trace`: lists the requests that all members retain, and shows one with all its spans. */
+/**
+ * Serves `Traces` and `Trace`: lists the slow and failed requests that members retain, and shows one with its spans.
+ */
 export class TracesHandler {
   readonly #traces: RequestTraces;
   readonly #otherMembers: OtherMembers;

@@ -30,6 +30,7 @@ export type Stage = WaitCause &
     members: readonly MemberId[];
     /** The stage needs a leader with a quorum, and the link to that leader. */
     needsLeader?: boolean;
+    /** The members whose slow disk can delay the stage. */
     disks?: readonly MemberId[];
   }>;
 
@@ -70,6 +71,7 @@ export function findWaitCause(stage: Stage, atMs: number, context: WaitContext):
     cluster.slowDisk(stage.disks ?? []) ??
     stage;
   // Between the pauses that ticks have noticed, a shortage of CPU time looks like a slow link or disk.
+  // `measuredBy` lists, for each kind of cause, the members whose shortage could be mistaken for it.
   const measuredBy = { link: cause.culprits, disk: cause.culprits, unreachable: cause.culprits.slice(1) };
   const starved = measuredBy[cause.kind as keyof typeof measuredBy]?.find((member) => cluster.isMostlyStarved(member));
   return starved === undefined ? cause : cluster.starved(starved);
@@ -251,7 +253,11 @@ class ClusterAtInstant {
     return { kind: "link", description, culprits };
   }
 
-  /** True if the peer's own report, or else the link's grade, rules out that the peer was late because of a pause. */
+  /**
+   * True if a pause of the peer is ruled out as the reason why it was late: the peer has reported its own pauses, or
+   * the
+   * member has rated the link itself as slow.
+   */
   #blamesLink(member: MemberId, peer: MemberId): boolean {
     return this.#hasReport(peer) || this.wasEverInterrupted(member, "link-slow", peer);
   }

@@ -25,7 +25,10 @@ export class ClientDiversion {
     this.#divert = divert;
   }
 
-  /** Starts the periodic check. The first one is delayed, so that a client that requested a scrub gets its result. */
+  /**
+   * Starts the periodic check. The first is delayed, so that a client whose integrity check halted apply gets its
+   * result.
+   */
   onApplyHalted(): void {
     if (this.#timer === undefined) this.#scheduleCheck();
   }

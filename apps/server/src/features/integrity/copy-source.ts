@@ -15,8 +15,8 @@ const chunkBytes = 1_048_576;
 const emptyPayload = new Uint8Array(0);
 
 /**
- * Sends a verified copy of the database to a member that repairs itself. This needs neither leadership
- * nor a quorum, because the database holds only committed entries.
+ * Sends a verified copy of the database to a member that repairs itself by replacing its corrupt one. This needs
+ * neither leadership nor a quorum, because the database holds only committed entries.
  */
 export class CopySource {
   readonly #kernel: Kernel;
@@ -87,8 +87,10 @@ export class CopySource {
     await storeInternals.checkSpaceForPeer();
     const copy = await storeInternals.backupForPeer(signal, { isVerifiedFirst: true });
     let outcome = await this.#transfer(to, copy);
-    // Sending the live database file fails if the store needs the file back, which under load can happen at every
-    // source. The receiver may try each source only once, so fall back to a separate copy.
+    // Sending the live database file (a copy with `verified`) fails if the store has to change that file meanwhile,
+    // which
+    // under load can happen at every source. The receiver may try each source only once, so fall back to a separate
+    // copy.
     if (outcome === "unreadable" && "verified" in copy)
       outcome = await this.#transfer(to, await storeInternals.backup(signal, { purpose: "peer" }));
     if (outcome !== "delivered") throw new Error("the transfer of its copy failed");

@@ -50,6 +50,9 @@ export function describeCorruption(error: Error): string {
  * Decides what a running member does about a corrupt database. The member keeps voting until a repair can succeed and
  * the quorum can spare it. Then it writes a marker file, transfers leadership and restarts, and the startup code does
  * the repair. No in-memory state survives, so it does not matter which operation the corruption interrupted.
+ *
+ * A repair replaces the database with a peer's copy or rebuilds it from the WAL. A halted member still votes, but
+ * applies no entries. A scrub is a full verification of the WAL and the database.
  */
 export class CorruptionHandler {
   /** The number of times that corruption has been detected. */
@@ -60,10 +63,12 @@ export class CorruptionHandler {
   readonly #diversion: ClientDiversion;
   readonly #isFileMounted: boolean;
   readonly #stopping = new AbortController();
-  /** The first corruption and the first probable bug since the last successful scrub. */
+  /** The first corruption, and the first error that a repair would not cure, since the last successful scrub. */
   #corruption: Error | undefined;
   #probableBug: string | undefined;
+  /** Set once the member has decided to restart for a repair. */
   #restartCause: Error | undefined;
+  /** The last error that was passed to `onFatalError`. */
   #failure: Error | undefined;
   /** While this is positive, the member reports to its peers that it is restarting, and checks that they are not. */
   #pendingLeaveChecks = 0;
@@ -238,6 +243,7 @@ export class CorruptionHandler {
   #hasSurvivedRepair(error: Error): boolean {
     const { repairs, scrubbedAtMs = 0 } = this.#file.contents;
     const [last, reason] = [repairs.at(-1), describeCorruption(error)];
+    // The reason is specific if it names keys, or the data in which a majority of the members differs from this one.
     const isSpecific = (error instanceof MvccError && "keys" in error.fault) || reason.startsWith(outvotedReasonPrefix);
     // An index that contradicts the history would mislead reads, whatever the cause is.
     if (!isSpecific || (isInconsistent(error) && !reason.startsWith(outvotedReasonPrefix))) return false;
@@ -357,6 +363,7 @@ export class CorruptionHandler {
     const otherMembers = state.membership.known().filter(({ id }) => id !== state.member);
     const peers = otherMembers.map(({ id, peerURLs }) => ({ member: id, urls: peerURLs }));
     this.#restartCause = cause;
+    // The restart keeps the flags, and must not force a new cluster a second time.
     const isForced = options.bootstrap.forcesNewCluster === true || files.has("forced");
     const isSafe =
       !isForced ||

@@ -41,7 +41,10 @@ const emptyPayload = new Uint8Array(0);
 /** Allows for the member that is to be repaired to query its peers first, which takes up to a second. */
 const repairRequestTimeoutMs = 3000;
 
-/** The integrity feature: scrubs, the handling of corruption, and database copies for peers that repair themselves. */
+/**
+ * The integrity feature: scrubs (full verifications of the WAL and the database), the handling of corruption, and
+ * database copies for peers that repair themselves by replacing their own.
+ */
 export function openIntegrity(
   kernel: Kernel,
   { restart, divertClients, checkpointLog }: IntegrityDependencies,

@@ -44,8 +44,9 @@ const parts: Readonly<Record<ComparedPart, (state: MemberState) => readonly unkn
 };
 
 /**
- * Compares this member's state with that of its peers, to find corruption that checksums cannot. A side table whose
- * last write was lost is internally consistent, and so are changes that were computed from a stale page.
+ * Compares this member's state with that of its peers, to find corruption that checksums cannot. A side table (leases,
+ * users and other state besides the keys) whose last write was lost is internally consistent, and so are changes that
+ * were computed from a stale page.
  */
 export class PeerComparison {
   readonly #kernel: Kernel;

@@ -48,10 +48,11 @@ export async function isNeededByCluster(
 ): Promise<boolean> {
   const { state, progress } = kernel;
   const voters = listedVoters(state.membership.list());
-  // A halted member whose log is full stores no entries until it is repaired, so staying cannot help the quorum.
+  // A halted member has stopped applying entries. Once its log is full it stores none either, until it is repaired, so
+  // staying cannot help the quorum.
   if (!voters.ids.includes(state.member) || progress.isHaltedAndFull) return false;
-  // The witness names only this member. Its peer may lack committed entries, and so could neither continue alone nor
-  // provide a recent enough copy.
+  // The witness is an object store that records which of two voters have all acknowledged writes. If it names only this
+  // member, the peer may lack committed entries, and so could neither continue alone nor provide a recent enough copy.
   if (voters.ids.length > 1 && kernel.witness.policyFacts?.namesOnlySelf === true) return true;
   const present = await availableVoters(kernel);
   if (isQuorum(voters, [...present.keys()])) return false;

@@ -1,5 +1,5 @@
-// What members exchange during a repair. The member that needs a copy repeats `PeerRequestKind.repairCopy`
-// until the copy has arrived on a snapshot stream, or the source refuses.
+// What members exchange during a repair, in which one replaces its corrupt database with a peer's copy. That member
+// repeats `PeerRequestKind.repairCopy` until the copy has arrived on a snapshot stream, or the source refuses.
 import { PeerError } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";

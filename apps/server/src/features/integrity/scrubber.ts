@@ -26,15 +26,19 @@ const scrubAttempts = 10;
 /** A corrupt WAL segment cannot be deleted until its entries are applied. Each attempt waits one second for that. */
 const segmentRemovalAttempts = 60;
 
-/** Verifies the retained WAL and the whole database, and compares the state with the other members, on a schedule and on request. */
+/**
+ * Runs scrubs, on a schedule and on request. A scrub verifies the retained WAL and the whole database, and compares the
+ * state with the other members.
+ */
 export class Scrubber {
   readonly #kernel: Kernel;
   readonly #dependencies: Dependencies;
   readonly #intervalMs: number;
   readonly #stopping = new AbortController();
   #timer: Timer | undefined;
-  /** Undefined while no scrub runs. */
+  /** The finished fraction of the running scrub, from 0 to 1. Undefined while no scrub runs. */
   #progress: number | undefined;
+  /** The records of the last complete pass over the database, and how many of them have no checksum. */
   #result = { records: 0, uncheckedRecords: 0 };
   #error = "";
   #walCorruption: string | undefined;
@@ -127,7 +131,8 @@ export class Scrubber {
   }
 
   /**
-   * Restarts a scrub that was cancelled because a copy for a peer needed the copy thread. It queues behind that copy.
+   * Scrubs the database. Scrubs and copies share one thread, so a copy for a peer cancels a scrub, which then starts
+   * again and queues behind that copy.
    */
   async #scrubDatabase(signal: AbortSignal): Promise<ScrubResult> {
     const onProgress = (fraction: number): void => {

@@ -22,6 +22,7 @@ export async function checkWal(
         if (batch.done === true) return batch.value;
         bytes += batch.value;
       }
+      // The pause depends on how long the slice took, so that this background work leaves time for clients.
       await pacing.rest(ports.clock.monotonicMs() - startMs);
       await new Promise<void>((resolve) => ports.clock.after(0, resolve));
       signal?.throwIfAborted();

@@ -17,6 +17,7 @@ const largeSnapshot = { fromBytes: 256 * 1024 * 1024, chunkBytes: 262_144 } as c
  */
 const turn = { bytesMin: 262_144, bytesMax: 4_194_304, shareOfWait: 1 / 3, msMax: 16 } as const;
 
+/** `turn` runs a callback in a later iteration of the event loop. */
 type Ports = Readonly<{ logger: Logger; clock: Clock; turn: Turn }>;
 
 /**

@@ -28,7 +28,10 @@ type Kernel = KernelView<
   | "readIndexQueue"
 >;
 
-/** etcd's Maintenance service (status, hashes, snapshots, defragmentation), automatic compaction and data checks. */
+/**
+ * etcd's Maintenance service (status, hashes, snapshots, defragmentation), automatic compaction and data checks.
+ * @param origin says whether the member's data came from a restored snapshot or an import from etcd.
+ */
 export function openMaintenance(
   kernel: Kernel,
   origin: OriginRecord,

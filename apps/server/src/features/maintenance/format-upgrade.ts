@@ -9,6 +9,7 @@ type Dependencies = Readonly<{ state: MemberState; files: MemberFiles; peerReque
 /** Upgrades this member's database from format 1 to format 2. Every supported release reads both. */
 export class FormatUpgrade {
   readonly #dependencies: Dependencies;
+  /** The newest format that this member's settings allow. */
   readonly #accepted: number;
   readonly #logger: Logger;
   #isUpgrading = false;
@@ -23,13 +24,18 @@ export class FormatUpgrade {
     this.#accepted = store.dataFormatMax ?? 2;
     this.#logger = ports.logger;
     this.#isRecorded = dependencies.files.has("format");
-    // Before 0.6.0 upgrades its own database, it asks every member for the newest format that it accepts, and the one that it has.
+    // A member of release 0.6.0 upgrades its own database only after it has asked every member for the newest format
+    // that
+    // it accepts, and the one that it has.
     dependencies.peerRequests.register(PeerRequestKind.dataFormat, async () =>
       Uint8Array.of(this.#accepted, dependencies.state.mvcc.format),
     );
   }
 
-  /** Call it only while this member has applied an entry of the current term. One that its cluster rejects then keeps its format. */
+  /**
+   * Upgrades the database if that is due. Call it only while this member has applied an entry of the current term, so
+   * that a member which its cluster rejects keeps its format.
+   */
   check(): void {
     const { mvcc, compatibility } = this.#dependencies.state;
     if (mvcc.format === 2) return this.#record();
@@ -45,7 +51,7 @@ export class FormatUpgrade {
       });
   }
 
-  /** After a rollback, 0.6.0 reads this file to choose the format in which it rebuilds a lost database. */
+  /** Writes the file `format`. After a rollback, 0.6.0 reads it to choose the format of a database that it rebuilds. */
   #record(): void {
     if (this.#isRecorded) return;
     this.#isRecorded = true;

@@ -33,13 +33,14 @@ type MaintenanceDependencies = Readonly<{
 type Options = Readonly<{
   version: string;
   storageVersion: string;
+  /** The database quota as `Status` shows it to clients. */
   reportedQuotaBytes: number;
   memory?: { limitBytes?: number } | undefined;
 }>;
 
 /**
  * Serves the Maintenance RPCs: status, hashes, snapshots and defragmentation. The store does the long work in the
- * background. This class only starts it and sends the response.
+ * background. This class only starts it and sends the response. A `serial` identifies a request at this member.
  */
 export class MaintenanceJobs implements RequestOwner {
   readonly #dependencies: MaintenanceDependencies;

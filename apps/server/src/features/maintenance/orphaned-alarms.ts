@@ -13,6 +13,7 @@ type OrphanedAlarmsDependencies = Readonly<{
   state: Pick<MemberState, "alarms" | "membership" | "compatibility">;
   leadership: Pick<Leadership, "isLeader">;
   proposals: Pick<Proposals, "proposeInternal">;
+  /** The restore or import from etcd that the member's data came from, if any. */
   origin: DataOrigin | undefined;
 }>;
 
@@ -34,6 +35,7 @@ export class OrphanedAlarms {
   constructor(dependencies: OrphanedAlarmsDependencies, ports: Readonly<{ clock: Clock; logger: Logger }>) {
     this.#dependencies = dependencies;
     this.#ports = ports;
+    // Data is unverified only from its restore or import until it is first served. Later starts inherit no alarms.
     if (isVerified(dependencies.origin)) this.#inherited = new Set();
   }
 

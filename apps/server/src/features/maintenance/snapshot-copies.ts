@@ -11,6 +11,7 @@ export type SnapshotFormat = "etcd" | "sqlite";
  */
 const limitBytesPerStream = 256 * 1024 * 1024;
 const streamsMax = 4;
+/** The most requests that wait for their turn to be written to a file. */
 const waitingMax = 64;
 
 type Dependencies = Readonly<{ state: { readonly mvcc: Pick<Mvcc, "stream" | "copy"> & Pick<PeerCopies, "backup"> } }>;

@@ -108,10 +108,12 @@ export class ActiveMigration implements MigrationWork {
     return wait;
   }
 
+  /** How apply must deviate from etcd 3.7.1 for this entry, to match the release of the etcd members. */
   examine(entry: Entry): EtcdApplyOverrides | undefined {
     return this.#entryExaminer.examine(entry);
   }
 
+  /** An etcd leader raises the CORRUPT alarm for a hash that differs from its own, so it gets only an equal one. */
   mayRevealHash(revision: number): Promise<boolean> {
     return this.#divergence.agreesWithLeader(revision as Revision);
   }
@@ -133,6 +135,7 @@ export class ActiveMigration implements MigrationWork {
     this.#run(this.#finishRequests.serve(serial, trace));
   }
 
+  /** Screens a client's request. @returns the message to execute, or undefined if it has been answered here. */
   admit(message: ToCore): ToCore | undefined {
     const { state, requests } = this.#dependencies;
     switch (message.kind) {
@@ -216,6 +219,7 @@ export class ActiveMigration implements MigrationWork {
 
   #runPeriodicChecks(): void {
     this.#timer = this.#ports.clock.after(checkIntervalMs, () => this.#runPeriodicChecks());
+    // Compacts the log past the entries that a member which joins later might apply differently.
     this.#dependencies.dropUnreplayable();
     this.#run(this.#fetchEtcdFactsFromPeers());
     this.#checkForV2Data();

@@ -11,7 +11,10 @@ export type AlarmOrder = Readonly<{
 
 type ActiveAlarms = Readonly<{ isFull: boolean; isCorrupt: boolean }>;
 
-/** Tracks the order in which alarms change, and which members restart while one is active. */
+/**
+ * Tracks the order in which alarms change, and which members restart while one is active. A cluster that migrates from
+ * etcd needs both to apply entries as its etcd members do.
+ */
 export class AlarmHistory {
   readonly #state: MemberState;
   #active: ActiveAlarms;
@@ -39,6 +42,7 @@ export class AlarmHistory {
   recordPublish(member: bigint, index: number): void {
     this.update();
     const { isFull, isCorrupt } = this.#active;
+    // etcd's request IDs begin with the low 16 bits of the proposer's member ID, so those bits identify the member.
     if (isFull || isCorrupt) this.#state.compatibility.recordRestart(Number(member & 0xffffn), index);
   }
 

@@ -1,5 +1,6 @@
-// Collects the members' hashes during a migration. An etcd member applies no entries while it scans its store for a
-// hash, so automatic checks use only the hashes that compactions have recorded.
+// Collects the members' hashes during a migration, while a cluster has both etcd and Quorate members. An etcd member
+// applies no entries while it scans its store for a hash, so automatic checks use only the hashes that compactions have
+// recorded.
 import type { MemberId, Revision } from "@quorate/common";
 import { MvccError } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
@@ -17,6 +18,10 @@ export type Hashes = Readonly<{
   isEtcdBusy?: boolean;
 }>;
 
+/**
+ * "lacking": the member has caught up, but has not reached the revision. "not-scanned": it gave no hash and is not
+ * scanning. "unknown": the request failed, and the member may still be scanning.
+ */
 type ScanResult = Readonly<{ member: MemberId; outcome: PeerHash | "lacking" | "not-scanned" | "unknown" }>;
 
 export type HashSources = Readonly<{
@@ -63,7 +68,7 @@ export async function hashesOfLeader(sources: HashSources, revision: Revision): 
   if (leader === undefined || !isEtcd(state, leader) || !recordsHashes(state, leader)) return undefined;
   if (revision <= 0 || revision > (state.mvcc.compactedRevision ?? 0)) return undefined;
   const own = await ownHashIfAvailable(state, revision);
-  // A recorded hash names the compaction before its own.
+  // A hash that was recorded at a compaction names the previous compaction. One that names `revision` is from a scan.
   if (own === undefined || own.compacted === revision) return undefined;
   return {
     revision,
@@ -125,7 +130,7 @@ async function scan(
     if (reason.includes("mvcc/future-revision")) return "future";
     return hash ?? (reason.includes("mvcc/compacted") ? "not-scanned" : "unknown");
   };
-  // etcd 3.4 cannot confirm this.
+  // etcd 3.4 cannot confirm that it has caught up.
   const isCaughtUp = (await caughtUpAmong(otherMembers, [member])).length > 0;
   let found = await requestHash(requestedRevision);
   for (let attempt = 1; found === "future" && !isCaughtUp && attempt < attemptsMax; attempt++) {

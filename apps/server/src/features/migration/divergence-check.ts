@@ -22,9 +22,10 @@ type DivergenceCheckDependencies = Omit<HashSources, "pause"> &
   }>;
 
 /**
- * Compares this member's revision and HashKV with the other members', regardless of which one leads. A Quorate member
- * stops if a majority of the voters agrees on different data. That majority remains a quorum, so the stop never causes
- * an outage. etcd members count like any other, since they too can disagree about an entry.
+ * Compares this member's revision and HashKV with the other members' during a migration from etcd, regardless of which
+ * one leads. A Quorate member stops if it is outvoted: if a majority of the voters agrees on different data. That
+ * majority remains a quorum, so the stop never causes an outage. etcd members count like any other, since they too can
+ * disagree about an entry.
  */
 export class DivergenceCheck {
   readonly latestComparisons: LatestComparisons;
@@ -35,6 +36,7 @@ export class DivergenceCheck {
   #isComparingRecorded = false;
   #isAskingLeader = false;
   #scanning: Promise<Comparison> | undefined;
+  /** For each caller of the running `compareAll`, a function that says whether it still waits. */
   readonly #callers = new Set<() => boolean>();
   #isStopped = false;
 

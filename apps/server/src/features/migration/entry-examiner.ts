@@ -20,10 +20,11 @@ import { readEntry } from "./read-entry.js";
 const v2KeysMax = 100_000;
 
 /**
- * etcd releases apply a few entries differently, and all members must agree. This class examines each committed entry
- * before it is applied, and returns a ruling that makes apply behave as the etcd members' release does. If the release
- * is unknown, or the members' releases disagree, the entry is applied as by 3.7.1, and the comparison of hashes shows
- * whether any data differs.
+ * etcd releases apply a few entries differently, and the members of a cluster that migrates from etcd must all agree.
+ * This class examines each committed entry before it is applied, and returns overrides (a ruling) that make apply
+ * behave
+ * as the etcd members' release does. If the release is unknown, or the members' releases disagree, the entry is applied
+ * as by 3.7.1, and the comparison of hashes shows whether any data differs.
  *
  * Such an entry is recorded as unreplayable: a member that joins later must get a snapshot instead of it.
  */
@@ -40,6 +41,7 @@ export class EntryExaminer {
     this.#alarms = new AlarmHistory(state);
   }
 
+  /** The order of the latest alarm changes, on which apply depends in etcd before 3.6. */
   get alarmOrder(): AlarmOrder {
     return this.#alarms.update();
   }
@@ -138,6 +140,7 @@ export class EntryExaminer {
     if (typeof request === "object") this.#recordPublish(request, index);
   }
 
+  /** A member publishes its attributes at every start, so such a request shows a restart. */
   #recordPublish({ clusterMemberAttrSet }: Partial<InternalRaftRequest>, index: number): void {
     if (clusterMemberAttrSet !== undefined) this.#alarms.recordPublish(clusterMemberAttrSet.memberID, index);
   }

@@ -31,7 +31,7 @@ type Dependencies = KernelView<
   | "otherMembers"
 >;
 
-/** The dependencies of a `MigrationWork`. */
+/** `dropUnreplayable` compacts the log past the entries that a member which joins later might apply differently. */
 export type MigrationDependencies = Dependencies & Readonly<{ dropUnreplayable(): void }>;
 
 /** The work of a migrating member. `Migration` describes the methods. */
@@ -50,13 +50,17 @@ export type OpenMigration = (
   ports: CorePorts,
 ) => MigrationWork;
 
-/** The core's part in a migration from etcd. On other members it only reports that none is in progress. */
+/**
+ * The core's part in a migration, in which Quorate members replace those of a running etcd cluster one by one. On a
+ * member that is not migrating, it only reports that none is in progress.
+ */
 export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard {
   readonly routes = routesOf(migrationRpcs, {
     status: ({ serial, request }) =>
       this.#work ? this.#work.status(serial, request.compareHashes) : this.#statusWhenIdle(serial),
     finish: ({ serial, trace }) => (this.#work ? this.#work.finish(serial, trace) : this.#finishWhenIdle(serial)),
   });
+  /** The entries that this member has applied as an older etcd release does. Backups need them for a replay. */
   readonly departures: EtcdDeviationLog;
   readonly #dependencies: Dependencies;
   readonly #version: string;
@@ -71,6 +75,7 @@ export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard 
     peerRequests.register(PeerRequestKind.migration, () => Promise.resolve(Buffer.from(options.version)));
     if (!compatibility.isMigrating) return;
     this.#work = open?.({ ...dependencies, dropUnreplayable: () => this.#dropUnreplayable() }, options, ports);
+    // An early commit tells a follower in advance that an entry is committed once it has stored it. etcd lacks that.
     raft.foretellCommits(compatibility.mayNotifyCommitEarly);
     compatibility.onFinish(() => {
       ports.logger.info("finished the migration from etcd", { "cluster-id": state.cluster.toString(16) });

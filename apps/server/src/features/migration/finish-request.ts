@@ -26,7 +26,10 @@ export function enterAbandonable(requests: Dependencies["requests"], serial: num
   return () => isCallerWaiting;
 }
 
-/** Serves `Migration/Finish`: proposes the end of the migration if all members run Quorate and have the same data. */
+/**
+ * Serves `Migration/Finish`: proposes the end of the migration from etcd if all members run Quorate and have the same
+ * data. Afterwards no etcd member can join.
+ */
 export class FinishRequests {
   readonly #dependencies: Dependencies;
   readonly #timeoutMs: number;
@@ -59,8 +62,9 @@ export class FinishRequests {
   }
 
   /**
-   * Compares the data only if there is no other obstacle, so that no etcd member scans. @returns the IDs of all
-   * members.
+   * Checks whether the migration can end. The data is compared only if there is no other obstacle, because an etcd
+   * member applies no entries while it scans its store for a hash.
+   * @returns the IDs of all members, or the error.
    */
   async #check(isCallerWaiting: () => boolean): Promise<readonly MemberId[] | ErrorDetail> {
     const { catchUp, describeMembers, compareAll } = this.#dependencies;

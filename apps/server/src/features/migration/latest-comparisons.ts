@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 
-/** The members that could be compared with this one at a revision, with their hashes. */
+/** The members whose HashKV could be compared with this one's at a revision. `isEqual`: it matches this member's. */
 export type Comparison = Readonly<{
   revision: number;
   members: ReadonlyMap<MemberId, Readonly<{ hash: number; isEqual: boolean }>>;

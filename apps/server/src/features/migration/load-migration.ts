@@ -3,7 +3,7 @@ import { encodeMigration, migrationOf } from "@quorate/datadir/internal";
 import { MigrationStop, type StoredMigration } from "@quorate/state-machine";
 import type { OpenMigration } from "./feature.js";
 
-/** `saving` is undefined while all changes are on disk. */
+/** The migration record and its `save`. `saving` returns the pending write, or undefined if all is on disk. */
 export type LoadedMigration = StoredMigration & Readonly<{ saving(): Promise<void> | undefined }>;
 
 /**
@@ -22,7 +22,7 @@ export function loadMigration(files: MemberFiles, ports: { fatal(error: Error): 
     // The process exits in this event loop iteration, so the write is synchronous.
     if (next.stoppedBecause !== undefined) return files.writeNow("migration", encodeMigration(next));
     const earlier = saving;
-    // After a failure it never settles, so the store writes nothing more.
+    // After a failed write this promise never settles, so the store flushes nothing more.
     const saved = new Promise<void>((resolve) => {
       Promise.all([earlier, files.write("migration", encodeMigration(next))]).then(() => {
         if (saving === saved) saving = undefined;

@@ -34,7 +34,7 @@ export async function describeMembers(dependencies: Dependencies, comparison: Co
   });
 }
 
-/** Why the migration cannot be finished, and what to do next; undefined when it can. */
+/** Why the migration from etcd cannot be finished, and what to do next; undefined when it can. */
 export function findObstacle(
   members: readonly MigrationMember[],
 ): Readonly<{ reason: string; nextStep: string }> | undefined {

@@ -4,7 +4,7 @@ import { loggedDepthMax, normalizeMessage } from "@quorate/state-machine";
 /** The nesting depth that the ordinary request decoder accepts. */
 const plainDepthMax = 300;
 
-/** `normalized` is set if apply cannot decode the entry's own bytes. */
+/** `normalized` is the request encoded again, and is set only if apply cannot decode the entry's own bytes. */
 export type ReadEntry = Readonly<{ request: InternalRaftRequest; normalized?: Uint8Array }>;
 
 /** Reads an entry as leniently as etcd does. @returns undefined if that fails too. */

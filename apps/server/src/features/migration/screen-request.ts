@@ -22,8 +22,8 @@ import { type ApplyConditions, findDifference, findRangeRevisionError } from "./
 const unsupported = (reason: string): ErrorDetail => ({ code: "server/migrating", reason });
 
 /**
- * Keeps a client's request out of the log if it would crash an etcd member, or if a release of the
- * cluster's version would apply it differently.
+ * While a cluster migrates from etcd, keeps a client's request out of the log if it would crash an etcd member, or if
+ * an etcd release of the cluster's version would apply it differently.
  * @returns the entry to propose. It is encoded again, since etcd's decoders reject or merge some
  *   encodings that Quorate's accept.
  */

@@ -1,5 +1,6 @@
 import { addCounts, type CountsByKey, getOrCreateCounts, sortedByWeight } from "./load-table.js";
 
+/** A client as the load reports show it. `name` is its user, and is empty before a login. */
 export type ClientIdentity = Readonly<{ name: string; address: string; userAgent: string }>;
 
 const nameLengthMax = 100;

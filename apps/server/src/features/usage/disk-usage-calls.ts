@@ -14,8 +14,9 @@ const maxima = { depth: 16, limit: 1000, largestKeys: 1000 } as const;
 const limitDefault = 20;
 
 /**
- * Serves `DiskUsage`. A call has at most a hundred small responses before its report, so they are
- * sent without backpressure, and a client that does not read cannot prolong the scan.
+ * Serves `DiskUsage`, which scans the store for the space that each key prefix uses. A call has at most a hundred small
+ * progress responses before its report, so they are sent without backpressure, and a client that does not read cannot
+ * prolong the scan.
  */
 export class DiskUsageCalls implements RequestOwner {
   readonly #kernel: Kernel;

@@ -2,6 +2,7 @@ import { mergeByResolvedIdentity, resolvePartialIdentities } from "./client-iden
 import { mainPrefixes, type LoadPeriod, sumOfPeriods } from "./load-period.js";
 import { type LoadCounts, getOrCreateCounts, workMsOf } from "./load-table.js";
 
+/** A client that has caused most of a busy member's work. `key` is its encoded identity, not a key of the store. */
 export type DominantClient = Readonly<{
   key: string;
   /** The client's totals for the last minute. */
@@ -10,6 +11,7 @@ export type DominantClient = Readonly<{
   share: number;
   firstAgoSeconds: number;
   agoSeconds: number;
+  /** The key prefix that took most of its time, if there is one. */
   prefix: string | undefined;
 }>;
 

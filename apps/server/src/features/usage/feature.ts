@@ -27,6 +27,7 @@ type Kernel = KernelView<
 type Usage = Readonly<{
   /** What this feature adds to a diagnosis. It never rejects. */
   findings(members: readonly MemberCondition[]): Promise<Finding[]>;
+  /** Adds the load of the reads that another thread has served without the core. */
   addLoad(period: LoadPeriod): void;
 }>;
 
@@ -34,6 +35,7 @@ type Usage = Readonly<{
 export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usage {
   const diskUsage = new DiskUsageCalls(kernel);
   const quota = new QuotaFindings(kernel);
+  // A flow is the requests of one user on one connection. The meter attributes load to clients through their flows.
   const meter = new LoadMeter(kernel.flows);
   const history = new LoadHistory(kernel.ports.clock, () => meter.take());
   const top = new TopReports(kernel, history);

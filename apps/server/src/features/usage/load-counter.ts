@@ -8,6 +8,7 @@ import { LoadTable, type Row } from "./load-table.js";
 /** The request from which an event's key prefix is derived, or the prefix itself. */
 type PrefixSource = ToCore | string | undefined;
 
+/** The most clients, prefixes or pairs of both that one table counts separately. */
 export const rowsMax = 512;
 /**
  * An event is one call of `add`, and a request causes up to three. In each period, this many events of one client, and

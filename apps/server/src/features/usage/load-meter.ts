@@ -10,8 +10,9 @@ import type { LoadPeriod } from "./load-period.js";
 import { getOrCreateCounts, LoadTable, type Row } from "./load-table.js";
 
 /**
- * The most time that one step of work is charged to a client. Only a write over a key range legitimately takes longer.
- * Any other long step means that the process or its disk stalled, which is not the client's fault.
+ * The most time that a client is charged for one uninterrupted piece of work. Only a write over a key range
+ * legitimately
+ * takes longer. Any other long piece means that the process or its disk stalled, which is not the client's fault.
  */
 const stepMsMax = 80;
 const uncountedWatchersMax = 4096;
@@ -24,7 +25,10 @@ type OpenWatchers = {
   readonly uncounted: CountedWatcher[];
 };
 
-/** Observes the requests, responses and scheduled work of the kernel, and counts them by client and key prefix. */
+/**
+ * Observes the requests, responses and scheduled work of the kernel, and counts them by client and key prefix. A client
+ * is known by its flow, which stands for the requests of one user on one connection.
+ */
 export class LoadMeter implements FlowObserver {
   readonly #flows: Flows;
   readonly #counter = new LoadCounter();
@@ -39,6 +43,7 @@ export class LoadMeter implements FlowObserver {
   #latestCall: Call | undefined;
   #latestFlow: Flow;
   readonly #latestLoad = { sentBytes: 0, timeMs: 0, isOpen: false };
+  /** The flow of each open watch stream, by its ID. */
   readonly #streams = new Map<number, Flow>();
   readonly #watchers: OpenWatchers = {
     clients: new LoadTable(rowsMax),

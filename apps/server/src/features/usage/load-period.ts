@@ -8,7 +8,7 @@ import {
   zeroCounts,
 } from "./load-table.js";
 
-/** The load of one member in some period. It is plain data, so that API threads can send theirs. */
+/** The load of one member in some period, by client and by key prefix. It is plain data, so threads can send it. */
 export type LoadPeriod = Readonly<{
   total: LoadCounts;
   clients: CountsByKey;

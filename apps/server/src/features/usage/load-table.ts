@@ -47,6 +47,7 @@ export function workMsOf({ requests, receivedBytes, sentBytes, timeMs }: LoadCou
   return timeMs + requests * requestWeight + (receivedBytes + sentBytes) * byteWeight;
 }
 
+/** The measure by which rows are ranked as heavy or light. */
 export function weightOf(counts: LoadCounts): number {
   return workMsOf(counts) + counts.watchers * watcherWeight;
 }

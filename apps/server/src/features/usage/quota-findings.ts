@@ -9,8 +9,9 @@ import { prefixOf } from "./key-prefix.js";
 type Kernel = KernelView<"state">;
 
 /**
- * At most one prefix of each depth can dominate, and those are the largest rows of the report. The remaining rows serve
- * as a sample of the keys without directories.
+ * The scan reports the space of key prefixes up to four directories (parts between slashes) deep. At most one prefix of
+ * each depth can dominate, and those are the largest rows of the report. The remaining rows serve as a sample of the
+ * keys without directories.
  */
 const query = { prefix: new Uint8Array(0), depth: 4, limit: 1000, largestKeys: 0 } as const;
 /** A prefix is reported if it holds at least these shares of the data and of the quota. */

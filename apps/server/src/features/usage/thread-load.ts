@@ -7,7 +7,10 @@ import { type LoadPeriod, keepHeaviestRows } from "./load-period.js";
 
 const reportMs = 500;
 
-/** Counts the ranges that an API thread serves without the core. Authentication is off then, so there are no users. */
+/**
+ * Counts the ranges that an API thread (`--front-threads`) serves without the main thread. Authentication is off then,
+ * so there are no users, and a flow (the requests of one user on one connection) is simply a connection.
+ */
 export class ThreadLoad {
   readonly #clock: Clock;
   readonly #report: (period: LoadPeriod) => void;

@@ -15,7 +15,9 @@ type Kernel = KernelView<"state" | "peerRequests" | "otherMembers" | "capabiliti
 const defaults = { windowSeconds: 60, limit: 10 } as const;
 const limitMax = 100;
 
-/** Serves `Top` from the histories of all members. */
+/**
+ * Serves `Top`, which lists the clients and key prefixes that cause the most load, from the histories of all members.
+ */
 export class TopReports {
   readonly #kernel: Kernel;
   readonly #history: LoadHistory;
@@ -91,7 +93,7 @@ function badRequest(reason: string): RpcResult<never> {
   return { errorDetail: { code: "server/bad-usage-request", reason } };
 }
 
-/** Work in other threads, such as password checks, can add up to more than the whole time. */
+/** A share of the time in parts per million. It is capped, since work in other threads can exceed the whole time. */
 function ppm(share: number): number {
   return Math.round(1e6 * Math.min(1, share));
 }

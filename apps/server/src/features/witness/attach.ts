@@ -13,7 +13,7 @@ import type { WitnessStatus } from "./status.js";
 
 /** The timeout of one call to the object store. It is long, since the first call loads the store's client code. */
 const callTimeoutMs = 5000;
-/** A probe makes four calls in a row. */
+/** A probe, which tests whether a store is fit to be a witness, makes four calls in a row. */
 const probeTimeoutMs = 5 * callTimeoutMs;
 /** A healthy voter applies an entry within this time. */
 const applyGraceMs = 500;
@@ -33,11 +33,15 @@ export type AttachKernel = KernelView<
   | "peerRequests"
   | "otherMembers"
 >;
+/** The membership change to propose, in which an undefined witness means a removal, or the reason for rejecting it. */
 type Plan = Readonly<{ witness: WitnessAddress | undefined } | { fault: ErrorDetail }>;
 
 const reject = (reason: string): Plan => ({ fault: { code: "server/witness-refused", reason } });
 
-/** Adds and removes the witness. */
+/**
+ * Adds and removes the witness: an object store whose records name the voters that have all acknowledged writes. One of
+ * two voters may serve alone after a claim, which is a record that names only itself.
+ */
 export class WitnessMembership {
   readonly #kernel: AttachKernel;
   readonly #status: Pick<WitnessStatus, "check">;
@@ -64,6 +68,7 @@ export class WitnessMembership {
 
   remove(call: RpcCall<unknown>): void {
     this.#change(call, this.#planRemoval(), async () => {
+      // `retired` resolves after the attempt to write the witness's final record, with the error if that has failed.
       const error = await this.#kernel.witness.retired;
       const warning =
         error === undefined ? "" : `the witness is removed, but its final record is not written: ${error}`;

@@ -14,7 +14,11 @@ export type StatusKernel = KernelView<
   "state" | "witness" | "memberConditions" | "leadership" | "peerRequests" | "otherMembers"
 >;
 
-/** Reports whether the cluster would survive the next failure, for `witness status`, `diagnose` and the metrics. */
+/**
+ * Reports whether the cluster would survive the next failure, for `witness status`, `diagnose` and the metrics. The
+ * witness is an object store at which one of two voters can claim the right to serve alone. The cluster is redundant if
+ * either voter could do so now.
+ */
 export class WitnessStatus {
   readonly #kernel: StatusKernel;
 

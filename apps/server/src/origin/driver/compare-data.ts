@@ -29,7 +29,8 @@ export async function compareData(peer: MemberId, dependencies: Dependencies): P
   if (!(await hasReached(peer, index, dependencies))) return "unknown";
   const atOwnRevision = await compareAt(peer, revision, dependencies);
   if (atOwnRevision === "future") return "different";
-  // The hash kept from a compaction names the compaction before it, so it is not always comparable.
+  // At the compacted revision, a member may return the hash that it recorded during that compaction. That hash names
+  // the previous compaction, so "incomparable" proves nothing there.
   if (atOwnRevision === "incomparable" && revision !== compactedRevision) {
     const isIdle = (await fetchAppliedIndex(peer, dependencies)) === index && mvcc.applied.index === index;
     return isIdle ? "different" : "unknown";
@@ -79,6 +80,7 @@ async function compareWithOwn(theirs: HistoryHash, revision: Revision, mvcc: Mvc
   }
 }
 
+/** "future": the peer has not reached the revision. "incomparable": the peer has compacted it. */
 async function fetchPeerHash(
   peer: MemberId,
   revision: Revision,

@@ -31,10 +31,14 @@ import {
 import { believesRemoval, type Call, decideCall } from "../verdict.js";
 import { additionsOfSoleVoter } from "./sole-voter.js";
 
-/** The origin of this member's data, as read at startup. */
+/** Where this member's data came from (a restored snapshot or an import from etcd), as read at startup. */
 export type OriginRecord = Readonly<{
+  /** Undefined if all data has come through the cluster's log. */
   found: DataOrigin | undefined;
-  /** Stops the member, which must not vote. */
+  /**
+   * Stops the member, which must not vote because it has lost its log. "second-store" means that it has since
+   * bootstrapped a cluster of its own, while its real cluster still counts on it.
+   */
   abandon(code: "recover/log-lost" | "recover/second-store", reason: string): void;
 }>;
 
@@ -65,6 +69,7 @@ const secondClusterAdvice =
   "written since. Stop all members, and start one of the right side once with --force-new-cluster. Then move the data " +
   "directories of all others away, and start them with --join.";
 
+/** The advice about a caller whose cluster has split from this one at a restore or --force-new-cluster. */
 const otherBranchAdvice =
   "If it is left over from before a restore or --force-new-cluster, stop it, and move its data directory away before " +
   "you add it again. If its side has the right data, stop this cluster instead.";
@@ -97,6 +102,7 @@ export class OriginCheck implements OriginChecker {
   readonly #selfChecking = new Set<MemberId>();
   /** Differing members for which no alarm has been committed yet. */
   readonly #awaitingAlarm = new Set<MemberId>();
+  /** The last index of the log at startup, and the time of the startup. */
   readonly #opened: Readonly<{ index: number; atMs: number }>;
   #state: OriginState;
   #timer: Timer | undefined;
@@ -113,10 +119,12 @@ export class OriginCheck implements OriginChecker {
     });
   }
 
+  /** This member's encoded origin statement, which it sends with every call to a peer. */
   claim(): string {
     return encodeStatement(this.#ownStatement());
   }
 
+  /** The response to a starting peer that checks whether it has lost its own log. */
   history(): PeerHistory {
     const { state, log } = this.#dependencies;
     return {
@@ -130,6 +138,7 @@ export class OriginCheck implements OriginChecker {
     };
   }
 
+  /** Checks the origin statement in `text`. @returns the reason if the peer's call must be rejected. */
   refusal(from: MemberId, text: string | undefined): string | undefined {
     const [own, theirs] = [this.#ownStatement(), decodeStatement(text)];
     const objection = this.#handleCall(own, {
@@ -147,6 +156,7 @@ export class OriginCheck implements OriginChecker {
     return undefined;
   }
 
+  /** Checks a call that the peer port has already rejected, since it may show that this member has lost its log. */
   readonly mismatch: NonNullable<OriginChecker["mismatch"]> = (call) =>
     this.#handleCall(this.#ownStatement(), { ...call, claim: decodeStatement(call.claim) });
 
@@ -284,6 +294,7 @@ export class OriginCheck implements OriginChecker {
     this.#timer = this.#ports.clock.after(delayMs, () => void this.#compareRound().catch(this.#ports.fatal));
   }
 
+  /** The peers whose data is not yet known to equal this member's. */
   #unverified(): readonly MemberId[] {
     const listed = this.#state.record?.unverified;
     return this.#dependencies.otherMembers.ids.filter(

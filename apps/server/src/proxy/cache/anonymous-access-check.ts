@@ -2,9 +2,9 @@
 export type AnonymousRead = () => Promise<bigint | undefined>;
 
 /**
- * Checks that authentication is still disabled, which only a member can confirm, since it can be enabled through any of
- * them. Checks are batched: one request serves all callers that arrived before it was sent, and at most one is in
- * flight.
+ * Checks that authentication is still disabled, before the proxy serves a cached read to a client without credentials.
+ * Only a member can confirm that, since authentication can be enabled through any of them. Checks are batched: one
+ * request serves all callers that arrived before it was sent, and at most one is in flight.
  */
 export class AnonymousAccessCheck {
   readonly #read: AnonymousRead;

@@ -24,6 +24,7 @@ export function registerCalls(
       services.serverStream(path, (call, message) => void forwarder.stream(call, forwarder.requestOf(call, message)));
       continue;
     }
+    // Every other call goes through `ranges.write`, which forwards it and invalidates cached ranges if it may write.
     const handler: LocalHandler =
       localHandlers.get(path) ??
       (path === rangePath

@@ -17,7 +17,7 @@ const commonFlags = {
   "listen-addr": string("address to listen on", "127.0.0.1:23790"),
 } as const;
 
-/** The flags of `gateway start`. */
+/** The flags of `gateway start`, which runs a TCP proxy. */
 export const gatewayFlags = {
   ...commonFlags,
   "trusted-ca-file": string("CA bundle for verifying the certificates of discovered members"),

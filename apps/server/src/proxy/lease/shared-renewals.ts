@@ -94,6 +94,7 @@ export class SharedRenewals {
     if (this.#leases.size > 0) this.#stream.restart(responseTimeoutError());
   }
 
+  /** @param isFinal the stream will not reconnect by itself. */
   #onBroken(error: ClientError, isFinal: boolean): void {
     this.#timer?.cancel();
     this.#timer = undefined;

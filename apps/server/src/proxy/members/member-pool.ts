@@ -73,6 +73,7 @@ export class MemberPool {
   /** Sends a unary call to a member. @throws ClientError */
   async call(path: string, message: Uint8Array, forwardOptions: ForwardOptions): Promise<Uint8Array> {
     this.#checkSent(message);
+    // The effect says whether the method changes anything, which decides whether a failed call may be retried.
     const effect = effectOf(path);
     const { bytes } = await this.client.call(
       { path, request: rawCodec, answer: rawCodec, effect },

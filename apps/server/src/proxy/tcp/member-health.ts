@@ -34,6 +34,7 @@ export class MemberHealth {
 
   start(): void {
     this.#monitors = [...this.#probes.keys()].map((route) => this.#policy.monitor(route, "stream"));
+    // Marking each member as suspect makes the policy probe it at once.
     for (const route of this.#probes.keys()) this.#policy.suspect(route);
   }
 
@@ -53,6 +54,7 @@ export class MemberHealth {
   }
 
   connectionFailed(route: Route, reason: string): void {
+    // `responds` distinguishes a member that answers with an error from one that cannot be reached.
     const fault = { reason, responds: false };
     this.#probes.get(route)?.connectionFailed(fault);
     this.#policy.failed(route, fault);

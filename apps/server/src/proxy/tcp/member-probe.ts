@@ -14,7 +14,7 @@ import { reasonOf } from "../../failure/system-error.js";
 export type ProbeOptions = Readonly<{
   /** For members that require a client certificate. */
   certificate?: () => Readonly<{ cert?: string; key?: string }>;
-  /** The pause between checks of a member that rejects probes, and logs each of them. */
+  /** The pause between checks of a member that rejects probes, since such a member logs each rejection. */
   retryMs: number;
 }>;
 

@@ -5,8 +5,9 @@ import type { ClientWatcher } from "./client-watcher.js";
 const busyStreamsMax = 32;
 
 /**
- * Catches up watchers that are behind their shared watcher, on separate streams. Watchers at the same position share
- * one.
+ * The proxy serves clients that watch the same keys from one shared watcher at a member. This pool catches up the
+ * client
+ * watchers that are behind their shared watcher, on separate streams. Watchers at the same position share one.
  */
 export class CatchUpPool {
   readonly #ports: CatchUpPorts;
@@ -18,7 +19,7 @@ export class CatchUpPool {
     this.#ports = ports;
   }
 
-  /** Reads history from `watcher.nextWatcher` until the watcher's shared watcher can take over. */
+  /** Reads history from `watcher.nextRevision` until the watcher's shared watcher can take over. */
   catchUp(watcher: ClientWatcher): void {
     watcher.state = "reading";
     for (const catchUpStream of this.#running) if (catchUpStream.canServe(watcher)) return catchUpStream.join(watcher);
@@ -32,7 +33,7 @@ export class CatchUpPool {
     for (const catchUpStream of this.#running) catchUpStream.leave(watcher);
   }
 
-  /** Called when the watcher's client can accept responses again. */
+  /** Called when the watcher's client can accept responses again. A "late" watcher has no catch-up stream yet. */
   resume(watcher: ClientWatcher): void {
     if (watcher.state === "late") return this.catchUp(watcher);
     for (const catchUpStream of this.#running) if (catchUpStream.has(watcher)) catchUpStream.resume();

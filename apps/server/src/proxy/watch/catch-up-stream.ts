@@ -19,6 +19,7 @@ export type CatchUpPorts = Readonly<{
   open: OpenWatchStream;
   decode: DecodeResponse;
   trustsProgress: TrustsProgress;
+  /** Counts the events that sharing a watcher has saved the members from sending. */
   coalescingStats: CoalescingStats;
 }>;
 
@@ -39,9 +40,10 @@ export interface CatchUpListener {
 }
 
 /**
- * A separate stream to a member, with one watcher that starts at a past revision. It ends when all its client watchers
- * have reached the revision from which their shared watchers deliver every event. A slow client applies backpressure to
- * the member.
+ * A separate stream to a member, with one watcher that starts at a past revision. It serves client watchers that are
+ * behind their shared watcher, the one watcher at a member that the proxy keeps for all clients of the same keys. It
+ * ends when all of them have reached the revision from which their shared watchers deliver every event (`coversFrom`).
+ * A slow client applies backpressure to the member.
  */
 export class CatchUpStream {
   readonly #upstream: UpstreamWatcher;

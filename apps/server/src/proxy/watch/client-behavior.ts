@@ -4,7 +4,10 @@ import { hasToken, retryBehaviorOf } from "../../api/grpc/failover/retry-behavio
 
 /** How a client behaves when its watch stream fails, as inferred from the stream's metadata. */
 export type ClientBehavior = Readonly<{
-  /** When its watches may be moved from a faulty member to another one. */
+  /**
+   * When its watches may be moved from a faulty member to another one. "if-expecting-progress": only if it asks for
+   * progress notifications, since only such a client can be told where to resume.
+   */
   failover: "always" | "if-expecting-progress" | "never";
   /**
    * The client is etcd's Go client without a token, which logs in and resumes its watches when authentication is
@@ -19,10 +22,11 @@ export function behaviorOf(call: CallInfo): ClientBehavior {
 
 function failoverModeOf(call: CallInfo): ClientBehavior["failover"] {
   const { metadata } = call;
+  // A client can declare in its metadata that it has another endpoint ("moves") or that it has none ("stays").
   const habit = retryBehaviorOf(call);
   if (habit === "stays") return "never";
-  // Quorate's client fails over by itself. It does not send the failover metadata, because a member would then reject
-  // it without a bound, so it is recognized by its other headers.
+  // Quorate's client fails over by itself. It does not send the metadata that asks for a failover, because a member
+  // would then reject it without a bound, so it is recognized by its other headers.
   const isQuorateClient =
     metadata.get("client-api-version") !== undefined && metadata.get("user-agent")?.includes("grpc-node-js/");
   if (habit === "moves" || isQuorateClient === true) return "always";

@@ -69,6 +69,7 @@ export class ClientStream implements WatchClient {
     return this.#isClosed;
   }
 
+  /** Whether this client's watches may be moved from a faulty member to another one. */
   get mayMove(): boolean {
     const { failover } = this.#behavior;
     const creating = this.#pending.flatMap((one) => (one.kind === "create" ? [one.watcher] : []));
@@ -118,6 +119,7 @@ export class ClientStream implements WatchClient {
 
   onProgress({ header }: WatchResponse): void {
     const watchers = [...this.#watchers.values()];
+    // A live watcher gets events as they happen, from a watcher that it shares with other clients. The rest are behind.
     this.#wantsProgress = !watchers.every(isLive);
     const areAllSynced = watchers.every((watcher) => isSyncedTo(watcher, header?.revision ?? 0n));
     if (areAllSynced && this.#compacted.size === 0) this.#send({ header, watchId: noWatcher });

@@ -20,14 +20,18 @@ const reconnectTimeoutMs = 10_000;
 const progressTimeoutMs = 1_000;
 /**
  * How often a progress request advances the watchers' resume revisions. A stale one may be compacted before a
- * reconnect.
+ * reconnect. `moving` applies if the stream may fail over to another member, and `staying` if it may not.
  */
 const positionRefreshMs = { moving: 2_000, staying: 30_000 };
 
 /** The watch id of answers that belong to no watcher. */
 const noWatcher = -1n;
 
-/** A watcher that waits for the member's `onCreated` response. Members respond in the order of the requests. */
+/**
+ * A watcher that waits for the member's `created` response. Members respond in the order of the requests. `upstream` is
+ * the watcher at the member, and `watcher` the client's, which is undefined for one that is created again after a
+ * reconnect.
+ */
 type Creation = {
   readonly upstream: UpstreamWatcher;
   readonly id: bigint;
@@ -239,6 +243,7 @@ export class SharedWatches {
   #attach(watcher: ClientWatcher, sharedWatcher: UpstreamWatcher): void {
     watcher.sharedWatcher = sharedWatcher;
     sharedWatcher.watchers.add(watcher);
+    // `coversFrom` is the first revision from which the shared watcher will still deliver every event.
     if (watcher.nextRevision >= sharedWatcher.coversFrom) watcher.state = "live";
     else this.#ports.catchUpPool.catchUp(watcher);
   }

@@ -30,7 +30,10 @@ export type WatchStats = Readonly<{
 
 type CallerGroup = { readonly watches: SharedWatches; readonly catchUpPool: CatchUpPool };
 
-/** Serves clients' watch streams. Clients with the same credentials share one stream to a member. */
+/**
+ * Serves clients' watch streams. Clients with the same credentials form a group, which shares one stream to a member,
+ * and one watcher there for the same keys (coalescing).
+ */
 export class WatchService {
   readonly #ports: WatchPorts;
   readonly #groups = new Map<string, CallerGroup>();
@@ -67,6 +70,7 @@ export class WatchService {
   /** Clients that probably allow no failover are grouped separately, so that they do not prevent that of the others. */
   #assignGroup(call: StreamCall, { requestUnion: first }: WatchRequest): ClientStream {
     const behavior = behaviorOf(call);
+    // A plain watcher asks for no progress notifications.
     const isPlain = first?.kind === "createRequest" && !first.value.progressNotify;
     const stays = behavior.failover === "never" || (behavior.failover === "if-expecting-progress" && isPlain);
     // The header also passes this preference on, in case the endpoint is another proxy.

@@ -99,7 +99,7 @@ describe("a compaction", () => {
   it("counts scattered writes as operations once they would take seconds on a rationed volume", () => {
     const decide = (rows: number) => {
       const size = { pageBytes: 4096, pages: 7.5 * rows, freePages: 0 } as BackendSize;
-      return isRewriteCheaper({ bytes: 14_000 * rows, leafBytes: 4096 * rows, batches: 0.6 * rows }, size);
+      return isRewriteCheaper({ bytes: 14_000 * rows, leafBytes: 4096 * rows, runs: 0.6 * rows }, size);
     };
     expect([decide(5000), decide(50_000)]).toEqual([false, true]);
   });

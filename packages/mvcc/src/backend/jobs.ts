@@ -83,9 +83,9 @@ export type RewriteState = Readonly<
 
 /**
  * The size of a compaction, estimated from the superseding rows. `leafBytes` excludes overflow pages, which are freed
- * without being written. `batches` counts the groups of adjacent rows.
+ * without being written. `runs` counts the groups of adjacent rows.
  */
-export type RemovalEstimate = Readonly<{ bytes: number; leafBytes: number; batches: number }>;
+export type RemovalEstimate = Readonly<{ bytes: number; leafBytes: number; runs: number }>;
 
 /** Work for the store thread. One job runs at a time, in order. */
 export type BackendJob =

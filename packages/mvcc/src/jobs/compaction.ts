@@ -65,13 +65,13 @@ type Stage =
  * Whether writing a new file costs less than removing the rows in place. `bench/compaction.bench.ts` measures this cost
  * model. @see docs/decisions/0058-writes-on-rationed-disks.md
  */
-export function isRewriteCheaper({ bytes, leafBytes, batches }: RemovalEstimate, size: BackendSize): boolean {
+export function isRewriteCheaper({ bytes, leafBytes, runs }: RemovalEstimate, size: BackendSize): boolean {
   const keptBytes = inUseBytesOf(size) - bytes;
   // In place, each run of adjacent rows costs two pages and one I/O operation. A volume with limited IOPS writes 40 kB
   // in the time of one operation.
-  const runBytes = batches >= 9000 ? 40_000 : 2 * size.pageBytes;
+  const runBytes = runs >= 9000 ? 40_000 : 2 * size.pageBytes;
   // Removing half of the file in place would be followed by a defragmentation anyway.
-  return keptBytes <= 5 * leafBytes && (keptBytes <= bytes || keptBytes <= batches * runBytes + bytes / 5);
+  return keptBytes <= 5 * leafBytes && (keptBytes <= bytes || keptBytes <= runs * runBytes + bytes / 5);
 }
 
 /**

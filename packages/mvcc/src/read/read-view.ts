@@ -69,7 +69,7 @@ export class ReadView {
   /** The row ID of the first change at or after a revision, or the next one to be assigned. */
   rowIdOf(revision: Revision): number {
     if (revision <= this.backend.revision) return this.backend.rowIdOf(revision);
-    return this.#writeBuffer.changesFrom(revision).next().value?.seq ?? this.#writeBuffer.active.state.lastRowId + 1;
+    return this.#writeBuffer.changesFrom(revision).next().value?.rowId ?? this.#writeBuffer.active.state.lastRowId + 1;
   }
 
   /** The record of a key that was found just now. */

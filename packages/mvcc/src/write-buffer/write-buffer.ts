@@ -258,7 +258,7 @@ export class WriteBuffer {
   }
 
   /** All buffered changes from revision `from` on, in order. */
-  *changesFrom(from: Revision): Generator<BufferedVersion> {
+  *changesFrom(from: Revision): Generator<BufferedVersion, undefined> {
     for (const memtable of this.#memtables) {
       const { versions } = memtable;
       if (versions.length === 0 || (versions[versions.length - 1] as BufferedVersion).revision < from) continue;

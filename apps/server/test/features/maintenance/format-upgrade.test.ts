@@ -1,4 +1,4 @@
-import type { MemberId } from "@quorate/common";
+import { type MemberId, silentLogger } from "@quorate/common";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { PeerRequestKind } from "../../../src/core/peers/peer-requests.js";
 import { FormatUpgrade } from "../../../src/features/maintenance/format-upgrade.js";
@@ -14,6 +14,18 @@ describe("the data format", () => {
     const harness = await ClusterHarness.started();
     expect(formatsOf(harness, harness.founders)).toEqual([2, 2, 2]);
     await harness.dispose();
+  });
+
+  it("is not upgraded before a migration from etcd is finished", () => {
+    const upgradeFormat = vi.fn(async () => {});
+    const state = { mvcc: { format: 1, upgradeFormat }, compatibility: { isMigrating: true } };
+    const dependencies = { state, files: { has: () => false }, peerRequests: { register() {} } };
+    const upgrade = new FormatUpgrade(dependencies as never, { store: {} }, { logger: silentLogger });
+    upgrade.check();
+    expect(upgradeFormat).not.toHaveBeenCalled();
+    state.compatibility.isMigrating = false;
+    upgrade.check();
+    expect(upgradeFormat).toHaveBeenCalledOnce();
   });
 
   it("is upgraded by each member whose limit allows it, also while another is down", async () => {

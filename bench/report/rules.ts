@@ -47,4 +47,12 @@ These are ratios to 0.5.0 from \`pnpm bench start\`, on two busy cores, as media
 | single executable, \`--no-cache\` | 0.81 (510 ms) | 0.74 (560 ms) | 1.04 |
 | \`bin/quorate\`, with its cache | 0.84 (500 ms) | 0.74 (540 ms) | 1.07 |
 
-The first figure includes the store thread, which 0.5.0 starts after that write. After 72 idle seconds, memory was within 2% of 0.5.0's in one run.`;
+The first figure includes the store thread, which 0.5.0 starts after that write. After 72 idle seconds, memory was within 2% of 0.5.0's in one run.
+
+Relabelling the cached code (\`code-flags-hash.ts\`) has most of the gain when a member has its cache, which V8 would otherwise reject. These are the CPU times of an empty member
+until its first write, as medians of nine simultaneous starts of three patched copies of the bundle, on two overloaded cores on 2027-01-05:
+
+| \`bin/quorate\` | as it is | without relabelling | without cached code and early threads |
+| --- | --- | --- | --- |
+| with its cache | 840 ms | 1,120 ms | 1,230 ms |
+| without it | 1,150 ms | 1,140 ms | 1,320 ms |`;

@@ -188,7 +188,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["part", "backup-status", 20, vitest("tests-compat", "process/backup.test.ts"), ["apps/ctl/src/commands/backup.ts"]],
   ["part", "offline-defrag", 60, vitest("tests-compat", "process/defragmentation.test.ts"), ["apps/ctl/src/offline/defrag.ts"], { skips: packageSkips }],
   ["part", "documented", 40, `${vitest("server", "embed/host-process")} && ${vitest("tests-compat", "glibc")}`, ["docs/{embedding,install}.md"], { needs: ["linux"] }],
-  ["default", "crash", 180, `ROUNDS=\${ROUNDS:-50} ${script("crash", "crash")}`, ["@tests-crash"]],
+  ["default", "crash", 150, `ROUNDS=\${ROUNDS:-50} ${script("crash", "crash")}`, ["@tests-crash"]],
   ["default", "chaos", 180, `CHAOS_ROUNDS=\${CHAOS_ROUNDS:-20} ${script("chaos", "chaos")}`, chaos],
   ["default", "clients", 170, script("compat", "clients"), compat, clients],
   ["default", "upgrade", 160, `${script("chaos", "upgrade")} && for part in snapshots witness replica; do ${node("upgrade/run-$part.ts")} || exit; done`,

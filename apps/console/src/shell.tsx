@@ -73,6 +73,7 @@ export function Shell() {
     document.documentElement.lang = language.value === "zh" ? "zh-CN" : "en";
   }, [language.value]);
   const screen = screens.find(({ name }) => name === route.value.screen) ?? screens[0];
+  // While a login is needed, the screen is hidden behind the login dialog.
   const isLocked = needsLogin && !connection.needsCertificate.value;
   const title = screen?.title() ?? "";
   useEffect(() => {

@@ -22,6 +22,7 @@ export function toArray(bytes: ByteString): Uint8Array<ArrayBuffer> {
   return array;
 }
 
+/** The most arguments that one call of `String.fromCharCode` gets, because too many overflow the stack. */
 const argumentsMax = 8192;
 
 export function fromArray(array: Uint8Array): ByteString {

@@ -4,6 +4,7 @@ const magic = "\0k8s";
 /** The magic, the algorithm and a checksum. */
 const headerBytes = 9;
 const Algorithm = { stored: 0, deflate: 1 } as const;
+/** Deflated data is preceded by its uncompressed length, as a varint of at most this many bytes. */
 const lengthBytesMax = 3;
 
 /** Whether Kubernetes' storage compression (KEP-6264) has written the value. */

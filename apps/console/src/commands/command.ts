@@ -12,7 +12,7 @@ export type Command = Readonly<{
   input?: string;
   /** Set if the command would exit at the end of its input, so that it must keep reading the terminal after `input`. */
   keepsReading?: boolean;
-  /** Set if the command connects to each member, for each of which `quoratectl` would prompt for the password. */
+  /** Set if the command connects to every member. `quoratectl` would then prompt for the password once for each. */
   visitsMembers?: boolean;
   variables?: Readonly<Record<string, ByteString>>;
   endpoint?: string;
@@ -53,7 +53,7 @@ export function plainCommand(...words: readonly string[]): Command {
   return { words: words.map(fromText) };
 }
 
-/** Subcommands and flags, and the operands that follow them. */
+/** A command line without the program: `fixed` holds the subcommands and flags, which `operands` follow. */
 type Call = Readonly<{ fixed: readonly string[]; operands: readonly ByteString[] }>;
 
 /** Operands that begin with a dash are taken for flags, unless two dashes come first. */
@@ -127,7 +127,7 @@ export function watchCommand(prefix: ByteString): Command {
 /** The precondition of a write: the key's expected `modRevision`, or "0" if it must be absent. */
 export type Expected = Readonly<{ modRevision: string }>;
 
-/** Writes a key if nobody else has written it since. */
+/** Writes a key if its `modRevision` is still the expected one. */
 export function putIfSame(
   { key, value, keepsLease }: { key: ByteString; value: ByteString; keepsLease: boolean },
   expected: Expected,
@@ -138,7 +138,7 @@ export function putIfSame(
   });
 }
 
-/** Deletes a key if nobody else has written it since. */
+/** Deletes a key if its `modRevision` is still the expected one. */
 export function deleteIfSame(key: ByteString, expected: Expected): Command {
   return transaction(key, expected, { fixed: ["del"], operands: [key] });
 }

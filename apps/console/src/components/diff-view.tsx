@@ -51,6 +51,7 @@ function nearChanges(value: string, at: number, chunks: number): string {
   return [...start, "⋯", ...end].join("\n") + (at === chunks - 1 ? "\n" : "");
 }
 
+/** The text of `value` for a diff with `other`. Both values get the same format: hex, pretty-printed JSON or text. */
 function comparable(value: ByteString, other: ByteString): string {
   const isText = toText(value) !== undefined && toText(other) !== undefined;
   if (!isText) return hexRows(value);

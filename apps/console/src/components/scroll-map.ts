@@ -16,7 +16,8 @@ export function elementHeight(height: number): number {
 /**
  * Computes the position after a scroll event. A list taller than `heightMax` is scaled: dragging the scrollbar moves
  * proportionally through the whole list, whereas small steps move it by exactly the scrolled pixels.
- * @param scrollTop the element's current `scrollTop`.
+ * @param scrollTop the element's current `scrollTop`. `height` is that of the full list, and `view` that of the
+ * viewport.
  * @returns the new position. The caller must set the element's `scrollTop` to `top - shift`.
  */
 export function scrolled(

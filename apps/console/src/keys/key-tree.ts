@@ -3,7 +3,10 @@ import { isEmptyRange, type KeyRange } from "../bytes/key-range.js";
 import { type Alphabet, alphabetOf, findByRank } from "./find-by-rank.js";
 import { folderOf, type Item, type ListingPage, type ReadKeys, rangeOfFolder, readListing } from "./read-listing.js";
 
-/** The content of an expanded folder, as loaded segments and unloaded gaps in key order. */
+/**
+ * The content of an expanded folder. `pieces` holds its loaded segments and unloaded gaps in key order, and `rows` is
+ * the number of rows that they take, including those of expanded subfolders.
+ */
 type Listing = { readonly prefix: ByteString; readonly range: KeyRange; pieces: Segment[]; rows: number };
 type LoadedSegment = {
   readonly kind: "loaded";
@@ -25,6 +28,7 @@ export type Row =
   | Readonly<{ kind: "item"; item: Item; level: number; prefix: ByteString; isOpen: boolean }>
   | Readonly<{ kind: "unread"; level: number }>;
 
+/** `offset` is the index, within the gap, of the first row that is wanted. */
 type GapToLoad = Readonly<{ listing: Listing; gap: Gap; offset: number }>;
 
 const pageRows = 400;
@@ -41,6 +45,7 @@ export class KeyTree {
   readonly #read: ReadKeys;
   readonly #separator: ByteString;
   #root: Listing;
+  /** The bytes that occur in a sample of the keys. `findByRank` builds its guesses from them. */
   #alphabet: Alphabet = alphabetOf([]);
 
   constructor(read: ReadKeys, options: { separator: ByteString; prefix: ByteString; range: KeyRange }) {
@@ -229,6 +234,7 @@ function recount(listing: Listing): number {
   return listing.rows;
 }
 
+/** The rows from `first` up to but excluding `end`. `level` is the nesting depth of the listing that is visited. */
 type Window = { first: number; end: number; level: number; at: number };
 
 /** Adds the rows of a listing that are in the window. `at` is the row at which the listing begins. */

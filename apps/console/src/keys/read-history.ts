@@ -8,7 +8,7 @@ export type PastEntry = Entry & Readonly<{ deletedIn?: string }>;
 
 /**
  * Older versions of a key, newest first. `end` is the reason why there are no more, or undefined if there may be more.
- * After "created", the key may still have an earlier generation that was deleted.
+ * After "created", the key may still have an earlier generation (the versions from one creation to the next deletion).
  */
 export type PastVersions = Readonly<{ entries: readonly PastEntry[]; end: "created" | "compacted" | undefined }>;
 

@@ -16,6 +16,7 @@ export type ListingPage = Readonly<{
   left: number | undefined;
 }>;
 
+/** One page takes at most this many range requests, even if it then has fewer items than were wanted. */
 const readsMax = 200;
 const fewKeys = 16;
 

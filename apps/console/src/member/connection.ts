@@ -40,6 +40,7 @@ export type RequestOptions = Readonly<{
   signal?: AbortSignal | undefined;
   timeoutMs?: number;
   repeat?: RetryPolicy;
+  /** Marks a periodic background request, as opposed to one that the user has caused. */
   isPoll?: boolean;
   /** Overrides the login's token, or sends none if null. An authentication error then does not end the login. */
   token?: string | null;
@@ -78,7 +79,7 @@ export class Connection {
   /**
    * Sends a request to the current member, and to the others if it does not respond. With `repeat: "once"` there is no
    * failover.
-   * @throws Refusal, NoAnswer, Unanswered, MaybeDone
+   * @throws RejectionError, NoResponseError, RequestUnansweredError, UnknownOutcomeError
    */
   async call<Response>(path: string, request: unknown, options: RequestOptions = {}): Promise<Response> {
     // Capture the token now, so that a retry uses the original login even if the user has changed meanwhile.
@@ -116,7 +117,7 @@ export class Connection {
   /**
    * Sends a request to one member, without failover. A restarted member rejects a token that the others still accept,
    * so only a request by the user triggers a new login, and a poll does not.
-   * @throws Refusal, NoAnswer, MaybeDone
+   * @throws RejectionError, NoResponseError, UnknownOutcomeError
    */
   async callAt<Response>(
     origin: string,
@@ -162,6 +163,7 @@ export class Connection {
     if (state.kind === "moved" && state.from === origin) this.state.value = { kind: "connected" };
   }
 
+  /** Adds the origin of a URL that the Content Security Policy has blocked to `blockedOrigins`, if it is a member's. */
   recordBlocked(url: string): void {
     const origin = this.members.value.map((one) => this.originOf(one)).find((one) => one && url.startsWith(`${one}/`));
     if (origin !== undefined) this.blockedOrigins.value = new Set(this.blockedOrigins.value).add(origin);

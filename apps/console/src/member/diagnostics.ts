@@ -40,6 +40,7 @@ export type Traces = Readonly<{
   silent_members?: readonly string[];
 }>;
 
+/** A problem or notice in a diagnosis. `sentence` describes it to the user. */
 export type Finding = Readonly<{
   severity?: "WARNING" | "CRITICAL";
   kind?: string;
@@ -47,6 +48,7 @@ export type Finding = Readonly<{
   advice?: string;
 }>;
 
+/** A root cause, the findings that follow from it, and the cluster's automatic reactions to it. */
 export type Cause = Readonly<{ finding: Finding; symptoms?: readonly Finding[]; reactions?: readonly string[] }>;
 
 /** The time and author that the members have recorded for a revision. */
@@ -74,7 +76,10 @@ type MigrationStatus = Readonly<{
   next_step?: string;
 }>;
 
-/** Continuous backup at one member. Only the uploader reports the fields after `error`. */
+/**
+ * Continuous backup at one member. A base is a full copy of the database. Only the uploader, the member that writes to
+ * the backup archive, reports the fields after `error`.
+ */
 export type BackupState = Readonly<{
   url?: string;
   encrypted?: boolean;
@@ -108,16 +113,22 @@ export type MemberCondition = Readonly<{
   version?: string;
   learner?: boolean;
   backup?: BackupState;
+  /** The witness is a bucket or shared directory that decides which of two voters may continue alone. */
   witness?: Readonly<{
     url?: string;
+    /** The last record that the member has read there. It names the members which have all acknowledged writes. */
     record?: object;
     problem?: string;
+    /** Whether the member is a quorum by itself. */
     alone?: boolean;
+    /** Why the member could not continue alone now. */
     obstacle?: string;
+    /** Why its peer has not recently read back a test object that this member has stored at the witness. */
     unverified?: string;
   }>;
 }>;
 
+/** The network path between two members. If a fault has one direction, `from_id` cannot reach the other member. */
 export type ClusterLink = Readonly<{
   one_id: string;
   other_id: string;

@@ -43,7 +43,7 @@ export type CallOptions = Readonly<{
  * Calls a method through one member's JSON gateway. No JSON content type is set, because the gateway does not need it
  * and it would force a CORS preflight for other members.
  * @param origin the member's origin without a trailing slash, or "" for the member that served the page.
- * @throws Refusal, NoAnswer, or the reason of `signal`.
+ * @throws RejectionError, NoResponseError, or the reason of `signal`.
  */
 export async function callMember<Response>(
   origin: string,

@@ -13,14 +13,15 @@ export type MemberHealth = Readonly<{
   origin: string | undefined;
   /** Undefined if the member did not respond, or rejected the request. */
   status: StatusResponse | undefined;
-  /** An error response counts too. */
+  /** Whether the member has responded, even if with an error. */
   isResponding: boolean;
   rejection: RejectionError | undefined;
   samples: readonly Sample[];
   /** Quorate's version. etcd reports none. */
   version: string | undefined;
   /**
-   * Whether a two-voter cluster with a witness would survive the loss of either member. Undefined without a witness. It
+   * Whether a two-voter cluster with a witness (an external tiebreaker) would survive the loss of either member.
+   * Undefined without a witness. The value
    * comes from the metrics, because only root may request a diagnosis.
    */
   isRedundant: boolean | undefined;
@@ -34,6 +35,7 @@ const statusTimeoutMs = 2000;
 /** The metrics are large, so they are fetched only once in this many polls. */
 const pollsPerMetrics = 4;
 
+/** The cumulative sum, in seconds, and count of one member's round trips, by the peer's hexadecimal ID. */
 type Totals = ReadonlyMap<string, Readonly<{ sum: number; count: number }>>;
 
 /** Polls the status and metrics of all members while the page is open. */

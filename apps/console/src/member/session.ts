@@ -24,7 +24,7 @@ export class Session {
     if (kept !== null) this.#setLogin(JSON.parse(kept) as StoredLogin);
   }
 
-  /** @throws Refusal if the name or the password is wrong. */
+  /** @throws RejectionError if the name or the password is wrong. */
   async logIn(user: string, password: string): Promise<void> {
     const token = await this.#connection.authenticate(user, password);
     // The user and the permissions change together, so that no screen sees one without the other.

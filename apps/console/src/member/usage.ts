@@ -2,6 +2,7 @@
 import { type ByteString, toBase64 } from "../bytes/byte-string.js";
 import type { Connection } from "./connection.js";
 
+/** `share_ppm` is the largest share of a member's time that this load took, in parts per million, at `member_name`. */
 export type Load = Readonly<{
   requests?: string;
   received_bytes?: string;
@@ -14,10 +15,13 @@ export type Load = Readonly<{
 export type MemberLoad = Readonly<{
   member_id: string;
   member_name?: string;
+  /** The reason why the member reports no load. */
   not_reporting?: string;
+  /** The share of the member's time that clients took, for each 10 seconds of the last 15 minutes, oldest first. */
   timeline_ppm?: readonly number[];
 }>;
 
+/** The report of `quoratectl top`: the clients and key prefixes that caused the most load in a period. */
 export type Top = Readonly<{
   end_us?: string;
   window_us?: string;
@@ -31,6 +35,7 @@ export type PrefixUsage = Readonly<{
   keys?: string;
   live_bytes?: string;
   history_bytes?: string;
+  /** An estimate of what the live data and the history count against the quota. */
   stored_bytes?: string;
 }>;
 
@@ -38,6 +43,7 @@ export type DiskUsage = Readonly<{
   total?: PrefixUsage;
   prefixes?: readonly PrefixUsage[];
   more?: boolean;
+  /** Set if there were too many prefixes to rank exactly. One with up to this many stored bytes may be missing. */
   missed_bytes_max?: string;
   largest_keys?: readonly Readonly<{ key?: string; truncated?: boolean; live_bytes?: string }>[];
   quota_bytes?: string;

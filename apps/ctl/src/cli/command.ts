@@ -25,6 +25,7 @@ export interface CommandContext<F extends FlagTable> {
   readonly globals: GlobalValues;
   /** Whether a flag, the command's own or a global one, was given on the command line. */
   isGiven(flag: string): boolean;
+  /** The interface through which the command does all its I/O: streams, files, clock, network and signals. */
   readonly world: World;
   /** The current --command-timeout in milliseconds. Read it before `connect` to ignore ETCDCTL_COMMAND_TIMEOUT. */
   readonly timeoutMs: number;
@@ -36,7 +37,10 @@ export interface CommandContext<F extends FlagTable> {
   connect(): Promise<Session>;
   /** Opens another session with some global flags overridden. It does not read the environment again. */
   connectTo(changes: Partial<GlobalValues>): Promise<Session>;
-  /** Prints in the format that --write-out selects. @throws CommandFailure if `forms` lacks that format. */
+  /**
+   * Prints in the format that --write-out selects. `forms` has one printer for each format that the result supports.
+   * @throws CommandFailure if `forms` lacks that format.
+   */
   print(forms: Forms): void;
   /** Prints text regardless of --write-out. */
   printText(write: (page: OutputWriter) => void): void;

@@ -17,7 +17,10 @@ import { helpFlag, helpText, usageText } from "./help.js";
 import { type ParsedArguments, parseArguments } from "./parse-flags.js";
 import { checkedOutput, requireMemory } from "./shared-container.js";
 
-/** Runs one command line. It never throws. @returns the exit code. */
+/**
+ * Runs one command line, with all I/O going through `world`. It never throws.
+ * @returns the exit code.
+ */
 export async function runCommandLine(root: Command, argv: readonly string[], world: World): Promise<number> {
   let found: FoundCommand | undefined;
   try {

@@ -23,7 +23,8 @@ export function availableMemoryBytes(world: World): number {
 }
 
 /**
- * The largest response that fits into the container. It is held once, and a reserve is left for the member that sends
+ * The largest response that fits into the container. One copy of it is in memory, and a reserve is left for the member
+ * that sends
  * it and for printing.
  */
 export function responseBytesMax(world: World): number {

@@ -51,6 +51,7 @@ const now = defineCommand({
           "the uploading member has changed before the base snapshot was complete; try again",
         );
       }
+      // `uploadsDespiteError` means that the error is about the archive, and does not prevent uploads.
       const { basePending, error, uploadsDespiteError } = uploader.backup;
       if (!basePending) return formsOf(response);
       if (error !== "" && !uploadsDespiteError)
@@ -77,6 +78,7 @@ function uploaderOf({ members }: BackupResponse): MemberCondition | undefined {
   return uploaders.find(({ leader }) => leader) ?? uploaders[0];
 }
 
+/** Why `backup status` fails, if it does. A `silent` member is one that did not respond. */
 function problemOf(response: BackupResponse): string | undefined {
   const failing = response.members.find(({ backup }) => (backup?.error ?? "") !== "");
   if (failing !== undefined) return `the backup fails at member ${sanitizeForTerminal(failing.memberName)}`;

@@ -29,6 +29,7 @@ export function withFindings(
   const findings = [...clusterFindings, ...response.findings, ...endpoints.map(({ finding }) => finding)];
   findings.sort((a, b) => b.severity - a.severity);
   const known = causesOf(response);
+  // These kinds of findings can explain why a member does not respond.
   const causeOf = ({ member }: EndpointFinding): Cause | undefined =>
     known.find(
       ({ finding: { kind, memberIds } }) =>

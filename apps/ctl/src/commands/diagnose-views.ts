@@ -58,7 +58,8 @@ function compare(a: View, b: View): number {
 
 function isOtherStore(one: View, other: View): boolean {
   if (one.response.header?.clusterId !== other.response.header?.clusterId) return true;
-  // Clusters that were bootstrapped with the same flags have the same IDs, so compare their store generations too.
+  // Clusters that were bootstrapped with the same flags have the same IDs, so also compare their generations, the IDs
+  // that tell independently created stores apart.
   const [ours = [], theirs = []] = [one, other].map((view) =>
     respondingMembersOf(view).flatMap(({ store }) => store?.generation || []),
   );
@@ -76,6 +77,7 @@ function respondingMembersOf({ response }: View): MemberCondition[] {
 
 export function hasQuorum({ response }: View): boolean {
   const voters = response.members.filter(({ learner }) => !learner);
+  // The witness, an external tiebreaker, can let one of two voters be a quorum alone.
   if (voters.some(({ witness }) => witness?.alone === true)) return true;
   return 2 * voters.filter(({ silent }) => !silent).length > voters.length;
 }

@@ -84,8 +84,8 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
     [...new Set(session.endpoints)].sort().map(async (endpoint) => {
       const cancellation = new AbortController();
       void quorum.promise.then(() => abortIfUnresponsive(session, endpoint, cancellation));
-      // A partitioned member blocks a call whose token it has not seen, but checks for a leader first, so a probe
-      // returns.
+      // A partitioned member blocks a call whose token it has not seen. It checks for a leader before that, so a probe
+      // still shows that it has none.
       void quorum.promise.then(async () => {
         if (cancellation.signal.aborted) return;
         const [probe] = await probeEndpoints({ client: session.client, endpoints: [endpoint] }, livenessTimeoutMs);
@@ -98,10 +98,13 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
     }),
   );
   const failures = results.filter((result) => "error" in result);
+  // A store is an independent copy of the data with its own history. Misconfigured endpoints can serve several. A view
+  // is the diagnosis from one endpoint.
   const stores = groupByStore(results.filter((result) => "response" in result));
   const [views = []] = stores;
   const [best] = views;
   if (best === undefined) throw (failures.find(({ error }) => !isOutage(error)) ?? failures[0])?.error;
+  // Pass on what the other endpoints have reported about members that the best one cannot reach.
   const members = conditionsToRelay(views);
   const merged = members.length === 0 ? best : await requestDiagnosis(best.endpoint, { relayed: { members } });
   const { response } = "response" in merged ? merged : best;

@@ -62,6 +62,7 @@ function printReport(page: OutputWriter, report: DiskUsageReport): void {
     );
 }
 
+/** "live" and "history" are uncompressed sizes. "stored" estimates what both count against the quota. */
 function prefixTable(report: DiskUsageReport): Table {
   const rowOf = ({ keys, liveBytes, historyBytes, storedBytes }: PrefixUsage, name: string): string[] => [
     String(keys),

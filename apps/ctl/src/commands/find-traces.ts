@@ -1,5 +1,6 @@
 // A member collects request traces from its peers, but cannot reach a partitioned one, which is likely to have the
-// failed requests. The client therefore also queries each endpoint directly and merges the results.
+// failed requests. The client therefore also queries each endpoint directly and merges the results. `silentMembers` are
+// the members that did not respond, and a `local` request asks for a member's own traces only.
 import { ClientError, rpcs } from "@quorate/client";
 import { StatusCode } from "@quorate/client/internal";
 import {

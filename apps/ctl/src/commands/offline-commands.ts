@@ -58,7 +58,8 @@ The directory must be empty or absent; lost+found may be in it. Nothing is overw
 } as const;
 
 /**
- * Delegates a command to `quorateutl`, because etcdctl had these commands itself up to 3.5. Connection flags and
+ * Delegates a command to `quorateutl`, the tool for database files, because etcdctl had these commands itself up to
+ * 3.5. Connection flags and
  * variables are not passed on.
  * @param commandPath the command's path in `quorateutl`.
  * @param flags the flags to pass on if they were given.

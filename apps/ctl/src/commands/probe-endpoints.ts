@@ -24,6 +24,7 @@ export function probeEndpoints(
   return Promise.all(
     endpoints.map(async (endpoint): Promise<Probe> => {
       try {
+        // `hasLeader` makes a member without a leader reject the request.
         await client.call(statusOnce, {}, { endpoint, timeoutMs, hasLeader: true, retryWrites: "never" });
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;

@@ -81,6 +81,7 @@ function stateOf({ silent, integrity }: MemberCondition): string {
   const { repairState, corruption, walCorruption, scrubbing, scrubPercent, scrubError } = integrity;
   if (repairState !== "") return `repairing: ${repairState}`;
   if (corruption !== "" || walCorruption !== "") return `corrupt: ${corruption || walCorruption}`;
+  // The member cannot read a record, although its disk is not the likely cause.
   if (integrity.probableBug !== "") return `probable bug: ${integrity.probableBug}`;
   if (scrubbing) return `scrubbing: ${scrubPercent}%`;
   return scrubError === "" ? "ok" : `scrub failed: ${scrubError}`;

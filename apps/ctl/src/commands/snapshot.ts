@@ -35,7 +35,8 @@ Unless --command-timeout is given, only the start of the transfer has a timeout.
 
 etcd's tools can restore the snapshot. It is for etcd 3.7, or during a migration for the cluster's etcd version;
 "quorateutl snapshot convert" writes it for another version. With --format sqlite, a Quorate member sends its native SQLite database instead.`,
-  memoryBytes: 20 * 1024 * 1024, // The member starts a thread.
+  // The member starts a thread for the snapshot, which needs memory in the shared container.
+  memoryBytes: 20 * 1024 * 1024,
   flags: { format: { kind: "string", default: "etcd", help: "snapshot format: etcd or sqlite" } },
   async run(context) {
     const [path = ""] = context.args;
@@ -180,6 +181,7 @@ function tryFileOperation<T>(run: () => T, messagePrefix: string): T {
   }
 }
 
+/** A failed save. As in etcdctl, it has the exit code `Interrupted` whatever the cause. */
 function interrupted(message: string, cause?: unknown): CommandFailure {
   return new CommandFailure(ExitCode.Interrupted, message, { cause });
 }

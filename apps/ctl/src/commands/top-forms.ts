@@ -7,12 +7,16 @@ import { printableText } from "../output/printable-text.js";
 
 const metricColumns = ["time", "req/s", "in/s", "out/s", "watchers"];
 const bars = "▁▂▃▄▅▆▇█";
+/** The number of 10-second samples that one character of a sparkline covers. */
 const stepsPerBar = 3;
 const columnsDefault = 80;
 const indent = "    ";
 
 type Section = Readonly<{ kind: string; title: string; rows: readonly (readonly string[])[] }>;
 
+/**
+ * The output formats of `top`, which lists the heaviest clients and key prefixes. `columns` is the terminal's width.
+ */
 export function topForms(report: TopResponse, columns?: number): Forms {
   return {
     simple: (page) => void page.line(topLines(report, undefined, columns).join("\n")),
@@ -98,6 +102,7 @@ function clientText({ name, address, userAgent, prefix }: ClientLoad): string {
   return prefix.length === 0 ? identity : `${identity} on ${printableText(prefix)}`;
 }
 
+/** @param timelinePpm the share of a member's time that clients took, in parts per million, oldest sample first. */
 function sparkline(timelinePpm: readonly number[]): string {
   return Array.from({ length: Math.ceil(timelinePpm.length / stepsPerBar) }, (_, at) => {
     const peak = Math.max(...timelinePpm.slice(at * stepsPerBar, (at + 1) * stepsPerBar));

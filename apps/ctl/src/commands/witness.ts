@@ -121,6 +121,7 @@ async function readStatus(session: Session, timeoutMs: number): Promise<WitnessS
 function stateOf({ silent, memberId, witness }: MemberCondition, { record }: WitnessStatusResponse): string {
   if (silent) return "does not respond";
   if (witness === undefined) return "does not use the witness";
+  // "behind-record" means that the record is ahead of the member's own term or log.
   const isCurrent = record?.memberIds.includes(memberId) === true && witness.obstacle !== "behind-record";
   const state = witness.alone
     ? "serves alone"

@@ -34,6 +34,7 @@ export async function openSession(
     () => readTlsSettings(globals, isGiven, world),
     () => world.clock.nowMs(),
   );
+  // There is a guard only in a member's container, where a large response could get the member OOM-killed.
   const guard = responseGuard(world);
   const options: TransportOptions = {
     tls: currentTls(),

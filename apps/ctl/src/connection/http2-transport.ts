@@ -39,6 +39,7 @@ class Http2Transport implements Transport {
   constructor(endpoint: Endpoint, options: TransportOptions) {
     this.#options = options;
     this.#channel = openChannel(endpoint, options, (bytes) => {
+      // In a member's container, the guard fails all calls before their responses could get the member OOM-killed.
       if (options.guard?.received(bytes) === false) for (const call of [...this.#activeCalls]) call.failTooLarge();
     });
   }
@@ -116,6 +117,7 @@ function openChannel({ url }: Endpoint, options: TransportOptions, onRead: (byte
       answerBytesMax: options.responseBytesMax,
       answerWindow: responseWindow,
       pings: options.pings,
+      // Describes the loss of a connection. `hasBegun` is set if the member had already spoken HTTP/2 on it.
       describe(lost) {
         switch (lost.kind) {
           case "failed":

@@ -13,6 +13,7 @@ const fieldBytes = 120;
 const watchCopies = 3;
 /** The protobuf format encodes the message again, in a buffer that grows. */
 const encodedCopies = 3;
+/** Responses up to this size are accepted without an estimate. */
 const uncheckedBytesMax = 32 * 1024;
 
 /** @returns undefined unless this process shares a memory limit with a member. */

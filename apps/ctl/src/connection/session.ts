@@ -66,6 +66,7 @@ export class Session {
     { isQuiet = false, ...options }: CallOptions & { readonly isQuiet?: boolean } = {},
   ): Promise<Response> {
     const { timeoutMs = this.fallbackTimeoutMs } = options;
+    // Names and passwords must be valid UTF-8, or encoding them would change them.
     if (rpc.path.startsWith("/etcdserverpb.Auth/")) checkAuthText(request);
     try {
       if (timeoutMs <= 0) {
@@ -91,7 +92,7 @@ export class Session {
 
   /**
    * Yields the messages of a stream. Without `timeoutMs`, the first must arrive within `fallbackTimeoutMs`. See
-   * `retryingStream`.
+   * `retryingStream`. Set `allowsSlowStart` if the member may need longer than that to prepare its first message.
    * @throws ClientError
    */
   async *stream<T>(

@@ -38,6 +38,7 @@ export const defrag = defineCommand({
     await withFileFailures(() =>
       withDatabaseLock(
         database,
+        // On a lock timeout, `etcdPanic` imitates the log lines and the panic of etcdutl.
         { world, timeoutMs: lockTimeoutMs(context), etcdPanic: "logged", isExclusive: true },
         async () => {
           const { kind } = inspectDataDir(dataDir, "");

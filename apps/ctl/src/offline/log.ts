@@ -87,6 +87,7 @@ function describe({ Index = 0n, Term = 0n, Type, Data = new Uint8Array(0) }: Ent
   // A leader's first entry is empty.
   if (Data.length === 0) return { ...position, kind: "empty", content: undefined };
   const v2Request = translateV2Request(Data);
+  // "nothing" is a request of etcd's v2 API that has no effect on the v3 store.
   if (v2Request === "nothing") return { ...position, kind: "former-api", content: undefined };
   const redacted = replaceCredentials(v2Request ?? decodeRequest(Data, decode), {
     secret: () => "***",

@@ -37,6 +37,7 @@ An etcd data directory is not modified: migrate it with etcd's etcdutl. "import"
       throw badArguments(`target version ${JSON.stringify(target)} not supported. ${bound} "${limit}"`);
     }
     const { database } = memberPaths(context.flags["data-dir"]);
+    // On a lock timeout, `etcdPanic` imitates the log lines and the panic of etcdutl.
     const lockOptions = { world: context.world, timeoutMs: lockTimeoutMs(context), etcdPanic: "logged" } as const;
     const log = consoleLog(context.world);
     const change = await withFileFailures(() =>

@@ -6,7 +6,7 @@ import { readablePath } from "@quorate/datadir/internal";
 
 /**
  * Reads a database or a snapshot, even from a read-only directory.
- * @param read also gets the path at which the file was opened.
+ * @param read also gets the path at which the file was opened, which may be in a temporary directory.
  */
 export function readDatabase<T>(path: string, read: (database: DatabaseFile, openedPath: string) => T): T {
   let scratch: string | undefined;

@@ -7,14 +7,14 @@ const sliceBytes = 12 * 1024;
 
 /**
  * A buffered writer for command output. Short output takes one write, and long output is never held completely in
- * memory.
+ * memory. Commands call their writer `page`.
  */
 export class OutputWriter {
   readonly #write: ((bytes: Uint8Array) => void) | undefined;
   #parts: (string | Uint8Array)[] = [];
   #length = 0;
 
-  /** @param write without it, the page keeps everything for `toBytes`. */
+  /** @param write receives the flushed output. Without it, the writer keeps everything for `toBytes`. */
   constructor(write?: (bytes: Uint8Array) => void) {
     this.#write = write;
   }

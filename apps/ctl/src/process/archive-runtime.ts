@@ -3,7 +3,7 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 import { ifV8Has } from "@quorate/common/internal";
 
-/** Both halves together. With the initial size, a replay takes a fifth more CPU time. */
+/** The wanted size of V8's two semi-spaces together. With the initial size, a replay takes a fifth more CPU time. */
 const youngGenerationBytes = 16 * 1024 * 1024;
 const youngCheckMs = 25;
 
@@ -13,7 +13,10 @@ function setFlags(...flags: string[]): void {
 
 const youngGrowth = (factor: number): string[] => ifV8Has("young-growth", `--semi-space-growth-factor=${factor}`);
 
-/** Sets V8's flags for the next phase of a command that reads an archive. The listing begins before any other thread. */
+/**
+ * Sets V8's flags for the next phase of a command that reads a backup archive: listing its objects, or replaying its
+ * Raft log. The listing begins before the process has started any other thread.
+ */
 export function tuneForArchive(phase: "listing" | "replaying"): void {
   if (phase === "listing") {
     setFlags(

@@ -48,6 +48,7 @@ export async function startJob(
   };
 }
 
+/** Tracks the job as the descendants of this process if it can adopt orphans, and otherwise as a process group. */
 function chooseProcesses(): JobProcesses {
   const reap = becomeSubreaper();
   return reap === undefined ? processGroup : descendants(reap);

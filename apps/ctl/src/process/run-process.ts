@@ -17,6 +17,7 @@ export function runProcess(
   offlinePorts: Pick<World, "tuneForArchive"> = {},
 ): void {
   const { programName, argv } = commandLine(defaultName);
+  // The world is the interface through which commands do all their I/O.
   const world = { ...realWorld(programName), availableMemoryBytes: availableMemoryBesideMember, ...offlinePorts };
   // An error outside the command, for example in a socket callback, gets the same one-line message as any other.
   const exitWithError = (error: unknown): void => {
@@ -30,6 +31,7 @@ export function runProcess(
   if (ignoresSighup()) process.on("SIGHUP", () => {});
   process.on("uncaughtException", exitWithError);
   process.on("unhandledRejection", exitWithError);
+  // `exitDespiteLookups` ends the process even if a DNS lookup is still blocking one of its threads.
   void runCommandLine(program(programName, argv), argv, world).then((code) =>
     exitDespiteLookups(code, import.meta.url),
   );

@@ -11,7 +11,7 @@ import { ActionDialog } from "../../components/dialog.js";
 import type { Role, User } from "./read-access.js";
 import { PermissionText } from "./permission-text.js";
 
-/** A change to users, roles or permissions. */
+/** A change to users, roles or permissions. "permit" grants a permission, and "forbid" revokes one. */
 export type AccessAction =
   | Readonly<{ kind: "enable" }>
   | Readonly<{ kind: "add-user" }>

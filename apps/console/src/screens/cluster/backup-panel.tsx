@@ -3,7 +3,10 @@ import { translate, formatBytes, formatDateTime } from "../../language/translate
 import type { BackupState, MemberCondition } from "../../member/diagnostics.js";
 import { CommandLine } from "../../components/command-line.js";
 
-/** Shows the continuous backup's restorable range, lag and errors. A base snapshot is a full copy of the database. */
+/**
+ * Shows the continuous backup's restorable range, lag and errors. One member, the uploader, writes the Raft log and
+ * base snapshots (full copies of the database) to an archive.
+ */
 export function BackupPanel({ members }: { members: readonly MemberCondition[] }) {
   if (members.every(({ backup }) => backup === undefined)) return undefined;
   const uploaders = members.filter(({ backup }) => backup?.uploader === true);
@@ -90,6 +93,7 @@ function verificationOf({ verified_time_us: timeUs, verification_failure: failur
   return `${formatDateTime(Number(timeUs) / 1000)} · ${failure === undefined ? translate("passed") : translate("failed")}`;
 }
 
+/** Formats a point in the backup's history, which is a revision with its time. */
 function pointOf(revision: string | undefined, timeUs: string | undefined): string {
   if (revision === undefined) return "–";
   const text = translate("Revision {revision}", { revision });

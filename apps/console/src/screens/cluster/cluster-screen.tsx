@@ -38,6 +38,7 @@ export function ClusterScreen() {
   const { leader } = quorumOf(members);
   const mayChange = !isReadOnly.value && session.rights.value.isRoot;
   const mayDiagnose = diagnostics.isAvailable.value && session.rights.value.isRoot;
+  // A member is `silent` if it has not responded to the diagnosis.
   const [hasSilent, setSilent] = useState(false);
   const { value: diagnosis } = usePolled(async (stop) => (mayDiagnose ? diagnostics.diagnosis(stop) : undefined), {
     everyMs: hasSilent ? unresponsivePollEveryMs : diagnosisEveryMs,
@@ -112,10 +113,14 @@ export function ClusterScreen() {
 type ClusterSummaryProps = Readonly<{
   members: readonly MemberHealth[];
   hasProblem: boolean;
+  /** The diagnosis' sentence on what one more failure would cost. */
   risk: string | undefined;
 }>;
 
-/** The state of the cluster in a sentence or two. It is the headline unless the diagnosis has found a problem. */
+/**
+ * The state of the cluster in a sentence or two. It is the headline unless the diagnosis has found a problem. A witness
+ * is an external tiebreaker that lets one of two voters continue alone.
+ */
 function ClusterSummary({ members, hasProblem, risk }: ClusterSummaryProps) {
   const { voters, responding: answering, majority, leader, hasStatus, hasWitness, spare } = quorumOf(members);
   const name = members.find(({ member }) => member.id === leader)?.member.name ?? "";

@@ -17,6 +17,7 @@ export function Diagnosis({ causes }: { causes: readonly Cause[] }) {
   );
 }
 
+/** `symptoms` are the findings that follow from the cause, and `reactions` say what the cluster has done about it. */
 function CauseCard({ finding: { severity, sentence, advice = "" }, symptoms = [], reactions = [] }: Cause) {
   return (
     <div class={`verdict cause ${severity === "CRITICAL" ? "bad" : severity === "WARNING" ? "careful" : "note"}`}>

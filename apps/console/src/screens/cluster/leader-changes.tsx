@@ -32,6 +32,7 @@ export function LeaderChanges({ changes, members }: Props) {
   );
 }
 
+/** @param name the name of the previous leader. */
 function explain(reason: string | undefined, name: string): string {
   switch (reason) {
     case "requested":
@@ -52,6 +53,7 @@ function explain(reason: string | undefined, name: string): string {
       return translate("The disk of {name} was slow", { name });
     case "cpu-starved":
       return translate("{name} was short of CPU time", { name });
+    // The witness is an external tiebreaker. One of two voters writes a claim there to become a quorum by itself.
     case "witness-claim":
       return translate("Claimed at the witness, to serve alone");
     case "transfer":

@@ -18,6 +18,7 @@ export function LinkMap({ links, members, leader }: Props) {
     const angle = (2 * Math.PI * sorted.findIndex(({ member_id }) => member_id === id)) / sorted.length;
     return { x: radius * Math.sin(angle), y: -radius * Math.cos(angle) };
   };
+  // `from_id` is set only for a fault in one direction, and is the member that cannot reach the other.
   const titleOf = ({ one_id, other_id, from_id }: ClusterLink): string =>
     from_id === undefined
       ? [name(one_id), name(other_id)].sort().join(" ↔ ")

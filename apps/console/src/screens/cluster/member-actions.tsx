@@ -14,7 +14,10 @@ export function hexId(id: string): string {
 
 const defragmentTimeoutMs = 60_000;
 
-/** The confirmation dialog for an action on a member, which explains its consequences. */
+/**
+ * The confirmation dialog for an action on a member, which explains its consequences. A witness, which limits
+ * promotions, is an external tiebreaker for a cluster of two voters.
+ */
 export function MemberActionDialog(props: { action: MemberAction; health: MemberHealth; onClose: () => void }) {
   const { action, health, onClose } = props;
   const { connection, health: all } = useApp();

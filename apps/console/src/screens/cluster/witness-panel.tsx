@@ -31,6 +31,8 @@ function stateOf({ silent, witness }: MemberCondition): string {
   if (silent === true) return translate("Does not respond");
   if (witness?.alone === true) return translate("Serves alone");
   if (witness?.problem !== undefined) return translate("Cannot use the witness: {error}", { error: witness.problem });
+  // The member must have read the witness's record of who has all acknowledged writes. `obstacle` says why it may not
+  // take over, and `unverified` why its peer has not confirmed that both use the same witness.
   const isReady = witness?.record !== undefined && witness.obstacle === undefined && witness.unverified === undefined;
   return isReady ? translate("Could continue alone") : translate("Could not continue alone");
 }

@@ -13,6 +13,7 @@ import { EscapedBytes } from "../../components/escaped-bytes.js";
 
 type Callbacks = Readonly<{ onClose: () => void; onDone: () => void }>;
 
+/** Throws if a compare-and-swap was "overtaken", which means that another client modified the key first. */
 function checkDone(change: WriteResult): void {
   if (change.kind === "overtaken")
     throw new Error(translate("Another client has just modified this key. Review the current value first."));

@@ -21,6 +21,7 @@ type KeyRowsProps = Readonly<{
 }>;
 
 const [rowHeight, touchRowHeight] = [28, 42];
+/** The most folders whose keys are counted at once. */
 const countedMax = 100;
 const pageStep = 15;
 

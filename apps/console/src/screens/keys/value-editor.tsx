@@ -32,6 +32,7 @@ export function ValueEditor({
   const { isBusy, error, attempt } = useAsyncAction();
   const { key, kind, text, seen, lineEnd } = draft;
   const value: ByteString | undefined = kind === "hex" ? fromHex(text) : editedBytes(text, lineEnd);
+  // `seen` is the key's `modRevision` when the edit began.
   const hasConflict = isRead && (entry?.modRevision ?? "0") !== seen;
   const wasJson = entry !== undefined && isJson(entry.value) && /^\s*[[{]/.test(entry.value);
   const isBroken = wasJson && kind === "text" && !isJson(text);

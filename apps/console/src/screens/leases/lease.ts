@@ -4,7 +4,7 @@ import type { RequestOptions, Connection } from "../../member/connection.js";
 /** The state of a lease at the time of the query. */
 export type Lease = Readonly<{
   id: string;
-  /** It has expired or was revoked. */
+  /** Whether the lease has expired or was revoked. */
   isGone: boolean;
   expiresAtMs: number;
   grantedSeconds: number;

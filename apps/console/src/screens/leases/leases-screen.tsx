@@ -74,6 +74,7 @@ export function LeasesScreen() {
   );
 }
 
+/** A lease is highlighted when less than this fraction of its TTL is left. */
 const urgentShare = 0.25;
 
 function LeaseRow({ id, lease }: { id: string; lease: Lease | undefined }) {

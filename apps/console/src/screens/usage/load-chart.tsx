@@ -10,7 +10,10 @@ const dashes = ["none", "7 3", "2 3"];
 
 const strokeOf = (at: number) => ({ stroke: colors[at % colors.length], strokeDasharray: dashes[at % dashes.length] });
 
-/** A line for each member over the last 15 minutes, with the selected minute shaded. */
+/**
+ * A line for each member over the last 15 minutes, with the selected minute shaded. `timeline_ppm` is the share of the
+ * member's time that clients took, in parts per million. The selected minute ended `agoSeconds` ago.
+ */
 export function LoadChart({ members, agoSeconds }: { members: readonly MemberLoad[]; agoSeconds: number }) {
   const peakPercent = Math.max(0, ...members.flatMap(({ timeline_ppm = [] }) => timeline_ppm)) / 10_000;
   const scale = scalesPercent.find((percent) => percent >= peakPercent) ?? 100;

@@ -17,6 +17,7 @@ export function LoadTables({ top: { window_us: windowUs = "0", clients = [], pre
     translate("Out/s"),
     translate("Watchers"),
   ];
+  // `share_ppm` is the largest share of a member's time that the load took, in parts per million, at `member_name`.
   const figuresOf = ({ share_ppm: ppm = 0, ...load }: Load = {}) => [
     <WithBar key="time" text={`${(ppm / 10_000).toFixed(1)} % (${load.member_name})`} share={ppm / 1e6} />,
     formatNumber(Number(rate(load.requests).toPrecision(3))),

@@ -13,7 +13,7 @@ import { SpacePanel } from "./space-panel.js";
 
 const refreshMs = 3000;
 
-/** Shows the cluster's load by client and key prefix, and its disk usage. */
+/** Shows the cluster's load by client and key prefix (the report of `quoratectl top`), and its disk usage. */
 export function UsageScreen() {
   const { connection, session } = useApp();
   const [agoSeconds, setAgoSeconds] = useState(0);

@@ -69,6 +69,7 @@ export const checkDataScale = defineCommand({
   },
 });
 
+/** Reports that the member's memory usage could not be read "before" or "after" the writes. @returns the exit code. */
 function failed(context: CommandContext<FlagTable>, when: string): number {
   const line = `FAIL: Could not read process_resident_memory_bytes ${when} the put operations.`;
   context.printText((page) => page.line(line));

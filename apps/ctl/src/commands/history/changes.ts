@@ -15,7 +15,7 @@ const waitingEventsMax = 1_000;
  * The interval between progress requests. They are repeated because members ignore them until the watch has caught up.
  */
 const progressIntervalMs = 100;
-/** If a member reports progress too early, progress is requested only after this long without events. */
+/** With a server that can report progress too early, progress is requested only after this long without events. */
 const quietMs = 1_000;
 
 /** An inclusive range of revisions. */

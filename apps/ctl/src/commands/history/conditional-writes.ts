@@ -20,7 +20,10 @@ export type ConditionalWrite = {
   readonly lease: bigint;
   /** The pair to write, or undefined to delete the key. */
   readonly put: KeyValue | undefined;
-  /** A Kubernetes watch resumes after the revision of its last event, and would miss other changes of that revision. */
+  /**
+   * Set if the write must have a transaction of its own. A Kubernetes watch resumes after the revision of its last
+   * event, and would miss other changes of that revision.
+   */
   readonly needsOwnRevision: boolean;
 };
 

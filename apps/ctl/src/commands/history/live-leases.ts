@@ -9,6 +9,7 @@ export class LiveLeases {
   readonly #session: Session;
   readonly #timeoutMs: number;
   readonly #known = new Map<bigint, boolean>();
+  /** The IDs of all leases once they have been listed, or "denied" if the user may not list them. */
   #listed: ReadonlySet<bigint> | "denied" | undefined;
 
   constructor(session: Session, timeoutMs: number) {

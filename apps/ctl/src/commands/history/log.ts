@@ -124,6 +124,7 @@ function parseHistoryRange(text: string, world: World): HistoryRange {
 async function resolve(session: Session, { first, last }: HistoryRange, context: CommandContext<typeof flags>) {
   const from = first && (await revisionOf(session, first, context));
   const to = last && (await revisionOf(session, last, context));
+  // A single time, as opposed to a period, selects the revision that was current then.
   const isSpan = first?.kind === "time" && (last?.kind !== "time" || last.text !== first.text);
   return { first: from !== undefined && isSpan ? from + 1n : from, last: to };
 }
@@ -201,6 +202,7 @@ async function lastChanges(
   return rows;
 }
 
+/** `compacted` is the compaction revision, or 0n. `authors` has the time and client of each known revision. */
 type HistoryMetadata = { readonly compacted: bigint; readonly authors: ReadonlyMap<bigint, ChangeNote> };
 
 function formsOf(rows: readonly Row[], { compacted, authors }: HistoryMetadata): Forms {

@@ -4,7 +4,10 @@ import type { Difference } from "./changes.js";
 import type { ConditionalWrite } from "./conditional-writes.js";
 import { isKubernetesObject } from "./kubernetes-object.js";
 
-/** Returns the write that undoes a difference, or undefined if the value and the lease are unchanged. */
+/**
+ * Returns the write that turns a key's current state (`from`) into the state to restore (`to`), or undefined if the
+ * value and the lease are unchanged.
+ */
 export function writeFor(
   { key, from, to }: Difference,
   options: { readonly ignoresKubernetes: boolean },

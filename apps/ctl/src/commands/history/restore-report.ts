@@ -1,7 +1,7 @@
 import type { Forms } from "../../output/forms.js";
 import { printableText } from "../../output/printable-text.js";
 
-/** Prints what a restore does with each key, and the totals. */
+/** Prints what a restore does with each key, and the totals. A key that is "left" was skipped, and stays as it is. */
 export class RestoreReport {
   readonly #print: (forms: Forms) => void;
   readonly #isDryRun: boolean;

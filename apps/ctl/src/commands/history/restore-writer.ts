@@ -12,6 +12,7 @@ const transactionBytes = 1024 * 1024;
 export type WriterOptions = {
   readonly operationsMax: number;
   readonly isDryRun: boolean;
+  /** --include-leased: also delete, create, attach and detach the keys of live leases. */
   readonly includesLeased: boolean;
   readonly timeoutMs: number;
 };
@@ -50,6 +51,7 @@ export class RestoreWriter {
     await this.#commitBatch();
   }
 
+  /** Looks up the leases of the unchecked writes, and then skips, commits or batches each write. */
   async #check(): Promise<void> {
     const { leases, report } = this.#dependencies;
     const writes = this.#unchecked.splice(0);

@@ -87,7 +87,7 @@ appears: stop them before you restore objects that depend on each other.`,
 
 /**
  * Builds the error for a restore that stopped early: its cause, whether keys were changed, and how to continue or undo
- * it.
+ * it. `to` is the revision to restore, and `now` is the revision at which the restore began.
  */
 function stoppedFailure(
   cause: ClientError | CommandFailure,

@@ -38,6 +38,7 @@ export const memberAdd = defineCommand({
           .line(`ETCD_INITIAL_ADVERTISE_PEER_URLS=${quoteText(peerURLs.join(","))}`)
           .line('ETCD_INITIAL_CLUSTER_STATE="existing"');
       },
+      // With "as wanted", --hex decides whether IDs in JSON are hexadecimal.
       ...messageForms(MemberAddResponse, response, "as wanted"),
     };
   },

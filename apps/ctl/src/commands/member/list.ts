@@ -36,6 +36,7 @@ The items in it are ID, Status, Name, Peer Addrs, Client Addrs, Is Learner.`,
           page.field("IsLearner", isLearner).line();
         }
       }),
+      // With "as wanted", --hex decides whether IDs in JSON are hexadecimal.
       ...messageForms(MemberListResponse, response, "as wanted"),
     };
   },

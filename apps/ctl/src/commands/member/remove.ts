@@ -22,6 +22,7 @@ export const memberRemove = defineCommand({
     const response = await session.call(rpcs.memberRemove, { ID }, { timeoutMs });
     return {
       simple: (page) => page.line(memberMessage(ID, "removed from", response.header)),
+      // With "as wanted", --hex decides whether IDs in JSON are hexadecimal.
       ...messageForms(MemberRemoveResponse, response, "as wanted"),
     };
   },

@@ -57,6 +57,7 @@ function integrityOf({ members }: IntegrityResponse, id: bigint) {
   return members.find(({ memberId }) => memberId === id)?.integrity;
 }
 
+/** Polls until the member is no longer repairing, and has counted more than the `repairs` that it had before. */
 async function awaitRepair(
   session: Session,
   { memberId, repairs }: Readonly<{ memberId: bigint; repairs: bigint }>,

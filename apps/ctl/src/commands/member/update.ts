@@ -21,6 +21,7 @@ export const memberUpdate = defineCommand({
     const response = await session.call(rpcs.memberUpdate, { ID, peerURLs: checkPeerUrls(peerUrls) }, { timeoutMs });
     return {
       simple: (page) => page.line(memberMessage(ID, "updated in", response.header)),
+      // With "as wanted", --hex decides whether IDs in JSON are hexadecimal.
       ...messageForms(MemberUpdateResponse, response, "as wanted"),
     };
   },

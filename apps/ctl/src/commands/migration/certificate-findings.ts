@@ -7,7 +7,10 @@ const ports = [
   { urls: "clientURLs", certFlag: "--cert-file", caFlag: "--trusted-ca-file" },
 ] as const;
 
-/** Checks the members' certificates for properties that Quorate rejects. A cluster without TLS has no findings. */
+/**
+ * Checks the certificates of an etcd cluster's members for properties that Quorate rejects. `survey` is the result of
+ * contacting each member. A cluster without TLS has no findings.
+ */
 export async function certificateFindings(survey: ClusterSurvey): Promise<Finding[]> {
   const targets = [...survey.reached, ...survey.unreached].flatMap((one) =>
     ports.flatMap(({ urls, certFlag, caFlag }) =>

@@ -10,6 +10,7 @@ import { peerFindings } from "./peer-findings.js";
 import { releaseFindings } from "./release-findings.js";
 import { clusterVersionOf, connectWithoutArguments, nameOf, type ClusterSurvey, surveyCluster } from "./survey.js";
 
+/** A migration replaces the members of a running etcd cluster by Quorate members, one "swap" at a time. */
 export const migrationCheck = defineCommand({
   name: "check",
   short: "Checks whether Quorate can safely join an etcd cluster",

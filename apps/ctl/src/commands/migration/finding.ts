@@ -1,4 +1,4 @@
-/** One line of `migration check`. */
+/** One line of `migration check`, which tests whether Quorate members can replace those of an etcd cluster. */
 export type Finding = Readonly<{
   check:
     | "versions"

@@ -5,6 +5,7 @@ import { nameOf, type ReachedMember, type ClusterSurvey } from "./survey.js";
 const withoutHost = "GET /version HTTP/1.1\r\n\r\n";
 const http2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 const settingsFrame = "\x04";
+/** Matches a flag that makes etcd verify its peers' certificates, unless its value is false or empty. */
 const verifyingFlag = /^--?(peer-(?:client-cert-auth|trusted-ca-file))(?:$|=(?!(?:false|f|0|)$))/i;
 
 const finding = (result: Finding["result"], message: string): Finding => ({ check: "peers", result, message });
@@ -43,6 +44,7 @@ async function proxyFinding(survey: ClusterSurvey, one: ReachedMember, url: stri
   );
 }
 
+/** Reports an etcd member whose peer certificate comes from --peer-auto-tls. */
 async function generatedCertificateFinding(survey: ClusterSurvey, one: ReachedMember): Promise<Finding | undefined> {
   const { peerURLs } = one.member;
   const [url] = peerURLs;

@@ -4,7 +4,7 @@ import { nameOf, type ReachedMember, type ClusterSurvey } from "./survey.js";
 
 /**
  * Checks that the data fits into the etcd members' quota after conversion to Quorate's format, at the worst-case
- * growth.
+ * growth, which is the factor `conversionGrowthMax`.
  */
 export async function quotaFinding(survey: ClusterSurvey): Promise<Finding> {
   const finding = (result: Finding["result"], message: string): Finding => ({ check: "quota", result, message });

@@ -1,9 +1,10 @@
 import { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "@quorate/common/internal";
 import type { Finding } from "./finding.js";
 
+/** The newest minor version of etcd 3 whose clusters Quorate can join. */
 const newestMinor = 7;
 
-/** These cannot occur while authentication is disabled. */
+/** The differences in behaviour between etcd releases that cannot occur while authentication is disabled. */
 const needingAuthentication: readonly EtcdDifference[] = [
   etcdDifference.txnReadPermission,
   etcdDifference.nestedPermission,
@@ -45,6 +46,7 @@ function unsafeRelease(release: string): Finding[] {
   return [];
 }
 
+/** Reports a difference if any of the members' releases, `sorted` from old to new, still has the old behaviour. */
 function behaviour(difference: EtcdDifference, sorted: readonly string[], hasAuth: boolean): Finding[] {
   const older = sorted.filter((release) => fixedIn(difference, release) !== undefined);
   const upgrade = older.map((release) => fixedIn(difference, release)).at(-1);

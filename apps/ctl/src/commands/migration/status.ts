@@ -24,6 +24,8 @@ import {
   surveyCluster,
 } from "./survey.js";
 
+// A migration replaces the members of a running etcd cluster by Quorate members, one at a time. A comparison checks by
+// their hashes that all members have the same data.
 /**
  * The default timeout of a comparison. Scanning a large database takes many minutes, and the member limits each scan
  * itself.
@@ -50,6 +52,7 @@ nothing, with each other and with etcd 3.5.16 or later.`,
     const queried = quorate.find(({ member }) => !member.isLearner) ?? quorate[0];
     if (queried === undefined) return formsOf(await statusOfEtcd(survey, compare), "not-started", hint);
     const timeoutMs = compare ? comparisonTimeoutOf(context) : context.timeoutMs;
+    // A comparison is declared as a write, so that the client does not retry it as it would a read.
     const rpc = compare ? ({ ...rpcs.migrationStatus, effect: "write" } as const) : rpcs.migrationStatus;
     const status = await session.call(rpc, { compareHashes: compare }, { endpoint: queried.endpoint, timeoutMs });
     return formsOf(status, phases[status.phase] ?? "none", hint);

@@ -5,6 +5,7 @@ import type { ReachedMember, ClusterSurvey } from "./survey.js";
 const historyEvents = 1000;
 /** A watch returns a past event immediately, so this timeout indicates the end of the event history. */
 const eventTimeoutMs = 2000;
+/** The sentence that is appended if the check is inconclusive. */
 const fallback = "Quorate refuses to take over a store that has any.";
 
 type V2Page = Readonly<{ node?: { key?: string; modifiedIndex?: number; nodes?: readonly { key: string }[] } }>;

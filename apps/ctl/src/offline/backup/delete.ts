@@ -23,6 +23,7 @@ stay until they are deleted with this command. After an interruption, run it aga
       if (deleted !== undefined && deleted === defaultTimeline(catalog) && !context.flags.force) {
         throw badArguments(`timeline ${timelineId} is the one that is restored by default; --force deletes it anyway`);
       }
+      // A candidate is a timeline that is neither a copy nor replaced, and so may be the intended one.
       if (deleted !== undefined && isCandidate(deleted) && !context.flags.force) {
         throw badArguments(
           `timeline ${timelineId} may be the intended one; choose another with "backup set-default" first, or pass --force`,

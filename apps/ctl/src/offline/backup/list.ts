@@ -1,5 +1,6 @@
 // A backup archive holds timelines, each of which is one continuous history of a cluster. A timeline consists of bases
-// (full copies of the database) and segments of the Raft log. A range is a span that can be restored without a gap.
+// (full copies of the database) and segments of the Raft log. A range is a span that can be restored without a gap. A
+// mark is a position in a timeline: a log index with its revision and time.
 import { restartRevision, type RestoreRange, type Timeline } from "@quorate/backup";
 import {
   allRanges,

@@ -11,7 +11,7 @@ import type { World } from "../../world.js";
 import { withFileFailures } from "../file-failure.js";
 import { offlineValues, requireArguments } from "../offline-flags.js";
 
-/** The flags of every command that reads an archive. */
+/** The flags of every command that reads an archive, the bucket or directory of a continuous backup. */
 export const archiveFlags = {
   "key-file": { kind: "string", help: "file with the key of an encrypted archive" },
   "s3-addressing": {
@@ -28,13 +28,14 @@ export const archiveFlags = {
 
 export type OpenArchive = Readonly<{
   archive: Archive;
+  /** The archive's timelines, each of which is one continuous history of a cluster. */
   catalog: readonly Timeline[];
   timelineId: string | undefined;
   /** Throws if a signal has arrived, also during synchronous work just before. */
   throwIfInterrupted(): Promise<void>;
 }>;
 
-/** The listing reports its progress every 256 names. */
+/** Garbage is collected once in this many progress reports. The archive's listing makes one every 256 names. */
 const collectEverySteps = 64;
 
 /** V8 would wait for 8 MiB of garbage, and as much again accumulates while it marks the heap in steps. */
@@ -101,11 +102,15 @@ export async function withArchive<T>(
   }
 }
 
-/** Loads the server's state machine lazily, because only the commands that replay the log need it. */
+/**
+ * Loads the function that opens a database with the server's state machine, to replay the archived log into it. It is
+ * loaded lazily, because few commands need it.
+ */
 export async function loadReplica(world: World) {
   world.tuneForArchive?.("replaying");
   return (await import("@quorate/state-machine/replay")).openReplica;
 }
 
 export const timeText = ({ timeMs }: Pick<Mark, "timeMs">): string => new Date(timeMs).toISOString();
+/** A mark is a position in a timeline: a log index with its revision and time. */
 export const markJson = (mark: Mark) => ({ revision: mark.revision, time: timeText(mark), index: mark.index });

@@ -10,7 +10,11 @@ const barColumns = 20;
 const barOf = (fraction: number): string =>
   `[${"#".repeat(Math.floor(fraction * barColumns)).padEnd(barColumns, ".")}] ${String(Math.floor(fraction * 100)).padStart(3)}%`;
 
-/** Shows progress on standard error: one changing line on a terminal, otherwise a line for each step and every two seconds. */
+/**
+ * Shows the progress of a restore or verification on standard error: one changing line on a terminal, otherwise a line
+ * for each step and every two seconds. A step is a phase, such as reading a base (a full copy of the database) or
+ * replaying the log.
+ */
 export class StepProgress {
   readonly #world: World;
   readonly #terminal: Progress;

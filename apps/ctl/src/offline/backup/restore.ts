@@ -1,5 +1,6 @@
 // Point-in-time restore from a backup archive. A timeline is one continuous history of a cluster. The restore takes one
-// of its bases (a full copy of the database) and replays the archived Raft log up to the requested point.
+// of its bases (a full copy of the database) and replays the archived Raft log up to the requested point. A mark
+// describes such a point by its log index, revision and time.
 import { type Mark, type Plan, planRestore, restorePoint } from "@quorate/backup";
 import { describeMark, restoredFromKey, restoredRevisionKey, timelineNameOf } from "@quorate/backup/internal";
 import { checkTarget, restoreBuiltDatabase } from "@quorate/datadir/internal";
@@ -67,6 +68,7 @@ function etcdMinorOf(context: Context): number | undefined {
   return parseEtcdVersion(context.flags["etcd-version"]);
 }
 
+/** Carries out a plan. `rule` decides by how much the revision of a restored member is raised. */
 async function restorePlan(
   context: Context,
   { archive, throwIfInterrupted }: OpenArchive,

@@ -14,6 +14,7 @@ import type { World } from "../../world.js";
 export async function writeSnapshotFile(
   path: string,
   work: Readonly<{
+    /** Provides the database to convert, using the empty directory `scratch` if needed. @returns its path. */
     build(scratch: string): Promise<string>;
     throwIfInterrupted(): Promise<void>;
     etcdMinor?: number | undefined;

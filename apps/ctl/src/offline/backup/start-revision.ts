@@ -17,10 +17,16 @@ export const revisionFlags = {
 
 type Context = Pick<CommandContext<typeof revisionFlags>, "flags" | "isGiven"> & Readonly<{ flags: MemberFlags }>;
 
-/** Chooses the revision of a restored member. `flags` are the arguments that give other members the same revision. */
+/**
+ * Chooses the revision of a restored member. `bumpFrom` returns the amount to add to the restored revision, and `flags`
+ * are the arguments that give other members the same revision.
+ */
 export type RevisionRule = Readonly<{ bumpFrom(revision: number): number; flags: readonly string[] }>;
 
-/** @throws CommandFailure, also from `bumpFrom`. */
+/**
+ * @param catalog the histories in the backup archive. By default, the member starts above all of their revisions.
+ * @throws CommandFailure, also from `bumpFrom`.
+ */
 export function revisionRuleOf(context: Context, catalog: readonly Timeline[]): RevisionRule {
   const { flags } = context;
   if (context.isGiven("bump-revision")) {

@@ -9,7 +9,7 @@ export const targetFlags = {
   "to-time": { kind: "string", help: "restore the state at this time, in RFC 3339: 2031-03-09T14:03:00Z" },
 } as const satisfies FlagTable;
 
-/** @throws CommandFailure */
+/** The point in a backup's history that the flags ask to restore. @throws CommandFailure */
 export function restoreTargetOf(context: Pick<CommandContext<typeof targetFlags>, "flags" | "isGiven">): Target {
   const { flags } = context;
   if (Object.keys(targetFlags).filter((name) => context.isGiven(name)).length > 1) {

@@ -42,6 +42,7 @@ The result is written to the archive, where the cluster reads it for "backup sta
         progress.end();
         rmSync(directory, { recursive: true, force: true });
       });
+      // `spare` lists the problems of objects that no restore depends on.
       for (const { message } of results.flatMap(({ spare }) => spare))
         context.warn(`No restore needs it, but ${message}.`);
       // The cluster's status must not show the result for a timeline that is not its own.

@@ -89,7 +89,8 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
 
   return {
     addRole(role) {
-      // The caller would expect a role without permissions.
+      // The role `root` is built in and allows everything, whereas the caller expects a new role to have no
+      // permissions.
       if (role === rootName) throw new AuthError({ code: "auth/role-exists" });
       store.addRole(role);
     },

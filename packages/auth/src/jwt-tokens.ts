@@ -11,8 +11,9 @@ export type JwtTokensOptions = Readonly<{
   /** How long a token lasts. Default 300_000. */
   ttlMs?: number;
   /**
-   * The size of the cache of verified tokens. Verifying a signature costs a hundred times a request's budget. Default
-   * 10_000.
+   * The size of the cache of verified tokens. Verifying a signature takes about a hundred times the CPU time that a
+   * whole
+   * request should. Default 10_000.
    */
   rememberedMax?: number;
 }>;
@@ -94,7 +95,7 @@ export class JwtTokens implements TokenProvider {
     if (!Number.isFinite(revision) || revision < 0) return undefined;
     if (exp !== undefined && (typeof exp !== "number" || nowSeconds >= exp)) return undefined;
     if (nbf !== undefined && (typeof nbf !== "number" || nowSeconds < nbf)) return undefined;
-    // Outside issuers use a huge revision for a token that no change of permissions outdates.
+    // External token issuers use a huge revision for a token that must stay valid when permissions change.
     const identity = {
       user: username,
       revision: Math.min(Math.trunc(revision), Number.MAX_SAFE_INTEGER) as AuthRevision,

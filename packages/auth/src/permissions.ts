@@ -15,7 +15,8 @@ export class Permissions {
     const write: KeyRange[] = [];
     for (const name of user.roles) {
       for (const { access, range } of findRole(name)?.grants ?? []) {
-        // Older etcd releases store such ranges. An empty key does not mean "from the first key".
+        // Older etcd releases store invalid ranges, which grant nothing. An empty start key does not mean "from the
+        // first key".
         if (!isGrantable(range)) continue;
         if (access === Access.read || access === Access.readWrite) read.push(range);
         if (access === Access.write || access === Access.readWrite) write.push(range);

@@ -27,6 +27,7 @@ type Token = { identity: Identity; expiresAtMs: number };
 export class SimpleTokens implements TokenProvider {
   readonly isReplicated = true;
   readonly #options: SimpleTokensOptions;
+  /** The caller's own object, from which `tokensMax` is read at each login, so that the caller can change it. */
   readonly #givenOptions: Partial<SimpleTokensOptions>;
   readonly #clock: Pick<Clock, "monotonicMs">;
   /** In the order of issue. */

@@ -49,6 +49,7 @@ export function createLeases(options: LeasesOptions = {}, ports: LeasesPorts = {
 class LocalLeases implements Leases {
   readonly #lessor = new Lessor({
     minTtlSeconds: 0,
+    // The lessor may scan for expired leases at every tick, because the timer fires only when one is due.
     lookIntervalMs: 0,
     checkpointIntervalSeconds: Number.POSITIVE_INFINITY,
   });
@@ -59,6 +60,7 @@ class LocalLeases implements Leases {
   readonly #onEnd: LeasesOptions["onEnd"];
   #timer: Timer | undefined;
   #isClosed = false;
+  /** The number of `onEnd` calls that are on the stack. */
   #notificationDepth = 0;
 
   constructor({ onEnd, saved = "[]" }: LeasesOptions, ports: LeasesPorts) {

@@ -4,7 +4,7 @@ import type { LeaseId } from "@quorate/common";
 export type LeaseEvent =
   | { kind: "granted"; id: LeaseId; ttlSeconds: number }
   | { kind: "renewed"; id: LeaseId; ttlSeconds: number }
-  /** `wasProposed` is true if this member, as the primary, had reported the lease as expired. */
+  /** `wasProposed` is true if this member, as the primary (the leader), had reported the lease as expired. */
   | { kind: "revoked"; id: LeaseId; keyCount: number; wasProposed: boolean }
   /** `ids` were returned for revocation. `again` counts those that had been returned before. */
   | { kind: "expired"; ids: readonly LeaseId[]; again: number }

@@ -14,13 +14,19 @@ import { ProposalsInFlight } from "./proposals-in-flight.js";
 
 /** The time between two scans for expired leases and due checkpoints, as in etcd. */
 const scanIntervalMs = 500;
-/** A coarse timer may be about 100 ms late. If that counted as a pause, leases would never age. */
+/**
+ * The least lateness of a scan that counts as a pause of the process, during which leases do not age. A coarse timer
+ * may be about 100 ms late, and if that counted, leases would never age.
+ */
 const pauseMinMs = 200;
 /** A request that has waited this long for apply is rejected, because a stalled leader is about to be replaced. */
 const applyWaitMs = 1000;
 /** Limits the checkpoints before a leadership transfer, because the transfer and the next leader must wait for them. */
 const transferCheckpointsMax = 50_000;
-/** Checkpoints that one entry clears. */
+/**
+ * The most checkpoints that one entry clears. A renewal must clear its lease's checkpoint, the remaining TTL in the
+ * log.
+ */
 const clearedPerEntryMax = 1000;
 
 /** The settings of a `LeaseExpiry`. */
@@ -68,7 +74,10 @@ export class LeaseExpiry {
   #applyWaits: ApplyWait[] = [];
   /** The leases whose checkpoints the next entry clears. */
   #toClear: LeaseId[] = [];
-  /** Once `index` is applied, every proposal for these leases has been applied or dropped. */
+  /**
+   * Once `index` is applied, every earlier proposal for these leases has been applied or dropped, so the entry that
+   * clears their checkpoints can be proposed again.
+   */
   #barrier: Readonly<{ index: LogIndex; leases: Set<LeaseId> }> | undefined;
 
   constructor(lessor: Lessor, options: LeaseExpiryOptions, ports: LeaseExpiryPorts) {
@@ -169,7 +178,8 @@ export class LeaseExpiry {
   }
 
   /**
-   * Renews a lease if that needs no waiting, which requires `hasLeaderLease` and `mayGrantOrRevoke` of the log.
+   * Renews a lease if that needs no waiting. This works only if the log implements `hasLeaderLease` and
+   * `mayGrantOrRevoke`.
    * @returns the TTL in seconds, or undefined if the caller must use `renew`.
    */
   renewNow(id: LeaseId): number | undefined {

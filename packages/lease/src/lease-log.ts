@@ -27,7 +27,10 @@ export interface LeaseLog {
   hasLeaderLease?(): boolean;
   /** False if no unapplied entry up to `commitIndex` grants or revokes this lease, so that its renewal need not wait for apply. Default: true. */
   mayGrantOrRevoke?(id: LeaseId): boolean;
-  /** True if no other member can take over. Such a leader renews leases even while it is stalled. Default: false. */
+  /**
+   * True if no other member can take over. Such a leader renews leases even while it cannot persist or apply entries.
+   * Default: false.
+   */
   isOnlyVoter?(): boolean;
   /** False while the log must carry no checkpoints. Existing ones are still cleared. Default: true. */
   acceptsCheckpoints?(): boolean;

@@ -5,7 +5,9 @@ import type { DeadlineItem } from "./deadline-heap.js";
 
 type LeaseDeadlineItem = DeadlineItem & { readonly lease: Lease };
 
-/** One lease in the table. The fields after `keys` are used only on the primary, and are not replicated. */
+/**
+ * One lease in the table. The fields after `keys` are used only on the primary (the leader), and are not replicated.
+ */
 export class Lease {
   readonly id: LeaseId;
   readonly ttlSeconds: number;
@@ -22,6 +24,7 @@ export class Lease {
   leastInFlightSeconds = 0;
   /** The longest time between two renewals on this primary. */
   longestRenewalGapMs = 0;
+  /** The lease's items in the lessor's two heaps: when it expires, and when its next checkpoint is due. */
   readonly expiry: LeaseDeadlineItem = { lease: this, dueMs: 0, heapIndex: undefined };
   readonly checkpoint: LeaseDeadlineItem = { lease: this, dueMs: 0, heapIndex: undefined };
 

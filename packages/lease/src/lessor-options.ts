@@ -4,7 +4,10 @@ export type LessorOptions = Readonly<{
   minTtlSeconds: number;
   /** Longer TTLs are rejected. Default 9_000_000_000. */
   maxTtlSeconds: number;
-  /** A checkpoint is proposed when a restart would give a lease back this much time. Default 300. */
+  /**
+   * A checkpoint (the remaining TTL, in the log) is proposed when a restart would otherwise extend a lease by this
+   * much. Default 300.
+   */
   checkpointIntervalSeconds: number;
   /**
    * Lowers that interval to a twentieth of the TTL, but not below this. It is raised again where many
@@ -19,7 +22,10 @@ export type LessorOptions = Readonly<{
   expiredPerLookMax: number;
   /** A proposal that has had no effect after this long is repeated. Default 7000: 5 s plus two election timeouts. */
   retryMs: number;
-  /** With this many leases or more a new primary spreads their deadlines. Default 1000. */
+  /**
+   * With this many leases or more, a new leader spreads their deadlines, so that they do not all expire at once.
+   * Default 1000.
+   */
   spreadFrom: number;
   /** Deadlines per second after spreading. Default 750. */
   spreadPerSecond: number;

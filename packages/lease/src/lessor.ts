@@ -247,7 +247,10 @@ export class Lessor {
     return runSteps(this.listInSteps());
   }
 
-  /** As `list`, in short steps. The result is the state at the first step. */
+  /**
+   * As `list`, but as a generator that yields often, so that other work can run. The result is the state when it
+   * starts.
+   */
   listInSteps(): Steps<LeaseId[]> {
     return listInOrder(this.#leases, 16_384);
   }
@@ -318,7 +321,10 @@ export class Lessor {
     this.#time.setSuspended(nowMs, { isSuspended: false });
   }
 
-  /** Lowers the option `gapMaxMs`, for a caller that knows how often it passes the time. */
+  /**
+   * Lowers the option `gapMaxMs`: a longer gap between two calls with `nowMs` counts as a pause, during which leases do
+   * not age.
+   */
   limitGaps(gapMaxMs: number): void {
     checkNumber(gapMaxMs, "gapMaxMs");
     this.#time.limitGaps(gapMaxMs);

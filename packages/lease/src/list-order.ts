@@ -1,7 +1,10 @@
 import type { LeaseId, Steps } from "@quorate/common";
 import type { Lease } from "./lease.js";
 
-/** The IDs of leases by deadline and then by ID, as they are at the first step. A merge sort that yields after `stepMoves` moves. */
+/**
+ * Sorts the IDs of leases by deadline and then by ID, as they are when the generator starts. The merge sort yields
+ * after every `stepMoves` moves, so that other work can run.
+ */
 export function* listInOrder(leases: ReadonlyMap<unknown, Lease>, stepMoves: number): Steps<LeaseId[]> {
   const count = leases.size;
   const ids: LeaseId[] = [];

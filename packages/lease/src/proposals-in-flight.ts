@@ -1,14 +1,15 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
 import type { LeaseWork } from "./lessor.js";
 
+/** What an entry does to a lease: it clears the lease's checkpoint, or revokes the lease as expired. */
 type Effect = "cleared" | "expired";
 /** `index` is set when the entry has been committed. */
 type Proposal = { readonly id: number; index: LogIndex | undefined };
 
 /**
- * What this leader has last proposed for each lease in its term. A committed entry is certain to be
- * applied, also by any later leader before it counts time. So a renewal need not wait for apply,
- * which a large entry can delay for longer than a lease lives.
+ * What this leader has last proposed for each lease in its term. A committed entry is certain to be applied, and any
+ * later leader applies it before it sets the leases' deadlines. So a renewal need not wait for apply, which a large
+ * entry can delay for longer than a lease lives.
  */
 export class ProposalsInFlight {
   readonly #latest = new Map<LeaseId, Readonly<{ effect: Effect; proposal: Proposal }>>();

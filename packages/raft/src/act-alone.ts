@@ -25,7 +25,10 @@ export function actAlone(raft: RaftState, term: Term): void {
   if (waiting !== undefined) confirmReads(raft, leader, raft.id, waiting);
 }
 
-/** A pre-candidate does not count, because it may have led its term before. */
+/**
+ * Whether this member has persisted its own vote in this term. A pre-candidate does not count, because it may have led
+ * its term before.
+ */
 export function isOwnVoteStored({ role, id }: RaftState): boolean {
   return role.kind === "leader" || (role.kind === "candidate" && role.votes.has(id));
 }

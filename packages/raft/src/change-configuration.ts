@@ -206,7 +206,7 @@ export function restoreConfiguration(confState: ConfState): ConfState {
   return restored;
 }
 
-/** Equal as sets. */
+/** Whether two configurations are equal, regardless of the order of their members. */
 export function isSameConfiguration(a: ConfState, b: ConfState): boolean {
   const isSame = (left: readonly MemberId[], right: readonly MemberId[]): boolean =>
     countDifferences(new Set(left), new Set(right)) === 0;

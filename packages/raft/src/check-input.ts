@@ -1,5 +1,5 @@
-// Run-time checks of what a driver passes in. A member ID that is a number instead of a bigint
-// equals no other ID, so such a cluster would wait forever without an error.
+// Run-time checks of the arguments that the driver (the code that runs a `RaftNode`) passes in. A member ID that is a
+// number instead of a bigint equals no other ID, so such a cluster would wait forever without an error.
 import { checkBytes, checkType, type MemberId } from "@quorate/common";
 import { checkArray, checkOneOf } from "@quorate/common/internal";
 import type { ConfChange } from "./conf-change.js";

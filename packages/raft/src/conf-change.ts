@@ -2,7 +2,7 @@ import type { LogIndex, MemberId, Term } from "@quorate/common";
 
 /**
  * The membership of the cluster. In a joint configuration `votersOutgoing` is not empty, and a decision needs a
- * majority of both halves. This package keeps every list in ascending order.
+ * majority of both halves, `voters` and `votersOutgoing`. This package keeps every list in ascending order.
  * @see Ongaro, Consensus: Bridging Theory and Practice, chapter 4.
  */
 export type ConfState = Readonly<{

@@ -7,8 +7,9 @@ import { isPromotable, leaderOf, type RaftState } from "./raft-state.js";
 import { broadcastAppend } from "./replicate.js";
 
 /**
- * Handles an election timeout. A member whose apply is stalled skips the first timeout, so that a healthy member wins
- * if one can. It campaigns at the next timeout, because it may have the only log that can win.
+ * Handles an election timeout. A member that cannot apply entries (`stalledOn` is "apply") skips the first timeout, so
+ * that a healthy member wins if one can. It campaigns at the next timeout, as a last resort, because it may have the
+ * only log that can win.
  */
 export function electionTimedOut(raft: RaftState): void {
   const hadLeader = leaderOf(raft) !== undefined;
@@ -44,6 +45,7 @@ export function startElection(
   }
 }
 
+/** The most bytes of entries that are read at a time in the search for a conf change. */
 const scanBytes = 1_048_576;
 
 /**
@@ -71,6 +73,7 @@ function campaign(raft: RaftState, kind: "pre-vote" | "vote" | "transfer"): void
   for (const voter of votersOf(raft.confState)) {
     if (voter === raft.id) {
       // Like any other vote, the candidate's own vote counts only once it is persisted.
+      // `after` keeps the vote's position among the messages that wait for the same write.
       const after = outbox.sendAfterPersist.length;
       outbox.selfAcks.push({ kind: kind === "pre-vote" ? "pre-vote" : "vote", term, after });
     } else if (kind === "pre-vote") {

@@ -1,7 +1,7 @@
 import { assert, type LogIndex } from "@quorate/common";
 import type { Entry } from "./entry.js";
 
-/** Below this many freed slots the array is not moved. */
+/** The array is not compacted while fewer slots than this are unused at its front. */
 const freedSlotsMin = 1024;
 
 /**

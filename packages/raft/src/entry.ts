@@ -6,7 +6,7 @@ export type EntryId = Readonly<{ index: LogIndex; term: Term }>;
 /** "normal" entries hold application data (none in a new leader's first entry). The others hold a membership change. */
 export type EntryKind = "normal" | "conf-change" | "conf-change-v2";
 
-/** One entry of the replicated log. `data` is never changed by either side once handed over. */
+/** One entry of the replicated log. Neither Raft nor the application may modify `data` once it has been handed over. */
 export type Entry = Readonly<{ index: LogIndex; term: Term; kind: EntryKind; data: Uint8Array }>;
 
 /** An entry that has no index and term yet. `proposalId` is chosen by the caller and is never sent to other members. */
@@ -15,7 +15,7 @@ export type ProposedEntry = Readonly<{ kind: EntryKind; data: Uint8Array; propos
 /** What must survive a crash besides the entries. `vote` is the member that has this term's vote. */
 export type HardState = Readonly<{ term: Term; vote: MemberId | undefined; commit: LogIndex }>;
 
-/** Bytes that limits count for an entry above its data: index, term, kind and length in the codec, rounded up. */
+/** The bytes that size limits add to an entry's data for its encoded index, term, kind and length, rounded up. */
 export const entryOverheadBytes = 16;
 
 /** What an entry counts against limits on messages and on committed entries, in bytes. */

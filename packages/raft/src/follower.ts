@@ -62,6 +62,7 @@ function commitTo(raft: RaftState, index: LogIndex): void {
 
 /**
  * Handles a heartbeat. The leader caps its commit index at this follower's match index, so it is safe to adopt.
+ * The response repeats `read`, the number of the newest ReadIndex request that the leader wants confirmed.
  * @throws RaftError "raft/log-lost" when storage has lost entries that were acknowledged.
  */
 export function receiveHeartbeat(

@@ -1,6 +1,6 @@
 import { assert, type LogIndex } from "@quorate/common";
 
-/** How much may be on its way to one follower. */
+/** The limits on the unacknowledged appends to one follower. */
 export type InflightLimits = Readonly<{ messagesMax: number; bytesMax: number }>;
 
 type Inflight = { last: LogIndex; bytes: number };

@@ -3,7 +3,7 @@ import { membersOf } from "./conf-change.js";
 import { restoreConfiguration } from "./change-configuration.js";
 import type { RaftState } from "./raft-state.js";
 
-/** Replaces the configuration, and with it what is derived from it. */
+/** Replaces the configuration and the member list that is derived from it. */
 export function installConfiguration(raft: RaftState, confState: ConfState): void {
   raft.confState = confState;
   raft.members = membersOf(confState);

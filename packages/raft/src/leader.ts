@@ -67,6 +67,8 @@ function handleAppendAccepted(
   if (advanceCommit(raft, leader, member)) broadcastCommit(raft, leader);
   else {
     if (member !== raft.id && progress.canBumpCommit(raft.log.committed)) sendAppend(raft, leader, member);
+    // A follower that forwarded a proposal may now be the only one that its quorum lacks. It then gets the commit index
+    // in advance (an early commit).
     broadcastEarlyCommit(raft, leader);
   }
   if (member === raft.id) return;
@@ -85,6 +87,7 @@ function reportStateChange(raft: RaftState, peer: MemberId, progress: Progress, 
   if (state !== before) raft.outbox.events.push({ kind: "peer-changed", term: raft.term, peer, state });
 }
 
+/** `read` is the number of the newest ReadIndex request that the response confirms, if any. */
 export function receiveHeartbeatResponse(
   raft: RaftState,
   leader: Leader,
@@ -108,7 +111,9 @@ export function handleUnreachable(raft: RaftState, peer: MemberId): void {
   reportStateChange(raft, peer, progress, "replicate");
 }
 
-/** Compacted entries that `peer` waits for can be sent now. */
+/**
+ * The driver has loaded the compacted entries that `peer` needs, for example from its disk, so they can be sent now.
+ */
 export function handleEntriesLoaded(raft: RaftState, peer: MemberId): void {
   const { role } = raft;
   if (role.kind !== "leader" || !role.progress.has(peer)) return;
@@ -116,8 +121,8 @@ export function handleEntriesLoaded(raft: RaftState, peer: MemberId): void {
 }
 
 /**
- * Records the outcome of a snapshot transfer. Appends pause until the next response, which shows whether it was
- * applied.
+ * Records the outcome of a snapshot transfer. Appends pause until the peer's next response, which shows whether it has
+ * applied the snapshot.
  */
 export function handleSnapshotStatus(
   raft: RaftState,

@@ -3,9 +3,9 @@ import type { Snapshot } from "./conf-change.js";
 import type { Entry } from "./entry.js";
 
 /**
- * Synchronous access to the entries that the driver has persisted (`Storage` in etcd's Raft). The entries of a
- * `persist` request must be readable by the time its `done` is stepped. Adding them sooner is harmless, because the
- * unstable log takes precedence.
+ * Synchronous access to the entries that the driver, the code that runs a `RaftNode`, has persisted (`Storage` in
+ * etcd's Raft). The entries of a `PersistRequest` must be readable by the time its `done` is passed to `step`. Adding
+ * them sooner is harmless, because the unstable log takes precedence.
  *
  * Reads must not fail. Entries that are no longer in memory count as compacted, and a follower that needs them gets a
  * snapshot unless the driver provides `CompactedEntries`.
@@ -31,7 +31,8 @@ export interface CompactedEntries {
   term(index: LogIndex): Term | undefined;
   /**
    * Entries for `member` from `from` on, at most `maxBytes` by `entryBytes`, but at least one.
-   * @returns "loading" when the driver will step "entries-loaded" later; undefined when the member is to get a snapshot.
+   * @returns "loading" if the driver will pass "entries-loaded" to `step` later; undefined if the member needs a
+   * snapshot.
    */
   entries(member: MemberId, from: LogIndex, maxBytes: number): readonly Entry[] | "loading" | undefined;
 }

@@ -7,12 +7,14 @@ import type { ReadState } from "./ready.js";
 
 const emptyList: readonly never[] = Object.freeze([]);
 
-/** What an outbox hands over. */
+/** The output that has accumulated for one `Ready`. */
 export type OutboxContents = Readonly<{
   sendNow: readonly Envelope[];
   sendAfterPersist: readonly Envelope[];
+  /** This member's own votes and acknowledgements, which count only once they are persisted. */
   selfAcks: readonly OwnPromise[];
   readStates: readonly ReadState[];
+  /** The error details of the inputs that were rejected, such as dropped proposals. */
   refused: readonly RaftFault[];
   events: readonly RaftEvent[];
 }>;

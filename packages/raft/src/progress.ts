@@ -12,7 +12,10 @@ export class Progress {
   readonly inflights: Inflights;
   /** True if the member has responded since the last quorum check. */
   isActive: boolean;
-  /** The index of the last proposal that this member forwarded. It gets early commits until that index is committed. */
+  /**
+   * The index of the last proposal that this member forwarded. Until that index is committed, the member gets early
+   * commits: it is told in advance the commit index that will hold once it has persisted the entries sent to it.
+   */
   lastForwardedIndex = 0 as LogIndex;
   #state: ProgressState = "probe";
   #match: LogIndex;

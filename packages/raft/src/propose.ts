@@ -20,7 +20,7 @@ export function proposeData(
   return propose(raft, { entries: [{ kind: "normal", data, proposalId }], from: undefined });
 }
 
-/** A change of the configuration. */
+/** Proposes a configuration change. */
 export function proposeConfChange(
   raft: RaftState,
   input: Readonly<{ change: ConfChange; proposalId?: number | undefined }>,
@@ -56,6 +56,7 @@ function dropReasonOf(errorDetail: RaftFault): ProposalDropReason {
   return errorDetail.code === "raft/proposal-dropped" ? errorDetail.reason : "uncommitted-limit";
 }
 
+/** The number of entries, from the first one on, that fit within the limit on uncommitted bytes. */
 function countFitting(raft: RaftState, leader: Leader, entries: readonly ProposedEntry[]): number {
   const max = raft.settings.uncommittedBytesMax;
   let bytes = leader.uncommittedBytes;
@@ -126,6 +127,7 @@ function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): R
     leader.pendingConfIndex = pendingBefore;
     return drop(raft, proposal, "uncommitted-limit");
   }
+  // The forwarding follower will be sent the commit index of these entries in advance (see early-commit.ts).
   if (raft.settings.isCommitForetold && proposal.from !== undefined) {
     const progress = leader.progress.get(proposal.from);
     if (progress !== undefined) progress.lastForwardedIndex = raft.log.lastIndex;
@@ -135,8 +137,8 @@ function proposeAsLeader(raft: RaftState, leader: Leader, proposal: Proposal): R
 }
 
 /**
- * Whether the other voters could form a quorum without this member once they apply the change. Acting alone is unsafe
- * then.
+ * Whether the other voters could form a quorum without this member once they apply the change. It is then unsafe for
+ * this leader to count as a quorum by itself (`soloQuorum`, see act-alone.ts).
  */
 function allowsQuorumWithoutSelf({ id, confState: { voters } }: RaftState, entry: ProposedEntry): boolean {
   const change = decodeConfChange(entry.kind, entry.data);

@@ -37,7 +37,7 @@ export function jointVote(halves: VoterHalves, voteOf: (voter: MemberId) => bool
   return incoming === "lost" || outgoing === "lost" ? "lost" : "pending";
 }
 
-/** Reused by every call: the function is not re-entrant and the array never leaves it. */
+/** The sort buffer of `majorityCommitted`. All calls can share it, because that function is not re-entrant. */
 const scratch: number[] = [];
 
 /**

@@ -36,7 +36,7 @@ export type RaftFault =
       proposalId: number | undefined;
       from: MemberId | undefined;
     }
-  /** The log has an empty entry in its place. */
+  /** The leader has appended an empty entry instead of the conf change. */
   | {
       code: "raft/conf-change-refused";
       reason: ConfChangeRefusal;
@@ -55,7 +55,10 @@ export type RaftFault =
   | { code: "raft/invalid-options"; problem: string }
   /** The input of a decoder is invalid at `offset`. */
   | { code: "raft/malformed"; subject: string; offset: number; problem: string }
-  /** The leader holds this member's acknowledgement of an entry that its log no longer has. It must not go on under its id. */
+  /**
+   * The log has lost an entry that this member had acknowledged to the leader. The member must not continue under its
+   * ID.
+   */
   | { code: "raft/log-lost"; acknowledged: LogIndex; lastIndex: LogIndex }
   /** The log source was asked for an entry that is compacted, or that it never had. */
   | { code: "raft/compacted"; index: LogIndex; firstIndex: LogIndex }

@@ -2,7 +2,7 @@ import type { LogIndex, MemberId, Term } from "@quorate/common";
 import type { ConfState } from "./conf-change.js";
 import type { ConfChangeRefusal } from "./raft-error.js";
 
-/** What happened, for logs, spans and tests. Nothing depends on an event being looked at. */
+/** A notable step of the protocol, reported for logs, spans and tests. The application may ignore all events. */
 export type RaftEvent =
   | { kind: "became-follower"; term: Term; leader: MemberId | undefined }
   | { kind: "became-pre-candidate"; term: Term }

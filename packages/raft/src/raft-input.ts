@@ -3,7 +3,7 @@ import type { ConfChange } from "./conf-change.js";
 import type { EntryId, ProposedEntry } from "./entry.js";
 import type { RaftMessage } from "./message.js";
 
-/** The inputs of `RaftNode.step`. */
+/** The inputs of `RaftNode.step`. To "step" an input is to pass it there, which the driver (the node's caller) does. */
 export type RaftInput =
   /** Advances the logical clock, in which all timeouts are measured. */
   | { kind: "tick" }
@@ -15,8 +15,8 @@ export type RaftInput =
   /** Requests a read index. The result is a `ReadState` with the same context. The request can be lost, so retry it. */
   | { kind: "read-index"; context: Uint8Array }
   /**
-   * Stepped periodically. If a quorum-only read has been waiting since the previous one, all members are asked to
-   * confirm it.
+   * Stepped periodically. If a quorum-only read (one that only the fastest followers were asked to confirm) has been
+   * waiting since the previous such input, all members are asked to confirm it.
    */
   | { kind: "confirm-reads" }
   | { kind: "message"; from: MemberId; message: RaftMessage }

@@ -6,7 +6,10 @@ import { UnstableLog } from "./unstable-log.js";
 
 /** The options of a `RaftLog`. */
 export type RaftLogOptions = Readonly<{
-  /** Committed entries that are handed out and not yet applied, in bytes by `entryBytes`; one entry may always go. */
+  /**
+   * The limit on committed entries that were returned in a `Ready` and are not applied yet, by `entryBytes`. A single
+   * entry may exceed it.
+   */
   applyingBytesMax: number;
   /** True: entries are handed out for application in the same Ready that asks to store them. */
   mayApplyUnstable: boolean;
@@ -114,7 +117,7 @@ export class RaftLog {
     return this.#lastSent.entries;
   }
 
-  /** Adds entries after cutting what conflicts with them. */
+  /** Appends entries, after truncating the existing ones that conflict with them. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -140,7 +143,7 @@ export class RaftLog {
     return { index: 0 as LogIndex, term: undefined };
   }
 
-  /** Never goes back. @returns true when it moved. */
+  /** Raises the commit index to `index`, but never lowers it. @returns true if it has advanced. */
   commitTo(index: LogIndex): boolean {
     if (index <= this.#committed) return false;
     assert(index <= this.lastIndex, "the commit index does not pass the end of the log");
@@ -148,7 +151,7 @@ export class RaftLog {
     return true;
   }
 
-  /** Takes a received snapshot in the place of everything. */
+  /** Replaces the whole log with a received snapshot. */
   restore(snapshot: Snapshot): void {
     this.#lastSent = undefined;
     this.unstable.restore(snapshot);

@@ -81,7 +81,7 @@ export class RaftNode {
     return this.#raft.role.kind === "leader";
   }
 
-  /** True from an accepted "act-alone" until that ends. */
+  /** True while this leader counts as a quorum by itself, which an "act-alone" input has permitted. */
   get isActingAlone(): boolean {
     const { role } = this.#raft;
     return role.kind === "leader" && role.soloQuorum !== undefined;
@@ -116,7 +116,8 @@ export class RaftNode {
   }
 
   /**
-   * On a leader, the highest index that any member may have applied. With early commit it can exceed the commit index.
+   * On a leader, the highest index that any member may have applied. It can exceed the commit index because of early
+   * commit, in which a follower is told in advance the commit index that holds once it has persisted its entries.
    */
   get furthestCommit(): LogIndex {
     return readIndexOf(this.#raft);
@@ -126,7 +127,10 @@ export class RaftNode {
     return this.#raft.confState;
   }
 
-  /** Turns early commit on or off. The precondition of `isCommitForetold` must hold on all members. */
+  /**
+   * Turns early commit (the option `isCommitForetold`) on or off. It requires that all members apply only persisted
+   * entries.
+   */
   foretellCommits(isCommitForetold: boolean): void {
     const { settings } = this.#raft;
     assert(!isCommitForetold || !settings.mayApplyUnstable, "entries are stored before a foretold commit applies them");

@@ -23,7 +23,7 @@ export type RaftStart =
    */
   | Readonly<{ kind: "bootstrap"; peers: readonly Readonly<{ member: MemberId; context: Uint8Array }>[] }>;
 
-/** The options of a `RaftNode`. Use `Infinity` to disable a byte limit. */
+/** The options of a `RaftNode`, whose caller is called its driver. Use `Infinity` to disable a byte limit. */
 export type RaftOptions = Readonly<{
   id: MemberId;
   start: RaftStart;
@@ -35,7 +35,10 @@ export type RaftOptions = Readonly<{
   isPreVoteOn?: boolean;
   /** A leader that does not hear from a quorum steps down, and one that does is not challenged. Default true. @see section 6.2. */
   isCheckQuorumOn?: boolean;
-  /** "lease-based" trusts clocks to run at nearly the same speed; it needs check-quorum. Default "safe". @see section 6.4. */
+  /**
+   * How a leader serves ReadIndex requests. "safe" confirms each with a quorum. "lease-based" trusts clocks to run at
+   * nearly the same speed, and needs check-quorum. Default "safe". @see section 6.4.
+   */
   reads?: "safe" | "lease-based";
   /**
    * Which followers a leader asks to confirm a ReadIndex request. "few" makes quorum-only reads, which go only to the
@@ -72,7 +75,7 @@ export type RaftOptions = Readonly<{
   isConfChangeValidationOn?: boolean;
   /**
    * A leader that is removed or demoted steps down as soon as it has applied that. Default false: it goes on, without counting
-   * itself, until the host has handed leadership over, so that the others learn that the change is committed.
+   * itself, until the application has handed leadership over, so that the others learn that the change is committed.
    */
   isStepDownOnRemovalOn?: boolean;
   /**

@@ -16,6 +16,7 @@ export type RaftState = {
   settings: RaftSettings;
   readonly random: RaftPorts["random"];
   readonly log: RaftLog;
+  /** The source of entries that are no longer in `log`, which a leader tries before it sends a snapshot. */
   compacted: CompactedEntries | undefined;
   readonly outbox: Outbox;
   readonly inflightLimits: InflightLimits;
@@ -26,7 +27,10 @@ export type RaftState = {
   /** Caches `membersOf(confState)`. Broadcasts use this order. */
   members: readonly MemberId[];
   electionElapsedTicks: number;
-  /** On a leader, the highest commit index that it has sent, including early commits. Reads must wait for it. */
+  /**
+   * On a leader, the highest commit index that it has sent in an append. Reads must wait for it. It can exceed
+   * `log.committed`, because a follower may be sent a commit index in advance (see early-commit.ts).
+   */
   earlyCommitIndex: LogIndex;
   /** The randomised timeout. */
   electionTimeoutTicks: number;
@@ -69,7 +73,7 @@ export function leaderOf(raft: RaftState): MemberId | undefined {
   }
 }
 
-/** The voters of which a leader needs a majority. */
+/** The voters of which a leader needs a majority: only itself while it is permitted to act alone (see act-alone.ts). */
 export function quorumVoters(raft: RaftState, leader: Leader): VoterHalves {
   return leader.soloQuorum ?? raft.confState;
 }

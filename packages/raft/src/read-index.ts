@@ -77,7 +77,10 @@ function fastestQuorum(raft: RaftState, leader: Leader): readonly MemberId[] {
   return result === "won" ? raft.members.filter(isFast) : raft.members;
 }
 
-/** Sends a heartbeat to all members if a quorum-only read is still unconfirmed since the previous call. */
+/**
+ * Sends a heartbeat to all members if a read that only `fastestQuorum` was asked to confirm has been waiting since the
+ * previous call.
+ */
 export function confirmStuckReads(raft: RaftState): void {
   const { role } = raft;
   if (role.kind === "leader" && role.reads.isStuck()) broadcastHeartbeat(raft, role);

@@ -59,6 +59,7 @@ export class ReadQueue {
     return isStuck;
   }
 
+  /** Holds a request back until the leader has committed an entry in its term. */
   wait(request: ReadRequest): void {
     this.#waiting.push(request);
   }

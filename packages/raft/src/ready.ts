@@ -24,7 +24,10 @@ export type PersistRequest = Readonly<{
    * False if no entries, term or vote changed, so the write need not be synced. A snapshot must be synced regardless.
    */
   mustSync: boolean;
-  /** Step this when the write, and all before it, is durable. Absent: nobody waits for it. */
+  /**
+   * Pass this to `RaftNode.step` when this write and all before it are durable. It is absent if nothing waits for the
+   * write.
+   */
   done: Persisted | undefined;
 }>;
 
@@ -33,7 +36,7 @@ export type PersistRequest = Readonly<{
  * is durable, but `sendAfterPersist` only afterwards.
  */
 export type Ready = Readonly<{
-  /** Present when it changed. */
+  /** Present only if the role or the leader has changed. */
   softState: SoftState | undefined;
   readStates: readonly ReadState[];
   persist: PersistRequest | undefined;
@@ -41,7 +44,7 @@ export type Ready = Readonly<{
   sendNow: readonly Envelope[];
   /** Votes and acknowledgements: promises that must survive a crash. `persist` is present when this is not empty. */
   sendAfterPersist: readonly Envelope[];
-  /** Apply once, in order, then step "applied". */
+  /** The committed entries. Apply each once, in order, and then pass an "applied" input to `RaftNode.step`. */
   committed: readonly Entry[];
   /** The rejected inputs, each with its reason. */
   refused: readonly RaftFault[];

@@ -1,3 +1,7 @@
+// The leader's side of log replication: appends, snapshots and heartbeats.
+//
+// With early commit (the option `isCommitForetold`), a follower that forwarded a proposal is sent in advance the commit
+// index that will hold once that follower has persisted the entries. See early-commit.ts.
 import { assert, type LogIndex, type MemberId } from "@quorate/common";
 import { type Entry, payloadBytes } from "./entry.js";
 import { commitIndexFor } from "./early-commit.js";
@@ -59,6 +63,7 @@ function maybeSendAppend(raft: RaftState, leader: Leader, to: MemberId, mayBeEmp
   const commit = commitIndexFor(raft, leader, to);
   raft.outbox.send(raft.id, to, { kind: "append", term: raft.term, previous: { index, term }, entries, commit });
   progress.recordSentAppend({ entries: entries.length, bytes: payloadBytes(entries), commit });
+  // The follower may apply up to `commit` before the leader has committed it, so reads must wait for that index.
   if (commit > raft.earlyCommitIndex) raft.earlyCommitIndex = commit;
   return true;
 }

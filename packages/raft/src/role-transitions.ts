@@ -27,6 +27,7 @@ function setRole(raft: RaftState, role: Role): void {
     raft.outbox.events.push({ kind: "transfer-ended", term: raft.term, to, reason: "lost-leadership" });
   }
   raft.role = role;
+  // The commit indexes that a leader has sent in advance (see early-commit.ts) matter only while it leads.
   raft.earlyCommitIndex = 0 as LogIndex;
   const leader = leaderOf(raft);
   if (leader !== before) raft.outbox.events.push({ kind: "leader-changed", term: raft.term, leader });

@@ -21,15 +21,16 @@ export type Leader = {
   readonly matchOf: (voter: MemberId) => LogIndex;
   readonly reads: ReadQueue;
   /**
-   * While the leader acts alone (see `actAlone`), this set of only itself replaces the voters in every quorum check.
+   * Set while an arbiter outside Raft permits the leader to be a quorum by itself (see `actAlone`). It contains only
+   * the leader, and replaces the voters in every quorum check.
    */
   soloQuorum: VoterHalves | undefined;
   heartbeatElapsedTicks: number;
   /** The target of the leadership transfer in progress. */
   transferee: MemberId | undefined;
-  /** At or above the newest conf change that may not be applied. */
+  /** An upper bound on the index of the newest conf change that may still be unapplied. */
   pendingConfIndex: LogIndex;
-  /** Payload of own entries that are not applied. */
+  /** The data bytes of the entries that this leader has appended and not yet applied. */
   uncommittedBytes: number;
 };
 

@@ -71,7 +71,10 @@ export class UnstableLog {
     for (let i = 0; i < entries.length; i++) this.entries.push(entries[i] as Entry);
   }
 
-  /** The log is stored up to `id`. Ignored unless this part still has exactly that entry. */
+  /**
+   * Drops the entries up to `id`, which are now stored. Does nothing if the unstable log no longer has exactly that
+   * entry.
+   */
   confirm(id: EntryId): void {
     if (this.entries.at(id.index)?.term !== id.term) return;
     this.entries.dropBefore((id.index + 1) as LogIndex);

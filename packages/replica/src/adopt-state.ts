@@ -11,8 +11,8 @@ type Parts = Readonly<{ context: Context; driver: Driver; requests: Requests }>;
 type Signal = AbortSignal | undefined;
 
 /**
- * Implements `Replica.adoptState`: checks the members, proposes the entry that begins an `Adoption`, and waits for its
- * end.
+ * Implements `Replica.adoptState`, which replaces the state of all members with that of the member `name`. It checks
+ * the members, proposes the entry that begins this `Adoption`, and waits for the adoption to end.
  */
 export async function adoptState(parts: Parts, name: string, signal: Signal): Promise<void> {
   const { driver } = parts;
@@ -52,7 +52,7 @@ async function findSource(driver: Driver, name: string, signal: Signal): Promise
   let voters = 0;
   for (const { id, role, report, ...member } of membersWithReports) {
     if (typeof report === "string" || report.id !== id || report.cluster === undefined) continue;
-    // Such a member would stop at the first entry of the adoption.
+    // A member of such an old version would stop at the first entry of the adoption.
     if (isTooOld(report)) throw failed(upgradeAdvice(member.name));
     if (member.name === name) source = { id, name, epoch: report.epoch };
     if (role === "voter") voters++;

@@ -7,14 +7,18 @@ import type { SnapshotFile } from "./snapshot-files.js";
 import { StateSummarizer, type StateSummary } from "./state-summary.js";
 
 /**
- * The member whose state is adopted. `epoch` identifies its incarnation, since another one might encode the state
- * differently.
+ * The member whose state is adopted. `epoch` identifies its incarnation (one run of its process), since another one
+ * might encode the state differently.
  */
 export type AdoptionSource = Readonly<{ id: string; name: string; epoch: number }>;
 
+/** `summary` is a fingerprint of the sent state, against which each member checks the state that it restores. */
 type FinalStep = Readonly<{ kind: "finish"; summary: StateSummary } | { kind: "cancel"; reason: string }>;
 type Step = Readonly<{ kind: "chunk" }> | FinalStep;
-/** A step counts only in the adoption that began at `index`, after exactly `position` chunks, so it can be resent. */
+/**
+ * A step is one log entry of an adoption. It counts only in the adoption that began at `index`, after exactly
+ * `position` chunks, so it can be resent.
+ */
 type PositionedStep = Step & Readonly<{ index: number; position: number }>;
 
 const chunkBytes = mebibyte;
@@ -34,7 +38,7 @@ export class Adoption {
   readonly #context: Context;
   readonly #index: number;
   readonly #propose: (data: Uint8Array) => void;
-  /** Views of log entries. Together they have the format of a snapshot file. */
+  /** The chunks received so far, as views of log entries. Together they have the format of a snapshot file. */
   readonly #chunks: Uint8Array[] = [];
   #unconfirmed: { data: Uint8Array; retryAtTicks: number; resolve(): void } | undefined;
   #sending: Promise<void> | undefined;
@@ -82,7 +86,7 @@ export class Adoption {
       this.#propose(this.#encode(this.#cancellation("has stopped sending its state")));
   }
 
-  /** Resolves when the machine is no longer being read. */
+  /** Resolves when this adoption no longer reads the user's state machine. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#unconfirmed?.resolve();

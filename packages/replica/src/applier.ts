@@ -18,15 +18,17 @@ import type { SnapshotHeader, StoredSnapshot } from "./storage.js";
 
 export type ApplierHost = Readonly<{
   proposals: Pick<Proposals, "applied" | "coveredBySnapshot" | "resend">;
-  /** Proposes a step of an `Adoption`. The proposal can be lost. */
+  /**
+   * Proposes an entry of an `Adoption`, which replaces all members' states with one member's. The proposal can be lost.
+   */
   propose(data: Uint8Array): void;
-  /** Serializes snapshots among the members. Without it, no snapshots are taken. */
+  /** Makes the members take their snapshots one at a time. Without it, no snapshots are taken. */
   turn: SnapshotMutex | undefined;
   /** Entries up to here were committed before this start. */
   replayIndex: number;
   /** @param change absent when a snapshot has replaced the member list. */
   membersChanged(change?: MemberChange): void;
-  /** `applied` has moved, and the machine can be read. */
+  /** `applied` has advanced, and the user's state machine can be read. */
   appliedAdvanced(): void;
   snapshotTaken(snapshot: StoredSnapshot): void;
 }>;
@@ -46,7 +48,9 @@ const overdueBytes = 64 * mebibyte;
  * The only caller of the user's state machine. It applies entries, takes snapshots and restores them, one at a time.
  */
 export class Applier {
+  /** The member list as of `applied`. */
   roster: MemberList = [];
+  /** The running hash of the commands' results, which members compare to detect divergence. */
   readonly outcomes: OutcomeHasher;
   adoption: Adoption | undefined;
   applied: EntryId = { index: 0 as LogIndex, term: 0 as Term };
@@ -59,11 +63,13 @@ export class Applier {
   readonly #id: string;
   #queue: Entry[] = [];
   #toRestore: StoredSnapshot | undefined;
+  /** The membership change that may be applied next, because the log has been synced since it was committed. */
   #syncedChange: Entry | undefined;
   #bytesSinceSnapshot = 0;
   #isSnapshotRequested = false;
   /** The latest entry that belongs to an adoption. */
   #adoptionIndex = 0;
+  /** True while a snapshot reads the state, so that no command may change it. */
   #isCapturing = false;
   #snapshotRetryMs = Number.NEGATIVE_INFINITY;
   #saving: Promise<void> | undefined;
@@ -92,7 +98,10 @@ export class Applier {
     this.#wake();
   }
 
-  /** Raft has the snapshot's configuration already, so waiting entries must not be applied: they could undo it. */
+  /**
+   * Queues a snapshot for restoring, and drops the waiting entries. Raft already has the snapshot's configuration,
+   * which they could undo.
+   */
   install(snapshot: StoredSnapshot): void {
     this.#queue = [];
     this.queuedBytes = 0;
@@ -165,6 +174,9 @@ export class Applier {
     if (!this.isRestoring) this.#host.appliedAdvanced();
   }
 
+  /**
+   * Warns if the replayed commands up to `index` had other results than those whose hash was stored before the restart.
+   */
   #checkReplay(index: number): void {
     const { storage, warn } = this.#context;
     if (index !== storage.digest?.index) return;
@@ -274,8 +286,8 @@ export class Applier {
   }
 
   /**
-   * Whether the record belongs to this member's current incarnation, so that its `sequence` counts this process's
-   * proposals.
+   * Whether the record belongs to this member's current incarnation (this run of its process), so that its `sequence`
+   * counts this process's proposals.
    */
   #isOwnIncarnation(record: MemberRecord): boolean {
     const { storage, settings } = this.#context;

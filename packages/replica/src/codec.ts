@@ -7,7 +7,7 @@ export type Codec<Value> = Readonly<{
   decode(bytes: Uint8Array): Value;
 }>;
 
-/** JSON that refuses what it would change, such as a `Map`, a `Date` or `NaN`. */
+/** A JSON codec that rejects values that would not survive the round trip, such as a `Map`, a `Date` or `NaN`. */
 export const jsonCodec: Codec<unknown> = {
   encode(value) {
     const text = JSON.stringify(value); // first, because it detects cycles

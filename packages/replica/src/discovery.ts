@@ -15,8 +15,9 @@ const pollTicks = electionTicks / 2;
 const unknownPeerPollTicks = 3 * electionTicks;
 
 /**
- * Polls the other processes while this one has no data or no leader. Their reports let it bootstrap the cluster, learn
- * that it was removed, and explain in timeout errors why requests do not complete.
+ * Polls the other processes while this one has no data or no leader. Their status reports, whose `roster` is the member
+ * list, let it bootstrap the cluster, learn that it was removed, and explain in timeout errors why requests do not
+ * complete.
  */
 export class Discovery {
   readonly #context: Context;
@@ -32,7 +33,10 @@ export class Discovery {
   #hasWarned = false;
   #creating: Promise<void> | undefined;
 
-  /** @param removed `mayStop` is true once the others no longer need this member's vote. */
+  /**
+   * @param removed called when this member learns of its removal. `mayStop` is true once the others no longer need its
+   * vote.
+   */
   constructor(context: Context, driver: Driver, removed: (mayStop: boolean) => void) {
     this.#context = context;
     this.#driver = driver;

@@ -7,8 +7,9 @@ import { ReplicaError } from "./replica-error.js";
 import type { MemberListChange } from "./member-list.js";
 
 /**
- * Detects a nondeterministic state machine by comparing this member's hash of command outcomes (see `OutcomeHasher`) with
- * those of the other members. It reports a divergence, but never decides which member is right.
+ * Detects a nondeterministic state machine by comparing this member's digest, a running hash of the commands' results
+ * (see `OutcomeHasher`), with those of the other members. It reports a divergence (a `difference`), but never decides
+ * which member is right.
  */
 export class DivergenceDetector {
   /** The latest comparison with each member, by ID. */
@@ -16,6 +17,7 @@ export class DivergenceDetector {
   readonly #context: Context;
   readonly #driver: Driver;
   #reported: Divergence | undefined;
+  /** True while `#realignHashes` waits for its proposal. */
   #isAligning = false;
 
   constructor(context: Context, driver: Driver) {
@@ -35,6 +37,7 @@ export class DivergenceDetector {
     const known = [found, ...reports.map(({ difference }) => difference)].find((one) => outcomes.unresolved(one));
     if (known !== undefined && this.#driver.difference === undefined) this.#context.storage.saveDifference(known);
     this.report();
+    // `since` is the index at which a hash began. It differs if the hash has been restarted during the poll.
     if (own?.since === outcomes.save().since) this.#realignHashes(own, reports);
   }
 
@@ -47,7 +50,10 @@ export class DivergenceDetector {
     this.#context.warn(new ReplicaError("replica/members-differ", `${difference.description}; ${advice}`));
   }
 
-  /** Makes all members start a new hash at the same entry. The entry has the form of an addition, as in stored logs. */
+  /**
+   * Makes all members start a new hash at the same entry. For compatibility with stored logs, the entry is a membership
+   * change that adds this member again. With `keepsDifference`, a reported divergence stays unresolved.
+   */
   async reset({
     signal,
     keepsDifference,

@@ -34,10 +34,13 @@ import { decodeSnapshot, type RestartState, type StoredSnapshot, toRaftSnapshot 
 const backlogBytesMax = 32 * mebibyte;
 /** A leader that has finished none of its writes for this long lets another member lead. */
 const stallTicks = 3 * electionTicks;
-/** How often the outcome digest is persisted, so that replay after a crash can be checked against it. */
+/**
+ * How often the digest (the running hash of the commands' results) is persisted, so that replay after a crash can be
+ * checked against it.
+ */
 const digestTicks = 5 * electionTicks;
 
-/** Connects a Raft node to the storage, the peers, the machine and the user's requests. */
+/** Connects a Raft node to the storage, the peers, the user's state machine and the user's requests. */
 export class Driver {
   readonly node: RaftNode;
   readonly applier: Applier;
@@ -220,6 +223,7 @@ export class Driver {
     else this.#transferAttempts = 0;
     // While the applier is paused, a lack of progress does not mean that proposals were lost.
     if (!this.applier.isPaused) this.#proposals.tick();
+    // An adoption is a running `adoptState`, which replaces all members' states with one member's.
     this.applier.adoption?.tick(node.isLeader);
     this.#reads.tick();
     this.#snapshotMutex.tick();
@@ -393,7 +397,10 @@ export class Driver {
     return leader !== undefined && peerOf(leader) === peer;
   }
 
-  /** A leader limits the entries that it has not applied, so a long snapshot would hold up all members. */
+  /**
+   * Whether committed entries are piling up behind a paused applier. A leader limits the entries that it has not
+   * applied, so its long snapshot would hold up all members.
+   */
   #hasApplyBacklog(): boolean {
     return this.applier.isPaused && this.applier.queuedBytes >= backlogBytesMax;
   }

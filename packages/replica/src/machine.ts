@@ -12,7 +12,10 @@ type Commands<Command, Result> = {
    * The replica always passes exactly one. Other callers, such as a test, may omit it.
    */
   apply(command: Command, ...index: number[]): Result;
-  /** Called after `apply` has returned. Members compare what this returns, instead of the result itself. */
+  /**
+   * Members compare the results of `apply` to detect divergence. If this is set, they compare what it returns for each
+   * result instead.
+   */
   comparedValue?(result: Result): unknown;
 };
 
@@ -38,12 +41,13 @@ export type Machine<Command, Result, State> =
   | ValueMachine<Command, Result, State>
   | StreamingMachine<Command, Result, State>;
 
-/** Either kind of machine, with encoded snapshot records. */
+/** Adapts either kind of machine to one interface, in which a snapshot is a stream of encoded records. */
 export type RecordMachine = Readonly<{
   apply(command: unknown, index: number): unknown;
   comparedValue(result: unknown): unknown;
   /** Identifies `comparedValue` by its source text. Values of different functions are not compared. */
   comparisonMethod: number;
+  /** Computes a fingerprint of the current state, which shows whether a restore has reproduced the saved one. */
   summarize(signal: AbortSignal): Promise<StateSummary>;
   records(summarizer?: StateSummarizer): AsyncIterable<Uint8Array>;
   restore(records: AsyncIterable<Uint8Array>): Promise<void>;

@@ -9,7 +9,10 @@ export type MemberRecord = {
   readonly name: string;
   readonly address: string;
   role: "voter" | "learner" | "removed";
-  /** The member's incarnation, and the sequence number of its last applied proposal. Used to detect duplicates. */
+  /**
+   * The member's incarnation (it grows with each start), and the sequence number of its last applied proposal. Used to
+   * detect duplicates.
+   */
   epoch: number;
   sequence: number;
 };
@@ -20,6 +23,10 @@ export type MemberRecord = {
  */
 export type MemberList = MemberRecord[];
 
+/**
+ * With `resetsOutcomes`, the entry also restarts the hash of command results that members compare. `keepsDifference`
+ * then leaves a reported divergence unresolved.
+ */
 export type MemberListChange = Readonly<
   | { kind: "add"; id: string; name: string; address: string; resetsOutcomes?: true; keepsDifference?: boolean }
   | { kind: "promote" | "remove"; id: string }

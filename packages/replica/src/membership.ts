@@ -109,7 +109,7 @@ export class Membership {
     throw new ReplicaError("replica/timeout", "it has not caught up within an hour");
   }
 
-  /** Requests the process's report at every tick, until it responds or the request ends. */
+  /** Requests the named process's status report at every tick, until it responds or the request ends. */
   #pollUntilReachable(name: string, signal: Signal): Promise<PeerReport> {
     const { ports, settings } = this.#context;
     return this.#requests.open(0, signal, (request) => {

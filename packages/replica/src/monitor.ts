@@ -8,7 +8,10 @@ import { currentMembers, idOf } from "./member-list.js";
 
 const pollTicks = electionTicks / 2;
 
-/** Polls the other members for their applied index and outcome digest, for `status` and for divergence detection. */
+/**
+ * Polls the other members for their applied index and their digest (a running hash of the commands' results), for
+ * `status` and for divergence detection.
+ */
 export class Monitor {
   readonly #context: Context;
   readonly #driver: Driver;

@@ -72,7 +72,7 @@ async function openResources<Value>(
     const fatal = (error: Error): void => handleFatal(error);
     const { storage, restart } = await Storage.open(settings, { ...all, fatal }, system.disk === undefined);
     opened.push(() => storage.close());
-    // Nothing may be sent before this incarnation's epoch is on disk.
+    // Nothing may be sent before the new epoch, which distinguishes this start from earlier ones, is on disk.
     await Promise.race([storage.sync(), failed.promise]);
     const onFatal: Resources["onFatal"] = (handler) => {
       handleFatal = handler;

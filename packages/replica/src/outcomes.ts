@@ -7,7 +7,10 @@ type Hashes = Readonly<{
   since: number;
   /** Covers the outcomes of all commands after the index `since`. */
   hash: number;
-  /** Identifies the `comparedValue` behind `hash`: null if there were several, and absent in version 0.3. */
+  /**
+   * Identifies the user's `comparedValue` function, whose values `hash` covers: null if there were several, and absent
+   * in version 0.3.
+   */
   method?: number | null;
   /** Covers only which commands threw, whatever the method. Absent if an older version has applied some of them. */
   throws?: number | undefined;
@@ -78,6 +81,7 @@ export class OutcomeHasher {
     return { ...hashes, debt: this.#debt, resolvedAt: this.resolvedAt, isDiverged: false };
   }
 
+  /** Returns the divergence, unless a later `adoptState` or `resetComparison` has resolved it. */
   unresolved(difference: Divergence | undefined): Divergence | undefined {
     return difference !== undefined && difference.index >= this.resolvedAt ? difference : undefined;
   }
@@ -119,7 +123,10 @@ export class OutcomeHasher {
   }
 }
 
-/** In version 0.3, every new hash resolved the differences before it. */
+/**
+ * The index before which divergences count as resolved. Version 0.3 did not store it: there, each new hash resolved all
+ * earlier ones.
+ */
 export function resolvedAtOf(saved: SavedOutcomes | undefined): number {
   return saved?.resolvedAt ?? saved?.since ?? 0;
 }

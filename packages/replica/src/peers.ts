@@ -12,8 +12,9 @@ import type { SnapshotReader, SnapshotWriter } from "./snapshot-files.js";
 import { decodeSnapshot, type StoredSnapshot } from "./storage.js";
 
 /**
- * A pending request for the `SnapshotMutex`. The member with the lowest `last` snapshot index goes first. `isClaimed` is
- * its intent flag.
+ * A pending request for the `SnapshotMutex`, which lets one member at a time take a snapshot. The member with the
+ * lowest
+ * `last` snapshot index goes first. `isClaimed` is true while the member intends to go next, or is taking its snapshot.
  */
 export type SnapshotMutexRequest = Readonly<{ last: number; isClaimed: boolean }>;
 
@@ -31,19 +32,20 @@ export type PeerReport = Readonly<{
   roster: MemberList;
   /** The end of its log. */
   last: EntryId;
-  /** Its outcome digest at the requested index, if it has one. */
+  /** Its running hash of the commands' results at the requested index, if it has one. */
   digest?: OutcomeDigest | undefined;
   /** Present while it waits to take a snapshot, or takes one. */
   turn?: SnapshotMutexRequest | undefined;
-  /** Identifies its incarnation. */
+  /** Identifies this run of the process (its incarnation). It grows with each start. */
   epoch: number;
+  /** An unresolved divergence between members that the process knows of. */
   difference?: Divergence | undefined;
   isRecovering?: boolean;
 }>;
 
 export type MemberReport = PeerReport & Readonly<{ name: string }>;
 
-/** Versions before 0.4 report no incarnation. Later ones have the protocol of 0.6.0. */
+/** Versions before 0.4 report no `epoch`. All later ones speak the same protocol as 0.6.0. */
 export const isTooOld = (report: PeerReport): boolean => !("epoch" in report);
 
 export const upgradeAdvice = (name: string): string => `"${name}" runs a version before 0.6.0; upgrade through 0.6.0`;

@@ -4,10 +4,14 @@ import type { ProposedEntry } from "@quorate/raft";
 /**
  * A command or membership change as encoded in the log: a flags byte, the proposer's position in the member list (4
  * bytes), `epoch`, `sequence` and `previous` (6 bytes each), a trace and span ID if it is sampled, and the payload.
- * `epoch` identifies the proposer's incarnation and `sequence` numbers its proposals, which allows deduplication.
+ * `epoch` identifies one run of the proposer's process and `sequence` numbers its proposals, which allows
+ * deduplication.
  */
 export type Proposal = Readonly<{
-  /** The entry begins an `Adoption` or, with a `sequence` of 0, is a later step of one. */
+  /**
+   * The entry belongs to an `Adoption`, which replaces all members' states with one member's. It begins the adoption
+   * or, with a `sequence` of 0, continues it.
+   */
   isAdoption?: boolean | undefined;
   proposer: number;
   epoch: number;

@@ -5,7 +5,7 @@ import { encodeProposal } from "./proposal-codec.js";
 import { ReplicaError } from "./replica-error.js";
 import type { Request, Requests } from "./requests.js";
 
-/** A command, membership change or adoption that the user wants to commit. */
+/** A command, a membership change or the start of an `adoptState` (an adoption) that the user wants to commit. */
 export type Submission = Readonly<{
   payload: Uint8Array;
   isMembershipChange: boolean;
@@ -94,7 +94,7 @@ export class Proposals {
     this.#retryTicks = retryTicks;
   }
 
-  /** Completes the request of a proposal of this incarnation that has been applied. */
+  /** Completes the request of a proposal that this run of the process has made, and that has now been applied. */
   applied(sequence: number, result: unknown, error: ReplicaError | undefined): void {
     this.#resetTimer();
     const request = this.#pending.get(sequence)?.request;

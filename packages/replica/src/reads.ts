@@ -47,7 +47,7 @@ export class Reads {
     const traces: SpanContext[] = [];
     for (const read of this.#awaitingIndex)
       if (read.trace !== undefined && read.round === round) traces.push(read.trace);
-    // The epoch keeps a late response to an earlier incarnation from being accepted.
+    // The epoch differs with each start, so a late response to a request from before a restart is not accepted.
     return { context: Buffer.from(`${this.#epoch} ${round}`), traces };
   }
 

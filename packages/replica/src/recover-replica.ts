@@ -126,8 +126,8 @@ function findRejectionReason(
   const ownId = String(storage.id);
   const ownCluster = storage.snapshot?.cluster;
   for (const { name, cluster, roster: theirs } of reports) {
-    // Skip clusters that were never recovered, whose ID is that of their first member, and those that list this member,
-    // which precede its own.
+    // Skip a cluster that was never recovered, whose ID is that of its first member. Also skip one that lists this
+    // member, because that cluster is older than this member's own.
     if ([undefined, ownCluster, theirs[0]?.id].includes(cluster) || theirs.some(({ id }) => id === ownId)) continue;
     return `"${name}" is in a cluster that was already recovered; add "${settings.name}" to it with an empty directory`;
   }

@@ -158,7 +158,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
     this.#releaseEvents();
     this.#requests.stop(reason);
     const stopping = [this.#driver.stop(), this.#discovery.stop()];
-    // A microtask later, because the machine or the log may be the caller.
+    // Continue in a microtask, because the user's state machine or the WAL may be the caller and still be running.
     this.#closing = Promise.resolve().then(async () => {
       await Promise.allSettled([...stopping, this.#context.storage.close()]);
       await this.#release();

@@ -12,7 +12,10 @@ type FilePorts = Pick<Ports, "disk" | "random" | "turn">;
 const chunkBytes = 256 * 1024;
 const namePattern = /^[0-9a-f]{16}\.snapshot$/;
 
-/** The directory of snapshot files. Only the file that the log names counts; all others are leftovers. */
+/**
+ * The directory of snapshot files. Only the file that the WAL's last snapshot record names is in use; all others are
+ * leftovers.
+ */
 export class SnapshotFiles {
   readonly #directory: string;
   readonly #ports: FilePorts;

@@ -12,6 +12,10 @@ const waitTicksMax = 600 * electionTicks;
  * @see Lamport, The Mutual Exclusion Problem, part II: the one-bit algorithm.
  */
 export class SnapshotMutex {
+  /**
+   * This member's pending request, which the others see as `turn` in its status report. The lowest `last` snapshot
+   * index has priority.
+   */
   request: SnapshotMutexRequest | undefined;
   readonly #context: Context;
   readonly #requestMemberReports: () => Promise<readonly MemberReport[]>;

@@ -53,6 +53,9 @@ export async function restoreSnapshot(context: Context, snapshot: StoredSnapshot
   });
 }
 
+/**
+ * Warns if the fingerprint (`summary`) of the restored state differs from the one taken when the snapshot was saved.
+ */
 async function checkRestored(
   { settings, warn }: Context,
   { index, summary }: StoredSnapshot,

@@ -6,6 +6,7 @@ import { ValueHasher } from "./value-hash.js";
  */
 export type StateSummary = { hash: number; instances: number; bare: number; shared: number };
 
+/** A summary covers at most this many values of a state, nested ones included. */
 const partsMax = 100_000;
 const counted = [
   ["instances", "class instances"],

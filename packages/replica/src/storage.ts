@@ -28,7 +28,10 @@ export type SnapshotHeader = Readonly<{
   term: Term;
   cluster: string;
   roster: MemberList;
-  /** Absent in the first snapshot of a cluster, and in those of version 0.2. */
+  /**
+   * The running hash of the commands' results, which members compare to detect divergence. Absent in the first snapshot
+   * of a cluster, and in those of version 0.2.
+   */
   outcomes?: SavedOutcomes;
 }>;
 
@@ -36,7 +39,9 @@ export type SnapshotHeader = Readonly<{
 export type StoredSnapshot = SnapshotHeader &
   Readonly<{
     file: SnapshotFile;
-    /** Absent in snapshots of version 0.2. */
+    /**
+     * A fingerprint of the state, which shows whether a restore has reproduced it. Absent in snapshots of version 0.2.
+     */
     summary?: StateSummary;
     /** Added when the snapshot is recorded or sent, because a divergence can be detected after it was taken. */
     difference?: Divergence | undefined;
@@ -75,7 +80,7 @@ export class Storage {
   readonly #syncs = new Set<() => void>();
   #isClosed = false;
 
-  /** @param ports `disk` is used for the log unless `thread` is set. */
+  /** @param thread whether the WAL writes to the real disk from its own thread. Otherwise it uses `ports.disk`. */
   static async open(
     settings: Settings,
     ports: Ports & Pick<WalPorts, "fatal">,
@@ -98,7 +103,7 @@ export class Storage {
       const identity = jsonCodec.decode(recovered.metadata) as Identity;
       check(identity.name === name, `${directory} belongs to the member "${identity.name}", not to "${name}"`);
       const state = Buffer.from(recovered.state ?? new Uint8Array(epochBytes));
-      // The step is random so that a directory restored from an old copy does not repeat an epoch.
+      // The increment is random so that a directory restored from an old copy does not repeat an epoch.
       const epoch = state.readUIntBE(0, epochBytes) + random.integer(1, 2 ** 20);
       const storage = new Storage({ id: idOf(identity), epoch, files, wal, recovered });
       const hardState = state.length > epochBytes ? decodeHardState(state.subarray(epochBytes)) : undefined;

@@ -18,7 +18,7 @@ import { peerIdOf } from "./member-list.js";
 /** The handshake values of all replicas, distinct from any Quorate server's. The real cluster ID is in each frame. */
 const protocol = { cluster: 0x7265706c696361n as ClusterId, version: { server: "1.0.0", minCluster: "1.0.0" } };
 
-/** The machine's disk, except that syncing a new file does not block the event loop. */
+/** The real file system, except that syncing a new file does not block the event loop. */
 export class SnapshotDisk extends RealDisk {
   override open(path: string, mode: "create" | "read" | "write"): RealDiskFile {
     if (mode !== "create") return super.open(path, mode);

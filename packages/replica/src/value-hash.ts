@@ -19,7 +19,10 @@ export function mix(hash: number, word: number): number {
  * Hashes are stored and compared between members, so the algorithm is part of the data format.
  */
 export class ValueHasher {
-  /** The number of properties listed. JavaScript cannot list only some of an object's, so this has no limit. */
+  /**
+   * The number of property names that `Object.keys` has returned. It cannot return only some, so `partsMax` does not
+   * limit this cost.
+   */
   listed = 0;
   #remaining: number;
   #hash = 0;

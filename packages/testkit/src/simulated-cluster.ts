@@ -9,7 +9,7 @@ import { type DatabaseProgress, SimulatedMachine } from "./simulated-machine.js"
 import { reliableNetwork, type NetworkFaults, SimulatedNetwork } from "./simulated-network.js";
 import { SimulatedRandom } from "./simulated-random.js";
 
-/** The simulated environment of one incarnation of a member's process. */
+/** The simulated environment of one incarnation of a member, that is, of one run of its process. */
 export type MemberWorld = Readonly<{
   member: MemberId;
   clock: Clock;
@@ -34,7 +34,10 @@ export interface SimulatedProcess {
   stop(): Promise<void>;
   /** Closes the real files of a crashed process. Anything that it still writes is lost. */
   abandon(): Promise<void>;
-  /** The database's flushed and durable indexes, or undefined if there is no database. */
+  /**
+   * The log indexes up to which the database has written its file and has reported that as durable, or undefined if
+   * there is no database.
+   */
   databaseMark(): DatabaseProgress | undefined;
 }
 
@@ -122,6 +125,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
    */
   async start(member: MemberId, options: { clockFaults?: ClockFaults } = {}): Promise<boolean> {
     const machine = this.machine(member);
+    // `life` is the machine's running process, and a dark disk has lost power.
     assert(machine.life === undefined && !machine.disk.isDark, "a machine has power and runs one process");
     const { random } = machine;
     const startMs = random.integer(0, 1_000_000);

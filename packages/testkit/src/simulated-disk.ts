@@ -42,6 +42,7 @@ export class SimulatedDisk implements Disk {
   readonly #names = new DirectoryTree();
   #operations = 0;
   #writtenBytes = 0;
+  /** Counts the crashes and process kills. A file that was opened before the latest one is invalid. */
   #incarnation = 0;
   #losesPowerAt: number | undefined;
   #isPoweredOff = false;

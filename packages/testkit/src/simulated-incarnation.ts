@@ -11,8 +11,8 @@ export type ClockFaults = Readonly<{
 export const accurateClock: ClockFaults = { rate: 1, wallSkewMs: 0 };
 
 /**
- * One incarnation of a member's process. All timers, disk callbacks and messages reach the process through `enter`,
- * which queues them while it is paused and drops them once it has ended.
+ * One run of a member's process, from its start to its stop or crash. All timers, disk callbacks and messages reach
+ * the process through `enter`, which queues them while it is paused and drops them once it has ended.
  */
 export class SimulatedIncarnation {
   readonly clock: Clock;

@@ -12,7 +12,7 @@ export type LinkFault = Readonly<{
   frameBytesMax?: number;
   /** The bandwidth of each connection. */
   bytesPerSecond?: number;
-  /** Urgent frames always take the second connection. Otherwise they do only while the first is backlogged. */
+  /** Urgent frames always take the link's second connection. Otherwise they do only while the first is backlogged. */
   hasUrgentLane?: boolean;
   /** The fault comes and goes, beginning with a faulty period. */
   flap?: Readonly<{ faultyMs: number; healthyMs: number }>;
@@ -29,7 +29,10 @@ type Frame = Readonly<{ bytes: number; dueMs: number; stallMs: number; arrive: (
 type Channel = { frames: Frame[]; bytes: number; timer: Timer | undefined };
 type Ports = Readonly<{ clock: Clock; random: SimulatedRandom; timedOut: () => void }>;
 
-/** One direction of a link: two connections, each of which delivers in order or not at all. */
+/**
+ * One direction of the network path between two members. It has two connections (channels), one for ordered and one for
+ * urgent frames, each of which delivers in order or not at all.
+ */
 export class SimulatedLink {
   readonly #ports: Ports;
   readonly #channels: Record<MessageUrgency, Channel> = {
@@ -106,7 +109,7 @@ export class SimulatedLink {
     return stallMs;
   }
 
-  /** Goes packet by packet, so that a backlog passes as soon as the limit ends. */
+  /** Applies the bandwidth limit packet by packet, so that a backlog passes as soon as the limit is lifted. */
   #pace(channel: Pick<Channel, "timer">, bytes: number, done: () => void): void {
     const { bytesPerSecond } = this.#current();
     if (bytesPerSecond === undefined || bytes <= 0) return done();
@@ -132,7 +135,7 @@ export class SimulatedLink {
     } else if (this.blocks(frame.bytes)) {
       channel.timer = clock.after(nextMs - stalledMs, retry);
     } else if (stalledMs < frame.stallMs && this.#current().lossChance !== undefined) {
-      // Its retransmissions began while it waited for earlier frames.
+      // The frame's retransmissions began while it waited for earlier frames.
       channel.timer = clock.after(frame.dueMs + nextMs - clock.monotonicMs(), retry);
     } else {
       this.#pace(channel, frame.bytes, () => {

@@ -25,6 +25,7 @@ export class SimulatedMachine {
   readonly random: SimulatedRandom;
   /** The database directory of the current or the next process. */
   directory: string;
+  /** The process that currently runs on this machine, if any. */
   life: SimulatedIncarnation | undefined;
   /** The range from which the duration of each sync is drawn uniformly. */
   syncMs: Readonly<{ min: number; max: number }> = { min: 0, max: 0 };
@@ -37,6 +38,7 @@ export class SimulatedMachine {
   #durable = 0;
 
   constructor(
+    // `root` is the real directory for database files. `onDark` is called when the machine loses power.
     options: { member: MemberId; root: string; onDark: () => void },
     ports: { clock: Clock; random: SimulatedRandom },
   ) {

@@ -97,9 +97,9 @@ export class SimulatedNetwork {
       sendSeparately: (to, parts) => this.#send(endpoint, to, parts, "separate"),
       sendSnapshot: (to, snapshot, done) => this.#sendSnapshot(endpoint, to, snapshot, done),
       ask: (to, request, { timeoutMs }) => this.#request(endpoint, { to, request, timeoutMs }),
-      // A simulated link has no connection that could be replaced.
+      // `suspect` asks the real network to replace the connection to a silent peer. A simulated link has none.
       suspect: () => {},
-      // A rejection of the request is a response too.
+      // Probes whether the peer responds to a tiny request. A rejection of the request is a response too.
       passesSmallPackets: (to, timeoutMs) =>
         this.#request(endpoint, { to, request: Uint8Array.of(0), timeoutMs }).then(
           () => true,
@@ -201,6 +201,7 @@ export class SimulatedNetwork {
     return this.#links.get(from)?.get(to);
   }
 
+  /** The urgency "separate" always takes a link's second connection, so the frame does not wait behind ordered ones. */
   #send(endpoint: Endpoint, to: MemberId, parts: readonly Uint8Array[], urgency: MessageUrgency | "separate"): boolean {
     if (endpoint.isGone || !(endpoint.peers.has(to) || endpoint.callers.has(to))) return false;
     this.#sent += 1;

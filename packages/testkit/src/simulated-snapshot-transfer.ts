@@ -14,7 +14,7 @@ export interface SnapshotRoute {
   delivered(): void;
 }
 
-/** One incarnation of the receiving process. Its chunks never reach a later incarnation. */
+/** One run of the receiving process. Chunks that were sent to it never reach the process after a restart. */
 export interface SnapshotRecipient {
   isGone(): boolean;
   run(run: () => void): void;

@@ -45,12 +45,15 @@ export class BatchBuffer {
     return this.#used === batchRecordBytes;
   }
 
-  /** Whether `reset` would give up its memory. */
+  /** Whether the buffer has grown so large that `reset` will replace it with a small one. */
   get isOversized(): boolean {
     return this.#bytes.length > keptBytesMax;
   }
 
-  /** Adds a reset, entries and a state. @throws WalError "wal/too-much-pending"; nothing was added then. */
+  /**
+   * Adds the batch's records: its reset (a received snapshot that replaces the log), its entries and its opaque state,
+   * such as Raft's hard state. @throws WalError "wal/too-much-pending"; nothing was added then.
+   */
   add(batch: WalBatch): void {
     const { reset } = batch;
     let needed = this.#used + (batch.state === undefined ? 0 : recordBytes(checkedLength(batch.state)));

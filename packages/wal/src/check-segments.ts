@@ -39,6 +39,7 @@ export function* checkSegments(directory: string, { disk }: { disk: Disk }): Gen
           throw reader.corrupt(batch.at, batch.reason);
         }
         if (batch.kind !== "batch") break;
+        // A reset record is a received snapshot that has replaced all earlier entries.
         for (let record = 0; record < records.length; record++)
           isComplete &&= records.typeAt(record) !== RecordType.reset;
         yield batch.end - offset;
@@ -54,7 +55,10 @@ export function* checkSegments(directory: string, { disk }: { disk: Disk }): Gen
   return isComplete;
 }
 
-/** Other errors, such as a lack of file descriptors, say nothing about the segment. */
+/**
+ * Reports EIO as an unreadable segment. Other errors, such as a lack of file descriptors, say nothing about the
+ * segment.
+ */
 function asBadSector(cause: unknown, file: string): unknown {
   if (!(cause instanceof Error && "code" in cause && cause.code === "EIO")) return cause;
   return new WalError({ code: "wal/io", file, operation: "read", reason: cause.message }, { cause });
@@ -70,7 +74,7 @@ function openIfPresent(disk: Disk, path: string): SegmentReader | undefined {
   }
 }
 
-/** Whether a batch is still unreadable after a later one has proved that it was written and synced. */
+/** Whether a batch is still unreadable after the header of a later batch has proved that it was written and synced. */
 function staysBroken(disk: Disk, { reader, offset, checksum }: SegmentEnd): boolean {
   if (!reader.wasSyncedAt(offset)) return false;
   const again = openIfPresent(disk, reader.path);

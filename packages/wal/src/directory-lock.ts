@@ -29,9 +29,9 @@ export type LockOptions = Readonly<{
 }>;
 
 /**
- * Locks a directory against other owners, through the empty file `lock` in it. The operating system releases the lock when the
- * process ends. It waits for another owner without blocking the thread, and reports that after ten seconds: to the logger, or else
- * as a process warning.
+ * Locks a directory for exclusive use, through the empty file `lock` in it. The operating system releases the lock when
+ * the process ends. While another owner holds the lock, this function waits without blocking the thread, and reports
+ * the wait after ten seconds: to the logger, or else as a process warning.
  * @param directory exists and can be written to.
  * @throws WalError "wal/lock-aborted" when the signal came first, "wal/lock-failed" when the directory cannot be locked at all.
  */

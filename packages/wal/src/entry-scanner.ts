@@ -7,7 +7,10 @@ import type { WalEntry } from "./wal.js";
 /** The start of a batch, where a later scan can resume: segment number, byte offset and running checksum. */
 export type ScanPosition = Readonly<{ sequence: number; offset: number; checksum: number }>;
 
-/** The entries of one batch. One whose index does not follow the previous one replaces the log from there on. */
+/**
+ * The entries of one batch (one write). An entry whose index does not follow the previous one replaces the log from
+ * there on.
+ */
 export type ScannedBatch = Readonly<{
   position: ScanPosition;
   bytes: number;
@@ -20,7 +23,7 @@ export type ScannedBatch = Readonly<{
  * Reads the batches of a log that may be in use, in bounded memory. It begins in the segment that
  * holds entry `from`, at `position` if that is in this segment, and ends before the first batch that is
  * incomplete. It yields nothing if that segment has been deleted.
- * Entries are views into pieces of `chunkBytes`, 4 MiB by default.
+ * Entries are views into read buffers of `chunkBytes`, 4 MiB by default.
  * @throws WalError, and the disk's errors.
  */
 export function* scanEntries(

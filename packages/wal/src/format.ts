@@ -22,7 +22,11 @@ const batchDataBytes = 24;
 /** A record's data is shorter than this. */
 export const recordDataBytesMax = 2 ** 31;
 
-/** The record types. Type 0 marks the unused rest of a segment. */
+/**
+ * The record types. "state" holds the caller's opaque state, such as Raft's hard state. "snapshot" records that a
+ * snapshot is stored elsewhere, and "reset" that a received one replaces all entries. Type 0 marks the unused rest of a
+ * segment.
+ */
 export const RecordType = { batch: 1, metadata: 2, entry: 3, state: 4, snapshot: 5, reset: 6 } as const;
 
 /** Bytes a record with that much data takes: header, data, and one to eight bytes of padding. */
@@ -89,7 +93,7 @@ const nativeCopyBytesMin = 256;
 
 /**
  * Copies into shared memory. There `set` copies byte by byte unless source and target have the same alignment, which is
- * twelve times slower than a plain copy. A plain copy is safe because the appender holds the batch's lock.
+ * twelve times slower than a plain copy. A plain copy is safe because the appending thread holds the batch's lock.
  * `Buffer.copy` behaves like `set` in later versions of Node, whereas `fill` copies its pattern in one operation.
  */
 function copyData(bytes: Uint8Array, at: number, data: Uint8Array): void {

@@ -25,7 +25,9 @@ export class InlineWal implements Wal {
   #isBusy = false;
   #isScheduled = false;
   #releaseUpTo: LogIndex | undefined;
+  /** Set by `retireSegments` until the new segment, which supersedes the existing ones, is started. */
   #isRetiring = false;
+  /** Resolves the promise of `close`. */
   #closing: (() => void) | undefined;
   #isClosed = false;
   #hasFailed = false;

@@ -17,6 +17,7 @@ export class Instruments {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #tracer: Tracer | undefined;
+  /** Is told the duration of each sync, so that it can throttle other work on the disk. */
   readonly #pacing: WalPorts["pacing"];
   readonly #syncSeconds;
   readonly #writeSeconds;
@@ -53,7 +54,9 @@ export class Instruments {
     });
   }
 
-  /** Starts the spans of an append in the traces of its requests. Undefined when it has none. */
+  /**
+   * Starts the spans of an append in the traces of its requests (`batch.links`). Returns undefined if none is traced.
+   */
   beginAppend(batch: WalBatch): TracedAppend | undefined {
     if (this.#tracer === undefined || batch.links === undefined || batch.links.length === 0) return undefined;
     return new TracedAppend(batch, { tracer: this.#tracer, clock: this.#clock });

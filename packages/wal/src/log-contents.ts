@@ -23,8 +23,8 @@ export class LogContents {
   }
 
   /**
-   * Replays a segment. Its first batch repeats the metadata, state and snapshot of earlier ones. @throws WalError
-   * "wal/corrupt".
+   * Replays a segment. Its first batch repeats the metadata, state and snapshot of earlier segments.
+   * @throws WalError "wal/corrupt".
    */
   addSegment(reader: SegmentReader, records: VerifiedRecords): void {
     // The header of the first segment that is read determines the first index.
@@ -71,7 +71,7 @@ export class LogContents {
     return this.#entries[0]?.index === 1;
   }
 
-  /** All entries that are held. */
+  /** The entries that the replay has kept so far. */
   get entries(): readonly WalEntry[] {
     return this.#entries;
   }

@@ -16,9 +16,13 @@ const quietMs = 20;
 /** The interval at which an idle log checks that its segment file has not been removed or replaced. */
 const idleCheckMs = 1000;
 
+/** Nothing ever notifies this cell, so `Atomics.wait` on it sleeps for the whole timeout. */
 const sleepCell = new Int32Array(new SharedArrayBuffer(4));
 
-/** The main loop of the WAL thread. It uses no event loop, but blocks on disk I/O and on the appender's signal. */
+/**
+ * The main loop of the WAL thread. It uses no event loop, but blocks on disk I/O and on a signal from the appender, the
+ * thread that calls `Wal.append`.
+ */
 class WalThread {
   readonly #data: WalThreadData;
   readonly #batches: SharedBatchesConsumer;
@@ -27,6 +31,7 @@ class WalThread {
   #retry: (() => void) | undefined;
   #isStopped = false;
   #isClosing = false;
+  /** Set when `Wal.retireSegments` has asked for a new segment, so that the existing ones can be deleted. */
   #isRetiring = false;
   #releaseUpTo: LogIndex | undefined;
 

@@ -9,7 +9,7 @@ import { RealDisk } from "./real-disk.js";
 import type { Wal, WalPorts } from "./wal.js";
 import { ioError, WalError } from "./wal-error.js";
 
-/** Marks a log whose entries were never replaced, which `entries` relies on. */
+/** The WAL metadata that marks a log of `openLog`. Its entries are never overwritten, which `entries` relies on. */
 const metadata = Buffer.from("append-only");
 
 /**
@@ -61,7 +61,10 @@ class PromiseLog implements Log {
   readonly #pending = new Set<(error: Error) => void>();
   #lastIndex: number;
   #snapshot: LogRecord | undefined;
-  /** Unlike `#lastIndex` and `#snapshot`, these two indexes include the pending writes. */
+  /**
+   * The last appended index, and the last that a snapshot covers. Unlike `#lastIndex` and `#snapshot`, they include
+   * pending writes.
+   */
   #appendedIndex: number;
   #coveredIndex: number;
   #failure: Error | undefined;
@@ -181,7 +184,7 @@ function* readEntries(directory: string, from: number, to: number): Generator<Lo
   for (const { entries } of scanBatches(directory, from)) {
     for (const { index, data } of entries) {
       if (index !== next) continue;
-      // The copy keeps a retained entry from holding a whole piece of the file in memory.
+      // The copy keeps a retained entry from holding a whole read buffer in memory.
       yield { index, data: Buffer.from(data) };
       if (next++ === to) return;
     }

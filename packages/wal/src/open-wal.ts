@@ -98,6 +98,7 @@ async function open(options: WalOptions, ports: WalPorts, disk: Disk): ReturnTyp
     isNew: readResult === undefined,
     metadata: opened.tail.metadata,
     state: opened.tail.state,
+    // With `isWhole`, the entries start at index 1, so the caller needs no snapshot.
     snapshot: readResult?.isWhole === true ? undefined : opened.tail.snapshot,
     entries: readResult?.entries ?? [],
     repairedBytes: readResult?.torn?.bytes ?? 0,
@@ -105,6 +106,7 @@ async function open(options: WalOptions, ports: WalPorts, disk: Disk): ReturnTyp
   return { wal: start(settings, ports, disk, opened), recovered };
 }
 
+/** A segment's salt is repeated in each of its batch headers, so that client data cannot imitate a batch. */
 function randomSalt({ random = new RealRandom() }: WalPorts): number {
   return random.integer(0, 0xffffffff);
 }
@@ -158,7 +160,7 @@ function preallocate(
   tail: LogTail,
   { disk, file }: { disk: Disk; file: RealDiskFile },
 ): number {
-  // A file without holes was filled before the last stop.
+  // A file without holes was completely filled with zeros or batches before the log was last closed.
   if (file.allocatedBytes() >= file.size()) return file.size();
   const { directory } = settings;
   const { sequence, firstIndex } = tail.segments.at(-1) as Segment;
@@ -183,6 +185,7 @@ async function createLog(
 ): Promise<Opened> {
   const { directory, metadata, salt } = options;
   const segment: Segment = { sequence: 0, firstIndex: 0 as LogIndex };
+  // An existing directory is used as it is. A new one is built under a temporary name and then renamed.
   const isInPlace = disk.exists(directory);
   // Leftovers in this directory are deleted, so its name must not be one that an operator might give to an old log.
   const buildDirectory = isInPlace ? directory : `${directory}.quorate-tmp`;

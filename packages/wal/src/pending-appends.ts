@@ -4,6 +4,7 @@ import type { BatchReport, Instruments } from "./instruments.js";
 import type { WalBatch, WalEntry, WalSnapshot } from "./wal.js";
 import { WalError } from "./wal-error.js";
 
+/** `links` are the span contexts of the requests in the append, and `entries` is the number of its entries. */
 type Pending = { done: () => void; links: WalBatch["links"]; entries: number; traced: TracedAppend | undefined };
 
 /** The queue of appends that wait for the disk. It also checks that entry indexes have no gaps. */

@@ -2,7 +2,8 @@ import type { Disk, DiskFile } from "@quorate/common";
 import { isNoSpace } from "@quorate/common/internal";
 
 /**
- * Bytes that one step fills with zeros. With its sync, that took about a third of a millisecond on the measured disks.
+ * The bytes that one `prepareSlice` fills with zeros. With its sync, that took about a third of a millisecond on the
+ * measured disks.
  */
 const sliceBytes = 256 * 1024;
 /** Preallocated bytes to keep ahead of the write position while the log is busy. */
@@ -47,9 +48,9 @@ export class Preallocator {
   /** Set when preallocation finds the disk full. The log continues until a batch itself does not fit. */
   #isDiskFull = false;
   #averageBatchBytes = 0;
-  /** The last batch with entries was longer than a slice, or batches are long on average. */
+  /** True if the last batch with entries was larger than a slice, or if batches are large on average. */
   #hasLargeBatches = false;
-  /** Zeros that are written with one call. */
+  /** The number of zeros that one write call writes. */
   #chunkBytes = pageBytes;
 
   constructor(options: { directory: string; segmentBytesMax: number; preallocates: boolean }, disk: Disk) {
@@ -86,7 +87,7 @@ export class Preallocator {
     return this.#filled;
   }
 
-  /** Whether batches are about to overtake the zeros. */
+  /** Whether the write position `offset` is about to reach the end of the preallocated space. */
   isBehind(offset: number): boolean {
     if (!this.#isEnabled || this.#isDiskFull || this.#hasLargeBatches) return false;
     if (this.#filled < this.#segmentBytesMax && this.#filled - offset < leadBytes) return true;

@@ -9,6 +9,7 @@ import { ioError, WalError } from "./wal-error.js";
 
 /** What a log holds, and where it ends. */
 export type LogReadResult = Readonly<{
+  /** The state that a writer needs to continue the log. */
   tail: LogTail;
   entries: readonly WalEntry[];
   /** True if the entries start at index 1, so that no snapshot is needed. */

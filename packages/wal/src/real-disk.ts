@@ -37,6 +37,7 @@ export class RealDisk implements Disk {
 
   open(path: string, mode: "create" | "read" | "write"): RealDiskFile {
     const descriptor = openSync(path, flags[mode], 0o600);
+    // When run as root, give the new file to the user who owns the data in its directory.
     if (mode === "create") inheritOwner(path);
     return new RealDiskFile(descriptor);
   }
@@ -109,6 +110,7 @@ export class RealDiskFile implements DiskFile {
     return fstatSync(this.#descriptor).blocks * 512;
   }
 
+  /** Reads into `spare` if that buffer is large enough, and otherwise into a new one. */
   read(position: number, length: number, spare?: Uint8Array): Uint8Array {
     const bytes = spare !== undefined && spare.length >= length ? spare : Buffer.allocUnsafeSlow(length);
     let filled = 0;

@@ -39,7 +39,10 @@ export type SegmentLogPorts = Readonly<{
   disk: Disk;
   monotonicMs: () => number;
   randomUint32: () => number;
-  /** See `identifyFile`. Absent for a simulated disk, where no other process removes files. */
+  /**
+   * Returns the device and inode of a path (`identifyFile`). Absent for a simulated disk, where no other process
+   * removes files.
+   */
   identify?: ((path: string) => string | undefined) | undefined;
   /** The disk is full: `retry` has to be called after a pause, unless the log is closed first. */
   waitForSpace: (retry: () => void) => void;
@@ -186,7 +189,10 @@ export class SegmentLog {
     this.#purge();
   }
 
-  /** @see Wal.retireSegments. `ready` runs when the next batch may be written. */
+  /**
+   * Starts a new segment, and lets all earlier ones be deleted once released, regardless of `segmentsKept`. `ready`
+   * runs when the next batch may be written.
+   */
   retire(ready: () => void): void {
     this.#retiredSequence = this.#last().sequence;
     this.#cut(ready);
@@ -223,7 +229,9 @@ export class SegmentLog {
     return this.#preallocator.hasWork(this.#position.offset);
   }
 
-  /** Preallocates one slice. Batches may be written between calls. @returns whether to call it again. */
+  /**
+   * Preallocates a small part of a segment. Batches may be written between calls. @returns whether to call it again.
+   */
   preallocateSlice(): boolean {
     if (this.#hasFailed) return false;
     try {
@@ -256,6 +264,7 @@ export class SegmentLog {
     });
   }
 
+  /** Fills in the batch's header and checksums, and remembers its last snapshot record. */
   #seal(batch: BatchToWrite): void {
     this.#snapshot = this.#position.seal(batch) ?? this.#snapshot;
   }

@@ -16,7 +16,7 @@ import {
 } from "./format.js";
 import { WalError } from "./wal-error.js";
 
-/** Bytes read from a file at once. Entries are views into such a piece. */
+/** The bytes that are read from a file at once. Entries are views into such a chunk. */
 const chunkBytesDefault = 4 << 20;
 /** A torn write leaves whole sectors, or the end of one, with their previous contents, which are zeros. */
 const sectorBytes = 512;

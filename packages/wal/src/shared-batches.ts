@@ -1,3 +1,4 @@
+// Hands batches from the appender (the thread that calls `Wal.append`) to the WAL thread, which writes them.
 import { collectGarbage } from "@quorate/common";
 import { withCode } from "@quorate/common/internal";
 import { BatchBuffer } from "./batch-buffer.js";
@@ -8,9 +9,14 @@ import type { WalBatch, WalSnapshot } from "./wal.js";
  * fills, `takeCount` counts the batches taken, and `waiting` counts the threads that wait for `lock`.
  */
 const Word = { signal: 0, lock: 1, filling: 2, takeCount: 3, waiting: 4, slots: 8 } as const;
+/**
+ * The words of each slot. `generation` counts the buffers allocated for the slot, and `size` is the number of words.
+ */
 const SlotWord = { used: 0, appends: 1, mustSync: 2, generation: 3, size: 4 } as const;
+/** The values of the lock word: free, held by the appender (`owner`), or held by the WAL thread. */
 const Lock = { free: 0, owner: 1, thread: 2 } as const;
 const controlBytes = 128;
+/** The WAL thread forces a garbage collection once this many bytes of its buffers have been replaced by new ones. */
 const replacedBytesMax = 4 << 20;
 
 /**
@@ -147,7 +153,7 @@ function takeFilled(words: Int32Array): Filled | undefined {
   return { slot, used, appends, mustSync, generation };
 }
 
-/** A batch the log thread has taken; its bytes stay as they are until the next is taken. */
+/** A batch that the WAL thread has taken. Its bytes stay unchanged until the next batch is taken. */
 export type TakenBatch = { bytes: Uint8Array; used: number; appends: number; mustSync: boolean };
 
 /** The WAL thread's side of the double buffer. */

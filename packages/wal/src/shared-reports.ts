@@ -1,5 +1,5 @@
-// The WAL thread reports completed batches to the appender through a ring buffer in shared memory. Waking the appender
-// with a message instead would take a third longer.
+// The WAL thread reports completed batches to the appender (the thread that calls `Wal.append`) through a ring buffer
+// in shared memory. Waking the appender with a message instead would take a third longer.
 /** The report of a batch that has been written and, if required, synced. */
 export type ThreadReport = {
   appends: number;
@@ -82,7 +82,7 @@ export class SharedReportsReader {
   }
 }
 
-/** The log thread's side. */
+/** The WAL thread's side of the ring buffer. */
 export class SharedReportsWriter {
   readonly #words: Int32Array;
   readonly #numbers: Float64Array;

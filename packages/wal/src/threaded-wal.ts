@@ -11,7 +11,7 @@ import { SharedBatchesProducer, type SlotMemory } from "./shared-batches.js";
 import type { Wal, WalBatch, WalSnapshot, WalStats } from "./wal.js";
 import { WalError, type WalFault } from "./wal-error.js";
 
-/** Messages from the appender to the WAL thread. */
+/** Messages from the appender (the thread that calls `append`) to the WAL thread. */
 export type ToWalThread = SlotMemory | { kind: "release"; upTo: LogIndex } | { kind: "retire" } | { kind: "close" };
 
 /** Messages from the WAL thread to the appender. Batch reports use shared memory instead. */
@@ -20,12 +20,13 @@ export type FromWalThread =
   | { kind: "failed"; errorDetail: WalFault; cause: unknown }
   | { kind: "closed" };
 
-/** What the log thread starts with. */
+/** The `workerData` of the WAL thread. */
 export type WalThreadData = Readonly<{
   options: SegmentLogOptions;
   tail: LogTail;
   /** The end of the preallocated space in the last segment. */
   preallocatedUpTo: number;
+  /** The lock and the counters through which the two threads hand over batches. */
   control: SharedArrayBuffer;
   reports: SharedArrayBuffer;
   port: MessagePort;

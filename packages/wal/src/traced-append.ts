@@ -12,8 +12,8 @@ export function batchAttributes(report: Report, counts: Counts): Attributes {
 }
 
 /**
- * One append in the trace of each sampled request in it: `wal.append` from the call until it is as durable as it asked
- * for, and below that `wal.sync` for the sync that it shared.
+ * Traces one append in each of its sampled requests. A `wal.append` span lasts from the call until the append is
+ * complete, and its child `wal.sync` covers the sync that the append shared with others.
  */
 export class TracedAppend {
   readonly #ports: Readonly<{ tracer: Tracer; clock: Clock }>;
@@ -35,7 +35,7 @@ export class TracedAppend {
     const endMs = clock.wallMs();
     for (const span of this.#spans) {
       if (report.syncMs !== undefined) {
-        // The log thread reports only how long the sync took.
+        // The WAL thread reports only how long the sync took.
         const startTime = Math.max(this.#startMs, endMs - report.syncMs);
         const attributes = batchAttributes(report, counts);
         tracer.startSpan("wal.sync", { startTime, attributes }, trace.setSpan(ROOT_CONTEXT, span)).end(endMs);

@@ -17,7 +17,7 @@ export type WalFault =
   | { code: "wal/io"; file: string; operation: string; reason: string }
   /** The segment that is being written is no longer found under its name. */
   | { code: "wal/removed"; file: string; reason: string }
-  /** The log thread ended by itself. */
+  /** The WAL thread exited unexpectedly. */
   | { code: "wal/thread-ended"; reason: string }
   /** More bytes wait for the disk than the log may hold. */
   | { code: "wal/too-much-pending"; pendingBytes: number; pendingBytesMax: number }

@@ -36,7 +36,9 @@ export type Recovered = Readonly<{
   state: Uint8Array | undefined;
   /** The last snapshot recorded. */
   snapshot: WalSnapshot | undefined;
-  /** Entries after the snapshot's index, without a gap; a later one has replaced an earlier one of its index and all after it. */
+  /**
+   * The entries after the snapshot's index, without a gap. Entries that a later append has overwritten are left out.
+   */
   entries: readonly WalEntry[];
   /** Bytes of torn, never acknowledged batches that were cut off. */
   repairedBytes: number;
@@ -78,7 +80,7 @@ export type WalPorts = Readonly<{
   logger: Logger;
   tracer?: Tracer | undefined;
   meter: Meter;
-  /** The source of segment salts. Default: the system's. */
+  /** The source of the random salt that identifies the batch headers of each segment. Default: the system's. */
   random?: Random | undefined;
   /** Receives the duration of each sync, so that it can throttle other work on the disk. */
   pacing?: Pick<Pacing, "noteSync"> | undefined;

@@ -16,6 +16,7 @@ export type BatchToWrite = Readonly<{ bytes: Uint8Array; used: number }>;
 
 /** The write position and running checksum in the current segment, and the state that the next segment must repeat. */
 export class WritePosition {
+  /** The segment's random number, which every batch header repeats so that client data cannot imitate one. */
   salt: number;
   /** The end of what has been written. */
   offset: number;
@@ -24,6 +25,7 @@ export class WritePosition {
   checksum: number;
   batchNumber: number;
   lastIndex: LogIndex;
+  /** The data of the last state record, such as Raft's hard state. */
   state: Uint8Array | undefined;
 
   constructor(position: {

@@ -30,9 +30,9 @@ export function encodeEntryHeader(entry: Entry): Uint8Array {
 }
 
 /**
- * Encodes entries as `encodeEntry` does, but into a shared slab, because allocating a buffer costs more than filling
- * it. Use it only for short-lived results: retaining one keeps the whole slab alive, and posting one to another thread
- * copies the whole slab.
+ * Encodes entries as `encodeEntry` does, but into a slab (one large buffer that many results share), because
+ * allocating a buffer costs more than filling it. Use it only for short-lived results: retaining one keeps the whole
+ * slab alive, and posting one to another thread copies the whole slab.
  */
 export class EntryEncoder {
   readonly #slab = new ByteSlab();

@@ -232,7 +232,10 @@ function readEntryId(reader: ByteReader): EntryId {
   return { index: reader.varint() as LogIndex, term };
 }
 
-/** 0: accepted. 1: refused without a term. From 2 on: refused, the term plus 2. */
+/**
+ * Writes a tag, followed by the hint if the append was rejected. The tag is 0 for an accepted append, 1 for a rejection
+ * without `hintTerm`, and otherwise `hintTerm` plus 2.
+ */
 function writeRejection(writer: ByteWriter, rejection: AppendRejection | undefined): void {
   if (rejection === undefined) {
     writer.varint(0);

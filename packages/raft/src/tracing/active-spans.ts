@@ -12,7 +12,8 @@ import { RaftSpans } from "./raft-spans.js";
 const pendingMax = 1000;
 
 /**
- * Drives `RaftSpans` for a node whose driver does not: proposals and reads become children of the active span.
+ * Feeds `RaftSpans` for a node whose caller does not do so itself. Proposals and reads become children of the active
+ * span.
  * The node knows no request IDs, so a proposal is recognized by its bytes when it reaches the local log.
  */
 export class ActiveSpans {
@@ -26,7 +27,7 @@ export class ActiveSpans {
     this.#spans = new RaftSpans({ id, keyOf: ({ data }) => this.#keys.get(data) ?? data }, { tracer });
   }
 
-  /** @param appended the number of entries that the step added to the log. */
+  /** Called after `RaftNode.step`. @param appended the number of entries that the input added to the log. */
   stepped(input: RaftInput, errorDetail: RaftFault | undefined, appended: number): void {
     this.#spans.input(input);
     const parent = trace.getActiveSpan()?.spanContext();

@@ -12,7 +12,7 @@ export class EntrySpans {
   /** `raft.propose` until the entry is in this member's log, then `raft.commit`; or `raft.forward` for both. */
   #currentSpan: Span | undefined;
   #isForwardSpan = false;
-  /** By peer; undefined once it has acknowledged. */
+  /** The `raft.replicate` span of each peer, or undefined once that peer has acknowledged the entry. */
   readonly #replications = new Map<MemberId, Span | undefined>();
   #index: LogIndex | undefined;
 

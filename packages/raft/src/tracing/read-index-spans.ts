@@ -22,7 +22,7 @@ export class ReadIndexSpans {
     return this.#tracer.startSpan("raft.read-index", { attributes }, trace.setSpanContext(ROOT_CONTEXT, parent));
   }
 
-  /** A request that is repeated keeps its spans. */
+  /** Starts one span for each parent. A request that is repeated keeps its spans. */
   requested(context: Uint8Array, parents: readonly SpanContext[], attributes: Attributes): void {
     const key = context.join();
     if (this.#waiting.has(key) || this.#waiting.size >= tracedMax) return;

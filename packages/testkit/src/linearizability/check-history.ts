@@ -26,9 +26,11 @@ export function checkHistory(history: History): HistoryFault[] {
 
 class HistoryCheck {
   readonly #history: History;
+  /** The revision of the empty store. */
   readonly #base: number;
   readonly #violations: HistoryFault[] = [];
   readonly #done: readonly CompletedOperation[];
+  /** The operations whose outcome the client never learned. They may or may not have taken effect. */
   readonly #unknown: Operation[];
   /** The operations that changed nothing, by the revision that they read. */
   readonly #readers = new Map<number, CompletedOperation[]>();
@@ -167,6 +169,7 @@ class HistoryCheck {
       moments.push({ at: operation.beganAt, run: () => minRevisions.set(operation.id, highest) });
       moments.push({ at: endedAt, run: () => see(revision) });
     }
+    // Sightings are revisions that a client observed elsewhere, such as in a watch event.
     for (const { at, revision } of this.#history.sightings ?? []) moments.push({ at, run: () => see(revision) });
     moments.sort((a, b) => a.at - b.at);
     for (const { run } of moments) run();

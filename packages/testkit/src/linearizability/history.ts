@@ -74,6 +74,7 @@ export type History = Readonly<{
   revisions: readonly HistoryRevision[];
   /** The revision of the empty store; 1 when absent. */
   base?: number;
+  /** The revisions that clients have observed besides those in the responses to `operations`. */
   sightings?: readonly RevisionObservation[];
 }>;
 

@@ -156,7 +156,8 @@ export {
   Event_EventType,
   KeyValue,
 } from "./gen/mvccpb.js";
-// Of Quorate's own messages, only the requests, responses and enums of the client's `rpcs` are public.
+// Of Quorate's own messages, only the requests, responses and enums of the methods that `@quorate/client` exposes in
+// its `rpcs` table are public.
 export {
   BackupRequest,
   BackupResponse,

@@ -30,6 +30,7 @@ export interface MessageCodec<T> {
 /** The generated functions of one message type. `makeCodec` supplies the rest. */
 type Parts<T> = Readonly<{
   name: string;
+  /** Creates a message with the default in every field. `create` does the same for the fields that are not given. */
   make: () => T;
   create: (fields: Partial<T>) => T;
   read: (reader: Reader, message: T) => T;
@@ -37,7 +38,7 @@ type Parts<T> = Readonly<{
   depthMax?: number;
 }>;
 
-/** A chunk that grew beyond this is not kept for the next message. */
+/** A writer whose buffer has grown beyond this is not kept for the next message. */
 const reusedWriterBytesMax = 1_048_576;
 const poolChunkBytes = 16_384;
 

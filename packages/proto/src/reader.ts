@@ -33,6 +33,7 @@ export class Reader {
   private depthMax = depthMaxDefault;
   private bytes: Uint8Array = emptyBytes;
   private buffer: ArrayBufferLike = emptyBytes.buffer;
+  /** The offset of `bytes` in `buffer`. */
   private base = 0;
   /** Results of `varint`, as signed 32-bit numbers. */
   private low = 0;

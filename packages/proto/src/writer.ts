@@ -15,6 +15,7 @@ const twoTo32 = 4294967296;
 export class Writer {
   private readonly chunkBytes: number;
   private buffer: Uint8Array;
+  /** The offset in `buffer` at which the current message begins. */
   private from = 0;
   private pos = 0;
 
@@ -69,7 +70,10 @@ export class Writer {
     else this.put64(value >>> 0, 0xffff_ffff);
   }
 
-  /** Appends a varint of a counter. @param value an integer from 0 to 2^53 - 1 */
+  /**
+   * Appends a varint of a 64-bit field whose value is a number instead of a bigint. @param value an integer from 0 to
+   * 2^53 - 1
+   */
   counter(value: number): void {
     this.reserve(10);
     if (value < twoTo32) this.put32(value);

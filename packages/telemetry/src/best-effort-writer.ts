@@ -32,7 +32,10 @@ export class BestEffortWriter {
   #lostLines = 0;
   #retry: NodeJS.Timeout | undefined;
 
-  /** @param options `ownsDescriptor`: `close` closes the descriptor. `isDeferred`: see `LogOutputPorts`. */
+  /**
+   * @param options with `ownsDescriptor`, `close` closes the descriptor. While `isDeferred` returns true, a regular
+   * file is written in Node's thread pool, so that a stalled disk does not block the caller.
+   */
   constructor(descriptor: number, options: { ownsDescriptor: boolean; isDeferred?: (() => boolean) | undefined }) {
     this.#isDeferred = options.isDeferred !== undefined && isFile(descriptor) ? options.isDeferred : undefined;
     const reopened = options.ownsDescriptor ? undefined : reopenNonBlocking(descriptor);
@@ -48,7 +51,7 @@ export class BestEffortWriter {
     }
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
-    // The process ends after such a line.
+    // The process ends after a panic or fatal line, so that line is written synchronously.
     this.#flush({ isLast: metadata?.level === "panic" || metadata?.level === "fatal" });
   }
 

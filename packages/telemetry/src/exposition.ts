@@ -19,7 +19,7 @@ export function goNumber(value: number): string {
   return `${mantissa}e${exponent < 0 ? "-" : "+"}${digits}`;
 }
 
-/** One family in the Prometheus text format, or "" while it has no series. Ends with a line end. */
+/** One family in the Prometheus text format with a final newline, or "" while it has no series. */
 export function familyText(family: AnyFamily): string {
   const samples = samplesText(family);
   return (

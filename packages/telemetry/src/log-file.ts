@@ -4,7 +4,10 @@ import { inheritOwner, inheritOwnerInBackground } from "@quorate/common/internal
 
 export const logFileMode = 0o644;
 
-/** Opens a log file for appending. A new file gets the owner of its predecessor, and an existing one keeps its owner. */
+/**
+ * Opens a log file for appending. A new file gets the owner of `predecessor`, the file that was rotated away. An
+ * existing one keeps its owner.
+ */
 export function openLogFile(path: string, predecessor?: string): number {
   const isNew = !existsSync(path);
   const descriptor = openSync(path, "a", logFileMode);

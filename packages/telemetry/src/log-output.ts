@@ -29,8 +29,8 @@ export interface LogOutput {
 export type LogOutputPorts = Readonly<{
   clock?: Readonly<{ wallMs(): number }>;
   /**
-   * While this says true, files are written in Node's thread pool, so that a stalled disk does not block the caller. It should say
-   * false well before the process ends. Pipes and terminals never block.
+   * While this returns true, files are written in Node's thread pool, so that a stalled disk does not block the caller.
+   * It should return false well before the process ends. Pipes and terminals never block.
    */
   isDeferred?: (() => boolean) | undefined;
   /** The systemd journal, and the name of the program there. May throw; absent where there is none. */

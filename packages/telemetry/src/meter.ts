@@ -34,8 +34,8 @@ export const etcdFamilyOf: Readonly<Record<string, EtcdFamilyName>> = {
 };
 
 /**
- * A checkpoint is also recorded in these families. It syncs the database like etcd's backend commit, and allows log
- * truncation like its Raft snapshot.
+ * The duration of a SQLite checkpoint is also recorded in these families. A checkpoint syncs the database like etcd's
+ * backend commit, and allows log truncation like etcd's Raft snapshot.
  */
 const checkpointFamilies = [
   "etcd_disk_backend_commit_duration_seconds",
@@ -105,7 +105,10 @@ function isCompatible(name: EtcdFamilyName, type: FamilyType, { labels = [] }: M
   return isSame && (spec.type === "histogram") === (type === "histogram");
 }
 
-/** Returns the cell lookup for a `quorate_` family. Without labels, the cell is resolved once. */
+/**
+ * Registers a family of Quorate's own (`quorate_…`), and returns its cell lookup. Without labels, the cell is resolved
+ * once.
+ */
 function ownCells(
   metrics: Metrics,
   definition: MetricDefinition,

@@ -6,7 +6,10 @@ export type MetricsExportOptions = Readonly<{
   address: string;
   /** If empty: `OTEL_SERVICE_NAME`, or else `etcd`. */
   serviceName: string;
-  /** Names this process among those of the service. If empty: that of `OTEL_RESOURCE_ATTRIBUTES`, or else the default. */
+  /**
+   * Names this process among those of the service. If empty, the ID comes from `OTEL_RESOURCE_ATTRIBUTES`, or else is
+   * `defaultInstanceId`.
+   */
   instanceId: string;
   defaultInstanceId?: string;
   intervalMs: number;

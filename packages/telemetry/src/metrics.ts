@@ -86,6 +86,7 @@ export interface Metrics {
 /** Makes all families of etcd's, and the pre-created series of a gRPC server. */
 export function createMetrics(options: MetricsOptions): Metrics {
   const registry = new Registry();
+  // `standard` has the families that etcd also exposes, and `own` those that only Quorate has.
   const standard = new Map<string, AnyFamily>();
   const add = (family: AnyFamily): AnyFamily => {
     registry.registerMetric(family as unknown as Metric<string>);

@@ -14,12 +14,13 @@ export type LogRotation = Readonly<{
   /** Old files are removed after this many days, and beyond this number; 0 keeps them. */
   daysMax: number;
   filesMax: number;
-  /** Their names have the local time instead of UTC. */
+  /** Whether the names of rotated files have the local time instead of UTC. */
   isLocalTime: boolean;
   /** Whether rotated files are compressed with gzip. */
   isCompressed: boolean;
 }>;
 
+/** While `isDeferred` returns true, writes and rotation run in Node's thread pool instead of blocking the caller. */
 type RotatingPorts = Readonly<{ clock: { wallMs(): number }; isDeferred?: (() => boolean) | undefined }>;
 
 const dayMs = 24 * 3600 * 1000;

@@ -43,7 +43,10 @@ export class TraceSampler implements Sampler {
     this.#byParent = new ParentBasedSampler({ root: this.#byRatio });
   }
 
-  /** `SamplingTracer.sample`. One random number costs far less than the trace id that the SDK decides by. */
+  /**
+   * Decides before any span is built whether a request may be traced, and returns its span's parent context if so. One
+   * random number costs far less than the trace ID by which the SDK decides.
+   */
   sample(parent: SpanContext | undefined): Context | undefined {
     if (parent === undefined) return this.#ratio > 0 && Math.random() < this.#ratio ? sampledRootContext : undefined;
     const isPossible = this.#isParentBased ? isSampled(parent) : this.#ratio > 0;
@@ -52,7 +55,7 @@ export class TraceSampler implements Sampler {
 
   shouldSample(...span: Parameters<Sampler["shouldSample"]>): SamplingResult {
     const [context, , name, kind, , links] = span;
-    // Elections and repairs are rare, and needed when no request gets through.
+    // Elections and repairs of a member's data are rare, and their traces matter most when no request gets through.
     const isRare = (name === "raft.election" || name === "core.repair") && (this.#isParentBased || this.#ratio > 0);
     // A lease renewal is a trace of its own, but follows the sampling decision of the stream that it links to.
     const isKeptRenewal = name === "core.keep-alive" && links.some((link) => isSampled(link.context));

@@ -2,7 +2,10 @@ import type { Clock, Counter, Logger, Meter } from "@quorate/common";
 import { joinHostPort, RejectionLog, unmappedAddress } from "@quorate/common/internal";
 import type { Limits } from "./limits.js";
 
-/** A limit by its name in `Limits`, the largest message of a WebSocket, or a decision of the `ConnectionGate`. */
+/**
+ * A limit by its name in `Limits`, the largest message of a WebSocket, or "memory" if the embedding program (its
+ * `ConnectionGate`) has none left.
+ */
 export type LimitName = keyof Limits | "webSocketBytesMax" | "memory";
 
 /** The other end of a connection. */

@@ -18,7 +18,10 @@ export interface Limits {
   readonly maxContinuations: number;
   /** The server's SETTINGS_HEADER_TABLE_SIZE. */
   readonly headerTableBytes: number;
-  /** Receive window of a new stream. A gRPC message that does not fit into its stream's window waits for admission. */
+  /**
+   * The receive window of a new stream. A gRPC message that does not fit into its stream's window waits for admission:
+   * it gets window for all its bytes once they fit into `admittedBytes`.
+   */
   readonly initialWindowBytes: number;
   /**
    * The receive window of a stream that has used half of its initial one. It also bounds the bytes buffered for a
@@ -125,7 +128,10 @@ export const defaultLimits: Limits = {
   maxConnections: 100_000,
 };
 
-/** Fills in the defaults. Those for held bytes grow with `maxReceiveBytes`, so that a message of that size is never refused for memory. */
+/**
+ * Fills in the defaults. Those for buffered request bytes grow with `maxReceiveBytes`, so that a message of that size
+ * is never refused for memory.
+ */
 export function resolveLimits(given: Partial<Limits> = {}): Limits {
   checkLimits(given, defaultLimits);
   const { maxReceiveBytes, streamWindowBytes, initialWindowBytes } = { ...defaultLimits, ...given };

@@ -19,6 +19,7 @@ export type CallChannelOptions = Readonly<{
   connect: (signal: AbortSignal) => Promise<Duplex>;
   /** A call that waits for a connection fails after this time. */
   connectTimeoutMs: number;
+  /** The maximum size of a response message. A larger one fails its call with RESOURCE_EXHAUSTED. */
   answerBytesMax: number;
   /** The initial flow-control window of each stream, in bytes. The default is 64 MiB. */
   answerWindow?: number;
@@ -179,7 +180,7 @@ class Channel implements CallChannel {
         });
         connection = opened;
         this.#connections.add(opened);
-        // After a GOAWAY it takes no new calls, but `close` must still reach those that run.
+        // After a GOAWAY the connection takes no new calls, but `close` must still reach its running ones.
         socket.once("close", () => this.#connections.delete(opened));
       };
       const failed = (error: unknown): void => {

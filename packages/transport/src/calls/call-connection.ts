@@ -72,14 +72,16 @@ export class CallConnection {
   #drainReason: string | undefined;
   #isClosed = false;
   #isFlushScheduled = false;
-  /** True while a streaming call sends. It flushes afterwards, so no flush needs to be scheduled. */
+  /** True while a streaming call sends. That call flushes afterwards, so no flush needs to be scheduled. */
   #isPushing = false;
   #sendWindow = defaultWindow;
+  /** The send window with which a stream starts: the server's SETTINGS_INITIAL_WINDOW_SIZE. */
   #streamWindow = defaultWindow;
   #maxFrameBytes = defaultFrameBytes;
   #callsMax = Number.POSITIVE_INFINITY;
   /** The server has asked for a smaller HPACK table, so the next header block must begin with a size update (to 0). */
   #needsTableSizeUpdate = false;
+  /** DATA bytes received since the connection's last WINDOW_UPDATE. */
   #unacknowledgedBytes = 0;
   #headerBlock: { id: number; flags: number; parts: Buffer[]; length: number } | undefined;
   #pingTimer: Timer | undefined;

@@ -4,7 +4,7 @@ import type { SocketPlace } from "@quorate/common";
 import { authorityOf, type DialRoute, withCode } from "@quorate/common/internal";
 import { type ClientTls, openSocket } from "./open-socket.js";
 
-/** A server, and how it is reached. */
+/** A server's address and TLS settings. `route` says whether the connection is direct or goes through a proxy. */
 export type DialTarget = Readonly<{ socketAddress: SocketPlace; tls: ClientTls | undefined; route: DialRoute }>;
 
 /**

@@ -14,7 +14,7 @@ export type LostConnection = Readonly<
 const rejectionCodes: ReadonlySet<string | undefined> = new Set(["ECONNREFUSED", "ECONNRESET", "EPIPE", "ENOENT"]);
 
 /**
- * True when the other end rejected or closed the connection, as opposed to staying silent. A TCP
+ * True when the other end refused or closed the connection, as opposed to staying silent. A TCP
  * proxy whose server is gone accepts a connection and then closes it.
  */
 export function isRejected(lost: LostConnection): boolean {

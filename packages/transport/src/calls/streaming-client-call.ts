@@ -59,6 +59,7 @@ export class StreamingClientCall implements OpenCall, CallStream {
   #chunks: Buffer[] = [];
   /** The preallocated buffer of a long message, filled up to `#length`. Joining chunks would take twice the memory. */
   #longMessage: Buffer | undefined;
+  /** The received bytes that have not yet been delivered as messages. */
   #length = 0;
   #headers: readonly HeaderField[] = [];
   #wasSent = false;

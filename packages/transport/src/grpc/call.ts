@@ -33,7 +33,7 @@ export interface ServerCall extends CallInfo {
   /**
    * Registers a callback that runs once if the client resets the call, the connection closes or the deadline passes. A
    * handler that registers one must stop its work then. Otherwise a cancelled call counts against the stream limit
-   * until `reply` or `fail` is called, or for at most `cancelledWorkMs`.
+   * until `reply` or `fail` is called, or for at most the listener's limit `cancelledWorkMs`.
    */
   onCancel(callback: () => void): void;
   /**
@@ -76,8 +76,8 @@ export interface StreamCall extends ServerCall {
   /** Sends the response headers now, before any message. */
   sendHead(): void;
   /**
-   * Registers the message callback, which starts the reading. With `borrowsMessages`, a message is valid only during
-   * the callback.
+   * Registers the message callback, which starts the reading. If the `GrpcServices` were created with
+   * `borrowsMessages`, a message is a view of the read buffer and is valid only during the callback.
    */
   onMessage(callback: (message: Uint8Array) => void): void;
   /** Registers a callback for when the client has half-closed and all its messages have been delivered. */
@@ -89,7 +89,10 @@ export interface StreamCall extends ServerCall {
   readonly queuedBytes: number;
 }
 
-/** Called synchronously while a read is parsed. With `borrowsMessages`, `message` is valid only during the callback. */
+/**
+ * Called synchronously while the socket's input is parsed. With the option `borrowsMessages` of `GrpcServices`,
+ * `message` is valid only during the callback.
+ */
 export type UnaryHandler = (call: UnaryCall, message: Uint8Array) => void;
 /** One request message, many replies. */
 export type ServerStreamHandler = (call: StreamCall, message: Uint8Array) => void;

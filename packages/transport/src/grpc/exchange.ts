@@ -33,6 +33,8 @@ export interface ExchangeHost {
 }
 
 const emptyBuffer = Buffer.alloc(0);
+// Arguments of `Stream.endMessage`. A call's single request occupies memory until the call ends. A message of a request
+// stream stops counting as soon as it is delivered.
 const handled = { isHandled: true };
 const notHandled = { isHandled: false };
 /** Cancelling a call that has been open this long does not count towards a rapid reset attack (CVE-2023-44487). */
@@ -41,9 +43,11 @@ const establishedMs = 100;
 const shortTimeoutMs = 1000;
 
 /**
- * One gRPC call on one stream, of any kind: what handlers see as `UnaryCall` or `StreamCall`. A
- * single class, so that the path of a unary call makes one object beside its stream and no
- * closures.
+ * The server side of one gRPC call of any kind, which handlers see as `UnaryCall` or `StreamCall`. It is a single
+ * class, so that a unary call allocates one object beside its stream and no closures.
+ *
+ * Memory is bounded by admission control (`Admission`): a request message that is larger than its stream's
+ * flow-control window gets more window only once the listener has granted memory for all of it.
  */
 export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryCall, StreamCall {
   readonly route: HandledRoute;
@@ -53,6 +57,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   readonly startedMs: number;
   context: unknown = undefined;
   span: Span | undefined = undefined;
+  // The fields of `WheelEntry`, which make this object its own deadline timer.
   expiresMs = 0;
   wheelNext: WheelEntry | undefined = undefined;
   wheelPrevious: WheelEntry | undefined = undefined;
@@ -67,7 +72,10 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   /** The request message of a unary or server-streaming call, held until the client half-closes. */
   private message: Uint8Array | undefined = undefined;
   private isDispatched = false;
-  /** Its share of `ListenerCounters.handledBytes`. */
+  /**
+   * The size of this call's request if it is large. Until the call ends, it counts in the listener's total
+   * of the memory that running handlers occupy.
+   */
   private handledBytes = 0;
   private reader: MessageReader | undefined = undefined;
   private responseMetadata: Metadata | undefined = undefined;
@@ -80,6 +88,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   private isPaused = false;
   private isFeeding = false;
   private isInputEnded = false;
+  /** Request bytes that arrived while the handler was not reading. */
   private unread: UnreadBody | undefined = undefined;
 
   constructor(stream: Stream, head: RequestHead, route: HandledRoute, host: ExchangeHost) {
@@ -112,6 +121,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     return this.isEnded || this.isCancelled;
   }
 
+  /** The spare bytes on each side of the request in its buffer, which let a handler wrap it without a copy. */
   get roomAroundMessage(): number {
     return this.reader === undefined ? 0 : this.reader.padding;
   }
@@ -160,6 +170,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.reader ??= new MessageReader(stream.connection, this.head.encoding);
     const { reader } = this;
     const { partialBytes } = reader;
+    // While memory is scarce, the buffer of a message without a memory grant grows in small steps.
     reader.growsSlowly = stream.connection.isThrottled && stream.admission !== "admitted";
     this.isFeeding = true;
     const at = reader.read(bytes, start, end, this);
@@ -407,6 +418,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.dropMessage();
     this.stream.connection.engine.counts.handledBytes -= this.handledBytes;
     this.stream.leaveAdmission();
+    // The method's counts of ended calls, by status code.
     const counts = this.route.handled;
     const slot = code < counts.length ? code : Code.Unknown;
     counts[slot] = (counts[slot] as number) + 1;
@@ -466,12 +478,14 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.cancel(waitedMs >= 0.9 * timeoutMs ? Code.DeadlineExceeded : Code.Canceled);
   }
 
+  /** Fails a call whose client has stalled in the middle of a large message while others wait for its memory. */
   onEvict(): void {
     const { engine, peer } = this.stream.connection;
     engine.limitLog.streamClosed("stalledRequestMs", peer, stalledRequest.message);
     this.fail(stalledRequest);
   }
 
+  /** Whether a reset at this time is normal client behaviour, which does not count towards the limit on resets. */
   isCancelOrdinary(nowMs: number): boolean {
     const { timeoutMs } = this.head;
     return nowMs - this.startedMs >= establishedMs || (timeoutMs !== undefined && timeoutMs <= shortTimeoutMs);

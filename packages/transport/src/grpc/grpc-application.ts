@@ -25,6 +25,7 @@ export interface GrpcApplicationOptions {
   /** True: all requests over TLS go to `http`, none is gRPC. */
   readonly isHttpOnly: boolean;
   readonly tracing: CallTracing | undefined;
+  /** Called at the end of each gRPC call. */
   readonly onHandled: HandledListener | undefined;
   readonly logger: Logger;
 }

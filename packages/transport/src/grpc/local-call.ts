@@ -61,8 +61,9 @@ export type LocalCallerOptions = Readonly<{
   services: GrpcServices;
   /** The maximum size of a request message. A larger one fails the call with RESOURCE_EXHAUSTED. */
   maxReceiveBytes: number;
-  /** As in `ListenerOptions`. */
+  /** If true, a call without a `traceparent` may start a new trace, as the tracer's sampler decides. */
   tracesRoots?: boolean;
+  /** Called at the end of each call. */
   onHandled?: HandledListener;
 }>;
 
@@ -310,7 +311,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     this.#onDrain = callback;
   }
 
-  setHead(): void {} // metadata ahead of the answer has no place in what local callers speak
+  setHead(): void {} // Local callers have no use for response headers.
 
   sendHead(): void {}
 
@@ -371,6 +372,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     if (!this.#isHalfClosed && !this.#hasOneRequest) this.route.requestsEnded++;
     this.#timer?.cancel();
     this.#unreadMessages = [];
+    // The method's counts of ended calls, by status code.
     const { handled } = this.route;
     const slot = code < handled.length ? code : Code.Unknown;
     handled[slot] = (handled[slot] as number) + 1;

@@ -33,7 +33,10 @@ export class MessageReader {
   failure: Status | undefined;
   /** The spare bytes before and after the last delivered message in its buffer. */
   padding = 0;
-  /** Memory is scarce and the rest of the message may not come soon: the buffer only doubles. */
+  /**
+   * Set by the owner while memory is scarce and the rest of the message may not come soon. The buffer then only
+   * doubles, instead of growing by `growthMax`.
+   */
   growsSlowly = false;
   private readonly host: StreamHost;
   private readonly encoding: string;

@@ -18,7 +18,10 @@ export function checkParts(parts: readonly Uint8Array[]): void {
   for (let i = 0; i < parts.length; i++) checkBytes(parts[i], "a message");
 }
 
-/** Whether a message of `length` bytes can leave now as one DATA frame. */
+/**
+ * Whether a message of `length` bytes can be sent now as one DATA frame. A pending HPACK table size update
+ * (`isResized`) rules that out, because `writeResponse` would omit it.
+ */
 function fits(stream: Stream, length: number): boolean {
   const host = stream.connection;
   const size = length + prefixBytes;
@@ -49,6 +52,7 @@ function writeFrame(stream: Stream, start: number, length: number, parts: readon
   }
   stream.sendWindow -= length + prefixBytes;
   stream.connection.sendWindow -= length + prefixBytes;
+  // The client may react to this frame, as with a WINDOW_UPDATE, without that counting as a flood.
   stream.connection.guard.expectFollowUp();
   return at;
 }
@@ -99,6 +103,7 @@ export function writeResponse(stream: Stream, parts: readonly Uint8Array[]): voi
     return;
   }
   const host = stream.connection;
+  // The pre-encoded headers and trailers change once HPACK has indexed their fields, so each write is reported.
   const { responseBlocks, output } = host;
   const { head } = responseBlocks;
   responseBlocks.headWritten();

@@ -26,6 +26,7 @@ export interface Route {
 /** A route with its handler. */
 export interface HandledRoute extends Route {
   readonly handler: UnaryHandler | ServerStreamHandler | StreamHandler;
+  /** Whether the handler gets views of the shared read buffer instead of copies. */
   readonly borrowsMessages: boolean;
 }
 

@@ -30,9 +30,9 @@ export const serverFailures: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * Server spans of gRPC calls, by OpenTelemetry's RPC conventions. A call gets a span when its `traceparent` says that the caller's trace
- * is sampled; without one, only when `tracesRoots` leaves the choice to the tracer's sampler. Other calls cost one look at their metadata.
- * A tracer with `sample` is asked before any span is built.
+ * Creates the server spans of gRPC calls, by OpenTelemetry's RPC conventions. A call gets a span if its `traceparent`
+ * says that the caller's trace is sampled. A call without that header can start a new trace only with `tracesRoots`.
+ * Other calls cost only a metadata lookup. If the tracer has a `sample` method, it decides before any span is built.
  */
 export class CallTracing {
   private readonly tracer: SamplingTracer;

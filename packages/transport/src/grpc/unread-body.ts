@@ -4,7 +4,8 @@ const initialCapacity = 1024;
 
 /**
  * Buffers request bytes that arrive while the handler is not reading. The buffer is contiguous, so that many small
- * frames cost no more memory than their content. The bytes count against the connection's `heldBytes` limits.
+ * frames cost no more memory than their content. The bytes count against the limits on buffered request bytes
+ * (`heldBytesPerConnection` and `heldBytesTotal`).
  */
 export class UnreadBody {
   bytes: Buffer = Buffer.alloc(0);

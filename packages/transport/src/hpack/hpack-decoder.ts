@@ -31,7 +31,10 @@ export class HpackDecoder {
   private at = 0;
   private scratch = Buffer.allocUnsafeSlow(256);
 
-  /** `tableBytesMax`: what our SETTINGS_HEADER_TABLE_SIZE says. `listBytesMax`: bound of the decoded list, as RFC 9113 counts it. */
+  /**
+   * `tableBytesMax` is the SETTINGS_HEADER_TABLE_SIZE that this side has announced. `listBytesMax` bounds the decoded
+   * header list, as RFC 9113 counts it.
+   */
   constructor(options: { tableBytesMax: number; listBytesMax: number }) {
     this.tableBytesCeiling = options.tableBytesMax;
     this.tableBytesMax = options.tableBytesMax;

@@ -23,7 +23,7 @@ export class HeadNormalizer {
   #line = "";
   #endsInReturn = false;
 
-  /** @returns pieces that the parser must get one at a time: just `input` if it needs no change. */
+  /** @returns chunks that the parser must get one at a time, or just `input` if it needs no change. */
   normalize(input: Buffer): Buffer[] {
     const chunks: Buffer[] = [];
     const parts: Buffer[] = [];

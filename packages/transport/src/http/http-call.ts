@@ -50,8 +50,8 @@ export interface HttpCalls {
   readonly handle: HttpCallHandler;
   /**
    * Whether an HTTP/1.1 request to become a WebSocket is granted. It is then handled as a POST
-   * whose body is made of the client's messages and never ends; each piece of the answer is one
-   * message. Others are ordinary requests.
+   * whose body is made of the client's messages and never ends. Each chunk of the response is one
+   * message. A request whose upgrade is not granted is served as an ordinary one.
    */
   upgrades(info: HttpInfo): boolean;
   /** Largest message of a WebSocket. */

@@ -15,8 +15,8 @@ export interface HttpInfo extends PeerInfo {
 }
 
 /**
- * Answers requests that are not gRPC. `request.signal` aborts when the client is gone. A body is read from the client only as far as the
- * handler reads it (and only then is a client that said `Expect: 100-continue` told to send it).
+ * Handles requests that are not gRPC. `request.signal` aborts when the client disconnects. A body is read from the
+ * client only as far as the handler reads it, and `100 Continue` is sent only once the handler begins to read.
  */
 export type HttpHandler = (
   request: Request,
@@ -97,7 +97,7 @@ export interface ResponseSink {
   abort(): void;
 }
 
-/** Sends a response. A body that is one piece goes out with its length; others as they come. */
+/** Sends a response. A body of a single chunk is sent with its length, and any other is streamed. */
 export async function sendResponse(response: Response, sink: ResponseSink, signal: AbortSignal): Promise<void> {
   const headers = [...response.headers];
   const reader = response.body?.getReader();

@@ -95,6 +95,7 @@ export class Http1Call implements HttpCall {
   answer(status: number, headers: HeaderPairs, body: string | Uint8Array): void {
     const response = this.#response;
     if (response.destroyed || response.headersSent) return;
+    // `#backlog` counts unsent bytes towards the listener's memory limit, so it learns of each write below.
     const length = Buffer.byteLength(body);
     response.writeHead(status, flattenHeaders(headers, ["Content-Length", String(length)], this.#awaitsContinue));
     response.end(body);

@@ -29,7 +29,7 @@ const limitOfError: Readonly<Record<string, keyof Limits>> = {
   ERR_HTTP_REQUEST_TIMEOUT: "headersMs",
 };
 
-/** A request that is being answered. */
+/** A request whose response is not yet complete. */
 type ActiveRequest = Pick<Http1Exchange, "isReadingBody" | "bodyFailed">;
 
 /**
@@ -38,6 +38,7 @@ type ActiveRequest = Pick<Http1Exchange, "isReadingBody" | "bodyFailed">;
  */
 export class Http1Server {
   private readonly handler: HttpHandler;
+  /** The low-level handlers, which are offered each request before the Fetch-style `handler`. */
   private readonly calls: HttpCalls | undefined;
   private readonly logger: Logger;
   private readonly limits: Limits;
@@ -45,6 +46,7 @@ export class Http1Server {
   private readonly peers = new WeakMap<Socket, PeerInfo>();
   private readonly pipelines = new WeakMap<Socket, PipelineLimiter>();
   private readonly stopNormalizing = new WeakMap<Socket, () => void>();
+  /** The original method of a connection's first request, if `substituteMethod` has replaced it. */
   private readonly methods = new WeakMap<Socket, string>();
   private readonly activeRequests = new Map<Socket, ActiveRequest>();
   private readonly respondedMs = new WeakMap<Socket, number>();
@@ -77,7 +79,10 @@ export class Http1Server {
     socket.resume();
   }
 
-  /** When its last response ended, or `initialMs` before the first. Undefined during a request, and for a WebSocket. */
+  /**
+   * The time at which the connection's last response ended, or `initialMs` before the first. Undefined during a
+   * request, and for a WebSocket.
+   */
   idleSinceMs(socket: Socket, initialMs: number): number | undefined {
     if (this.activeRequests.has(socket) || this.upgraded.has(socket) || socket.writableLength > 0) return undefined;
     return this.respondedMs.get(socket) ?? initialMs;

@@ -24,8 +24,9 @@ export class Http2Call implements HttpCall, StreamConsumer {
   #isPaused = true;
   #isEnded: boolean;
   /**
-   * True if the body has a declared length and passes `Admission` as one message. Otherwise the window is replenished
-   * as the body is read.
+   * True if the body has a declared length and is treated like one gRPC message: if it exceeds the stream's window, it
+   * waits until the listener grants memory for all of it (see `Admission`). Otherwise the window is replenished as the
+   * body is read.
    */
   #isMessage = false;
   #onDrain: (() => void) | undefined;
@@ -91,10 +92,12 @@ export class Http2Call implements HttpCall, StreamConsumer {
 
   onEnd(): void {
     this.#isEnded = true;
+    // The body keeps its memory grant until the response ends.
     this.#stream.endMessage({ isHandled: true });
     if (!this.#isPaused) this.#endBody();
   }
 
+  /** Resets a request whose client has stalled in the middle of its body while others wait for its memory. */
   onEvict(): void {
     const { engine, peer } = this.#stream.connection;
     engine.limitLog.streamClosed("stalledRequestMs", peer, "the client stopped sending a request body");

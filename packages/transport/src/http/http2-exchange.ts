@@ -12,6 +12,7 @@ import { type HttpHandler, type HttpInfo, type ResponseSink, runHandler, sendRes
 /** Hands requests of HTTP/2 connections to a Fetch-style handler. */
 export class HttpApplication implements Application {
   private readonly handler: HttpHandler;
+  /** The low-level handlers, which are offered each request before the Fetch-style `handler`. */
   private readonly calls: HttpCalls | undefined;
   private readonly logger: Logger;
 
@@ -35,7 +36,10 @@ export class HttpApplication implements Application {
   }
 }
 
-/** Names that gRPC reserves are ordinary headers here: `grpc-timeout` means something to a gateway. */
+/**
+ * Converts HTTP/2 headers for an HTTP handler. It restores `grpc-timeout`, which is not among the metadata but which a
+ * gateway needs.
+ */
 function requestOf(stream: Stream, head: RequestHead): { info: HttpInfo; headers: [string, string][] } {
   const host = head.authority ?? head.metadata.get("host");
   const headers = head.metadata.wireFields

@@ -9,7 +9,7 @@ export class SocketBacklog {
   readonly #nowMs: () => number;
   readonly #changed: (bytes: number) => void;
 
-  /** @param changed is told by how many bytes the total has grown or shrunk. */
+  /** @param changed receives the number of bytes by which the total has grown or shrunk. */
   constructor(nowMs: () => number, changed: (bytes: number) => void) {
     this.#nowMs = nowMs;
     this.#changed = changed;
@@ -19,7 +19,7 @@ export class SocketBacklog {
     return this.#sockets.values();
   }
 
-  /** To be called after a write. It counts until the socket has drained. */
+  /** Call it after a write. The socket's unsent bytes then count until it has drained. */
   recordWrite(socket: Socket): void {
     if (!socket.writableNeedDrain) return;
     const known = this.#sockets.get(socket);

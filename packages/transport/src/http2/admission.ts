@@ -4,7 +4,7 @@ import type { TimingWheel, WheelEntry } from "../timing-wheel.js";
 
 /** The connection of a request, as far as admission needs it. */
 export interface Sender {
-  /** DATA bytes received since it opened. */
+  /** DATA bytes received since the connection opened. */
   readonly dataBytes: number;
 }
 
@@ -17,11 +17,12 @@ export interface AdmissionCandidate {
   evict(): void;
 }
 
+/** The memory that is reserved for one admitted message. */
 type Grant = {
   readonly bytes: number;
   /** The message is complete, and its handler is working on it. */
   isReceived: boolean;
-  /** Counted in `activeBytes`. */
+  /** True while the message arrives quickly or is with its handler. It then counts in `#activeBytes`. */
   isActive: boolean;
   sinceMs: number;
 };
@@ -33,6 +34,7 @@ type ConnectionAccount = {
   grantedBytes: number;
   /** `Sender.dataBytes` at the last sweep. */
   dataBytes: number;
+  /** The time of the last sweep that found new DATA bytes. */
   progressMs: number;
 };
 
@@ -45,9 +47,9 @@ const fastBytesMin = 128 * 1024;
  * than its stream's flow-control window gets window for all its bytes or for none, so every admitted message can
  * complete however a client interleaves its frames. Connections are served round-robin, each in order of arrival.
  *
- * Three sums limit admission: `admittedBytes` for messages that arrive quickly or are being handled,
- * and, with those of slow clients included, a quarter of `heldBytesPerConnection` and half of
- * `heldBytesTotal`. A message that exceeds one of them by itself is admitted alone.
+ * Three limits apply. `admittedBytes` bounds the messages that arrive quickly or are being handled. All admitted
+ * messages, including those of slow clients, may take a quarter of `heldBytesPerConnection` and half of
+ * `heldBytesTotal`, the limits on buffered request bytes. A message that exceeds a limit by itself is admitted alone.
  */
 export class Admission implements WheelEntry {
   wheelNext: WheelEntry | undefined = undefined;
@@ -81,7 +83,8 @@ export class Admission implements WheelEntry {
   /** The message is complete. It counts until `release`, so that a slow disk slows clients down. */
   received(candidate: AdmissionCandidate): void {
     const grant = this.#accounts.get(candidate.connection)?.grants.get(candidate);
-    if (grant === undefined) return this.release(candidate); // it was sent before a smaller window took effect
+    // The client sent the message without a grant, before a smaller window took effect.
+    if (grant === undefined) return this.release(candidate);
     grant.isReceived = true;
     grant.sinceMs = this.#clock.monotonicMs();
     this.#setActive(grant, true);
@@ -117,7 +120,8 @@ export class Admission implements WheelEntry {
       for (const [candidate, grant] of account.grants) {
         const ageMs = nowMs - grant.sinceMs;
         if (grant.isReceived) {
-          if (ageMs >= stalledRequestMs) overdue.push(candidate); // such as a wait for a lock
+          // A handler may wait indefinitely, as for a lock, and must not block other requests meanwhile.
+          if (ageMs >= stalledRequestMs) overdue.push(candidate);
         } else if (ageMs >= sweepMs) {
           this.#setActive(grant, delivered >= fastBytesMin);
           if (Math.min(ageMs, nowMs - account.progressMs) >= stalledRequestMs) stalled.push(candidate);

@@ -23,11 +23,17 @@ import { type Stream, type StreamHost, throttledWindowBytes } from "./stream.js"
 
 /** How long a connection that has ended waits for the peer to take the last bytes. */
 const lingerMs = 5000;
-/** The throttle is reviewed only at this interval, because each change of the window affects all streams. */
+/**
+ * A throttled connection (see `throttleIfBusy`) is reviewed only at this interval, because each change of the window
+ * affects all streams.
+ */
 const throttleMs = 1000;
 /** A slow upload gets a window update this often, so that its client does not take the silence for a dead server. */
 const acknowledgeMs = 1000;
-/** A smaller DATA frame earns no follow-up allowance, since it suggests a client that opens its window bytewise. */
+/**
+ * The peer's reactions to a DATA frame are exempt from `AbuseGuard`'s limits, but not for a frame smaller than this,
+ * which suggests a client that opens its window bytewise.
+ */
 const tinyFrameBytes = 16;
 
 /** How far a connection has come towards its end. */
@@ -38,8 +44,10 @@ export type ConnectionPhase = "open" | "draining" | "closing" | "closed";
  * input. Frames are collected in `output`, and written once at the end of a read or of the event loop iteration.
  */
 export class Connection implements WheelEntry, StreamHost {
+  /** The limits, timers and memory accounting that all connections of the listener share. */
   readonly engine: Engine;
   readonly application: Application;
+  /** The socket. */
   readonly wire: Wire;
   readonly peer: PeerInfo;
   readonly output: Output;
@@ -53,7 +61,7 @@ export class Connection implements WheelEntry, StreamHost {
   /** The monotonic time of the current or most recent read. */
   nowMs: number;
   openedMs: number;
-  /** When it was opened, or its last stream ended. */
+  /** When the connection was opened, or its last stream ended. */
   private lastUsedMs: number;
   hasSettings = false;
   lastStreamId = 0;
@@ -61,6 +69,7 @@ export class Connection implements WheelEntry, StreamHost {
   goawayId: number = streamIdMax;
   sendWindow: number = defaultWindow;
   receiveWindow: number = defaultWindow;
+  /** DATA bytes received since the connection's last WINDOW_UPDATE. */
   private unacknowledged = 0;
   private acknowledgedMs: number;
   dataBytes = 0;
@@ -73,11 +82,13 @@ export class Connection implements WheelEntry, StreamHost {
   queuedBytes = 0;
   /** The time of the last progress in sending. Meaningful only while `queuedBytes` is above zero. */
   stalledSinceMs = 0;
+  /** The request bytes that are buffered for incomplete or unread messages. */
   heldBytes = 0;
   /** The number of cancelled calls whose handlers are still running. */
   cancelledWork = 0;
   /** A header block under assembly. */
   block: { bytes: Buffer; length: number; id: number; flags: number; frames: number; sinceMs: number } | undefined;
+  // The fields of `WheelEntry`, which make this object its own timer.
   wheelNext: WheelEntry | undefined = undefined;
   wheelPrevious: WheelEntry | undefined = undefined;
   wheelSlot = -1;
@@ -85,10 +96,12 @@ export class Connection implements WheelEntry, StreamHost {
   isFlushScheduled = false;
   /** Runs once, when the connection is over. */
   onClosed: (() => void) | undefined;
+  /** Runs after each attempt to send the data of blocked streams. */
   onPumped: (() => void) | undefined;
   /** A read is being parsed: output leaves at its end. */
   isReading = false;
   private isPaused = false;
+  /** The part of `output.total` that has been added to the listener's counters. */
   private countedBytesOut = 0;
   private blockedStreams: Stream[] = [];
 
@@ -294,7 +307,10 @@ export class Connection implements WheelEntry, StreamHost {
 
   // --- Receiving -----------------------------------------------------------------------------------------------------------
 
-  /** Counts received DATA and gives window back when half of it is used. Backpressure is up to the windows of streams: a closed connection window would stop admitted messages too. */
+  /**
+   * Counts received DATA, and replenishes the connection's window when half of it is used. Backpressure is left to the
+   * streams' windows, because a closed connection window would also stop messages that already have their memory.
+   */
   countReceived(bytes: number): void {
     this.receiveWindow -= bytes;
     if (this.receiveWindow < 0) throw new ConnectionError(ErrorCode.FLOW_CONTROL_ERROR, "connection window exceeded");
@@ -329,8 +345,9 @@ export class Connection implements WheelEntry, StreamHost {
   }
 
   /**
-   * Initial windows are granted without admission, to any number of streams. While the listener
-   * is busy they shrink, so that all but small requests wait for admission.
+   * Shrinks the initial window of streams while the listener is short of memory. Any number of streams may fill that
+   * window unchecked, but a message that exceeds it must wait for a memory grant (see `Admission`). The memory in use
+   * is that of buffered requests (`heldBytes`) and of large ones that handlers work on (`handledBytes`).
    */
   throttleIfBusy(): void {
     const { counts, limits } = this.engine;
@@ -427,7 +444,9 @@ export class Connection implements WheelEntry, StreamHost {
     for (const stream of [...this.streams.values()]) stream.drop();
   }
 
-  /** Begins a graceful end: no new streams after the client has seen it, those that run finish. */
+  /**
+   * Begins a graceful shutdown with GOAWAY. The client opens no streams once it has seen that, and running ones finish.
+   */
   drain(): void {
     if (this.phase !== "open") return;
     this.phase = "draining";

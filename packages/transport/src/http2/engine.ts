@@ -28,28 +28,33 @@ export class ListenerCounters {
   heldBytes = 0;
   /** Bytes of requests that handlers are working on, small ones excepted. */
   handledBytes = 0;
-  /** Reply bytes that wait for the peer's window or for the socket. */
+  /** Response bytes that wait for the peer's window or for the socket. */
   queuedBytes = 0;
+  /** Cancelled calls whose handlers are still running. */
   cancelledWork = 0;
   resetsByPeer = 0;
   resetsByUs = 0;
   goawaysForAbuse = 0;
+  /** Connections that were closed to free the memory of their unsent responses. */
   droppedForMemory = 0;
 }
 
 /** The limits, ports, timers and memory accounting that all HTTP/2 connections of one listener share. */
 export interface Engine {
   readonly limits: Limits;
-  /** As in `ListenerOptions`. */
+  /** If false, TLS connections send no keep-alive pings and accept any from the client. */
   readonly keepAliveOverTls?: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
   readonly pool: BufferPool;
   readonly counts: ListenerCounters;
+  /** Decides when a large request message gets the memory and the flow-control window to arrive. */
   readonly admission: Admission;
+  /** The memory that unsent responses occupy. */
   readonly queued: QueuedMemory;
   readonly limitLog: LimitLog;
+  /** May refuse a new stream for lack of memory, given the stream counts of its connection and of the listener. */
   readonly gate?: { admitsStream(own: number, total: number): boolean } | undefined;
   /** Deadlines of calls. */
   readonly deadlines: TimingWheel;

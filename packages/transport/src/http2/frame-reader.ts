@@ -27,7 +27,7 @@ export class FrameReader {
     this.connection = connection;
   }
 
-  /** Bytes from the peer, in order, in any pieces. `chunk` may be used again after the call. */
+  /** Parses the next bytes from the peer. The caller may reuse `chunk` afterwards. */
   receive(chunk: Buffer): void {
     const { connection } = this;
     if (connection.isEnding) return;
@@ -107,7 +107,7 @@ export class FrameReader {
     this.partialLength = length;
   }
 
-  /** Bytes of input, header blocks and tables that are held. */
+  /** The memory of the partial frame, the incomplete header block and the HPACK table, in bytes. */
   get heldBytes(): number {
     return this.partial.length + (this.connection.block?.bytes.length ?? 0) + this.connection.decoder.heldBytes;
   }

@@ -1,3 +1,6 @@
+// Handles the frames that a client sends. `connection.guard` rate-limits stream resets and idle frames, which carry no
+// request data. A follow-up is a frame that may be a reaction to the server's output, and counts as idle only in
+// excess.
 import type { Connection } from "./connection.js";
 import { checkFrame } from "./frame-rules.js";
 import { onContinuation, onHeaders } from "./header-frames.js";
@@ -132,7 +135,9 @@ function onPing(connection: Connection, bytes: Buffer, start: number, flags: num
   }
 }
 
-/** Increments below this are counted, unless they return what a small message has used. */
+/**
+ * A smaller window increment counts towards the limit on idle frames, unless it can be a reaction to a small response.
+ */
 const smallIncrement = 64;
 
 function onWindowUpdate(connection: Connection, bytes: Buffer, start: number, id: number): void {

@@ -94,11 +94,13 @@ function openStream(connection: Connection, head: RequestHead, id: number, isEnd
   const { counts, limits } = engine;
   if (connection.streams.size + connection.cancelledWork >= limits.maxConcurrentStreams) {
     engine.limitLog.streamClosed("maxConcurrentStreams", connection.peer, "too many concurrent streams");
-    // The client cannot know how much cancelled work is still running, so that is not held against it.
+    // The client cannot know how many of its cancelled calls still have running handlers, so a refusal because of those
+    // does not count towards its limit on resets.
     if (connection.streams.size < limits.maxConcurrentStreams)
       return connection.writeReset(id, ErrorCode.REFUSED_STREAM);
     return rejectStream(connection, id, ErrorCode.REFUSED_STREAM);
   }
+  // The gate lets the embedding program refuse streams for which it has no memory.
   if (engine.gate?.admitsStream(connection.streams.size, counts.streams) === false) {
     engine.limitLog.streamClosed("memory", connection.peer, "no memory for more streams");
     return connection.writeReset(id, ErrorCode.REFUSED_STREAM);

@@ -1,11 +1,14 @@
 import type { Limits } from "../limits.js";
 
-/** What a connection has to do about silence. */
+/**
+ * What a connection must do next. "dead": a ping got no response in time. "drained": the wait for the PING after a
+ * graceful GOAWAY is over, so the final GOAWAY is due.
+ */
 export type KeepAliveAction = "nothing" | "ping" | "dead" | "drained";
 
 type KeepAliveLimits = Pick<Limits, keyof Limits & `keepAlive${string}`>;
 
-/** Sends no pings and accepts any. A flood still counts against `idleFrameBurst`. */
+/** Sends no pings and accepts any. A flood of them still hits the listener's rate limit `idleFrameBurst`. */
 export const noKeepAlive: KeepAliveLimits = {
   keepAliveIntervalMs: 0,
   keepAliveTimeoutMs: 0,
@@ -15,6 +18,7 @@ export const noKeepAlive: KeepAliveLimits = {
 
 const drainWaitMs = 5000;
 const strikesMax = 2;
+/** The minimum interval between a client's pings while it has no stream, unless `keepAliveWithoutStreams` is set. */
 const idlePingMs = 2 * 60 * 60 * 1000;
 const drainPingByte = 0xd7;
 const keepAlivePingByte = 0xa1;

@@ -176,6 +176,8 @@ const plainTrailers = encodeHeaders([
 ]);
 // Connections share these. A small buffer of its own would keep a whole slab of Node's pool alive for each.
 const firstHead = Buffer.concat([Buffer.from([0x88]), contentTypeField]);
+// The response headers before and after the trailers' two fields were indexed, which moves `content-type` from index 62
+// to 64.
 const headBeforeStatus = Buffer.from([0x88, 0x80 | 62]);
 const headAfterStatus = Buffer.from([0x88, 0x80 | 64]);
 const indexedTrailers = Buffer.from([0x80 | 63, 0x80 | 62]);
@@ -194,6 +196,7 @@ export class ResponseHeaderBlocks {
   private hasStatus = false;
   private mayIndex = true;
   private tableBytesMax = 4096;
+  /** The smallest table size that the peer has set since the last size update was sent. */
   private smallest = 4096;
   private sizeUpdate: Buffer | undefined;
 

@@ -1,8 +1,8 @@
-/** Smaller pieces count each time they are queued: a queue entry costs about as much as they do. */
+/** Smaller chunks count each time they are queued: a queue entry costs about as much as they do. */
 const sharedBytesMin = 1024;
 
 /**
- * The memory that unsent responses occupy. A piece that many streams have queued, such as a large
+ * The memory that unsent responses occupy. A chunk that many streams have queued, such as a large
  * event with thousands of watchers, counts once.
  */
 export class QueuedMemory {
@@ -18,7 +18,7 @@ export class QueuedMemory {
     this.bytes += chunk.length;
   }
 
-  /** The piece must still have the length with which it was added. */
+  /** The chunk must still have the length with which it was added. */
   remove(chunk: Uint8Array): void {
     if (chunk.length >= sharedBytesMin) {
       const references = this.#references.get(chunk) ?? 1;

@@ -12,7 +12,7 @@ export interface RequestHead {
   readonly contentType: string;
   /** `grpc-timeout` as sent, or undefined. */
   readonly timeout: string | undefined;
-  /** Its milliseconds, or undefined. */
+  /** The parsed `grpc-timeout`, or undefined. */
   readonly timeoutMs: number | undefined;
   /** The parse error of `grpc-timeout`, if any. */
   readonly timeoutProblem: string | undefined;

@@ -1,3 +1,5 @@
+// Handles a client's SETTINGS. `connection.guard` rate-limits idle frames, which carry no request data. A follow-up is
+// a frame that may be a reaction to the server's output, and counts as idle only in excess.
 import type { Connection } from "./connection.js";
 import { checkSetting } from "./frame-rules.js";
 import { ConnectionError, ErrorCode, Flag, FrameType, Setting, windowMax } from "./protocol.js";
@@ -38,8 +40,9 @@ function apply(connection: Connection, name: number, value: number): void {
 }
 
 /**
- * Applies to open streams as well; their windows may go below zero (RFC 9113 section 6.9.2). Done once a frame, however often the frame
- * says it, and counted by the streams it touches: nothing else makes so little input cost so much work.
+ * Changes the send window of open streams too, which may make it negative (RFC 9113 section 6.9.2). This runs once
+ * for each frame, however often the frame repeats the setting. It is rate-limited by the number of streams that it
+ * touches, because nothing else makes so little input cost so much work.
  */
 function setInitialWindow(connection: Connection, value: number): void {
   connection.guard.countFollowUp(connection.nowMs, connection.streams.size / streamsPerIdleFrame);

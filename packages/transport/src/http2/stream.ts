@@ -5,7 +5,10 @@ import type { Engine, PeerInfo } from "./engine.js";
 import type { Output, ResponseHeaderBlocks } from "./output.js";
 import { ErrorCode, Flag, FrameType } from "./protocol.js";
 
-/** The initial window on a throttled connection. Requests that fit are never delayed. */
+/**
+ * The initial window while the listener is short of memory and throttles a connection. Requests that fit are never
+ * delayed.
+ */
 export const throttledWindowBytes = 1024;
 
 /** Receives the input of one stream. The methods are called while a read is parsed, and must not throw. */
@@ -19,9 +22,9 @@ export interface StreamConsumer {
   onEnd(): void;
   /** The stream ended before its response was complete, because either side reset it or the connection closed. */
   onAbort(): void;
-  /** Unsent bytes are below half the high-water mark again, after `push` had said false. */
+  /** Unsent bytes are below half the high-water mark again, after `push` had returned false. */
   onWritable(): void;
-  /** The client has stalled in an admitted message, whose memory others need. */
+  /** The client has stalled in the middle of a large message, and others need the memory that was granted for it. */
   onEvict?(): void;
   /** Whether a reset at this time is normal client behaviour and not abuse, although no response has been sent. */
   isCancelOrdinary?(nowMs: number): boolean;
@@ -29,6 +32,7 @@ export interface StreamConsumer {
 
 /** What a stream needs of its connection. */
 export interface StreamHost extends Sender {
+  /** The limits, timers and memory accounting that all connections of the listener share. */
   readonly engine: Engine;
   readonly peer: PeerInfo;
   readonly output: Output;
@@ -37,9 +41,11 @@ export interface StreamHost extends Sender {
   readonly nowMs: number;
   sendWindow: number;
   readonly peerFrameBytes: number;
+  /** The number of cancelled calls whose handlers are still running. */
   cancelledWork: number;
   readonly initialWindow: number;
   readonly isThrottled: boolean;
+  /** Whether unsent responses exceed the limit of the connection or of the listener. */
   readonly isOverQueueBound: boolean;
   /** Streams wait for the socket or for the connection's window. */
   readonly isBlocked: boolean;
@@ -52,13 +58,16 @@ export interface StreamHost extends Sender {
   pump(stream: Stream): void;
   addQueued(bytes: number): void;
   shedQueuedOutput(stream: Stream): void;
+  /** Counts buffered request bytes, or releases them if negative. @returns false if that exceeds a limit. */
   reserveBytes(bytes: number): boolean;
+  /** Shrinks the initial window of streams if requests occupy too much of the listener's memory. */
   throttleIfBusy(): void;
   scheduleFlush(): void;
   removeStream(stream: Stream): void;
   completed(): void;
   /** HEADERS or DATA have been written into the output. */
   onResponseFrameWritten(): void;
+  /** Rate-limits the peer's frames. `expectFollowUp` exempts its reactions to a frame that the server has sent. */
   readonly guard: { countReset(nowMs: number): void; expectFollowUp(): void };
 }
 
@@ -84,6 +93,10 @@ export class Stream implements AdmissionCandidate {
   private extraWindow = 0;
   /** Size of the message that is arriving, 0 between messages. Its bytes count as consumed when it is complete. */
   private messageBytes = 0;
+  /**
+   * The current message's stage in admission control (`Admission`). A message that is larger than the window waits
+   * until the listener grants memory for all of it, and may keep that grant after it has been received.
+   */
   admission: "none" | "waiting" | "admitted" | "received" = "none";
   /** Received and consumed, not yet given back to the peer. */
   private unacknowledged = 0;
@@ -130,7 +143,7 @@ export class Stream implements AdmissionCandidate {
     if (!this.isLocalClosed) this.connection.writeHeaders(this.id, block, false);
   }
 
-  /** Sends the head of a successful gRPC answer, unless one was sent. */
+  /** Sends the headers of a successful gRPC response, unless headers were already sent. */
   sendGrpcHeaders(): void {
     if (this.areHeadersSent || this.isLocalClosed) return;
     this.areHeadersSent = true;
@@ -190,7 +203,10 @@ export class Stream implements AdmissionCandidate {
     this.messageBytes = bytes;
   }
 
-  /** The message is complete. `isHandled`: it occupies memory until `leaveAdmission`. */
+  /**
+   * Marks the message as complete. With `isHandled`, it keeps its memory grant while its handler works, until
+   * `leaveAdmission`. Otherwise the grant is released now.
+   */
   endMessage({ isHandled }: { isHandled: boolean }): void {
     if (this.admission === "admitted") this.unacknowledged -= this.messageBytes; // `admit` already granted this window.
     this.messageBytes = 0;
@@ -200,6 +216,7 @@ export class Stream implements AdmissionCandidate {
     this.connection.engine.admission.received(this);
   }
 
+  /** Releases the message's memory grant, or ends its wait for one. */
   leaveAdmission(): void {
     this.messageBytes = 0;
     if (this.admission === "none") return;

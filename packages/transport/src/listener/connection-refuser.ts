@@ -25,6 +25,7 @@ const closeTimeoutMs = 2 * readTimeoutMs;
  * of a GOAWAY.
  */
 export class ConnectionRefuser {
+  /** The connection limit. Its `refusal` is the error message for clients. */
   readonly #limit: ConnectionRoom;
   readonly #clock: Clock;
   readonly #log: LimitLog;

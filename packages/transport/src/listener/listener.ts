@@ -63,7 +63,10 @@ export interface ListenerOptions {
    * prefers HTTP/1.1.
    */
   readonly accepts?: "combined" | "grpcOnly" | "httpOnly" | "http1Only";
-  /** gRPC methods that are served even with "http1Only", or while HTTP/2 is suspended, to addresses that call no others. */
+  /**
+   * gRPC methods, such as health checks, that are served even with "http1Only" or while HTTP/2 is suspended. A client
+   * address loses that access once it calls any other method.
+   */
   readonly probes?: ProbeServices;
   readonly tls?: TlsOptions;
   readonly limits?: Partial<Limits>;
@@ -94,9 +97,13 @@ export interface ListenerPorts {
   readonly tracer?: Tracer;
 }
 
-/** Running counts of a listener, all its connections together. */
+/** The counters of all connections of a listener. `inputBytes` is the memory of unparsed input and HPACK tables. */
 export type ListenerStats = Readonly<ListenerCounters> & { readonly inputBytes: number };
 
+/**
+ * The limits on unsent responses (`queued…`), on large requests that are arriving or being handled (`admittedBytes`),
+ * and on buffered request bytes (`heldBytesTotal`).
+ */
 type MemoryLimits = Pick<Limits, "queuedBytesPerConnection" | "queuedBytesTotal" | "admittedBytes" | "heldBytesTotal">;
 
 /** A server that multiplexes gRPC, HTTP/2 and HTTP/1.1, with or without TLS, on one or more addresses. */
@@ -145,8 +152,8 @@ const newConnectionMs = 5000;
 const betweenCallsMs = 1000;
 
 /**
- * TLS connections write without a `RecordWriter` while fewer HTTP/2 connections than this are open. That costs memory
- * but saves CPU time on large responses.
+ * While fewer HTTP/2 connections than this are open, a new TLS connection does not split its writes into single TLS
+ * records (see `RecordWriter`). That costs memory but saves CPU time on large responses.
  */
 const unsplitTlsWritersMax = 16;
 
@@ -172,6 +179,7 @@ class PortListener implements Listener {
   private readonly counts = new ListenerCounters();
   private readonly connections: OpenConnections;
   private readonly refuser: ConnectionRefuser;
+  /** The state that all HTTP/2 connections of this listener share. */
   private readonly engine: Engine;
   private readonly application: GrpcApplication;
   private probes: ProbeConnections | undefined;
@@ -193,6 +201,7 @@ class PortListener implements Listener {
     begin: (socket) => this.serveTls(socket),
   });
   private readonly flushScheduler = new FlushScheduler();
+  /** Counts the unsent responses of HTTP/1.1 and WebSocket connections towards the same limit as those of HTTP/2. */
   private readonly backlog = new SocketBacklog(
     () => this.ports.clock.monotonicMs(),
     (bytes) => {
@@ -363,6 +372,7 @@ class PortListener implements Listener {
     this.startIdleGracePeriod(socket);
     sniff(socket, this.handshakeTimer(socket), (protocol, bytes) => {
       this.unidentifiedSockets.delete(socket);
+      // Peers test the network with `tlsProbe`, an empty ClientHello, which must not be logged as a failed handshake.
       if (tls !== undefined && bytes.equals(tlsProbe.request)) socket.end(tlsProbe.response, () => socket.destroy());
       else if (protocol === "tls" && tls !== undefined) {
         this.connections.track(socket, alwaysBusy);
@@ -458,6 +468,7 @@ class PortListener implements Listener {
     this.connections.track(identity?.plain ?? socket, {
       idleFromMs: () => {
         const { idleSinceMs } = connection;
+        // A connection whose input still waits for the scheduler is not idle.
         return idleSinceMs === undefined || input?.heldBytes ? undefined : idleSinceMs + betweenCallsMs;
       },
       announceClose: () => connection.fail(ErrorCode.NO_ERROR, "max_idle"),

@@ -25,6 +25,7 @@ const listenersByLimit = new WeakMap<ConnectionRoom, Set<OpenConnections>>();
  * of the shared limit, or else evicts the connection that has been idle longest.
  */
 export class OpenConnections {
+  /** The connection limit, a counting semaphore that several listeners may share. */
   readonly #limit: ConnectionRoom;
   readonly #reserved: number;
   readonly #ports: Readonly<{ clock: Clock; limitLog: LimitLog }>;
@@ -42,7 +43,7 @@ export class OpenConnections {
     listenersByLimit.set(limit, this.#listeners);
   }
 
-  /** @returns false if it has to be refused. Otherwise it counts as busy until `track`. */
+  /** @returns false if the connection has to be refused. Otherwise it counts as busy until `track`. */
   admit(socket: Socket): boolean {
     if (!this.#tryAcquire() && !(this.#closeLongestIdle() && this.#tryAcquire())) return false;
     this.#open.set(socket, alwaysBusy);
@@ -54,7 +55,7 @@ export class OpenConnections {
     if (this.#open.has(socket)) this.#open.set(socket, activity);
   }
 
-  /** Calling it again does nothing. */
+  /** Frees the connection's slot. A second call does nothing. */
   release(socket: Socket): void {
     if (!this.#open.delete(socket)) return;
     if (this.#open.size >= this.#reserved) this.#limit.leave();

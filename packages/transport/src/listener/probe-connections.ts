@@ -12,7 +12,7 @@ export type ProbeServices = GrpcServices & {
   readonly statusOfOtherCall?: (metadata: Metadata, path?: string) => Status | undefined;
 };
 
-/** With more addresses to remember, no further connection is accepted. */
+/** Once this many addresses are known as ordinary clients, no further connection is accepted. */
 const addressesMax = 4096;
 
 /**
@@ -25,6 +25,7 @@ export class ProbeConnections implements Application {
   readonly #services: ProbeServices;
   readonly #probes: GrpcApplication;
   readonly #drain: (address: string) => void;
+  /** The addresses that have made a call other than a probe. */
   readonly #clientAddresses = new Set<string>();
 
   /** @param ports `drain` sends GOAWAY on all connections of an address. */

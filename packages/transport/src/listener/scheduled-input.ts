@@ -17,11 +17,12 @@ export interface ListenerScheduler {
 /** The socket is paused while this many bytes are deferred. */
 const pauseBytes = 16_384;
 
+/** A connection's input. `hold` pauses reading from its socket, or resumes it. */
 type Input = Readonly<{ peer: PeerInfo; parse(chunk: Buffer): void; hold(isHeld: boolean): void }>;
 
 /** Parses what one connection receives, in order, when the scheduler allows it. */
 export class ScheduledInput {
-  /** Bytes that wait. */
+  /** The received bytes that wait to be parsed. */
   heldBytes = 0;
   readonly #scheduler: ListenerScheduler;
   readonly #input: Input;

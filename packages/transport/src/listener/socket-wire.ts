@@ -5,7 +5,7 @@ import type { PeerInfo } from "../http2/engine.js";
 import type { Wire } from "../http2/output.js";
 import { RecordWriter } from "./record-writer.js";
 
-/** Implements an HTTP/2 connection's `Wire` on a TCP or TLS socket. */
+/** Adapts a TCP or TLS socket to `Wire`, the interface through which an HTTP/2 connection uses it. */
 export class SocketWire implements Wire {
   private readonly socket: Socket;
   private readonly directWriter: DirectWriter;
@@ -13,6 +13,7 @@ export class SocketWire implements Wire {
   private isPaused = false;
   private isHeld = false;
 
+  /** With `savesMemory`, output is written one TLS record at a time, which keeps Node's write buffer small. */
   constructor(socket: Socket, { savesMemory = false }: { savesMemory?: boolean } = {}) {
     this.socket = socket;
     this.directWriter = new DirectWriter(socket);
@@ -41,7 +42,10 @@ export class SocketWire implements Wire {
     if (!this.isHeld) this.socket.resume();
   }
 
-  /** Pauses reading on behalf of the scheduler. The socket is read only if neither this nor `pause` is in effect. */
+  /**
+   * Pauses reading while received input waits for its share of the thread (see `ScheduledInput`). The socket is read
+   * only if neither this nor `pause` is in effect.
+   */
   hold(isHeld: boolean): void {
     // Every hold pauses again: Node resumes a new socket by itself, one tick after its protocol was detected.
     if (!isHeld && !this.isHeld) return;

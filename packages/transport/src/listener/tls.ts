@@ -61,7 +61,10 @@ type AcceptorSettings = Readonly<{
   failed: (socket: Socket, failure: { readonly address: string; readonly reason: string }) => void;
 }>;
 
-/** `initial` begins each connection, and `verifying`, if there is one, then supplies the trusted certificates. */
+/**
+ * The TLS contexts for `options`. A connection starts with `initial`, and then switches to `verifying`, if there is
+ * one, which has the trusted certificates (see `contextsOf`).
+ */
 type Contexts = Readonly<{ options: SecureContextOptions; initial: SecureContext; verifying?: SecureContext }>;
 
 /** Performs the server side of TLS handshakes on sockets that the listener has accepted. */
@@ -69,6 +72,7 @@ export class TlsAcceptor {
   readonly options: TlsOptions;
   private readonly settings: AcceptorSettings;
   private contexts: Contexts | undefined;
+  /** The trusted CAs for verifying a client by Go's rules. If undefined, OpenSSL's own verification decides. */
   private authorities: Authorities | undefined;
   private verifier: PeerVerifier | undefined;
   /** The full chains by leaf fingerprint, for resumed sessions. A TLS session stores only the leaf certificate. */

@@ -1,5 +1,5 @@
-// The capabilities that both ends declare when a stream of messages opens: the caller in its request headers,
-// and the other end in its response headers.
+// Capabilities are the names of optional features that a member supports. Both ends declare theirs when a stream of
+// messages opens: the caller in its request headers, and the other end in its response headers.
 
 export const capabilitiesHeader = "quorate-capabilities";
 

@@ -11,7 +11,10 @@ import type { PeerLimits } from "./peer-limits.js";
  */
 export type ChannelChoice = MessageUrgency | "separate";
 
-/** The gRPC methods of the peer protocol. */
+/**
+ * The gRPC methods of the peer protocol. `ask` carries a request and its response. `reverse` opens a stream on which
+ * the peer can call back, in case it cannot connect to this member.
+ */
 export const peerMethods = {
   messages: "/quorate.peer.v1.Peer/Messages",
   snapshot: "/quorate.peer.v1.Peer/Snapshot",
@@ -45,7 +48,7 @@ export interface ChannelEvents {
 export class ChannelStream {
   readonly client: CallChannel;
   isUp = false;
-  /** What the peer has declared in its response. */
+  /** The optional features that the peer has declared in its response headers. */
   capabilities: readonly string[] | undefined;
   private readonly call: CallStream;
   private readonly limits: PeerLimits;

@@ -88,6 +88,8 @@ export function checkHandshake(
   const from = parseId(given.from);
   const rejection = from === undefined ? "malformed" : rejectionReasonOf(given, from, identity, isRemoved);
   const [to, originStatement] = [parseId(given.to), metadata.get(name.origin)];
+  // `origins` describes a conflict between the caller's origin statement and this member's data, if there is one. A
+  // wrong cluster or member ID is offered to it too, and a conflict then replaces that reason.
   let conflict: string | undefined;
   if (from !== undefined && rejection === undefined) {
     conflict = origins?.refusal(from, originStatement);

@@ -2,9 +2,10 @@ import type { Clock } from "@quorate/common";
 
 /** Pauses between attempts: while the path is down, and after it was found to work. */
 const pauseMs = { down: 300, up: 2000 };
-/** Also bounds the attempts that are open at once. */
+/** The timeout of one attempt, which also bounds how many are open at once. */
 const attemptMs = 900;
 
+/** The callbacks of the link, this member's outgoing connections to the peer. */
 type Link = Readonly<{
   /** Opens and closes a TCP connection, without the cost of a handshake. */
   dial(signal: AbortSignal): Promise<void>;

@@ -5,7 +5,10 @@ import type { CallStream, CallStreamEvents } from "../calls/streaming-client-cal
 import type { ServerCall, StreamCall, UnaryCall } from "../grpc/call.js";
 import { Code } from "../grpc/status.js";
 
-/** An incoming peer call. It arrives on the caller's connection or on a reverse stream (see `ReverseCalls`). */
+/**
+ * An incoming peer call. It arrives on the caller's connection, or on a reverse stream, which this member has opened so
+ * that a peer that cannot connect can still call it (see `ReverseCalls`).
+ */
 export type IncomingCall = Pick<ServerCall, "metadata" | "peer" | "fail" | "onCancel">;
 export type IncomingUnary = IncomingCall & Pick<UnaryCall, "reply">;
 export type IncomingStream = IncomingCall &

@@ -4,7 +4,10 @@ import type { Limits } from "../limits.js";
 export interface PeerLimits {
   /** One message. Longer ones are dropped and logged. The listener's `maxReceiveBytes` must be above it. */
   readonly messageBytesMax: number;
-  /** The size of the send queue of each of a peer's two channels. `send` returns false when it is full. */
+  /**
+   * The size of the send queue of each of a peer's two channels, the connections for ordered and for urgent messages.
+   * `send` returns false when it is full.
+   */
   readonly queueBytesMax: number;
   readonly queueMessagesMax: number;
   /** Messages are batched up to this size. A longer message is sent alone. */
@@ -22,6 +25,7 @@ export interface PeerLimits {
   /** The interval of keep-alive pings, and the time without a response after which the connection is closed. */
   readonly keepAliveIntervalMs: number;
   readonly keepAliveTimeoutMs: number;
+  /** How often the round-trip time and the clock difference to each peer are measured. */
   readonly probeIntervalMs: number;
   /** Clocks further apart than this are logged. */
   readonly clockDifferenceMsMax: number;
@@ -55,8 +59,8 @@ export const defaultPeerLimits: PeerLimits = {
   probeIntervalMs: 4000,
   clockDifferenceMsMax: 1000,
   questionsMax: 1024,
-  // Large enough for `free` to release them explicitly. Left to the garbage collector, these buffers cause constant
-  // full collections.
+  // Chunks are large enough for `free` to release their memory explicitly. Left to the garbage collector, these buffers
+  // cause constant full collections.
   snapshotChunkBytes: 128 * 1024,
   snapshotWindowBytes: 2 * 1024 * 1024,
   snapshotBytesPerSecondMax: Number.POSITIVE_INFINITY,

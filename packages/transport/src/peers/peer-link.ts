@@ -37,10 +37,15 @@ export interface LinkHost {
   open(url: string, onRejected?: () => void): CallChannel;
   /** Schedules a flush of the link for the end of this event loop iteration. */
   flushLater(link: PeerLink): void;
+  /** Delivers a batch of messages that the peer has sent back on this link. */
   batch(from: MemberId, bytes: Buffer): void;
+  /** The local member's handler of peer traffic. Undefined before it is set, and after the network has stopped. */
   receiver(): PeerReceiver | undefined;
+  /** Serves a call that the peer makes back over this link. */
   readonly serve: ReverseHost["serve"];
+  /** Reports that messages to that member may have been lost. */
   linkLost(member: MemberId): void;
+  /** Reports that a peer has rejected this member's handshake. */
   refused(by: MemberId, rejection: RejectionReason, peerCluster: string | undefined): void;
   /** A connection to or from that member has ended or failed. */
   disconnected(member: MemberId): void;
@@ -69,11 +74,14 @@ export class PeerLink {
   private readonly host: LinkHost;
   private readonly ordered: Channel;
   private readonly urgent: Channel;
-  /** Present while the link is up. */
+  /**
+   * Serves the calls that the peer makes over this link when it cannot connect itself. Present while the link is up.
+   */
   private reverse: ReverseCalls | undefined;
   /** The number of requests that await a response. */
   private pendingRequests = 0;
   private readonly prober: Prober;
+  /** Dials a silent peer, to notice sooner than TCP's retransmissions that the network has returned. */
   private readonly pathCheck: PathCheck;
   private readonly overflowLog: RejectionLog;
   /** True if the peer rejected the handshake of the last attempt. */
@@ -135,7 +143,7 @@ export class PeerLink {
     return this.activeSinceMs !== undefined;
   }
 
-  /** What the peer has declared on this link. Undefined while there is no connection. */
+  /** The optional features that the peer has declared on this link. Undefined while there is no connection. */
   get capabilities(): readonly string[] | undefined {
     return this.ordered.stream?.capabilities;
   }
@@ -235,12 +243,18 @@ export class PeerLink {
     this.connectLater(this.host.limits.reconnectMinMs);
   }
 
-  /** @see PeerNetwork.suspect */
+  /**
+   * Called when the peer has been silent for too long. Tests the network path with new connections, and reconnects if
+   * one succeeds while the link stays silent.
+   */
   suspect(): void {
     if (!this.isTurnedAway && !this.isRefusing) void this.pathCheck.run();
   }
 
-  /** @see PeerNetwork.passesSmallPackets */
+  /**
+   * Whether the peer responds on a new connection that carries only small packets. If it does while the link is silent,
+   * the network may be dropping large ones.
+   */
   async passesSmallPackets(timeoutMs: number): Promise<boolean> {
     if (!this.isUp && this.hasFailedPromptly) return false;
     this.smallProbe?.abort();

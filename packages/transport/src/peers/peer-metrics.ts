@@ -57,7 +57,7 @@ export class PeerMetrics {
     });
   }
 
-  /** Records that the link from `local` to `remote` went up or down. */
+  /** Records that the link (the outgoing connections) from `local` to `remote` went up or down. */
   recordLinkState(local: MemberId, remote: MemberId, isUp: boolean): void {
     const labels = { Local: formatId(local), Remote: formatId(remote) };
     this.active.set(isUp ? 1 : 0, labels);

@@ -54,7 +54,7 @@ export type PeerNetworkOptions = Readonly<{
 /** The injected dependencies of a peer network. */
 export type PeerNetworkPorts = Readonly<{ clock: Clock; random: Random; logger: Logger; meter: Meter }>;
 
-/** The current number of links, and the bytes queued for them. */
+/** The current number of links, and the bytes queued for them. A link is the outgoing connections to one peer. */
 export type PeerNetworkStats = Readonly<{ links: number; linksUp: number; queuedBytes: number }>;
 
 /** The gRPC implementation of the `PeerNetwork` port. */
@@ -161,7 +161,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     const link = this.links.get(to);
     if (link?.isUp === true) return link.send(parts, length, urgency);
     if (this.service.sendOnInbound(to, parts, length, urgency)) return true;
-    // Each dropped message counts, as in etcd: its alert for members that are down asks for the rate.
+    // Each dropped message counts, as in etcd, whose alert for members that are down uses this counter's rate.
     if (link !== undefined) this.metrics.sendFailures.add(1, { To: formatId(to) });
     return false;
   }
@@ -183,7 +183,8 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
 
   /**
    * Prefers a new connection for a snapshot. A firewall may pass only established ones, so while attempts get no
-   * response, every second one uses an existing connection.
+   * response, every second one uses an existing connection: that of the link, or the peer's reverse stream, which the
+   * peer has opened to receive calls from this member.
    */
   private snapshotClient(to: MemberId, unanswered: number): StreamClient {
     const link = this.links.get(to);
@@ -229,10 +230,12 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     return { ...link.status(), inboundSinceMs: this.service.reverseChannel(member)?.sinceMs, capabilities };
   }
 
+  /** Tests whether a silent peer can be reached on a new connection, and if so replaces its link's connections. */
   suspect(member: MemberId): void {
     this.links.get(member)?.suspect();
   }
 
+  /** Whether the peer responds on a new connection that carries only small packets. */
   async passesSmallPackets(member: MemberId, timeoutMs: number): Promise<boolean> {
     return this.links.get(member)?.passesSmallPackets(timeoutMs) ?? false;
   }
@@ -268,6 +271,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     this.flushScheduler.flush();
   }
 
+  /** Delivers the messages of a batch that a peer has sent back on this member's link. */
   batch(from: MemberId, bytes: Buffer): void {
     const label = { From: formatId(from) };
     this.metrics.received.add(bytes.length, label);
@@ -279,6 +283,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     this.receiver()?.linkLost(member);
   }
 
+  /** Reports a peer as gone if all its URLs refuse connections and it has no stream to this member. */
   disconnected(member: MemberId): void {
     if (this.links.get(member)?.isRefusing !== true || this.service.hasStreamFrom(member)) return;
     this.receiver()?.connectionRefused?.(member);
@@ -301,6 +306,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
     this.links.get(member)?.reconnectSoon();
   }
 
+  /** Called when a peer has rejected this member's handshake. */
   refused(by: MemberId, rejection: RejectionReason, peerCluster?: string): void {
     const { self, cluster } = this.identity;
     logRejectedByPeer(this.logger, rejection, {

@@ -19,7 +19,11 @@ const logEveryMs = 5000;
 /** The maximum size of the map that rate-limits the log of rejected callers. */
 const loggedRejectionsMax = 64;
 
-/** The server side of the peer protocol: message streams, requests, probes, snapshots and reverse streams. */
+/**
+ * The server side of the peer protocol: message streams, requests, probes, snapshots and reverse streams. Each peer
+ * opens two message streams (channels), "ordered" and "urgent", and one reverse stream, on which this member can call
+ * the peer even if it cannot connect to it.
+ */
 export class PeerService {
   private readonly host: ServiceHost;
   /** The latest inbound stream of each channel of each member, keyed by "<member ID> <channel>". */
@@ -60,7 +64,7 @@ export class PeerService {
   }
 
   /**
-   * Sends a message on the member's inbound stream, for when the outgoing link is down.
+   * Sends a message on the member's inbound stream, for when this member's own connections to it are down.
    * @returns false if it was dropped.
    */
   sendOnInbound(to: MemberId, parts: readonly Uint8Array[], length: number, urgency: ChannelChoice): boolean {
@@ -86,7 +90,7 @@ export class PeerService {
     return this.inbound.has(`${member} ordered`) || this.inbound.has(`${member} urgent`);
   }
 
-  /** What a member has declared on its own link to this one. Undefined while there is no connection. */
+  /** The optional features that a member has declared on its inbound stream. Undefined while it has none open. */
   capabilitiesOf(member: MemberId): readonly string[] | undefined {
     const call = this.inbound.get(`${member} ordered`);
     return call && this.capabilitiesByCall.get(call);
@@ -110,6 +114,7 @@ export class PeerService {
   /** Checks the call's handshake headers. Returns the caller's ID, or fails the call and returns undefined. */
   verifyCaller(call: IncomingCall): MemberId | undefined {
     const { identity, logger, clock } = this.host;
+    // `origins` rejects a caller whose data has a different origin than this member's.
     const handshake = checkHandshake(
       call,
       identity,

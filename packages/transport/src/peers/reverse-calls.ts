@@ -10,10 +10,15 @@ import type { IncomingStream, IncomingUnary } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import { decodeReverseFrame, encodeReverseFrame, type ReverseFrame } from "./reverse-frames.js";
 
-/** A paused call fails after this many snapshot windows, since nothing else makes its caller wait. */
+/**
+ * A paused call fails once it has received this many times `snapshotWindowBytes`, because calls on a reverse stream
+ * have no flow control.
+ */
 const pausedWindowsMax = 16;
 
-/** The settings and callbacks that a link provides to its reverse stream. */
+/**
+ * The settings and callbacks that a link, this member's outgoing connections to a peer, provides to its reverse stream.
+ */
 export type ReverseHost = Readonly<{
   member: MemberId;
   limits: PeerLimits;
@@ -69,7 +74,7 @@ export class ReverseCalls {
       send: (frame) => this.#send(frame),
       onEnded: () => this.#calls.delete(callId),
     });
-    // The limit allows one call more than `questionsMax`, for a snapshot.
+    // The limit allows a snapshot beside the maximum of pending requests (`questionsMax`).
     if (this.#calls.size > limits.questionsMax)
       return call.fail({ code: Code.ResourceExhausted, message: "too many calls" });
     this.#calls.set(callId, call);

@@ -30,6 +30,7 @@ export class ReverseChannel {
   /** A call with one request and one response. Never rejects. */
   call(request: Omit<CallRequest, "signal">): Promise<CallOutcome> {
     const { message, timeoutMs } = request;
+    // These limit the pending requests to one peer, and the unsent bytes.
     const { questionsMax, queueBytesMax } = this.#limits;
     if (this.#calls.size >= questionsMax || this.#stream.queuedBytes + message.length > queueBytesMax) {
       const failure = { status: Code.ResourceExhausted, message: "too many questions", wasSent: false };

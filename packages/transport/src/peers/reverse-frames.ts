@@ -1,8 +1,8 @@
 import { Code, type Status } from "../grpc/status.js";
 
 /**
- * A frame on a reverse stream, which multiplexes calls (see `ReverseChannel`). `call` is an ID that the caller assigns.
- * Only the serving side sends `status`.
+ * A frame on a reverse stream, which a member opens to a peer so that the peer can make calls back over it (see
+ * `ReverseChannel`). `call` is an ID that the caller assigns. Only the serving side sends `status`.
  */
 export type ReverseFrame = Readonly<
   { call: number } & (

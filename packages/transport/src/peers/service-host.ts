@@ -10,6 +10,7 @@ export interface ServiceHost {
   readonly metrics: PeerMetrics;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** The local member's handler of peer traffic. Undefined before it is set, and after the network has stopped. */
   receiver(): PeerReceiver | undefined;
   isRemoved(member: MemberId): boolean;
   /** Called when a member has opened its message stream to this one. */

@@ -15,7 +15,7 @@ export type ReceiverFrame =
   | Readonly<{ kind: "begun"; receivedBytes: number; digestFrom: number }>
   | Readonly<{ kind: "taken"; receivedBytes: number }>;
 
-/** Do not reuse 4, with which a receiver asks a sender of 0.6.0 for SHA-256. */
+/** Do not reuse 4, with which a receiver asks a sender of release 0.6.0 for a SHA-256 digest. */
 const Tag = { begin: 1, chunk: 2, end: 3, taken: 5, begun: 6 } as const;
 const digestBytes = 4;
 /** Tag, CRC-32C of the rest, offset. */

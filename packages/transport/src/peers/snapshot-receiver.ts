@@ -22,6 +22,7 @@ export class SnapshotReceivers {
 
   /** Starts an attempt on an incoming call, and cancels the member's previous attempt. */
   accept(from: MemberId, call: IncomingStream): void {
+    // Senders announce their CRC-32C digest with this header.
     if (call.metadata.get(crcOffer[0]) !== crcOffer[1]) {
       const message = "the sender runs a release before 0.6.0; upgrade through 0.6.0";
       return call.fail({ code: Code.FailedPrecondition, message });

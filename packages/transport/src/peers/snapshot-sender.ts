@@ -21,12 +21,16 @@ import { decodeReceiverFrame, encodeSenderFrame } from "./snapshot-frames.js";
 /** The destination of a snapshot, and the means to connect to it. */
 export interface SnapshotRoute {
   readonly member: MemberId;
-  /** A client for one attempt. May throw. @param unanswered attempts in a row that the receiver has not answered. */
+  /**
+   * Opens a client for one attempt, and may throw. @param unanswered the number of consecutive attempts that got no
+   * response.
+   */
   openClient(unanswered: number): StreamClient;
   readonly headers: ReadonlyMap<string, string>;
 }
 
 type Ports = Readonly<{ clock: Clock; random: Random; logger: Logger; metrics: PeerMetrics; limits: PeerLimits }>;
+/** How an attempt has ended. Only "broken" is retried. "unreadable" means that the local source has failed. */
 type Outcome = "delivered" | "refused" | "broken" | "unreadable";
 
 const paceStepMs = 2;
@@ -49,6 +53,7 @@ export class SnapshotSender {
   private isCancelled = false;
   private notifyChange: (() => void) | undefined;
   private stallTimer: Timer | undefined;
+  /** The offset of the first byte that `hash` covers. */
   private digestFrom = 0;
   private hash = new SnapshotDigest();
   /** The digest's state at each offset at which the receiver might resume. */

@@ -1,7 +1,7 @@
 import { withCode } from "@quorate/common/internal";
 import { MessageParser, lengthBytes } from "./frames.js";
 
-/** A whole encoded MsgApp, or only the encoded entries and commit index of one that continues the last. */
+/** A whole encoded MsgApp, or only the encoded entries and commit index of one that continues the previous MsgApp. */
 export type AppendFrame =
   | Readonly<{ kind: "message"; message: Uint8Array }>
   | Readonly<{ kind: "entries"; entries: readonly Uint8Array[]; commit: bigint }>;

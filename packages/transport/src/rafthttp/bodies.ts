@@ -4,7 +4,10 @@ import { withCode } from "@quorate/common/internal";
 /** A pending read of the next chunk. `abort` fails the read, unless the chunk has already arrived. */
 export type BodyWait = Readonly<{ sinceMs: number; abort(): void }>;
 
-/** Yields the chunks of a body. @throws if no chunk arrives for `stallMs`. */
+/**
+ * Yields the chunks of a body. @param waiting is called before each read, and may abort it. @throws if no chunk arrives
+ * for `stallMs`.
+ */
 export async function* withStallTimeout(
   body: AsyncIterable<Uint8Array> | undefined,
   stallMs: number,
@@ -48,7 +51,7 @@ export async function readAll(
     admit?.(chunk.length);
     chunks.push(chunk);
   }
-  // Not from Buffer's pool: log entries stay views of it.
+  // The buffer is not from Buffer's pool, because log entries remain views of it and would keep a pooled slab alive.
   const joined = new Uint8Array(bytes);
   let at = 0;
   for (const chunk of chunks) {

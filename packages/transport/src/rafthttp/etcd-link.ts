@@ -19,8 +19,9 @@ export type StreamKind = "message" | "msgapp";
 const silenceMsMin = 5000;
 
 /**
- * The link to one peer in etcd's rafthttp protocol. During a migration a member's program is replaced in place, so
- * while it is disconnected the link polls the peer's `/version`. It stays idle while the peer runs Quorate.
+ * The connections to one peer in etcd's rafthttp protocol. During a migration from etcd, each member's program is
+ * replaced in place with Quorate, so while it is disconnected the link polls the peer's `/version`. It stays idle
+ * while the peer runs Quorate.
  */
 export class EtcdLink {
   readonly member: MemberId;
@@ -38,6 +39,7 @@ export class EtcdLink {
   private prober: Prober | undefined;
   private timer: Timer | undefined;
   private activeSinceMs: number | undefined;
+  /** The number of pending requests, which `questionsMax` limits. */
   private requests = 0;
   private isClosed = false;
 
@@ -133,6 +135,7 @@ export class EtcdLink {
     if (this.isClosed) return;
     this.timer = this.host.clock.after(delayMs, async () => {
       try {
+        // A peer that is connected in Quorate's own ("native") protocol needs no polling.
         if (this.clients.length > 0 && !this.host.owner.hasNativeLink(this.member)) await this.dial();
       } catch (error) {
         if (error instanceof AssertionError) throw error;
@@ -161,8 +164,8 @@ export class EtcdLink {
     if (program.kind === "quorate") return;
     const responses: IncomingMessage[] = [];
     try {
-      // Both are needed. After a swap etcd still holds the streams that this member's predecessor
-      // has dialed, and would lose appends in one that is not replaced.
+      // Both streams are needed. After Quorate has replaced etcd on this member, the peer still holds the streams that
+      // the old process has dialed, and would lose appends in one that is not replaced.
       const messages = await this.openStream("message", responses);
       const appends = await this.openStream("msgapp", responses);
       if (this.isClosed) return;
@@ -279,7 +282,10 @@ export class EtcdLink {
     return probeResponse({ wallMs: () => wallMs });
   }
 
-  /** A 403 is not taken for this member's removal: it is about the message's origin, which may be another member. */
+  /**
+   * Posts one message. A 403 does not mean that this member was removed: it refers to the message's original sender,
+   * which may be another member.
+   */
   private async post(body: Uint8Array): Promise<void> {
     const headers = { "content-type": "application/protobuf" };
     const timeoutMs = this.host.limits.keepAliveTimeoutMs;

@@ -34,7 +34,10 @@ export interface RafthttpOwner {
   linkLost(member: MemberId): void;
 }
 
-/** The settings and callbacks that a member's etcd links and routes share. */
+/**
+ * The settings and callbacks that are shared by a member's links (its connections to each etcd peer) and its HTTP
+ * routes.
+ */
 export type LinkHost = Readonly<{
   self: MemberId;
   cluster: ClusterId;

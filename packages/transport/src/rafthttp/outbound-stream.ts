@@ -45,6 +45,7 @@ export class OutboundStream {
   send(message: Uint8Array): boolean {
     const { queueBytesMax, queueMessagesMax } = this.options.limits;
     if (this.isEnded || this.bytes + message.length > queueBytesMax) return false;
+    // Each message takes two items: its length prefix and its bytes.
     if (this.queue.length >= 2 * queueMessagesMax) return false;
     this.push(lengthPrefix(message.length));
     this.push(message);

@@ -14,10 +14,10 @@ export type RouteCall = Readonly<{
   body: AsyncIterable<Uint8Array> | undefined;
 }>;
 
-/** The links of a member, as its routes need them. */
+/** A member's links, as its routes need them. A link holds the connections to one peer in etcd's protocol. */
 export interface Links {
   get(member: MemberId): EtcdLink | undefined;
-  /** The link of a member, made on demand for one that is not listed. */
+  /** Returns the link to a member, and creates one for a member that is not in the member list. */
   admit(member: MemberId): EtcdLink;
 }
 
@@ -128,7 +128,7 @@ export class RaftRoutes {
 
   private async snapshot(call: RouteCall): Promise<Response> {
     const from = this.verifyPostSender(call);
-    // An unlisted leader has posted a heartbeat before it sends a snapshot.
+    // A leader that is not in the member list has a link by now, because it posts a heartbeat before a snapshot.
     if (this.links.get(from) === undefined) throw new HttpRejection(404, "error sender not found");
     const { limits, clock, metrics, owner } = this.host;
     const startMs = clock.monotonicMs();
@@ -182,6 +182,7 @@ export class RaftRoutes {
     if (headers.get("x-etcd-cluster-id") !== formatId(cluster)) throw new HttpRejection(412, "cluster ID mismatch");
     const from = (/^[0-9a-f]{1,16}$/.test(id) ? BigInt(`0x${id}`) : 0n) as MemberId;
     if (from === 0n || from === self) throw new HttpRejection(method === "GET" ? 404 : 400, "invalid from");
+    // The caller runs Quorate if it says so, or if it is connected in Quorate's own ("native") protocol.
     if (headers.has(quorateHeader) || owner.hasNativeLink(from)) {
       throw new HttpRejection(409, "Quorate members use their own peer protocol with each other");
     }

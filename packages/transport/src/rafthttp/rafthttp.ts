@@ -10,7 +10,10 @@ import type { RafthttpRequest, RafthttpResponse } from "./http-client.js";
 import { type LinkHost, type PeerProgram, quorateHeader, type RafthttpOwner } from "./link-host.js";
 import { RaftRoutes } from "./raft-routes.js";
 
-/** The most links to peers that are not in the member list. A further one evicts the oldest. */
+/**
+ * The most links (sets of connections to one peer) for peers that are not in the member list. A further one evicts the
+ * oldest.
+ */
 const unlistedMax = 8;
 const warnEveryMs = 5000;
 
@@ -66,7 +69,7 @@ export class Rafthttp {
       }),
       deliver: (from, message, source) => {
         const problem = this.isStopped ? "the member stops" : owner.message(from, message, source);
-        // A caller chooses its ID, so only listed ones become labels.
+        // A caller can state any ID, so only those in the member list become metric labels.
         const label = { From: this.links.has(from) && !this.unlisted.has(from) ? formatId(from) : "0" };
         metrics.received.add(message.length, label);
         if (problem === undefined) return undefined;

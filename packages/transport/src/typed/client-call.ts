@@ -36,7 +36,7 @@ export function startCall<Request, Response>(
   const { timeoutMs, signal } = options;
   if (timeoutMs !== undefined) checkNumber(timeoutMs, "options.timeoutMs");
   if (signal !== undefined) checkType(signal?.addEventListener, "options.signal.addEventListener", "function");
-  // This only closes the source, as a later abort would.
+  // The call is already aborted, so this sends nothing. It only closes the source of requests, as a later abort would.
   if (signal?.aborted === true && "requests" in input) sendAll(input.requests, signal, () => true).catch(() => {});
   signal?.throwIfAborted();
   const encode = (request: Request): Uint8Array => copySerialized(method.requestSerialize(request));

@@ -16,7 +16,7 @@ export interface GrpcContext {
   setTrailers(trailers: Readonly<Record<string, MetadataValue>>): void;
 }
 
-/** The object that the handler also gets, so it can be the key of a `WeakMap`. */
+/** The call that an interceptor sees. The handler gets the same object, so it can be the key of a `WeakMap`. */
 export type InterceptedCall = GrpcContext & Readonly<{ path: string; kind: CallKind }>;
 
 /**

@@ -5,7 +5,7 @@ type FlowControl = Readonly<{ pause(): void; resume(): void }>;
 /** Turns the messages that a stream pushes into an async iterator. The stream is paused while any are unread. */
 export class ReceiveQueue {
   readonly #flow: FlowControl;
-  // The wrapper makes an empty message count too: the library counts an array of bytes by its length.
+  // The wrapper object makes an empty message count too, because `pushable` counts a byte array by its length.
   readonly #messages = pushable<{ message: Uint8Array }>({ objectMode: true });
   #end: { error?: unknown } | undefined;
   #isAborted = false;

@@ -2,7 +2,7 @@ import type { StreamHost } from "../http2/stream.js";
 
 /** The size of a response is unknown until it exists, so a burst of calls starts in groups. */
 const startsPerIteration = 32;
-/** Pacing begins at this share of the limit. The rest is for the responses that are being produced. */
+/** Pacing begins at this share of the limit on unsent bytes. The rest is for the responses that are being produced. */
 const pacedShare = 1 / 8;
 
 const pacers = new WeakMap<StreamHost, ResponsePacer>();
@@ -23,6 +23,7 @@ export class ResponsePacer {
 
   private constructor(connection: StreamHost) {
     this.#connection = connection;
+    // The connection calls this after each attempt to send the data of blocked streams.
     connection.onPumped = () => this.#advance();
     pacers.set(connection, this);
   }

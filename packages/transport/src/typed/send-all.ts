@@ -21,11 +21,12 @@ export async function sendAll<T>(
   const iterator = iteratorOf(messages);
   let resume: (() => void) | undefined;
   let closing: Promise<unknown> | undefined;
-  // A generator's `finally` must see the user and the span of its own call, whoever aborts it.
+  // A generator's `finally` must run in its own call's async context, such as its user and span, whoever aborts it.
   const scope = new AsyncResource("GrpcMessages");
   const close = (): void => {
     closing ??= scope.runInAsyncScope(async () => iterator.return?.());
-    // It is awaited only after the pending `next` has settled.
+    // `closing` is awaited only after the pending `next` has settled, and must not be an unhandled rejection until
+    // then.
     closing.catch(() => {});
     resume?.();
   };

@@ -19,6 +19,7 @@ export type AnyHandler = (input: never, context: GrpcContext) => unknown;
 type Ports = Readonly<{
   span: CallSpan;
   logger: Logger;
+  /** Delays the handlers of a connection that produce responses faster than it can send them. */
   pacer: ResponsePacer;
   interceptors: readonly GrpcInterceptor[];
 }>;
@@ -141,7 +142,7 @@ export class ServedCall<Request, Response> {
         if (this.#hasResponded)
           throw withCode("argument/invalid", new TypeError("setHeaders must precede the first response"));
         this.#headers = joinMetadata(this.#headers, toMetadata(headers));
-        // Without any, a failure stays a trailers-only response, which is the only kind that gRPC clients retry.
+        // Without headers, a failure stays a trailers-only response, which is the only kind that gRPC clients retry.
         if (this.#headers.wireFields.length > 0) this.#call.setHead(this.#headers);
       },
       setTrailers: (trailers) => {

@@ -60,7 +60,8 @@ export function createGrpcServer(
   const { tracer, logger = consoleErrorLogger(), ...others } = ports;
   const spans = new CallSpans(tracer);
   const services = new GrpcServices();
-  // Unlike `onCancel`, this also reports a call that the transport fails, and a cancelled handler keeps counting against the stream limit.
+  // Called at the end of each call. Unlike `onCancel`, this also reports a call that the transport fails, and lets a
+  // cancelled handler keep counting against the stream limit.
   const onHandled = (call: CallInfo, code: number): void => {
     if (call.context instanceof ServedCall) call.context.ended(code);
     else spans.server(call).end(code);

@@ -22,7 +22,10 @@ type StreamFlags<Kind extends CallKind> = Readonly<{
 export type ServiceMethod<Request, Response, Kind extends CallKind = "unary"> = GrpcMethod<Request, Response> &
   StreamFlags<Kind>;
 
-/** Some generators type the flags as `boolean`, which leaves the choice to the handler. */
+/**
+ * Selects `Single` or `Stream` by a method's stream flag. Some generators type the flag as `boolean`, which selects
+ * `Either` and leaves the choice to the handler.
+ */
 type ByFlag<Method, Flag extends string, Single, Stream, Either> =
   Method extends Record<Flag, infer Value>
     ? boolean extends Value

@@ -86,11 +86,11 @@ export class LogContents {
 
   #addEntry(reader: SegmentReader, records: VerifiedRecords, record: number): void {
     const index = records.indexAt(record);
-    const carriedState = this.#lastIndex as LogIndex;
-    if (index > carriedState + 1 || index === 0) {
-      throw reader.corrupt(records.batchOffsetAt(record), `entry ${index} follows entry ${carriedState}`);
+    const lastIndex = this.#lastIndex as LogIndex;
+    if (index > lastIndex + 1 || index === 0) {
+      throw reader.corrupt(records.batchOffsetAt(record), `entry ${index} follows entry ${lastIndex}`);
     }
-    if (index <= carriedState) {
+    if (index <= lastIndex) {
       const first = this.#entries[0]?.index ?? index;
       this.#entries.length = Math.max(0, Math.min(this.#entries.length, index - first));
     }

@@ -82,8 +82,8 @@ export class Session {
       if (!(error instanceof ClientError)) throw error;
       const isOutcomeUnknown = error.mayHaveRun && error.code === "etcd/unavailable";
       if (options.timeoutMs === undefined && isNoResponse(error) && !isOutcomeUnknown) {
-        const explainNoResponse = this.explainNoResponse(error) as ClientError;
-        throw error.mayHaveRun ? withUnknownOutcome(explainNoResponse) : explainNoResponse;
+        const explained = this.explainNoResponse(error) as ClientError;
+        throw error.mayHaveRun ? withUnknownOutcome(explained) : explained;
       }
       if (!isQuiet) this.#logFailure(error, options.endpoint);
       throw isOutcomeUnknown ? withUnknownOutcome(error) : error;

@@ -29,7 +29,7 @@ export class EmbeddedMember implements ClusterMember {
   #interruptions = 0;
 
   /** Creates a member with reserved ports and a directory, and starts nothing yet. */
-  static async resources(options: MemberOptions, index = 0): Promise<EmbeddedMember> {
+  static async create(options: MemberOptions, index = 0): Promise<EmbeddedMember> {
     const { rootPassword, startTimeoutMs, onError, ...settings } = options;
     checkOptions(options);
     return new EmbeddedMember(await allocateResources(settings), { rootPassword, startTimeoutMs, onError }, index);

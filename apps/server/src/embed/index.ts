@@ -15,7 +15,7 @@ import { initialClusterOf } from "./member-resources.js";
 export async function startMember(options: MemberOptions = {}): Promise<Member> {
   checkNodeVersion("quorate");
   // This only reserves the member's ports and directory.
-  const member = await EmbeddedMember.resources(options);
+  const member = await EmbeddedMember.create(options);
   try {
     await member.start();
     return member;
@@ -46,7 +46,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
       const below = (directory: unknown): string | undefined => (directory ? join(String(directory), name) : undefined);
       const own = { name, dataDir: below(root), walDir: below(common.walDir) };
       const listenPeerUrls = known?.[index] ?? common.listenPeerUrls;
-      members.push(await EmbeddedMember.resources({ ...common, ...own, listenPeerUrls, ...optionsOf?.(index) }, index));
+      members.push(await EmbeddedMember.create({ ...common, ...own, listenPeerUrls, ...optionsOf?.(index) }, index));
     }
     const peerUrls = members.map((member) => member.peerUrls);
     if (root !== undefined && known === undefined) await writePeerUrls(root, peerUrls);

@@ -120,10 +120,10 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
    */
   advertisedEtcdVersion(): string {
     const { state, options } = this.#dependencies;
-    const nativeNetwork = state.compatibility.advertisedVersion;
+    const ownVersion = state.compatibility.advertisedVersion;
     const peerVersions = this.#peers.map(({ member }) => this.#rafthttp.programOf(member)?.clusterVersion ?? "");
     const minors = peerVersions.map(minorOf).filter((minor) => minor >= 4);
-    if (nativeNetwork !== undefined && (this.#isReady || minors.length > 0)) minors.push(minorOf(nativeNetwork));
+    if (ownVersion !== undefined && (this.#isReady || minors.length > 0)) minors.push(minorOf(ownVersion));
     return minors.length === 0 ? options.version.server : `3.${Math.max(...minors)}.0`;
   }
 

@@ -58,9 +58,9 @@ export class ReplicaFile {
     );
     const file = { partitions: this.#partitions, reader: this.#reader, file: blocks };
     this.#blocks = new BlockCache(file, { bytesMax: Math.floor(cacheBytes / 2), lastRowId, loadThreshold });
-    const memtable = { applied: noEntry, revision, compacted: undefined, lastRowId };
+    const initialState = { applied: noEntry, revision, compacted: undefined, lastRowId };
     const source = { compactedRevision: undefined, recordAt: () => undefined };
-    this.#writeBuffer = new WriteBuffer(memtable, { flushBytes: 0, source });
+    this.#writeBuffer = new WriteBuffer(initialState, { flushBytes: 0, source });
     const parts = {
       reader: this.#reader,
       partitions: this.#partitions,

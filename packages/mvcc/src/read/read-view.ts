@@ -149,9 +149,9 @@ export class ReadView {
 
   /** The keys from `from` on that are attached to a lease now, in order. */
   *leasedKeys(lease: LeaseId, from: string): Generator<Uint8Array> {
-    const writeBuffer = this.#writeBuffer.leasedKeys(lease, from);
-    const backend = this.backend.leasedKeys(lease, from, firstKeyRows);
-    let [inBuffer, inBackend] = [writeBuffer.next().value, backend.next().value?.key];
+    const bufferedKeys = this.#writeBuffer.leasedKeys(lease, from);
+    const backendKeys = this.backend.leasedKeys(lease, from, firstKeyRows);
+    let [inBuffer, inBackend] = [bufferedKeys.next().value, backendKeys.next().value?.key];
     for (;;) {
       const text = inBuffer === undefined || (inBackend !== undefined && inBackend < inBuffer) ? inBackend : inBuffer;
       if (text === undefined) return;
@@ -159,8 +159,8 @@ export class ReadView {
       // A later change may have deleted the key, or moved it to another lease.
       const newest = this.#recent.find(key) ?? this.#newestInWriteBuffer(key);
       if (newest === undefined || newest.lease === lease) yield key;
-      if (inBuffer === text) inBuffer = writeBuffer.next().value;
-      if (inBackend === text) inBackend = backend.next().value?.key;
+      if (inBuffer === text) inBuffer = bufferedKeys.next().value;
+      if (inBackend === text) inBackend = backendKeys.next().value?.key;
     }
   }
 
@@ -188,23 +188,23 @@ export class ReadView {
 
   /** The keys of a span in order, as of a revision. */
   *#walk(span: Latin1Span, revision: Revision | undefined, options: WalkOptions): Generator<RecordOrAbsentKey> {
-    const writeBuffer = this.#writeBuffer.walk(span, revision);
-    let next = writeBuffer.next();
+    const buffered = this.#writeBuffer.walk(span, revision);
+    let next = buffered.next();
     for (const found of this.backend.walk(span, revision, options)) {
       if (next.done === true) {
         yield found;
         continue;
       }
       const key = keyOfWalkItem(found);
-      for (; !next.done && next.value.keyLatin1 < key; next = writeBuffer.next())
+      for (; !next.done && next.value.keyLatin1 < key; next = buffered.next())
         yield this.#walkItemOf(next.value, options);
       if (!next.done && next.value.keyLatin1 === key) {
         if (typeof found !== "string") free(found);
         yield this.#walkItemOf(next.value, options);
-        next = writeBuffer.next();
+        next = buffered.next();
       } else yield found;
     }
-    for (; !next.done; next = writeBuffer.next()) yield this.#walkItemOf(next.value, options);
+    for (; !next.done; next = buffered.next()) yield this.#walkItemOf(next.value, options);
   }
 
   #walkItemOf(version: BufferedVersion, { keysOnly }: WalkOptions): RecordOrAbsentKey {

@@ -102,11 +102,11 @@ export function unwrapReport(message: RaftMessage): Uint8Array | undefined {
 /** The section that follows a message some of whose entries are traced. */
 export function encodeTraces(traces: ReadonlyMap<number, SpanContext>): Uint8Array {
   const length = traces.size * traceRecordBytes;
-  const header = 1 + varintLength(length);
-  const out = Buffer.alloc(header + length);
+  const headerBytes = 1 + varintLength(length);
+  const out = Buffer.alloc(headerBytes + length);
   out[0] = sectionKind.traces;
   writeVarint(out, 1, length);
-  let offset = header;
+  let offset = headerBytes;
   for (const [position, { traceId, spanId, traceFlags }] of traces) {
     offset = out.writeUInt32BE(position, offset);
     offset += out.write(traceId, offset, traceIdBytes, "hex");

@@ -125,11 +125,11 @@ export class ResponsePacer {
   /** Queues the job's next step in the scheduler. If that step `sends`, it also waits for memory. */
   schedule(job: PacedJob, { sends }: { sends: boolean }): void {
     this.#awaitingClient.delete(job);
-    const acquireSlot = this.acquireSlot(job);
-    if (!acquireSlot || job.isCostly === true) {
+    const mayProceed = this.acquireSlot(job);
+    if (!mayProceed || job.isCostly === true) {
       this.#idleSlotTimer ??= this.#ports.clock.after(slotIdleMsMax, () => this.#freeIdleSlots());
     }
-    if (!acquireSlot) {
+    if (!mayProceed) {
       this.#holdRevision(job);
       (job.isCostly === true ? this.#costlySlots : this.#transactionSlots).wait(job, () =>
         this.schedule(job, { sends }),

@@ -98,12 +98,12 @@ export class ContinuousBackup implements MemberBackup {
     if (request[0] === LeaderRequestKind.base) this.#uploader?.requestBase();
     const { archiveState, ports, journal } = this.#context;
     const isCurrent = ports.clock.monotonicMs() - archiveState.checkpointMs < leaderPollIntervalMs;
-    const handlePeerRequest: LeaderResponse = {
+    const response: LeaderResponse = {
       isUploader: this.#uploader !== undefined,
       checkpoint: isCurrent ? archiveState.checkpoint : undefined,
       applied: journal.last.index,
     };
-    return Buffer.from(JSON.stringify(handlePeerRequest));
+    return Buffer.from(JSON.stringify(response));
   }
 
   async requestBase(): Promise<boolean> {
@@ -173,12 +173,11 @@ export class ContinuousBackup implements MemberBackup {
     const nowMs = this.#context.ports.clock.monotonicMs();
     if (nowMs < this.#pollDueMs || this.#context.source.leadership.leader === undefined) return;
     this.#pollDueMs = nowMs + leaderPollIntervalMs;
-    void this.#requestFromLeader(LeaderRequestKind.checkpoint).then((handlePeerRequest) => {
+    void this.#requestFromLeader(LeaderRequestKind.checkpoint).then((response) => {
       if (this.#uploader !== undefined) return;
-      if (handlePeerRequest?.isUploader && handlePeerRequest.applied !== undefined)
-        this.#context.journal.recordLeaderPosition(handlePeerRequest.applied, nowMs);
-      if (handlePeerRequest?.checkpoint !== undefined)
-        recordCheckpoint(this.#context, handlePeerRequest.checkpoint, nowMs);
+      if (response?.isUploader && response.applied !== undefined)
+        this.#context.journal.recordLeaderPosition(response.applied, nowMs);
+      if (response?.checkpoint !== undefined) recordCheckpoint(this.#context, response.checkpoint, nowMs);
       if (nowMs < this.#probeDueMs && this.#probeJob.error === undefined) return;
       this.#probeJob.attempt((signal) => this.#probe(signal));
     });
@@ -211,8 +210,8 @@ export class ContinuousBackup implements MemberBackup {
 
   async #requestFromLeader(request: number): Promise<LeaderResponse | undefined> {
     const { leadership, sendPeerRequest } = this.#context.source;
-    const handlePeerRequest =
+    const bytes =
       leadership.leader === undefined ? undefined : await sendPeerRequest(leadership.leader, Uint8Array.of(request));
-    return handlePeerRequest && (JSON.parse(Buffer.from(handlePeerRequest).toString()) as LeaderResponse);
+    return bytes && (JSON.parse(Buffer.from(bytes).toString()) as LeaderResponse);
   }
 }

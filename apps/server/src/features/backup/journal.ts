@@ -147,8 +147,7 @@ export class Journal {
     if (leadership.isLeader && log.at(index as LogIndex)?.term === log.at(log.lastIndex)?.term) return true;
     const nowMs = this.#clock.monotonicMs();
     return this.#leaderPositions.some(
-      (recordLeaderPosition) =>
-        recordLeaderPosition.index < index && nowMs - recordLeaderPosition.monotonicMs <= lateMsMax,
+      (position) => position.index < index && nowMs - position.monotonicMs <= lateMsMax,
     );
   }
 

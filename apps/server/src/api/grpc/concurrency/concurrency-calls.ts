@@ -76,10 +76,10 @@ export class ConcurrencyCalls {
 
   #serveUnary(call: UnaryCall, share: FairShare, handler: ConcurrencyHandler): void {
     this.#serve(call, share, async (client, signal) => {
-      const respond = await handler(client, signal);
+      const result = await handler(client, signal);
       if (call.isOver) return;
-      if (respond instanceof Uint8Array) call.reply(respond);
-      else this.#api.fail(call, respond);
+      if (result instanceof Uint8Array) call.reply(result);
+      else this.#api.fail(call, result);
     });
   }
 

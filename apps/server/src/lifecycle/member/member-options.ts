@@ -93,6 +93,8 @@ export type MemberPorts = Readonly<{
   pacing?: Pacing | undefined;
   /** Set by `startMember`. It receives errors of the store instead of `fatal`. */
   storeFailed?: ((error: Error) => void) | undefined;
+  /** Set by `startMember`. It receives the corruption that background work of the store finds. */
+  onCorruption?: CorePorts["onCorruption"];
   /** Needed when the log has no thread of its own. */
   disk?: Disk | undefined;
   /** Delays or fails the writes of a store that has no thread of its own, in a simulation. */

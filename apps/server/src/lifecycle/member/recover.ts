@@ -90,7 +90,12 @@ export async function recoverMember(
         compactionRewriteBytes: settings.store.compactionRewriteBytes,
         compactionVerifyBytes: settings.store.compactionVerifyBytes,
       },
-      { ...ports, fatal: ports.storeFailed ?? ports.fatal, tracer: packageTracer(ports, "mvcc") },
+      {
+        ...ports,
+        fatal: ports.storeFailed ?? ports.fatal,
+        damaged: ports.onCorruption,
+        tracer: packageTracer(ports, "mvcc"),
+      },
     );
     try {
       await defragmentAtStart(mvcc, settings.store.defragmentMegabytes ?? 0, ports);

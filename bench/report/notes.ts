@@ -8,15 +8,20 @@ The benchmark restores the worst point, six hours after a base, verifies the arc
 
 ### Time and memory
 
-These are single runs on two cores, with \`--spacing 1.1 --busy-hours 6\`: 235,649 objects, as release 0.6.0 wrote them, with the full load in the last six hours. Memory is the peak of anonymous memory.
+These are single runs on two shared cores, with \`--spacing 1.1\`: 235,649 objects of 7 GB, as release 0.6.0 wrote them. Memory is the peak of anonymous memory.
 
-| | seconds | MiB | MiB with one base and one segment |
-| --- | ---: | ---: | ---: |
-| \`backup list\` | 14 | 78 | 38 |
-| \`backup restore\` of a million writes in 19,600 segments | 76 | 365 | 153 |
-| a member with \`--limit 160\` that uploads a base and applies retention | | 142 | 136 |
+| | seconds | CPU seconds | MiB | MiB with an empty archive |
+| --- | ---: | ---: | ---: | ---: |
+| \`backup list\` | 15 | 3 | 46 | 34 |
+| \`backup restore\` of a million writes in 19,600 segments | 85 | 78 | 194 | 34 |
+| \`backup verify\` of 13 million writes, while other programs kept both cores busy | 1,035 | 863 | 176 | 35 |
+| a member with \`--limit 160\` that starts, uploads a base and deletes 19,600 objects, on busy cores | 111 | 51 | 118 | 111 |
 
-With a limit of 128 MiB, that member is killed. The time of a verification has not been measured at this size.
+Most of the memory of a restore or a verification is that of the replay and of building a database, and does not depend on the number of objects. A restore of this store from one base and one segment takes 155 MiB.
+
+**Give a member with an archive of this size at least 160 MiB.** With 128 MiB it survives an archive of a few hours, but it was killed in two of three runs at this size.
+
+Against MinIO on the same busy cores, with its data in memory and no added delay, the restore took 177 s and 187 MiB.
 
 ### Requests and their price
 

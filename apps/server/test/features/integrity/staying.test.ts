@@ -264,6 +264,14 @@ describe("a corrupt member", () => {
     await harness.must(m1, "Maintenance/HashKV", {});
   });
 
+  it("learns of corruption that the store meets in the background", async () => {
+    const { harness } = await startFilled({}, 1);
+    await restartCorrupted(harness, m1);
+    await compact(harness, m1);
+    await harness.cluster.advance(1000);
+    expect(conditionOf(harness, m1).corruption).not.toBe("");
+  });
+
   it("counts as absent in the check of a removal while it is repaired", async () => {
     const { harness } = await startFilled({ integrity: { ...integrity, repairsMax: 100 } });
     await stop(harness, m3);

@@ -21,7 +21,7 @@ Most of the memory of a restore or a verification is that of the replay and of b
 
 **Give a member with an archive of this size at least 160 MiB.** With 128 MiB it survives an archive of a few hours, but it was killed in two of three runs at this size.
 
-Against MinIO on the same busy cores, with its data in memory and no added delay, the restore took 177 s and 187 MiB.
+Against MinIO on the same busy cores, with its data in memory and no added delay, the restore took 177 s and 187 MiB, and the member with 160 MiB took 69 s and 123 MiB.
 
 ### Requests and their price
 

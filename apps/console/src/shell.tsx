@@ -37,7 +37,7 @@ const screens: readonly Screen[] = [
 ];
 
 const healthEveryMs = 3000;
-const tokenEveryMs = 60_000;
+const tokenKeepAliveEveryMs = 60_000;
 const noticeMs = 6000;
 
 /** The layout around every screen: navigation, connection status and login. It also runs the global polls. */
@@ -60,7 +60,7 @@ export function Shell() {
   });
   const healthPoll = usePolled((stop) => health.refresh(stop), { everyMs: healthEveryMs });
   useEffect(() => {
-    const timer = setInterval(() => session.keepTokenAlive(), tokenEveryMs);
+    const timer = setInterval(() => session.keepTokenAlive(), tokenKeepAliveEveryMs);
     return () => clearInterval(timer);
   }, [session]);
   usePolled(() => diagnostics.detect());

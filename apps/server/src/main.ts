@@ -3,7 +3,7 @@
 import "./lifecycle/process/ignored-signals.js";
 import { hostname } from "node:os";
 import { RealClock, RealRandom } from "@quorate/common";
-import { otherPrograms } from "./config/usage.js";
+import { proxySubcommands } from "./config/usage.js";
 import { realTurn } from "./ports/turn.js";
 import { runDaemon } from "./lifecycle/process/daemon.js";
 import { exitImmediately } from "./lifecycle/process/exit-immediately.js";
@@ -36,7 +36,7 @@ const saveCodeCacheAfterMs = 250;
 
 export async function run(loader: Loader): Promise<void> {
   const processContext = { ...realProcessContext(), writesLogAsync: true };
-  const program = otherPrograms.find((name) => name === processContext.argv[0]);
+  const program = proxySubcommands.find((name) => name === processContext.argv[0]);
   if (program !== undefined) {
     const restoreSignals = exitOnSignalsAsPid1(processContext.signals);
     const { runProgram } = await import("./proxy/run-program.js");

@@ -21,7 +21,7 @@ type PendingPage<Element> = { elements: Element[]; bytes: number };
 /** The minimum number of children of a branch page. */
 const branchElementsMin = 2;
 /** A leaf takes overflow pages, up to `leafPagesMax` in all, instead of leaving more than this fraction unused. */
-const unusedShareMax = 1 / 16;
+const unusedFractionMax = 1 / 16;
 const leafPagesMax = 16;
 
 /**
@@ -85,7 +85,7 @@ export class TreeBuilder {
     if (bytes + size <= buffer) return elements.length === elementsMax;
     // Like bbolt, it keeps leaves of many small entries to one page: etcd rewrites a whole leaf for each change in it.
     const isLarge = size > pageBytes / 4 && bytes > elements.length * (pageBytes / 4);
-    return !isLarge || buffer - bytes <= buffer * unusedShareMax || bytes + size > leafPagesMax * pageBytes;
+    return !isLarge || buffer - bytes <= buffer * unusedFractionMax || bytes + size > leafPagesMax * pageBytes;
   }
 
   /** Adds a page that has been written to the pending branch page of a level. */

@@ -45,7 +45,10 @@ export class QuorateDatabase implements EtcdDatabase {
 
   /** A view in which each record is replaced by zeros of the same length, so that no record needs to be read. */
   withZeroedRecords(): EtcdDatabase {
-    return { names: this.names, entries: (bucket) => (bucket === "key" ? this.#blankRecords() : this.entries(bucket)) };
+    return {
+      names: this.names,
+      entries: (bucket) => (bucket === "key" ? this.#zeroedRecords() : this.entries(bucket)),
+    };
   }
 
   /** The entries of the bucket `key`, for a `BoltWriter`. Compressed records are decompressed straight into its pages. */
@@ -57,7 +60,7 @@ export class QuorateDatabase implements EtcdDatabase {
     this.#reader.close();
   }
 
-  *#blankRecords(): Generator<BucketEntry> {
+  *#zeroedRecords(): Generator<BucketEntry> {
     let zeros = new Uint8Array(0);
     for (const stored of this.#reader.recordLengths()) {
       if (stored.bytes > zeros.length) zeros = new Uint8Array(2 * stored.bytes);

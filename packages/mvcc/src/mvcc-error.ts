@@ -38,12 +38,12 @@ export type MvccFault =
 /** The one error class of this package. `fault.code` tells the cases apart. */
 export class MvccError extends CodedError<MvccFault> {}
 
-const passing: ReadonlySet<MvccFault["code"]> = new Set(["mvcc/replaced", "mvcc/no-space", "mvcc/locked"]);
+const transientCodes: ReadonlySet<MvccFault["code"]> = new Set(["mvcc/replaced", "mvcc/no-space", "mvcc/locked"]);
 
 /**
  * True if a write failed for a temporary reason. The store continues, and the unwritten changes are still in the
  * caller's log.
  */
 export function isTransient(error: unknown): error is MvccError {
-  return error instanceof MvccError && passing.has(error.fault.code);
+  return error instanceof MvccError && transientCodes.has(error.fault.code);
 }

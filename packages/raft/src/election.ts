@@ -46,7 +46,7 @@ export function startElection(
 }
 
 /** The most bytes of entries that are read at a time in the search for a conf change. */
-const scanBytes = 1_048_576;
+const confChangeScanBytes = 1_048_576;
 
 /**
  * A member with an unapplied committed conf change must not campaign: it would count votes by an outdated
@@ -57,7 +57,7 @@ function hasUnappliedConfChange(raft: RaftState): boolean {
   const end = log.committed + 1;
   let from: number = log.applied + 1;
   while (from < end) {
-    const entries = log.slice(from as LogIndex, end as LogIndex, scanBytes);
+    const entries = log.slice(from as LogIndex, end as LogIndex, confChangeScanBytes);
     if (entries.some((entry) => entry.kind !== "normal")) return true;
     from += entries.length;
   }

@@ -34,7 +34,7 @@ export type ApplierHost = Readonly<{
 }>;
 
 /** The applier yields to the event loop after this much work. */
-const sliceMs = 5;
+const yieldAfterMs = 5;
 /** About what an entry takes in memory beyond its data. */
 const entryOverheadBytes = 128;
 const snapshotRetryTicks = 5 * electionTicks;
@@ -42,7 +42,7 @@ const snapshotRetryTicks = 5 * electionTicks;
  * A snapshot stops waiting for the `SnapshotMutex` once the log has grown by this much more, or has doubled if that is
  * more.
  */
-const overdueBytes = 64 * mebibyte;
+const mutexWaitBytesMax = 64 * mebibyte;
 
 /**
  * The only caller of the user's state machine. It applies entries, takes snapshots and restores them, one at a time.
@@ -145,7 +145,7 @@ export class Applier {
           await storage.sync();
           this.#syncedChange = next;
         } else {
-          this.#applySlice();
+          this.#applyUntilYield();
           if (this.#queue.length > 0) await nextIteration(ports);
         }
       }
@@ -155,9 +155,9 @@ export class Applier {
     this.#isRunning = false;
   }
 
-  #applySlice(): void {
+  #applyUntilYield(): void {
     const { clock } = this.#context.ports;
-    const endMs = clock.monotonicMs() + sliceMs;
+    const endMs = clock.monotonicMs() + yieldAfterMs;
     let count = 0;
     for (const entry of this.#queue) {
       if (this.#stopping.signal.aborted || (entry.kind !== "normal" && entry !== this.#syncedChange)) break;
@@ -328,7 +328,7 @@ export class Applier {
     const excessBytes = this.#bytesSinceSnapshot - dueBytes;
     if ((excessBytes < 0 && !this.#isSnapshotRequested) || ports.clock.monotonicMs() < this.#snapshotRetryMs)
       return false;
-    return turn.acquire() || excessBytes >= Math.max(dueBytes, overdueBytes);
+    return turn.acquire() || excessBytes >= Math.max(dueBytes, mutexWaitBytesMax);
   }
 
   /** Resolves as soon as commands can no longer affect the snapshot. */

@@ -18,7 +18,7 @@ export class DivergenceDetector {
   readonly #driver: Driver;
   #reported: Divergence | undefined;
   /** True while `#realignHashes` waits for its proposal. */
-  #isAligning = false;
+  #isRealigning = false;
 
   constructor(context: Context, driver: Driver) {
     this.#context = context;
@@ -96,11 +96,11 @@ export class DivergenceDetector {
   #realignHashes(own: OutcomeDigest, reports: readonly MemberReport[]): void {
     const isIncomparable = reports.some(({ digest }) => digest && (own.method === null || digest.since < own.since));
     // Keep the hashes while a divergence is unresolved, because they show the operator which members agree.
-    if (!isIncomparable || this.#isAligning || this.#driver.difference !== undefined) return;
-    this.#isAligning = true;
+    if (!isIncomparable || this.#isRealigning || this.#driver.difference !== undefined) return;
+    this.#isRealigning = true;
     // After a failure, the next comparison tries again.
     const done = (): void => {
-      this.#isAligning = false;
+      this.#isRealigning = false;
     };
     this.reset({ keepsDifference: true }).then(done, done);
   }

@@ -22,7 +22,7 @@ const restoredTables = sideTablesWhere(({ digest }) => digest !== "none");
  * An entry from an etcd member may hold bytes that only etcd's decoder accepts, and is then encoded anew. The retry is
  * safe, because a request is decoded before it changes anything.
  */
-function withNormalizing<T>(data: Uint8Array, apply: (data: Uint8Array) => T): T {
+function retryWithNormalizedEntry<T>(data: Uint8Array, apply: (data: Uint8Array) => T): T {
   try {
     return apply(data);
   } catch (error) {
@@ -96,7 +96,7 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes =
       const finish = ({ kind }: KvOutcome): void => {
         if (kind === "refused") mvcc.markApplied({ index, term });
       };
-      const outcome = withNormalizing(data, start);
+      const outcome = retryWithNormalizedEntry(data, start);
       if ("kind" in outcome) return finish(outcome);
       const first = outcome.next();
       if (first.done === true) return finish(first.value);

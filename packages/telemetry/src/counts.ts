@@ -4,7 +4,7 @@ import type { Family } from "./family.js";
 type AnyFamily = Family<CounterCell | GaugeCell | HistogramCell>;
 
 /** The increments of counters and histograms, as plain data that can be posted to another thread. */
-export type Counts = readonly Readonly<{
+export type MetricIncrements = readonly Readonly<{
   family: string;
   labelValues: readonly string[];
   counted: number | HistogramData;
@@ -13,7 +13,7 @@ export type Counts = readonly Readonly<{
 /**
  * Returns and resets all counters and histograms. Gauges are left out, because their sum across threads is meaningless.
  */
-export function countsOf(families: Iterable<AnyFamily>): Counts {
+export function takeIncrements(families: Iterable<AnyFamily>): MetricIncrements {
   return [...families].flatMap((family) =>
     family.series().flatMap(({ labelValues, cell }) => {
       const counted = cell instanceof CounterCell || cell instanceof HistogramCell ? cell.take() : 0;
@@ -23,7 +23,7 @@ export function countsOf(families: Iterable<AnyFamily>): Counts {
   );
 }
 
-export function addCounts(familyOf: (name: string) => AnyFamily | undefined, counts: Counts): void {
+export function addCounts(familyOf: (name: string) => AnyFamily | undefined, counts: MetricIncrements): void {
   for (const { family, labelValues, counted } of counts) {
     const cell = familyOf(family)?.with(...labelValues);
     if (cell instanceof CounterCell && typeof counted === "number") cell.add(counted);

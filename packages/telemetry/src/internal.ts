@@ -1,7 +1,7 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { CounterCell, GaugeCell } from "./cells.js";
 // The increments of counters and histograms that one thread posts to another.
-export type { Counts } from "./counts.js";
+export type { MetricIncrements } from "./counts.js";
 export { Family, type FamilySpec } from "./family.js";
 export { readFileDescriptors } from "./file-descriptors.js";
 export type { GrpcMethod } from "./grpc-metrics.js";

@@ -6,7 +6,7 @@ import {
   Registry,
 } from "prom-client";
 import type { CounterCell, GaugeCell } from "./cells.js";
-import { addCounts, type Counts, countsOf } from "./counts.js";
+import { addCounts, type MetricIncrements, takeIncrements } from "./counts.js";
 import { eventLoopResolutionMs, normalizeEventLoopLag } from "./event-loop-delay.js";
 import { etcdFamilies } from "./etcd-families.js";
 import { type AnyFamily, expositionContentType, familyText } from "./exposition.js";
@@ -66,9 +66,9 @@ export interface Metrics {
    * Runs the collectors, then returns and resets the counters and histograms. A worker thread counts locally, and its
    * parent merges the result with `addCounts`.
    */
-  takeCounts(): Promise<Counts>;
+  takeCounts(): Promise<MetricIncrements>;
   /** Adds what the metrics of another thread have counted, for the families that are here as well. */
-  addCounts(counts: Counts): void;
+  addCounts(counts: MetricIncrements): void;
   /** Collects all current values in prom-client's format. */
   read(): Promise<readonly MetricObjectWithValues<MetricValue<string>>[]>;
   /** Sets the source of the exemplars for histogram buckets. */
@@ -136,7 +136,7 @@ export function createMetrics(options: MetricsOptions): Metrics {
     },
     takeCounts: async () => {
       await collectAll();
-      return countsOf([...standard.values(), ...own.values()]);
+      return takeIncrements([...standard.values(), ...own.values()]);
     },
     addCounts: (counts) => addCounts((name) => standard.get(name) ?? own.get(name), counts),
     read: async () => {

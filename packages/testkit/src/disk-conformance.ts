@@ -16,7 +16,7 @@ export function diskConformance(name: string, make: () => DiskUnderTest): void {
   describe(`Disk, ${name}`, () => {
     testDirectoryOperations(make);
     testFileContents(make);
-    sync(make);
+    testSyncAndClose(make);
   });
 }
 
@@ -125,7 +125,7 @@ function testFileContents(make: () => DiskUnderTest): void {
   });
 }
 
-function sync(make: () => DiskUnderTest): void {
+function testSyncAndClose(make: () => DiskUnderTest): void {
   it("calls back after a sync, and others see the bytes", async () => {
     const { disk, directory, settle } = make();
     const file = disk.open(`${directory}/file`, "create");

@@ -58,8 +58,8 @@ export class SimulatedSnapshotTransfer {
   #next(attempt: Attempt): void {
     this.#route.atSender(() => {
       attempt.chunks.next().then(
-        (piece) => {
-          const chunk = piece.done === true ? undefined : piece.value;
+        (result) => {
+          const chunk = result.done === true ? undefined : result.value;
           this.#route.afterTransit(() => this.#arrive(attempt, chunk), chunk?.length);
         },
         () => this.#abort(attempt),

@@ -71,9 +71,9 @@ export function putRecord(
   type: number,
   index: number,
   data: Uint8Array,
-  header?: Uint8Array,
+  prefix?: Uint8Array,
 ): number {
-  const prefixBytes = header === undefined ? 0 : header.length;
+  const prefixBytes = prefix === undefined ? 0 : prefix.length;
   const dataBytes = prefixBytes + data.length;
   const end = at + recordBytes(dataBytes);
   const start = at + recordHeaderBytes;
@@ -81,7 +81,7 @@ export function putRecord(
   putUint32(bytes, at + 4, dataBytes);
   putUint32(bytes, at + 8, type);
   putUint53(bytes, at + 12, index);
-  if (header !== undefined) bytes.set(header, start);
+  if (prefix !== undefined) bytes.set(prefix, start);
   copyData(bytes, start + prefixBytes, data);
   const padding = end - start - dataBytes;
   for (let i = end - padding; i < end; i++) bytes[i] = padding; // cheaper than `fill` for so few bytes

@@ -7,9 +7,9 @@ import { isNoSpace } from "@quorate/common/internal";
  */
 const sliceBytes = 256 * 1024;
 /** Preallocated bytes to keep ahead of the write position while the log is busy. */
-const leadBytes = 1024 * 1024;
+const busyAheadBytes = 1024 * 1024;
 /** The same while the log is idle. It is limited so that a member without writes does not fill a whole segment. */
-const idleLeadBytes = 4 * leadBytes;
+const idleAheadBytes = 4 * busyAheadBytes;
 const zeros = new Uint8Array(sliceBytes);
 /**
  * Linux caches the data of one write call as one folio, and visits all pages of a folio whenever one of them is written
@@ -90,7 +90,7 @@ export class Preallocator {
   /** Whether the write position `offset` is about to reach the end of the preallocated space. */
   isBehind(offset: number): boolean {
     if (!this.#isEnabled || this.#isDiskFull || this.#hasLargeBatches) return false;
-    if (this.#filled < this.#segmentBytesMax && this.#filled - offset < leadBytes) return true;
+    if (this.#filled < this.#segmentBytesMax && this.#filled - offset < busyAheadBytes) return true;
     return this.#nextFilled < this.#nextSegmentTargetBytes(offset);
   }
 
@@ -99,11 +99,11 @@ export class Preallocator {
     if (!this.#isEnabled || this.#isDiskFull || this.#hasLargeBatches) return false;
     if (this.#isCurrentBehind(offset)) return true;
     const needed = this.#nextSegmentTargetBytes(offset);
-    return needed > 0 && this.#nextFilled < Math.min(this.#segmentBytesMax, needed + idleLeadBytes);
+    return needed > 0 && this.#nextFilled < Math.min(this.#segmentBytesMax, needed + idleAheadBytes);
   }
 
   #isCurrentBehind(offset: number): boolean {
-    return this.#filled < this.#segmentBytesMax && this.#filled - offset < idleLeadBytes;
+    return this.#filled < this.#segmentBytesMax && this.#filled - offset < idleAheadBytes;
   }
 
   /** The next segment is filled twice as fast as the second half of this one is used. */

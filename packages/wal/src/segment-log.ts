@@ -316,15 +316,15 @@ export class SegmentLog {
       this.#purge();
       ready();
     };
-    const name = (): void =>
+    const renameIntoPlace = (): void =>
       this.#retryWhileDiskFull("cut", path, () => this.#ports.disk.rename(temporary.path, path), afterRename);
     const preamble = segmentPreamble(this.#metadata, this.#position.state, this.#snapshot);
     this.#seal(preamble);
     const write = (): void => file.write(this.#position.offset, [preamble.bytes.subarray(0, preamble.used)]);
     this.#retryWhileDiskFull("cut", path, write, () => {
       this.#position.offset += preamble.used;
-      if (this.#options.unsafeNoSync) name();
-      else this.#sync(name, file);
+      if (this.#options.unsafeNoSync) renameIntoPlace();
+      else this.#sync(renameIntoPlace, file);
     });
   }
 

@@ -16,8 +16,8 @@ export class VerifiedRecords {
     return this.#starts.length;
   }
 
-  add(batch: number, chunk: Uint8Array, start: number): void {
-    this.#batchOffsets.push(batch);
+  add(batchOffset: number, chunk: Uint8Array, start: number): void {
+    this.#batchOffsets.push(batchOffset);
     this.#chunks.push(chunk);
     this.#starts.push(start);
   }

@@ -28,9 +28,9 @@ const passwordPrompt = "printf 'Password: '; IFS= read -rs ETCDCTL_PASSWORD; ech
  * is exported. It names even the default endpoint, because an exported variable would send the command elsewhere.
  * @returns undefined if it needs a zero byte in an argument or a variable, where a shell would silently cut it off.
  */
-export function commandText(command: Command, setting: CommandTarget): string | undefined {
-  const { words, input, keepsReading = false, visitsMembers = false, endpoint = setting.endpoint } = command;
-  const { user } = setting;
+export function commandText(command: Command, commandTarget: CommandTarget): string | undefined {
+  const { words, input, keepsReading = false, visitsMembers = false, endpoint = commandTarget.endpoint } = command;
+  const { user } = commandTarget;
   const variables = Object.entries({
     ETCDCTL_ENDPOINTS: fromText(endpoint),
     ...(user === undefined ? {} : { ETCDCTL_USER: fromText(user) }),

@@ -4,7 +4,7 @@ import { type Command, commandText } from "../commands/command.js";
 import { translate, formatBytes } from "../language/translate.js";
 import { Icon } from "./icon.js";
 
-const shownMs = 1500;
+const copiedNoticeMs = 1500;
 
 /** A longer command is not displayed, because it is slow to render. It can still be copied. */
 const shownCharactersMax = 8000;
@@ -49,7 +49,7 @@ export function CopyButton({ text, label }: { text: string; label: string }) {
   const copy = async (): Promise<void> => {
     await copyText(text);
     setCopied(true);
-    setTimeout(() => setCopied(false), shownMs);
+    setTimeout(() => setCopied(false), copiedNoticeMs);
   };
   return (
     <button type="button" class="quiet" onClick={copy} aria-label={label} title={label}>

@@ -20,7 +20,7 @@ export function elementHeight(height: number): number {
  * viewport.
  * @returns the new position. The caller must set the element's `scrollTop` to `top - shift`.
  */
-export function scrolled(
+export function positionAfterScroll(
   before: Position,
   { scrollTop, height, view }: { scrollTop: number; height: number; view: number },
 ): Position {

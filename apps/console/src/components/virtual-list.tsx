@@ -1,6 +1,6 @@
 import type { ComponentChildren, HTMLAttributes } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type Position, scrolled, scrolledTo, elementHeight } from "./scroll-map.js";
+import { type Position, positionAfterScroll, scrolledTo, elementHeight } from "./scroll-map.js";
 
 const overscanRows = 8;
 
@@ -27,7 +27,7 @@ export function VirtualList({
   ...rest
 }: VirtualListProps) {
   const element = useRef<HTMLDivElement>(null);
-  const [view, setView] = useState(600);
+  const [viewportHeight, setView] = useState(600);
   const [position, setPosition] = useState<Position>({ top: 0, shift: 0 });
   const current = useRef(position);
   const height = count * rowHeight;
@@ -52,19 +52,20 @@ export function VirtualList({
     if (showRow === undefined) return;
     const { top } = current.current;
     const at = showRow * rowHeight;
-    if (at < top) moveTo(scrolledTo(at, { height, view }));
-    else if (at + rowHeight > top + view) moveTo(scrolledTo(at + rowHeight - view, { height, view }));
+    if (at < top) moveTo(scrolledTo(at, { height, view: viewportHeight }));
+    else if (at + rowHeight > top + viewportHeight)
+      moveTo(scrolledTo(at + rowHeight - viewportHeight, { height, view: viewportHeight }));
   }, [showRow]);
 
   const onScroll = (event: Event): void => {
     const { scrollTop } = event.currentTarget as HTMLDivElement;
     if (scrollTop === current.current.top - current.current.shift) return;
-    moveTo(scrolled(current.current, { scrollTop, height, view }));
+    moveTo(positionAfterScroll(current.current, { scrollTop, height, view: viewportHeight }));
   };
 
-  const top = Math.min(position.top, Math.max(0, height - view));
+  const top = Math.min(position.top, Math.max(0, height - viewportHeight));
   const first = Math.max(0, Math.floor(top / rowHeight) - overscanRows);
-  const shown = Math.min(count - first, Math.ceil(view / rowHeight) + 2 * overscanRows);
+  const shown = Math.min(count - first, Math.ceil(viewportHeight / rowHeight) + 2 * overscanRows);
   useEffect(() => onRangeChange?.(first, shown), [onRangeChange, first, shown]);
   return (
     <div ref={element} class={`long-list ${name ?? ""}`} onScroll={onScroll} {...rest}>

@@ -125,7 +125,7 @@ export class KeyTree {
 
   /** Expands or collapses a folder. */
   toggle(folder: ByteString): void {
-    const found = loadedWith(this.#root, folder);
+    const found = locateFolder(this.#root, folder);
     if (found === undefined) return;
     const { segment, at, range } = found;
     if (!segment.open.delete(at)) segment.open.set(at, emptyListing(folder, rangeOfFolder(folder, range)));
@@ -134,7 +134,7 @@ export class KeyTree {
 
   /** The expanded folders, parents before their children. */
   openFolders(): readonly ByteString[] {
-    return openIn(this.#root);
+    return openFoldersIn(this.#root);
   }
 
   /** Chooses the key at which to start loading: the start of the gap, or a key shortly before the requested row. */
@@ -311,7 +311,7 @@ function indexIn(listing: Listing, key: ByteString): number | undefined {
   return undefined;
 }
 
-function loadedWith(
+function locateFolder(
   listing: Listing,
   folder: ByteString,
 ): { segment: LoadedSegment; at: number; range: KeyRange } | undefined {
@@ -321,7 +321,7 @@ function loadedWith(
     if (at < 0) continue;
     const inner = segment.open.get(at);
     if (segment.items[at]?.key === folder) return { segment, at, range: listing.range };
-    return inner === undefined ? undefined : loadedWith(inner, folder);
+    return inner === undefined ? undefined : locateFolder(inner, folder);
   }
   return undefined;
 }
@@ -330,6 +330,6 @@ function innerListings(listing: Listing): Listing[] {
   return listing.pieces.flatMap((segment) => (segment.kind === "gap" ? [] : [...segment.open.values()]));
 }
 
-function openIn(listing: Listing): ByteString[] {
-  return innerListings(listing).flatMap((inner) => [inner.prefix, ...openIn(inner)]);
+function openFoldersIn(listing: Listing): ByteString[] {
+  return innerListings(listing).flatMap((inner) => [inner.prefix, ...openFoldersIn(inner)]);
 }

@@ -15,10 +15,10 @@ export type PastVersions = Readonly<{ entries: readonly PastEntry[]; end: "creat
 type ReadAt = (key: ByteString, revision: number) => Promise<Entry | undefined>;
 
 /** Reads up to `steps` earlier versions of a key, each at the revision before the next version's `modRevision`. */
-export async function readPast(read: ReadAt, entry: Entry, steps: number): Promise<PastVersions> {
+export async function readPast(read: ReadAt, entry: Entry, versionsMax: number): Promise<PastVersions> {
   const entries: Entry[] = [];
   let current = entry;
-  while (entries.length < steps) {
+  while (entries.length < versionsMax) {
     try {
       const before = await read(entry.key, Number(current.modRevision) - 1);
       if (before === undefined) return { entries, end: "created" };

@@ -57,7 +57,7 @@ export async function callMember<Response>(
   const stop = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
   try {
     const body = JSON.stringify(request);
-    const response = await fetch(addressOf(origin, path), { method: "POST", body, headers, signal: stop });
+    const response = await fetch(methodUrlOf(origin, path), { method: "POST", body, headers, signal: stop });
     if (!response.ok) throw parseRejection(response.status, await response.text());
     return (await response.json()) as Response;
   } catch (error) {
@@ -101,7 +101,7 @@ export async function probeMember(origin: string): Promise<"leaderless" | "respo
 }
 
 /** @param path relative to `/v3/`, or absolute if it begins with a slash. */
-function addressOf(origin: string, path: string): string {
+function methodUrlOf(origin: string, path: string): string {
   return path.startsWith("/") ? origin + path : `${origin}/v3/${path}`;
 }
 
@@ -138,7 +138,7 @@ export async function* streamMember<Response>(
   try {
     const body = requests.map((request) => JSON.stringify(request)).join("\n");
     const sent = { method: "POST", body, headers, signal: signal ?? null };
-    const response = await fetch(addressOf(origin, path), sent);
+    const response = await fetch(methodUrlOf(origin, path), sent);
     if (!response.ok) throw parseRejection(response.status, await response.text());
     if (response.body === null) return;
     let rest = "";

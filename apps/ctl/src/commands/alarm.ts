@@ -48,7 +48,7 @@ export const alarm = defineCommand({
 function formsOf(response: AlarmResponse): Forms {
   return {
     simple(page) {
-      for (const deactivation of response.alarms) page.line(protobufText(deactivation));
+      for (const alarmMember of response.alarms) page.line(protobufText(alarmMember));
     },
     fields: fieldsBelowHeader(response.header, (page, { isHex }) => {
       for (const { memberID, alarm: kind } of response.alarms) {

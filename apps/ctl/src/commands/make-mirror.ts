@@ -152,8 +152,8 @@ class Mirror {
     let operations: RequestOp[] = [];
     let revision: bigint | undefined;
     for (const event of events) {
-      const isNext = revision !== undefined && event.revision > revision;
-      if (isNext || operations.length === this.#operationsMax) operations = await this.#commit(operations);
+      const isNextRevision = revision !== undefined && event.revision > revision;
+      if (isNextRevision || operations.length === this.#operationsMax) operations = await this.#commit(operations);
       revision = event.revision;
       operations.push(this.#operationOf(event));
     }

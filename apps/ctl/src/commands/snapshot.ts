@@ -94,7 +94,7 @@ type DownloadOptions = {
 type Info = (message: string, fields: Readonly<Record<string, string>>) => void;
 
 /** @returns the storage version that the member reported, or "" if it reported none. */
-async function save(path: string, fetch: DownloadOptions, world: World): Promise<string> {
+async function save(path: string, downloadOptions: DownloadOptions, world: World): Promise<string> {
   const partialPath = `${path}.part`;
   const file = tryFileOperation(
     () => world.createFile(partialPath),
@@ -104,9 +104,9 @@ async function save(path: string, fetch: DownloadOptions, world: World): Promise
   try {
     info("created temporary db file", { path: partialPath });
     const startMs = world.clock.nowMs();
-    const { version, size } = await fetchInto(file, partialPath, fetch, info, world);
+    const { version, size } = await fetchInto(file, partialPath, downloadOptions, info, world);
     info("fetched snapshot", {
-      endpoint: fetch.session.endpoints[0] ?? "",
+      endpoint: downloadOptions.session.endpoints[0] ?? "",
       size: formatGoBytes(size),
       took: formatGoDuration(world.clock.nowMs() - startMs),
       "etcd-version": version,
@@ -125,7 +125,7 @@ async function save(path: string, fetch: DownloadOptions, world: World): Promise
 async function fetchInto(
   file: OutputFile,
   partialPath: string,
-  fetch: DownloadOptions,
+  downloadOptions: DownloadOptions,
   info: Info,
   world: World,
 ): Promise<{ version: string; size: number }> {
@@ -134,16 +134,17 @@ async function fetchInto(
   let size = 0;
   try {
     // A member may need long to prepare a large snapshot, so the first chunk has no timeout.
-    const { maintenance } = fetch.session.client;
+    const { maintenance } = downloadOptions.session.client;
     // etcd members ignore this metadata and send their own format.
-    const metadata = fetch.format === "etcd" ? {} : { metadata: { "quorate-snapshot-format": fetch.format } };
-    const chunks = fetch.session.stream((options) => maintenance.snapshot({ ...options, ...metadata }), {
-      timeoutMs: fetch.timeoutMs,
-      signal: fetch.signal,
+    const metadata =
+      downloadOptions.format === "etcd" ? {} : { metadata: { "quorate-snapshot-format": downloadOptions.format } };
+    const chunks = downloadOptions.session.stream((options) => maintenance.snapshot({ ...options, ...metadata }), {
+      timeoutMs: downloadOptions.timeoutMs,
+      signal: downloadOptions.signal,
       allowsSlowStart: true,
     });
     for await (const chunk of chunks) {
-      if (size === 0) info("fetching snapshot", { endpoint: fetch.session.endpoints[0] ?? "" });
+      if (size === 0) info("fetching snapshot", { endpoint: downloadOptions.session.endpoints[0] ?? "" });
       if (chunk.version !== "") version = chunk.version;
       size += chunk.bytes.length;
       if (size % collectEveryBytes < chunk.bytes.length) {
@@ -159,7 +160,7 @@ async function fetchInto(
     if (size % pageBytes !== digestBytes) throw interrupted(`sha256 checksum not found [bytes: ${size}]`);
     tryFileOperation(() => file.sync(), `could not sync ${partialPath} (sync ${partialPath}`);
   } catch (error) {
-    if (fetch.signal.aborted) throw interrupted("interrupted: nothing was saved", error);
+    if (downloadOptions.signal.aborted) throw interrupted("interrupted: nothing was saved", error);
     if (!(error instanceof ClientError) || isLoginFailure(error)) throw error;
     const isLocal = error.code.startsWith("client/") || errorText(error) === deadlineText;
     throw interrupted(isLocal ? errorText(error) : statusText(error));

@@ -18,7 +18,7 @@ import { printCauses } from "./diagnose-causes.js";
 /**
  * Exceeds the member's own timeout for the witness or a peer, so that its specific error is shown instead of a timeout.
  */
-const storeTimeoutMs = 28_000;
+const changeTimeoutMsMin = 28_000;
 
 const add = defineCommand({
   name: "add",
@@ -97,7 +97,7 @@ async function changeWitness<Request, Response>(
   const session = await context.connect();
   const timeoutMs = context.isGiven("command-timeout")
     ? context.timeoutMs
-    : Math.max(context.timeoutMs, storeTimeoutMs);
+    : Math.max(context.timeoutMs, changeTimeoutMsMin);
   return session.call(rpc, request, { timeoutMs, isQuiet: true }).catch(explainFailure);
 }
 

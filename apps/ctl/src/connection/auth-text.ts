@@ -6,7 +6,7 @@ import { ExitCode } from "../exit-codes.js";
  * could act on another user, or another password could match.
  * @param fields the credentials, or a request of the Auth service.
  */
-export function checkAuthText(fields: object): void {
+export function requireUtf8Fields(fields: object): void {
   for (const [field, value] of Object.entries(fields)) {
     if (typeof value !== "string" || value.isWellFormed()) continue;
     throw new CommandFailure(ExitCode.BadArguments, `the ${field} is not UTF-8 text`);

@@ -5,7 +5,7 @@ import { ExitCode } from "../exit-codes.js";
 import type { GlobalValues } from "../cli/global-flags.js";
 import type { World } from "../world.js";
 import type { TransportOptions } from "./transport-options.js";
-import { checkAuthText } from "./auth-text.js";
+import { requireUtf8Fields } from "./auth-text.js";
 import { findEndpoints } from "./endpoints.js";
 import { responseGuard } from "./response-guard.js";
 import { Session } from "./session.js";
@@ -50,7 +50,7 @@ export async function openSession(
     guard,
   };
   const credentials = await readCredentials(globals, world);
-  checkAuthText(credentials ?? {});
+  requireUtf8Fields(credentials ?? {});
   const fallbackTimeoutMs = Math.max(fallbackTimeoutMsMin, globals["command-timeout"]);
   try {
     const client = createClient(

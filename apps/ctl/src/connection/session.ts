@@ -1,4 +1,4 @@
-import { checkAuthText } from "./auth-text.js";
+import { requireUtf8Fields } from "./auth-text.js";
 import { randomBytes } from "node:crypto";
 import { type CallOptions, type Client, ClientError, type Credentials, type Rpc } from "@quorate/client";
 import { StatusCode } from "@quorate/client/internal";
@@ -67,7 +67,7 @@ export class Session {
   ): Promise<Response> {
     const { timeoutMs = this.fallbackTimeoutMs } = options;
     // Names and passwords must be valid UTF-8, or encoding them would change them.
-    if (rpc.path.startsWith("/etcdserverpb.Auth/")) checkAuthText(request);
+    if (rpc.path.startsWith("/etcdserverpb.Auth/")) requireUtf8Fields(request);
     try {
       if (timeoutMs <= 0) {
         throw new ClientError({

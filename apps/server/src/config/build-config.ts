@@ -67,7 +67,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
       isDebug: log.level === "debug",
     },
     auth: {
-      tokens: tokenPlan(settings),
+      tokens: tokenConfigOf(settings),
       bcryptCost: bcryptCost(settings["bcrypt-cost"]),
       authenticatesByCertificate: authenticatesByCertificate(settings),
     },
@@ -204,7 +204,7 @@ function autoCompaction(settings: Settings): MaintenanceOptions["autoCompaction"
 }
 
 /** The settings have been checked by now. */
-function tokenPlan(settings: Settings): TokenConfig {
+function tokenConfigOf(settings: Settings): TokenConfig {
   const plan = parseTokenConfig(settings["auth-token"], settings["auth-token-ttl"]);
   assert(!("problem" in plan), "only settings that can be carried out become a configuration");
   return plan;

@@ -18,7 +18,7 @@ export type ParsedFile =
   | { kind: "panic"; text: string };
 
 /** Settings that etcd keeps in another struct while it reads a file, which its messages name. */
-const textSettings: ReadonlySet<AcceptedName> = new Set<AcceptedName>([
+const configJsonSettings: ReadonlySet<AcceptedName> = new Set<AcceptedName>([
   "listen-peer-urls",
   "listen-client-urls",
   "listen-client-http-urls",
@@ -175,7 +175,7 @@ const structures: readonly (readonly [prefix: string, structure: string])[] = [
 ];
 
 function fieldOf(name: AcceptedName, key: string): string {
-  const outer = textSettings.has(name) ? "configYAML.configJSON" : "configYAML.Config";
+  const outer = configJsonSettings.has(name) ? "configYAML.configJSON" : "configYAML.Config";
   const structure = structures.find(([prefix]) => key.startsWith(prefix))?.[1] ?? outer;
   return `Go struct field ${structure}.${key}`;
 }

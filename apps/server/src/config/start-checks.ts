@@ -13,7 +13,7 @@ import { findKeyProblem, parseTokenConfig, type TokenProblem, unknownJwtOptions 
 type StartCheck = Readonly<{ lines: readonly LogLine[]; error: string | undefined }>;
 
 const passed: StartCheck = { lines: [], error: undefined };
-const samplesMax = 1_000_000;
+const samplingRateMax = 1_000_000;
 const authOptionsError = "auth: invalid auth options";
 
 type Check = (settings: Settings, readFile: ReadFile) => StartCheck;
@@ -46,9 +46,11 @@ const checks: readonly Check[] = [
   },
   (settings) => {
     const rate = settings["distributed-tracing-sampling-rate"];
-    if (!settings["enable-distributed-tracing"] || (rate >= 0 && rate <= samplesMax)) return passed;
+    if (!settings["enable-distributed-tracing"] || (rate >= 0 && rate <= samplingRateMax)) return passed;
     return failed(
-      rate < 0 ? "tracing sampling rate must be positive" : `tracing sampling rate must be less than ${samplesMax}`,
+      rate < 0
+        ? "tracing sampling rate must be positive"
+        : `tracing sampling rate must be less than ${samplingRateMax}`,
     );
   },
   warnOfLargeRequests,

@@ -93,4 +93,4 @@ export function versionText(runtime: Runtime): string {
 }
 
 /** The subcommands that run a proxy instead of a member. They have their own flags. */
-export const otherPrograms = ["gateway", "grpc-proxy"] as const;
+export const proxySubcommands = ["gateway", "grpc-proxy"] as const;

@@ -147,7 +147,7 @@ export class RaftHooks {
   #runIfUpToDate(): void {
     const { leadership, leaseExpiry, clusterVersion, features, publishMember } = this.#dependencies;
     if (!this.#isUpToDate()) return;
-    this.#dependencies.availability.advanced();
+    this.#dependencies.availability.reconsiderService();
     if (leadership.isLeader && !leaseExpiry.isLeading) {
       clusterVersion.check();
       leaseExpiry.lead(this.#dependencies.raft.term);

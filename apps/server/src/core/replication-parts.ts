@@ -31,7 +31,7 @@ export type ReplicationParts = Readonly<{
 export function openReplicationParts(
   kernel: Kernel,
   requestParts: RequestParts,
-  roles: Features,
+  featureRoles: Features,
   features: FeatureSet,
 ): ReplicationParts {
   const {
@@ -55,7 +55,7 @@ export function openReplicationParts(
   const { responses, logins, spaceAlarm, watches, leaveCluster, clusterVersion } = requestParts;
   // `origins` checks that peers' data comes from the same bootstrap or restore, `logGuard` keeps the log safe for etcd
   // members during a migration, and `changes` records the client and time of each revision.
-  const { origins, logGuard, changes } = roles;
+  const { origins, logGuard, changes } = featureRoles;
 
   const compacted = new CompactedLog(kernel, { batchBytes: options.memory?.logTailBytes }, ports);
   const snapshotSender = new SnapshotSender(

@@ -109,7 +109,7 @@ class ServingMember implements RunningMember {
   #member: Member | undefined;
   /** Set if the start replaces a corrupt or missing database by a copy from a peer. */
   #repair: PeerRepair | undefined;
-  #residentFile: MemoryLockedFile | undefined;
+  #memoryLockedFile: MemoryLockedFile | undefined;
   readonly #cpuLimit: ReturnType<typeof watchCpuLimit>;
   /** Tunes V8 and keeps the process within its memory limit. Undefined for an embedded member. */
   readonly #runtime: Runtime | undefined;
@@ -422,7 +422,7 @@ class ServingMember implements RunningMember {
   async #keepInMemory(path: string): Promise<StartFailure | undefined> {
     const { logger } = this.#context;
     try {
-      this.#residentFile = await MemoryLockedFile.lock(path, { clock: this.#ports.clock, logger });
+      this.#memoryLockedFile = await MemoryLockedFile.lock(path, { clock: this.#ports.clock, logger });
       return undefined;
     } catch (error) {
       const reason = codeOf(error) === undefined && error instanceof Error ? error.message : reasonOf(error);
@@ -514,7 +514,7 @@ class ServingMember implements RunningMember {
     this.#cpuLimit.cancel();
     await this.#listeners.stopClients({ graceMs: 0 });
     await this.#member?.stop();
-    this.#residentFile?.stop();
+    this.#memoryLockedFile?.stop();
     await this.#network?.stop();
     this.#preparedDirectory?.lock.release();
     await this.#listeners.stopPeerAndMetrics();

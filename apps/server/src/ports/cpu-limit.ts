@@ -45,7 +45,7 @@ class CgroupCpuLimit implements CpuLimit, Timer {
   readonly #clock: Clock;
   readonly #read: ReadText;
   readonly #samples: Sample[] = [];
-  #source = "";
+  #sampledGroupsKey = "";
   #timer: Timer | undefined;
 
   constructor(clock: Clock, read: ReadText) {
@@ -69,9 +69,9 @@ class CgroupCpuLimit implements CpuLimit, Timer {
     const quotas = quotasOf(this.#groups, this.#read);
     this.millicores = quotas.length === 0 ? 0 : Math.min(...quotas.map(({ millicores }) => millicores));
     // Totals of different groups or periods cannot be compared.
-    const source = quotas.map(({ directory, periodMs }) => `${directory} ${periodMs}`).join();
-    if (source !== this.#source) this.#samples.length = 0;
-    this.#source = source;
+    const sampledGroupsKey = quotas.map(({ directory, periodMs }) => `${directory} ${periodMs}`).join();
+    if (sampledGroupsKey !== this.#sampledGroupsKey) this.#samples.length = 0;
+    this.#sampledGroupsKey = sampledGroupsKey;
     const sample = { atMs: this.#clock.monotonicMs(), throttledMs: 0 };
     for (const { directory, periodMs } of quotas) {
       const periods = /^nr_throttled (\d+)/m.exec(this.#read(`${directory}/cpu.stat`) ?? "")?.[1];

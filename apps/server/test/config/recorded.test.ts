@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { LogLine } from "../../src/config/log-line.js";
 import { readConfig } from "../../src/config/read-config.js";
-import { otherPrograms } from "../../src/config/usage.js";
+import { proxySubcommands } from "../../src/config/usage.js";
 import { readCertificateFile } from "../support/certificate-files.js";
 import { normalised, type RecordedLine, type RecordedStep, recordedCases } from "./recorded-case.js";
 
@@ -62,7 +62,7 @@ function titleOf(step: RecordedStep): string {
 
 /** The tests of `proxy` have these. */
 function isOtherProgram(word: string | undefined): boolean {
-  return otherPrograms.some((name) => name === word);
+  return proxySubcommands.some((name) => name === word);
 }
 
 describe("readConfig", () => {

@@ -1,6 +1,6 @@
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { otherPrograms } from "../../src/config/usage.js";
+import { proxySubcommands } from "../../src/config/usage.js";
 import type { ProcessContext } from "../../src/lifecycle/process/daemon.js";
 import { runProgram } from "../../src/proxy/run-program.js";
 import { normalised, recordedCases } from "../config/recorded-case.js";
@@ -8,7 +8,7 @@ import { normalised, recordedCases } from "../config/recorded-case.js";
 /** Runs a command line that ends by itself. */
 async function run(...argv: string[]): Promise<{ exit: number; stdout: string; stderr: string }> {
   const said = { exit: 0, stdout: "", stderr: "" };
-  const name = otherPrograms.find((one) => one === argv[0]);
+  const name = proxySubcommands.find((one) => one === argv[0]);
   if (name === undefined) throw new Error(`${argv[0]} is no program`);
   const world: Partial<ProcessContext> = {
     argv,
@@ -32,7 +32,7 @@ async function run(...argv: string[]): Promise<{ exit: number; stdout: string; s
 
 describe("runProgram", () => {
   const steps = recordedCases().flatMap((one) => one.steps);
-  const recorded = steps.filter(({ argv }) => otherPrograms.some((name) => name === argv?.[1]));
+  const recorded = steps.filter(({ argv }) => proxySubcommands.some((name) => name === argv?.[1]));
   for (const { argv = [], exit, stdout = "", stderr } of recorded) {
     it(`answers as recorded: ${argv.join(" ")}`, async () => {
       const said = await run(...argv.slice(1));
@@ -78,7 +78,7 @@ describe("runProgram", () => {
     expect(await run("grpc-proxy", "start", ...wrong, ...more)).toEqual({ exit: 1, stdout: "", stderr });
   });
 
-  for (const name of otherPrograms) {
+  for (const name of proxySubcommands) {
     it.each([
       [["--listen-addr=1", "start"]],
       [["--listen-addr", "1", "--insecure-discovery", "start", "--endpoints=a:1"]],

@@ -9,7 +9,7 @@ export class ChunkReader {
   readonly #chunks: AsyncIterator<Uint8Array> | Iterator<Uint8Array>;
   #rest: Buffer = empty;
   /** The buffer that `borrow` reuses for its results. */
-  #lent = empty;
+  #borrowBuffer = empty;
 
   constructor(chunks: Chunks) {
     this.#chunks = Symbol.asyncIterator in chunks ? chunks[Symbol.asyncIterator]() : chunks[Symbol.iterator]();
@@ -31,16 +31,16 @@ export class ChunkReader {
   async borrow(bytes: number): Promise<Buffer> {
     let part = await this.readSome(bytes);
     if (part.length === bytes || part.length === 0) return part;
-    if (this.#lent.length < bytes) {
-      freeBuffer(this.#lent);
-      this.#lent = Buffer.allocUnsafeSlow(bytes);
+    if (this.#borrowBuffer.length < bytes) {
+      freeBuffer(this.#borrowBuffer);
+      this.#borrowBuffer = Buffer.allocUnsafeSlow(bytes);
     }
-    let filled = part.copy(this.#lent);
+    let filled = part.copy(this.#borrowBuffer);
     while (filled < bytes && part.length > 0) {
       part = await this.readSome(bytes - filled);
-      filled += part.copy(this.#lent, filled);
+      filled += part.copy(this.#borrowBuffer, filled);
     }
-    return this.#lent.subarray(0, filled);
+    return this.#borrowBuffer.subarray(0, filled);
   }
 
   /** Returns a view of one chunk, which is empty only at the end of the stream. */
@@ -56,8 +56,8 @@ export class ChunkReader {
   }
 
   async close(): Promise<void> {
-    freeBuffer(this.#lent);
-    this.#lent = empty;
+    freeBuffer(this.#borrowBuffer);
+    this.#borrowBuffer = empty;
     await this.#chunks.return?.();
   }
 }

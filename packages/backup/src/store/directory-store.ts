@@ -239,8 +239,8 @@ export class DirectoryStore implements ConditionalStore {
    * creates stays root's.
    */
   async #inheritOwner(path: string, call: OperationCalls): Promise<void> {
-    const beginsArchive = resolve(path, "..").length <= resolve(this.#root).length;
-    if (process.geteuid?.() !== 0 || beginsArchive) return;
+    const isInOrAboveRoot = resolve(path, "..").length <= resolve(this.#root).length;
+    if (process.geteuid?.() !== 0 || isInOrAboveRoot) return;
     await call(async (file) => {
       if ((await file("stat", dirname(path))).uid !== 0)
         await ownerSlots.run(() => inheritOwnerInBackground(path, dirname(path)));

@@ -13,21 +13,21 @@ type SdkError = Readonly<{ $metadata?: { httpStatusCode?: number } }>;
 export class Throttling {
   readonly #pause: (ms: number, signal: AbortSignal | undefined) => Promise<unknown>;
   /** Counts the successful requests of all callers, which show that the server is still up. */
-  #served = 0;
+  #successCount = 0;
 
   constructor(pause = (ms: number, signal: AbortSignal | undefined) => sleep(ms, undefined, { signal })) {
     this.#pause = pause;
   }
 
   async retryWhileThrottled<T>(request: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-    let [served, idlePauses] = [this.#served, 0];
+    let [served, idlePauses] = [this.#successCount, 0];
     for (let pauses = 0; ; pauses++) {
       try {
         const result = await request();
-        this.#served++;
+        this.#successCount++;
         return result;
       } catch (error) {
-        if (served !== this.#served) [served, idlePauses] = [this.#served, 0];
+        if (served !== this.#successCount) [served, idlePauses] = [this.#successCount, 0];
         const isThrottled = [429, 503].includes((error as SdkError).$metadata?.httpStatusCode ?? 0);
         if (!isThrottled || idlePauses++ === idlePausesMax || pauses === pausesMax) throw error;
       }

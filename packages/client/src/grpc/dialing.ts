@@ -17,14 +17,14 @@ import type { SocketSignals } from "./socket-signals.js";
 /** A proxy that has not opened a tunnel in this time is asked again; gRPC's usual limit for a connection. */
 const tunnelTimeoutMs = 20_000;
 /** The URI scheme of `AbortableResolver`, with which closing a channel also destroys its sockets. */
-const closableScheme = "quorate";
+const abortableResolverScheme = "quorate";
 /** The channel option with the channel's `SocketSignals`. */
 export const socketSignalsOption = "quorate.closed";
 
 /** The grpc-js target for an address. */
 export function dialTarget(socketAddress: SocketPlace): string {
-  experimental.registerResolver(closableScheme, AbortableResolver);
-  return `${closableScheme}:${innerTarget(socketAddress)}`;
+  experimental.registerResolver(abortableResolverScheme, AbortableResolver);
+  return `${abortableResolverScheme}:${innerTarget(socketAddress)}`;
 }
 
 function innerTarget(socketAddress: SocketPlace): string {

@@ -56,7 +56,7 @@ export function codecsFor<K, V>(request: { readonly keysOnly: boolean }, codecs:
 }
 
 /** Decodes the response to a write. A failure must not suggest that the write can be repeated. */
-export function afterWrite<T>(decode: () => T): T {
+export function decodeAfterWrite<T>(decode: () => T): T {
   try {
     return decode();
   } catch (error) {

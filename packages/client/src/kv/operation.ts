@@ -15,7 +15,7 @@ import { checkCallOptions, checked, checkedBigInt } from "../checks.js";
 import { encodeCopy } from "../codec.js";
 import { ClientError } from "../client-error.js";
 import { type Span, wireRange } from "../span.js";
-import { afterWrite, type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
+import { decodeAfterWrite, type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
 
 /** The options of a read. */
@@ -160,12 +160,12 @@ export function readResult<K, V>(response: RangeResponse, codecs: Codecs<K, V>):
 }
 
 export function putResult<K, V>(response: PutResponse, codecs: Codecs<K, V>): PutResult<K, V> {
-  const previous = afterWrite(() => response.prevKv && entryOf(response.prevKv, codecs));
+  const previous = decodeAfterWrite(() => response.prevKv && entryOf(response.prevKv, codecs));
   return { header: headerOf(response), previous };
 }
 
 export function deleteResult<K, V>(response: DeleteRangeResponse, codecs: Codecs<K, V>): DeleteResult<K, V> {
-  const previous = afterWrite(() => response.prevKvs.map((record) => entryOf(record, codecs)));
+  const previous = decodeAfterWrite(() => response.prevKvs.map((record) => entryOf(record, codecs)));
   return { header: headerOf(response), deleted: response.deleted, previous };
 }
 

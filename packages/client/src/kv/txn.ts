@@ -6,7 +6,7 @@ import type { Caller } from "../caller.js";
 import { checked } from "../checks.js";
 import { rpcs } from "../rpc.js";
 import type { Comparison } from "./comparison.js";
-import { afterWrite } from "./entry.js";
+import { decodeAfterWrite } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
 import { type Operation, mismatchedResponseError } from "./operation.js";
 
@@ -38,7 +38,7 @@ export async function commitTxn<
   const sent = checkedCopy(txn);
   const isRead = isReadOnly(txn);
   const response = await caller.call(isRead ? rpcs.readTxn : rpcs.txn, requestOf(txn), options);
-  return isRead ? resultOf(response, sent) : afterWrite(() => resultOf(response, sent));
+  return isRead ? resultOf(response, sent) : decodeAfterWrite(() => resultOf(response, sent));
 }
 
 /** A transaction as a step of another. Its conditions are judged on the state before the outer one. */

@@ -14,8 +14,9 @@ const reserveBytes = 16 * 1024 * 1024;
  * @throws DatadirError "datadir/no-space".
  */
 export function checkFreeSpace(directory: string, bytesAtMost: number, measure = () => bytesAtMost): void {
-  const figures = statfsSync(directory);
-  if (bytesAtMost + reserveBytes > (freeBytesOf(figures) ?? Infinity)) checkFits(directory, measure(), figures);
+  const fileSystemStats = statfsSync(directory);
+  if (bytesAtMost + reserveBytes > (freeBytesOf(fileSystemStats) ?? Infinity))
+    checkFits(directory, measure(), fileSystemStats);
 }
 
 /** The same for a known size, without blocking the thread. */
@@ -23,7 +24,7 @@ export async function checkFreeSpaceAsync(directory: string, bytes: number): Pro
   checkFits(directory, bytes, await process.getBuiltinModule("node:fs/promises").statfs(directory));
 }
 
-function checkFits(path: string, bytes: number, figures: StatsFs): void {
-  const [neededBytes, freeBytes] = [Math.ceil(bytes) + reserveBytes, freeBytesOf(figures) ?? Infinity];
+function checkFits(path: string, bytes: number, fileSystemStats: StatsFs): void {
+  const [neededBytes, freeBytes] = [Math.ceil(bytes) + reserveBytes, freeBytesOf(fileSystemStats) ?? Infinity];
   if (neededBytes > freeBytes) throw new DatadirError({ code: "datadir/no-space", path, neededBytes, freeBytes });
 }

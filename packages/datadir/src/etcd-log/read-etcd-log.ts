@@ -90,7 +90,7 @@ class EtcdLogReader {
   #hardState: HardState | undefined;
   readonly #snapshots: EntryId[] = [];
   #entries: RaftpbEntry[] = [];
-  readonly #aboutMembers: RaftpbEntry[] = [];
+  readonly #membershipOrV2Entries: RaftpbEntry[] = [];
 
   constructor(directory: string, from: number) {
     this.#directory = directory;
@@ -122,7 +122,7 @@ class EtcdLogReader {
       hardState: this.#hardState,
       snapshots: this.#snapshots,
       entries: this.#entries,
-      membershipAndV2Entries: this.#aboutMembers,
+      membershipAndV2Entries: this.#membershipOrV2Entries,
     };
   }
 
@@ -172,8 +172,8 @@ class EtcdLogReader {
   /** As in Raft, an entry replaces an earlier one with the same index, and all that followed that one. */
   #handleEntry(path: string, at: number, entry: RaftpbEntry): void {
     const index = Number(entry.Index ?? 0n);
-    while (Number(this.#aboutMembers.at(-1)?.Index ?? 0n) >= index) this.#aboutMembers.pop();
-    if (isMembershipOrV2Entry(entry)) this.#aboutMembers.push(copyEntry(entry));
+    while (Number(this.#membershipOrV2Entries.at(-1)?.Index ?? 0n) >= index) this.#membershipOrV2Entries.pop();
+    if (isMembershipOrV2Entry(entry)) this.#membershipOrV2Entries.push(copyEntry(entry));
     if (index < this.#from) return;
     const first = Number(this.#entries[0]?.Index ?? index);
     if (index < first) this.#entries = [];

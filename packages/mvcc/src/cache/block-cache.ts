@@ -21,7 +21,7 @@ const loadThresholds = { loaded: 1, cheap: 1 / 32 } as const;
 const promotionReads = 2;
 
 /** A block in the file is rewritten once more than this fraction of its records has changed. */
-const rewriteShare = 1 / 8;
+const changedShareMax = 1 / 8;
 
 /** The fraction of the memory for records that are too large for blocks. */
 const largeShare = 3 / 4;
@@ -310,7 +310,7 @@ export class BlockCache {
   #moveToFile(entry: CacheEntry, block: Block): void {
     if (
       this.#file === undefined ||
-      (entry.slot !== undefined && entry.changedSinceStored <= block.length * rewriteShare)
+      (entry.slot !== undefined && entry.changedSinceStored <= block.length * changedShareMax)
     )
       return;
     if (entry.slot !== undefined) this.#file.drop(entry.slot);

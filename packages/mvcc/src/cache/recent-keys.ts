@@ -45,7 +45,7 @@ const upperBits = 10;
 const upperMask = (1 << upperBits) - 1;
 const two32 = 0x1_0000_0000;
 /** Larger numbers do not fit into an entry. */
-const numberEnd = two32 * (upperMask + 1);
+const storableNumberLimit = two32 * (upperMask + 1);
 
 /**
  * A cached key, whose version is 0 if it was deleted. A put needs only the metadata, so the view of the record is
@@ -162,7 +162,7 @@ export class RecentKeys {
     let at = isLastKey ? this.#lastEntryAt : this.#find(hash, key);
     this.#lastKey = undefined; // The caller may reuse the key's buffer.
     const { memory, start, end, longRecord, rowId, revision, createRevision, version, lease } = change;
-    const fits = Math.max(rowId, revision) < numberEnd && version < two32 && key.length <= keyBytesMax;
+    const fits = Math.max(rowId, revision) < storableNumberLimit && version < two32 && key.length <= keyBytesMax;
     if (!fits || this.#capacity === 0) {
       if (at >= 0) this.#unlink(at);
       this.#uncachedRowId = Math.max(this.#uncachedRowId, rowId);

@@ -130,7 +130,7 @@ export class Compactions implements BackgroundTask {
     for (const request of requests) this.#queue.push({ ...request, kind: "compaction", revision: request.to, since });
     // Without hashes to take, the latest compaction does the work of all those that have not begun.
     const begun = this.#stage === undefined ? 0 : 1;
-    if (this.#hasBacklog) this.#queue.splice(begun, this.#queue.length - begun - 1);
+    if (this.#isBacklogMode) this.#queue.splice(begun, this.#queue.length - begun - 1);
   }
 
   /** The hash taken by the compaction to `revision`, if it is remembered. */
@@ -146,7 +146,7 @@ export class Compactions implements BackgroundTask {
     if (revision === undefined || (this.#finished !== undefined && this.#finished >= revision))
       return Promise.resolve();
     const finished = new Promise<void>((resolve, reject) => this.#waiters.push({ revision, resolve, reject }));
-    if (this.#hasBacklog) this.#parts.scheduler.dispatch();
+    if (this.#isBacklogMode) this.#parts.scheduler.dispatch();
     return finished;
   }
 
@@ -221,18 +221,18 @@ export class Compactions implements BackgroundTask {
    * A resumed one cannot, because some of its rows may be gone. In a long queue, the later hashes would displace this one.
    */
   #needsHash(): boolean {
-    return !this.#hasBacklog && !this.#isResumed && this.#queue.length <= hashesKept;
+    return !this.#isBacklogMode && !this.#isResumed && this.#queue.length <= hashesKept;
   }
 
   /** True in the mode for replaying a long log, in which compactions take no hash and remove their rows together. */
-  get #hasBacklog(): boolean {
+  get #isBacklogMode(): boolean {
     return this.#parts.settings.compactionBacklogBytes > 0;
   }
 
   /** A resumed compaction works in place, which is slow for a large backlog, so it starts at once. */
   #isPostponed(): boolean {
     const { settings, size, isAnyAwaited } = this.#parts;
-    if (!this.#hasBacklog || this.#isResumed || isAnyAwaited()) return false;
+    if (!this.#isBacklogMode || this.#isResumed || isAnyAwaited()) return false;
     return inUseBytesOf(size()) - this.#compactedBytes < settings.compactionBacklogBytes;
   }
 

@@ -102,16 +102,16 @@ export class Defragmentation implements BackgroundTask {
     const pagesBefore = this.#parts.size().pages;
     // A rewrite is retried after each shrinking job, but only as long as it fails cheaply, before it has copied
     // anything.
-    let mayTry = true;
+    let mayRetryRewrite = true;
     for (const { job, handleResult } of this.#shrinkingJobs()) {
       if (outcome.kind === "replaced") return;
-      mayTry &&= outcome.kind === "no-space" && !outcome.hasBegun;
+      mayRetryRewrite &&= outcome.kind === "no-space" && !outcome.hasBegun;
       const result = yield () => (this.#hasExclusiveAccess() ? job : undefined);
       handleResult?.(result);
       yield* this.#trim();
-      if (mayTry) outcome = yield* this.#rewrite();
+      if (mayRetryRewrite) outcome = yield* this.#rewrite();
     }
-    if (!mayTry) outcome = yield* this.#rewrite();
+    if (!mayRetryRewrite) outcome = yield* this.#rewrite();
     if (outcome.kind !== "replaced") throw this.#incomplete(pagesBefore, outcome);
   }
 

@@ -9,7 +9,7 @@ import type { Scheduler } from "./scheduler.js";
 type Parts = LiveFileParts & Readonly<{ scheduler: Scheduler; owner: FileOwner; checkpointBytes: number }>;
 
 /** If a file's unused space exceeds its data by this much, a compact copy is sent instead. */
-const unusedBytesMin = 1024 * 1024;
+const excessUnusedBytesMax = 1024 * 1024;
 /** Short reads of other threads can leave a checkpoint incomplete. */
 const checkpointsMax = 3;
 
@@ -43,7 +43,7 @@ export class LiveBackups {
   /** @see Mvcc.liveBackup */
   async open(size: BackendSize): Promise<LiveBackup | undefined> {
     const { owner, clock } = this.#parts;
-    const isSparse = size.pages * size.pageBytes > 2 * inUseBytesOf(size) + unusedBytesMin;
+    const isSparse = size.pages * size.pageBytes > 2 * inUseBytesOf(size) + excessUnusedBytesMax;
     if (isSparse || this.#isClosed) return undefined;
     const stopping = new AbortController();
     this.#stopping.add(stopping);

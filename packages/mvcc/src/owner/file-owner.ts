@@ -252,9 +252,9 @@ export class FileOwner {
       const isAwaited = fileUse.kind === "compaction" && this.#store?.isAwaited(fileUse.revision ?? 0) === true;
       const pressureOn = (one: FileUse) =>
         rules.blocksRemoval(one.stalledMs?.() ?? 0, isAwaited) ? "end" : rules.pressureOn(one, delay);
-      const pressed = blockers.filter((one) => one.applyPressure && pressureOn(one));
-      if (waitedMs < rules.spillAfterMs && pressed.length === 0) continue;
-      const holder = [...pressed, ...blockers].find(({ client }) => client !== undefined) ?? (blockers[0] as FileUse);
+      const pressured = blockers.filter((one) => one.applyPressure && pressureOn(one));
+      if (waitedMs < rules.spillAfterMs && pressured.length === 0) continue;
+      const holder = [...pressured, ...blockers].find(({ client }) => client !== undefined) ?? (blockers[0] as FileUse);
       const { client, purpose } = holder;
       if (client !== undefined && isMaintenance) this.slowClient = { client, delayMs: waitedMs, atMs };
       if (request.logged === undefined || (client !== undefined && client !== request.logged.client)) {
@@ -271,7 +271,7 @@ export class FileOwner {
         );
         request.logged = { client };
       }
-      for (const one of pressed) if (this.#holders.has(one)) one.applyPressure?.(pressureOn(one) ?? "spill");
+      for (const one of pressured) if (this.#holders.has(one)) one.applyPressure?.(pressureOn(one) ?? "spill");
       // Maintenance that cannot finish, as on a full disk, must not hold up every later snapshot.
       if (fileUse.purpose && rules.isMaintenance(holder) && waitedMs >= rules.maintenancePriorityMsMax)
         this.#delayBaseline = this.#delayed;

@@ -49,7 +49,7 @@ export class ChunkScan {
   readonly #located: Row[] = [];
   readonly #requested: Requested[] = [];
   #count = 0;
-  #index: PendingChunk | undefined;
+  #indexReadAhead: PendingChunk | undefined;
   #keysSinceIndex = indexKeys;
 
   constructor(parts: Parts, span: Latin1Span, options: Options) {
@@ -78,7 +78,7 @@ export class ChunkScan {
         } else return this.#count;
       }
     } finally {
-      this.#index?.drop();
+      this.#indexReadAhead?.drop();
       for (const { pending } of requested) pending.drop();
     }
   }
@@ -94,12 +94,12 @@ export class ChunkScan {
   /** Each request covers twice `indexKeys`, so the scan only has to wait for the previous request. */
   *#readIndexAhead({ start }: Latin1Span): Steps<void> {
     const keys = Math.min(2 * indexKeys, this.#options.limit - this.#count);
-    const isFirst = this.#index === undefined;
-    if (this.#index !== undefined) yield* this.#await(this.#index);
-    this.#index?.drop();
-    this.#index = this.#parts.pool.read({ kind: "index", start, keys }, requestBytes);
+    const isFirst = this.#indexReadAhead === undefined;
+    if (this.#indexReadAhead !== undefined) yield* this.#await(this.#indexReadAhead);
+    this.#indexReadAhead?.drop();
+    this.#indexReadAhead = this.#parts.pool.read({ kind: "index", start, keys }, requestBytes);
     this.#keysSinceIndex = 0;
-    if (isFirst) yield* this.#await(this.#index);
+    if (isFirst) yield* this.#await(this.#indexReadAhead);
   }
 
   #locate(span: Latin1Span): void {

@@ -15,7 +15,7 @@ export class Cursor implements RangeCursor {
   readonly #steps: Steps<unknown>;
   /** Records that have been read but not returned yet. */
   #ahead: Uint8Array[] = [];
-  #given = 0;
+  #returnedCount = 0;
   #isClosed = false;
 
   /** @param check throws when the store cannot be read any more. */
@@ -34,7 +34,7 @@ export class Cursor implements RangeCursor {
     this.#check();
     let bytes = 0;
     let count = 0;
-    while (this.#given + count < this.count && count < limits.maxRecords && bytes < limits.maxBytes) {
+    while (this.#returnedCount + count < this.count && count < limits.maxRecords && bytes < limits.maxBytes) {
       const record = this.#ahead[count];
       if (record === undefined) {
         const isOver = this.#steps.next().done === true;
@@ -44,8 +44,8 @@ export class Cursor implements RangeCursor {
       bytes += record.length;
       count++;
     }
-    this.#given += count;
-    return { records: this.#ahead.splice(0, count), done: this.#given === this.count };
+    this.#returnedCount += count;
+    return { records: this.#ahead.splice(0, count), done: this.#returnedCount === this.count };
   }
 
   close(): void {

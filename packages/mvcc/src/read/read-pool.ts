@@ -23,7 +23,7 @@ type Limits = Readonly<{ bytes: number; threads: number; cores: number; fromByte
 type Slot = { bytes: number; chunk: Chunk | undefined; readAtMs: number | undefined };
 
 /** A result that has not been taken for this long belongs to a paused client, and gives way to other reads. */
-const staleMs = 500;
+const untakenMsMax = 500;
 /** Threads end after one to two such intervals without a request. */
 const idleMs = 15_000;
 /** No thread starts for this long after one has died, because the cause may last. */
@@ -234,7 +234,7 @@ export class ReadPool {
   #evictStaleUntil(bytesMax: number): boolean {
     if (this.#bytes < bytesMax) return true;
     const nowMs = this.#parts.clock.monotonicMs();
-    for (const slot of this.#slots) if (nowMs - (slot.readAtMs ?? nowMs) >= staleMs) this.#free(slot);
+    for (const slot of this.#slots) if (nowMs - (slot.readAtMs ?? nowMs) >= untakenMsMax) this.#free(slot);
     return this.#bytes < bytesMax;
   }
 

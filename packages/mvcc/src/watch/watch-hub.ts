@@ -360,8 +360,8 @@ export class WatchHub<Handle> {
     }
     if (search === "scan") this.#scan(first, readGroup, bytesMax);
     else if (search !== "searching") {
-      const peers = readGroup.filter((watcher) => isSameRange(watcher.watchedRange, first.watchedRange));
-      this.#read(this.#sourceOf(first), first.next, peers, bytesMax, search);
+      const sameRangeWatchers = readGroup.filter((watcher) => isSameRange(watcher.watchedRange, first.watchedRange));
+      this.#read(this.#sourceOf(first), first.next, sameRangeWatchers, bytesMax, search);
     }
   }
 

@@ -73,7 +73,7 @@ class LazyPutResult implements PutResult {
 export class BufferedTransaction implements WriteTransaction {
   readonly #host: TransactionHost;
   readonly #entry: EntryId;
-  readonly #logStart: number;
+  readonly #firstVersionIndex: number;
   readonly #bucketChanges: BucketChange[] = [];
   readonly #versions: VersionWriter;
   #compact: Revision | undefined;
@@ -82,7 +82,7 @@ export class BufferedTransaction implements WriteTransaction {
   constructor(host: TransactionHost, entry: EntryId) {
     this.#host = host;
     this.#entry = entry;
-    this.#logStart = host.writeBuffer.active.versions.length;
+    this.#firstVersionIndex = host.writeBuffer.active.versions.length;
     this.#versions = new VersionWriter(host);
   }
 
@@ -220,7 +220,7 @@ export class BufferedTransaction implements WriteTransaction {
   commit(): Committed {
     const { versions } = this.#end();
     const revision = this.#versions.lastRevision;
-    const changes: readonly (BufferedVersion & Change)[] = versions.slice(this.#logStart);
+    const changes: readonly (BufferedVersion & Change)[] = versions.slice(this.#firstVersionIndex);
     this.#host.finish({
       entry: this.#entry,
       revision,
@@ -236,7 +236,7 @@ export class BufferedTransaction implements WriteTransaction {
     const { versions } = this.#end();
     const { writeBuffer, recent } = this.#host;
     const undone: BufferedVersion[] = [];
-    while (versions.length > this.#logStart) undone.push(writeBuffer.undo());
+    while (versions.length > this.#firstVersionIndex) undone.push(writeBuffer.undo());
     for (const { key, keyLatin1 } of undone) {
       const before = writeBuffer.newest(keyLatin1);
       if (before === undefined) recent.invalidate(key);

@@ -9,9 +9,9 @@ export function encodedEntryBytes(entry: Entry): number {
 
 /** Writes an entry at `offset`. The caller ensures that it fits. @returns the offset after the entry. */
 export function putEntry(bytes: Uint8Array, offset: number, entry: Entry): number {
-  const header = putEntryHeader(bytes, offset, entry);
-  bytes.set(entry.data, header);
-  return header + entry.data.length;
+  const dataOffset = putEntryHeader(bytes, offset, entry);
+  bytes.set(entry.data, dataOffset);
+  return dataOffset + entry.data.length;
 }
 
 function putEntryHeader(bytes: Uint8Array, offset: number, entry: Entry): number {

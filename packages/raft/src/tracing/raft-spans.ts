@@ -119,8 +119,9 @@ export class RaftSpans<Key = string> {
     const last: Entry | undefined = ready.committed.at(-1);
     if (last !== undefined) this.#each((spans) => spans.committed(last.index, undefined));
     for (const { context, index } of ready.readStates) this.#reads.end(context, { "raft.index": index });
-    for (const errorType of ready.refused) {
-      if (errorType.code === "raft/read-dropped") this.#reads.end(errorType.context, { "error.type": errorType.code });
+    for (const errorDetail of ready.refused) {
+      if (errorDetail.code === "raft/read-dropped")
+        this.#reads.end(errorDetail.context, { "error.type": errorDetail.code });
     }
   }
 

@@ -76,7 +76,7 @@ export class CallConnection {
   #isPushing = false;
   #sendWindow = defaultWindow;
   /** The send window with which a stream starts: the server's SETTINGS_INITIAL_WINDOW_SIZE. */
-  #streamWindow = defaultWindow;
+  #initialSendWindow = defaultWindow;
   #maxFrameBytes = defaultFrameBytes;
   #callsMax = Number.POSITIVE_INFINITY;
   /** The server has asked for a smaller HPACK table, so the next header block must begin with a size update (to 0). */
@@ -127,7 +127,7 @@ export class CallConnection {
         this.#removeCall(id);
         resolve(outcome);
       };
-      const call = new UnaryClientCall({ message, sendWindow: this.#streamWindow, responseBytesMax, done });
+      const call = new UnaryClientCall({ message, sendWindow: this.#initialSendWindow, responseBytesMax, done });
       const id = this.#begin(call, request);
       const abort = (): void => this.#cancel(id, Code.Canceled, "the call was cancelled");
       const onTimeout = (): void => this.#cancel(id, Code.DeadlineExceeded, "context deadline exceeded");
@@ -154,7 +154,7 @@ export class CallConnection {
         this.#removeCall(id);
       },
     };
-    stream.attach(transport, this.#streamWindow);
+    stream.attach(transport, this.#initialSendWindow);
     transport.push();
   }
 
@@ -375,8 +375,8 @@ export class CallConnection {
       else if (name === Setting.MAX_CONCURRENT_STREAMS) this.#callsMax = value;
       else if (name === Setting.HEADER_TABLE_SIZE) this.#needsTableSizeUpdate = value < headerTableBytes;
       else if (name === Setting.INITIAL_WINDOW_SIZE) {
-        for (const call of this.#calls.values()) call.sendWindow += value - this.#streamWindow;
-        this.#streamWindow = value;
+        for (const call of this.#calls.values()) call.sendWindow += value - this.#initialSendWindow;
+        this.#initialSendWindow = value;
       }
     }
     this.#write(frame(FrameType.SETTINGS, Flag.ACK, 0, emptyBuffer));

@@ -11,14 +11,19 @@ export type LostConnection = Readonly<
 >;
 
 /** ENOENT is a Unix socket whose file is gone. */
-const rejectionCodes: ReadonlySet<string | undefined> = new Set(["ECONNREFUSED", "ECONNRESET", "EPIPE", "ENOENT"]);
+const refusedOrClosedCodes: ReadonlySet<string | undefined> = new Set([
+  "ECONNREFUSED",
+  "ECONNRESET",
+  "EPIPE",
+  "ENOENT",
+]);
 
 /**
  * True when the other end refused or closed the connection, as opposed to staying silent. A TCP
  * proxy whose server is gone accepts a connection and then closes it.
  */
-export function isRejected(lost: LostConnection): boolean {
-  if (lost.kind === "failed") return rejectionCodes.has((lost.error as NodeJS.ErrnoException).code);
+export function isRefusedOrClosed(lost: LostConnection): boolean {
+  if (lost.kind === "failed") return refusedOrClosedCodes.has((lost.error as NodeJS.ErrnoException).code);
   return lost.kind === "closed";
 }
 

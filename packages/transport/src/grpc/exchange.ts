@@ -10,7 +10,7 @@ import { isPromise } from "./handler-failure.js";
 import { MessageReader, type MessageSink } from "./message-reader.js";
 import { checkParts, lengthOf, writeResponse, writeMessage, writePrefix } from "./message-writer.js";
 import type { Metadata } from "./metadata.js";
-import type { HandledRoute } from "./registry.js";
+import type { RouteWithHandler } from "./registry.js";
 import { Code, type Status } from "./status.js";
 import { UnreadBody } from "./unread-body.js";
 import {
@@ -27,7 +27,7 @@ import { responseHeaderBlock, isPlainOk, trailerFields, trailersOnlyBlock } from
 /** What the exchanges of a listener share. */
 export interface ExchangeHost {
   /** Converts a handler's exception to a status. Rethrows assertion failures, which must end the process. */
-  failureOf(error: unknown, route: HandledRoute): Status;
+  failureOf(error: unknown, route: RouteWithHandler): Status;
   /** Called when a call ends. Undefined unless tracing or an `onHandled` listener is configured. */
   readonly onEnded: ((exchange: Exchange, code: number, response?: readonly Uint8Array[]) => void) | undefined;
 }
@@ -35,8 +35,8 @@ export interface ExchangeHost {
 const emptyBuffer = Buffer.alloc(0);
 // Arguments of `Stream.endMessage`. A call's single request occupies memory until the call ends. A message of a request
 // stream stops counting as soon as it is delivered.
-const handled = { isHandled: true };
-const notHandled = { isHandled: false };
+const keepMemoryGrant = { isHandled: true };
+const dropMemoryGrant = { isHandled: false };
 /** Cancelling a call that has been open this long does not count towards a rapid reset attack (CVE-2023-44487). */
 const establishedMs = 100;
 /** The same holds for a call with a timeout up to this: a busy server may read its request and its reset together. */
@@ -50,7 +50,7 @@ const shortTimeoutMs = 1000;
  * flow-control window gets more window only once the listener has granted memory for all of it.
  */
 export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryCall, StreamCall {
-  readonly route: HandledRoute;
+  readonly route: RouteWithHandler;
   readonly stream: Stream;
   readonly deadlineMs: number | undefined;
   /** The monotonic time at which the request headers arrived. */
@@ -91,7 +91,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   /** Request bytes that arrived while the handler was not reading. */
   private unread: UnreadBody | undefined = undefined;
 
-  constructor(stream: Stream, head: RequestHead, route: HandledRoute, host: ExchangeHost) {
+  constructor(stream: Stream, head: RequestHead, route: RouteWithHandler, host: ExchangeHost) {
     this.stream = stream;
     this.head = head;
     this.route = route;
@@ -186,7 +186,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
 
   takeMessage(message: Uint8Array, isOwned: boolean): boolean {
     this.countReceived(message);
-    this.stream.endMessage(this.messageCallback === undefined ? handled : notHandled);
+    this.stream.endMessage(this.messageCallback === undefined ? keepMemoryGrant : dropMemoryGrant);
     if (this.messageCallback !== undefined) {
       this.invokeCallback(this.messageCallback, isOwned ? message : this.forHandler(message));
       return this.isReading && !this.isOver;
@@ -417,7 +417,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     this.unread?.drop();
     this.dropMessage();
     this.stream.connection.engine.counts.handledBytes -= this.handledBytes;
-    this.stream.leaveAdmission();
+    this.stream.releaseMemoryGrant();
     // The method's counts of ended calls, by status code.
     const counts = this.route.handled;
     const slot = code < counts.length ? code : Code.Unknown;

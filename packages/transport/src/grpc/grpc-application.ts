@@ -6,14 +6,14 @@ import type { HandledListener } from "./call.js";
 import { Exchange, type ExchangeHost } from "./exchange.js";
 import { handlerFailure } from "./handler-failure.js";
 import { Metadata } from "./metadata.js";
-import type { GrpcServices, HandledRoute } from "./registry.js";
+import type { GrpcServices, RouteWithHandler } from "./registry.js";
 import { Code, type Status } from "./status.js";
 import type { CallTracing } from "./tracing.js";
 import { trailersOnlyBlock } from "./trailers.js";
 
 /** The routing decision for a request. It is cached in `RequestHead.route`, so equal headers are routed once. */
 type Target =
-  | { readonly kind: "call"; readonly route: HandledRoute }
+  | { readonly kind: "call"; readonly route: RouteWithHandler }
   | { readonly kind: "refusal"; readonly block: Buffer }
   | { readonly kind: "http" };
 
@@ -74,7 +74,7 @@ export class GrpcApplication implements Application, ExchangeHost {
     return exchange;
   }
 
-  failureOf(error: unknown, route: HandledRoute): Status {
+  failureOf(error: unknown, route: RouteWithHandler): Status {
     return handlerFailure(error, route.path, this.options.logger);
   }
 

@@ -14,7 +14,7 @@ import type {
 import { handlerFailure, isPromise } from "./handler-failure.js";
 import { checkParts, lengthOf } from "./message-writer.js";
 import type { Metadata } from "./metadata.js";
-import type { GrpcServices, HandledRoute } from "./registry.js";
+import type { GrpcServices, RouteWithHandler } from "./registry.js";
 import { Code, type Status } from "./status.js";
 import { CallTracing } from "./tracing.js";
 import { deadlineExceeded, messageTooLarge, noRequest, severalRequests } from "./violations.js";
@@ -115,7 +115,7 @@ const endedCall: LocalCall = {
 
 /** Both sides of one local call. */
 class LocalExchange implements UnaryCall, StreamCall, LocalCall {
-  readonly route: HandledRoute;
+  readonly route: RouteWithHandler;
   readonly deadlineMs: number | undefined;
   context: unknown = undefined;
   span: Span | undefined = undefined;
@@ -137,7 +137,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   #onDrain: (() => void) | undefined;
   #onReading: (() => void) | undefined;
 
-  constructor(route: HandledRoute, origin: LocalOrigin, replies: LocalReplies, caller: LocalCaller) {
+  constructor(route: RouteWithHandler, origin: LocalOrigin, replies: LocalReplies, caller: LocalCaller) {
     this.route = route;
     this.#origin = origin;
     if (caller.tracing === undefined) this.span = origin.span;

@@ -24,7 +24,7 @@ export interface Route {
 }
 
 /** A route with its handler. */
-export interface HandledRoute extends Route {
+export interface RouteWithHandler extends Route {
   readonly handler: UnaryHandler | ServerStreamHandler | StreamHandler;
   /** Whether the handler gets views of the shared read buffer instead of copies. */
   readonly borrowsMessages: boolean;
@@ -32,7 +32,7 @@ export interface HandledRoute extends Route {
 
 /** The gRPC methods of a listener. Filled before it listens. */
 export class GrpcServices {
-  private readonly routes = new Map<string, HandledRoute>();
+  private readonly routes = new Map<string, RouteWithHandler>();
   private readonly services = new Set<string>();
   private readonly interceptors: Interceptor[] = [];
   private readonly borrowsMessages: boolean;
@@ -94,7 +94,7 @@ export class GrpcServices {
   }
 
   /** Returns the route for a path, or an UNIMPLEMENTED status with grpc-go's message. */
-  find(path: string): HandledRoute | Status {
+  find(path: string): RouteWithHandler | Status {
     const known = this.routes.get(path);
     if (known !== undefined) return known;
     const slashIndex = path.lastIndexOf("/");
@@ -107,7 +107,7 @@ export class GrpcServices {
     return { code: Code.Unimplemented, message };
   }
 
-  private add(path: string, kind: CallKind, handler: HandledRoute["handler"]): void {
+  private add(path: string, kind: CallKind, handler: RouteWithHandler["handler"]): void {
     checkType(handler, "handler", "function");
     const [, service, method] = /^\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
     if (service === undefined || method === undefined)

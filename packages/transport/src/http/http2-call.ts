@@ -105,7 +105,7 @@ export class Http2Call implements HttpCall, StreamConsumer {
   }
 
   onAbort(): void {
-    this.#stream.leaveAdmission();
+    this.#stream.releaseMemoryGrant();
     this.#dropWaiting();
     const reader = this.#reader;
     this.#reader = undefined;
@@ -140,7 +140,7 @@ export class Http2Call implements HttpCall, StreamConsumer {
   }
 
   end(): void {
-    this.#stream.leaveAdmission();
+    this.#stream.releaseMemoryGrant();
     this.#isMessage = false;
     this.#stream.end(undefined);
     // The rest of the request body is discarded as it arrives.

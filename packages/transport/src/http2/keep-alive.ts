@@ -19,7 +19,7 @@ export const noKeepAlive: KeepAliveLimits = {
 const drainWaitMs = 5000;
 const strikesMax = 2;
 /** The minimum interval between a client's pings while it has no stream, unless `keepAliveWithoutStreams` is set. */
-const idlePingMs = 2 * 60 * 60 * 1000;
+const idlePingIntervalMsMin = 2 * 60 * 60 * 1000;
 const drainPingByte = 0xd7;
 const keepAlivePingByte = 0xa1;
 
@@ -64,7 +64,7 @@ export class KeepAlive {
   /** The client has pinged. @returns true when that was too often. */
   isPingTooMany(nowMs: number): boolean {
     const isUnwanted = this.isIdle && !this.limits.keepAliveWithoutStreams;
-    const minIntervalMs = isUnwanted ? idlePingMs : this.limits.keepAliveMinPingMs;
+    const minIntervalMs = isUnwanted ? idlePingIntervalMsMin : this.limits.keepAliveMinPingMs;
     if (nowMs - this.lastPingMs < minIntervalMs) this.strikes++;
     this.lastPingMs = nowMs;
     return this.strikes > strikesMax;

@@ -211,13 +211,13 @@ export class Stream implements AdmissionCandidate {
     if (this.admission === "admitted") this.unacknowledged -= this.messageBytes; // `admit` already granted this window.
     this.messageBytes = 0;
     if (this.admission === "none") return;
-    if (!isHandled) return this.leaveAdmission();
+    if (!isHandled) return this.releaseMemoryGrant();
     this.admission = "received";
     this.connection.engine.admission.received(this);
   }
 
   /** Releases the message's memory grant, or ends its wait for one. */
-  leaveAdmission(): void {
+  releaseMemoryGrant(): void {
     this.messageBytes = 0;
     if (this.admission === "none") return;
     this.admission = "none";

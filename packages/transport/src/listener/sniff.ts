@@ -32,7 +32,7 @@ export function protocolOf(bytes: Buffer): Protocol | undefined {
  */
 export function sniff(
   socket: Socket,
-  after: (run: () => void) => Timer,
+  startTimeout: (run: () => void) => Timer,
   done: (protocol: Protocol, bytes: Buffer) => void,
 ): void {
   let bytes: Buffer = Buffer.alloc(0);
@@ -58,7 +58,7 @@ export function sniff(
       return;
     }
   };
-  const timer = after(onGone);
+  const timer = startTimeout(onGone);
   socket.on("readable", onReadable);
   socket.on("end", onGone);
   socket.on("error", onGone);

@@ -32,7 +32,7 @@ const rejectionMessages: Readonly<Record<RejectionReason, string>> = {
   origin: "data origin mismatch",
 };
 
-const name = {
+const headerNames = {
   cluster: "quorate-cluster-id",
   from: "quorate-from",
   to: "quorate-to",
@@ -48,21 +48,21 @@ export function callHeaders(
   origins?: OriginChecker,
 ): readonly (readonly [string, string])[] {
   return [
-    [name.cluster, formatId(identity.cluster)],
+    [headerNames.cluster, formatId(identity.cluster)],
     callerHeader(identity.self),
-    [name.to, formatId(to)],
-    [name.version, identity.version.server],
-    [name.minCluster, identity.version.minCluster],
-    ...(origins === undefined ? [] : [[name.origin, origins.claim()] as const]),
+    [headerNames.to, formatId(to)],
+    [headerNames.version, identity.version.server],
+    [headerNames.minCluster, identity.version.minCluster],
+    ...(origins === undefined ? [] : [[headerNames.origin, origins.claim()] as const]),
   ];
 }
 
 /** The trailer with which a member that refuses a call names its own cluster. */
-export const clusterTrailer: string = name.cluster;
+export const clusterTrailer: string = headerNames.cluster;
 
 /** The header that names the caller. */
 export function callerHeader(from: MemberId): readonly [string, string] {
-  return [name.from, formatId(from)];
+  return [headerNames.from, formatId(from)];
 }
 
 /** The result of checking a caller. A rejection has the status for the caller and the fields for the log. */
@@ -79,15 +79,15 @@ export function checkHandshake(
 ): HandshakeResult {
   const { metadata } = call;
   const given = {
-    cluster: metadata.get(name.cluster) ?? "",
-    from: metadata.get(name.from) ?? "",
-    to: metadata.get(name.to) ?? "",
-    version: metadata.get(name.version) ?? "",
-    minCluster: metadata.get(name.minCluster) ?? "",
+    cluster: metadata.get(headerNames.cluster) ?? "",
+    from: metadata.get(headerNames.from) ?? "",
+    to: metadata.get(headerNames.to) ?? "",
+    version: metadata.get(headerNames.version) ?? "",
+    minCluster: metadata.get(headerNames.minCluster) ?? "",
   };
   const from = parseId(given.from);
   const rejection = from === undefined ? "malformed" : rejectionReasonOf(given, from, identity, isRemoved);
-  const [to, originStatement] = [parseId(given.to), metadata.get(name.origin)];
+  const [to, originStatement] = [parseId(given.to), metadata.get(headerNames.origin)];
   // `origins` describes a conflict between the caller's origin statement and this member's data, if there is one. A
   // wrong cluster or member ID is offered to it too, and a conflict then replaces that reason.
   let conflict: string | undefined;

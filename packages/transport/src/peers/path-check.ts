@@ -3,7 +3,7 @@ import type { Clock } from "@quorate/common";
 /** Pauses between attempts: while the path is down, and after it was found to work. */
 const pauseMs = { down: 300, up: 2000 };
 /** The timeout of one attempt, which also bounds how many are open at once. */
-const attemptMs = 900;
+const attemptTimeoutMs = 900;
 
 /** The callbacks of the link, this member's outgoing connections to the peer. */
 type Link = Readonly<{
@@ -33,12 +33,12 @@ export class PathCheck {
   async run(): Promise<void> {
     const startMs = this.#clock.monotonicMs();
     if (startMs < this.#nextMs) return;
-    if (startMs > this.#nextMs + attemptMs) this.#attempts = 0;
+    if (startMs > this.#nextMs + attemptTimeoutMs) this.#attempts = 0;
     this.#nextMs = startMs + pauseMs.down;
     const isFirst = this.#attempts++ === 0;
     const attempt = new AbortController();
     this.#open.add(attempt);
-    const timer = this.#clock.after(attemptMs, () => attempt.abort());
+    const timer = this.#clock.after(attemptTimeoutMs, () => attempt.abort());
     const isConnected = await this.#link.dial(attempt.signal).then(
       () => true,
       () => false,

@@ -7,7 +7,7 @@ import { authorityOf, serverNameOf, withCode } from "@quorate/common/internal";
 import { type CallChannel, createCallChannel } from "../calls/call-channel.js";
 import { Http1Response } from "../calls/frame-parser.js";
 import type { DialTarget } from "../calls/http-get.js";
-import { describeLoss, isRejected } from "../calls/lost-connection.js";
+import { describeLoss, isRefusedOrClosed } from "../calls/lost-connection.js";
 import { type ClientTls, openSocket } from "../calls/open-socket.js";
 import type { PeerLimits } from "./peer-limits.js";
 import { tlsProbe } from "../listener/tls-probe.js";
@@ -48,7 +48,7 @@ export function openPeerClient(
       answerBytesMax: limits.messageBytesMax + limits.batchBytesMax,
       pings: { everyMs: limits.keepAliveIntervalMs, timeoutMs: limits.keepAliveTimeoutMs },
       describe: (lost) => {
-        if (isRejected(lost)) onRejected?.();
+        if (isRefusedOrClosed(lost)) onRejected?.();
         const isHttp1 = lost.kind === "failed" && lost.error instanceof Http1Response;
         return isHttp1 ? `${describeLoss(lost)}: ${http1Cause}` : describeLoss(lost);
       },

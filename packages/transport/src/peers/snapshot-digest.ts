@@ -4,7 +4,7 @@ import { crc32c } from "@node-rs/crc32";
  * The header with which a sender announces a CRC-32C digest. Every sender sets it, because a receiver of release 0.6.0
  * would otherwise expect SHA-256.
  */
-export const crcOffer = ["quorate-snapshot-digest", "crc32c"] as const;
+export const crcDigestHeader = ["quorate-snapshot-digest", "crc32c"] as const;
 
 /** The digest of a snapshot's bytes so far. It guards against accidents, not against an attacker, so CRC-32C serves. */
 export class SnapshotDigest {

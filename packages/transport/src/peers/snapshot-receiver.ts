@@ -3,7 +3,7 @@ import { equalBytes, formatId, type SnapshotSink } from "@quorate/common/interna
 import { Code } from "../grpc/status.js";
 import type { IncomingStream } from "./peer-calls.js";
 import type { ServiceHost } from "./service-host.js";
-import { crcOffer, SnapshotDigest } from "./snapshot-digest.js";
+import { crcDigestHeader, SnapshotDigest } from "./snapshot-digest.js";
 import { decodeSenderFrame, encodeReceiverFrame, type SenderFrame } from "./snapshot-frames.js";
 
 /** A digest of the bytes from `from` to `upTo` of the snapshot with that header. */
@@ -23,7 +23,7 @@ export class SnapshotReceivers {
   /** Starts an attempt on an incoming call, and cancels the member's previous attempt. */
   accept(from: MemberId, call: IncomingStream): void {
     // Senders announce their CRC-32C digest with this header.
-    if (call.metadata.get(crcOffer[0]) !== crcOffer[1]) {
+    if (call.metadata.get(crcDigestHeader[0]) !== crcDigestHeader[1]) {
       const message = "the sender runs a release before 0.6.0; upgrade through 0.6.0";
       return call.fail({ code: Code.FailedPrecondition, message });
     }

@@ -15,7 +15,7 @@ import { peerMethods } from "./channel-stream.js";
 import type { OutgoingStream, StreamClient } from "./peer-calls.js";
 import type { PeerLimits } from "./peer-limits.js";
 import type { PeerMetrics } from "./peer-metrics.js";
-import { crcOffer, SnapshotDigest } from "./snapshot-digest.js";
+import { crcDigestHeader, SnapshotDigest } from "./snapshot-digest.js";
 import { decodeReceiverFrame, encodeSenderFrame } from "./snapshot-frames.js";
 
 /** The destination of a snapshot, and the means to connect to it. */
@@ -115,7 +115,7 @@ export class SnapshotSender {
       this.lastReason = (error as Error).message; // An unusable URL or certificate may be fixed before a retry.
       return "broken";
     }
-    const request = { path: peerMethods.snapshot, metadata: new Map([...this.route.headers, crcOffer]) };
+    const request = { path: peerMethods.snapshot, metadata: new Map([...this.route.headers, crcDigestHeader]) };
     const call = client.stream(request, {
       message: (bytes) => {
         if (this.outcome === undefined) this.onReceiverFrame(bytes);

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { Code } from "../../src/index.js";
 import { sealBatch } from "../../src/peers/batch.js";
 import { callHeaders } from "../../src/peers/handshake.js";
-import { crcOffer } from "../../src/peers/snapshot-digest.js";
+import { crcDigestHeader } from "../../src/peers/snapshot-digest.js";
 import { encodeSenderFrame } from "../../src/peers/snapshot-frames.js";
 import { ManualClock } from "../support/manual-clock.js";
 import {
@@ -28,7 +28,7 @@ function headersOf(from: bigint, to: bigint, changes: Record<string, string> = {
   const metadata = new Metadata();
   const identity = { self: from as MemberId, cluster, version };
   for (const [name, value] of callHeaders(identity, to as MemberId)) metadata.set(name, value);
-  metadata.set(...crcOffer);
+  metadata.set(...crcDigestHeader);
   for (const [name, value] of Object.entries(changes)) metadata.set(name, value);
   return metadata;
 }

@@ -1,7 +1,7 @@
 import { expect, it, vi } from "vitest";
 import { defaultPeerLimits } from "../../src/peers/peer-limits.js";
 import { dialPeer, respondsToSmallProbe, openPeerClient, peerTarget } from "../../src/peers/peer-client.js";
-import { isRejected } from "../../src/calls/lost-connection.js";
+import { isRefusedOrClosed } from "../../src/calls/lost-connection.js";
 import { often, serveTcp } from "../support/loopback.js";
 import { ManualClock } from "../support/manual-clock.js";
 
@@ -64,7 +64,7 @@ it.each([
 it("counts a closed port or connection as a rejection, and silence as none", () => {
   const codes = ["ECONNREFUSED", "ECONNRESET", "EPIPE", "ENOENT", "ETIMEDOUT"];
   const losses = codes.map((code) => ({ kind: "failed", error: Object.assign(new Error(), { code }) }) as const);
-  expect([...losses, { kind: "late", afterMs: 1 } as const].map(isRejected)).toEqual([
+  expect([...losses, { kind: "late", afterMs: 1 } as const].map(isRefusedOrClosed)).toEqual([
     true,
     true,
     true,

@@ -8,7 +8,7 @@ import { Code, createPeerNetwork, GrpcServices, type PeerLimits } from "../../sr
 import { readFrames, sealBatch } from "../../src/peers/batch.js";
 import { callHeaders } from "../../src/peers/handshake.js";
 import { decodeReverseFrame, encodeReverseFrame } from "../../src/peers/reverse-frames.js";
-import { crcOffer, SnapshotDigest } from "../../src/peers/snapshot-digest.js";
+import { crcDigestHeader, SnapshotDigest } from "../../src/peers/snapshot-digest.js";
 import { decodeReceiverFrame, encodeSenderFrame, type SenderFrame } from "../../src/peers/snapshot-frames.js";
 import { buildRecorder, settle } from "../support/recorder.js";
 
@@ -219,7 +219,7 @@ describe("a snapshot", () => {
     });
     const member = build({ snapshot }, limits);
     async function send(...frames: SenderFrame[]) {
-      const attempt = member.call("Snapshot", crcOffer);
+      const attempt = member.call("Snapshot", crcDigestHeader);
       const room = frames.map((frame) => attempt.local.request(encodeSenderFrame(frame)));
       await settle();
       return Object.assign(attempt, { room });
@@ -285,8 +285,8 @@ describe("a snapshot", () => {
 
   it("is refused by a member that is starting, or does not want it", () => {
     expect(build().call("Snapshot").status).toMatchObject({ message: expect.stringContaining("through 0.6.0") });
-    expect(build().call("Snapshot", crcOffer).status).toEqual(unavailable("the member is starting"));
-    const attempt = build({ snapshot: () => undefined }).call("Snapshot", crcOffer);
+    expect(build().call("Snapshot", crcDigestHeader).status).toEqual(unavailable("the member is starting"));
+    const attempt = build({ snapshot: () => undefined }).call("Snapshot", crcDigestHeader);
     attempt.local.request(encodeSenderFrame(begin));
     expect(attempt.status).toEqual({ code: Code.FailedPrecondition, message: "the snapshot is not wanted" });
   });

@@ -1,7 +1,7 @@
 import { expect, it, vi } from "vitest";
 import { Code } from "../../src/index.js";
 import { defaultPeerLimits } from "../../src/peers/peer-limits.js";
-import { crcOffer } from "../../src/peers/snapshot-digest.js";
+import { crcDigestHeader } from "../../src/peers/snapshot-digest.js";
 import { encodeSenderFrame } from "../../src/peers/snapshot-frames.js";
 import { SnapshotReceivers } from "../../src/peers/snapshot-receiver.js";
 import { buildRecorder, settle } from "../support/recorder.js";
@@ -12,7 +12,7 @@ function buildCall() {
     (typeof methods)[number],
     ReturnType<typeof vi.fn>
   >;
-  return { ...call, metadata: new Map([crcOffer]) };
+  return { ...call, metadata: new Map([crcDigestHeader]) };
 }
 
 it("a snapshot that is cancelled during a write ends after it, and refuses the next attempt until then", async () => {

@@ -3,7 +3,7 @@ import type { Sample } from "../../member/health.js";
 
 const barCount = 120;
 const height = 34;
-const slowMs = 1000;
+const fullBarMs = 1000;
 
 /** A bar chart of a member's latency in the recent polls. A poll without a response is a full red bar. */
 export function LatencyChart({ samples }: { samples: readonly Sample[] }) {
@@ -37,6 +37,6 @@ export function LatencyChart({ samples }: { samples: readonly Sample[] }) {
 
 /** On a logarithmic scale: 1 ms and 1 s differ by a lot, 800 ms and 1 s do not. */
 function barHeight(tookMs: number): number {
-  const share = Math.log10(1 + tookMs) / Math.log10(1 + slowMs);
+  const share = Math.log10(1 + tookMs) / Math.log10(1 + fullBarMs);
   return Math.max(3, Math.min(1, share) * (height - 2));
 }

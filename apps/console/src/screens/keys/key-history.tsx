@@ -29,7 +29,7 @@ type KeyHistoryProps = Readonly<{
  */
 export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
   const { store, diagnostics } = useApp();
-  const [steps, setSteps] = useState(versionsPerPage);
+  const [versionsMax, setVersionsMax] = useState(versionsPerPage);
   const [showsEarlierGenerations, setShowsEarlierGenerations] = useState(entry === undefined);
   // The selection is stored as revisions, because list indexes shift when the key is written.
   const [chosen, setChosen] = useState<string>();
@@ -44,10 +44,10 @@ export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
         if (found !== undefined) known.set(revision, found);
         return found;
       };
-      const { entries, end } = await readPast(read, entry, steps);
+      const { entries, end } = await readPast(read, entry, versionsMax);
       return { entries: [entry, ...entries], end };
     },
-    { refetchOn: [entry?.modRevision, steps] },
+    { refetchOn: [entry?.modRevision, versionsMax] },
   );
   const before = usePolled(
     async (signal) => {
@@ -106,7 +106,7 @@ export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
           ) : past.value.end === "compacted" ? (
             translate("Earlier revisions have been compacted.")
           ) : (
-            <button type="button" onClick={() => setSteps(steps + versionsPerPage)}>
+            <button type="button" onClick={() => setVersionsMax(versionsMax + versionsPerPage)}>
               {translate("Older revisions")}
             </button>
           )}

@@ -17,7 +17,7 @@ import { KeyHistory } from "./key-history.js";
 import { ValueEditor } from "./value-editor.js";
 import { ValueView } from "./value-view.js";
 
-const entryEveryMs = 4000;
+const pollEveryMs = 4000;
 
 type KeyPaneProps = Readonly<{
   name: ByteString;
@@ -37,7 +37,7 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
   const entryPoll = usePolled(
     async (signal) => ({ entry: await store.read(name, undefined, { signal, isPoll: true }) }),
     {
-      everyMs: entryEveryMs,
+      everyMs: pollEveryMs,
       about: [name],
     },
   );

@@ -23,7 +23,7 @@ type KeyRowsProps = Readonly<{
 const [rowHeight, touchRowHeight] = [28, 42];
 /** The most folders whose keys are counted at once. */
 const countedMax = 100;
-const pageStep = 15;
+const rowsPerPageKey = 15;
 
 /** The key tree, with the usual keyboard navigation of a tree view. */
 export function KeyRows({ range, prefix, separator, refetchOn, chosen, choose }: KeyRowsProps) {
@@ -95,7 +95,7 @@ export function KeyRows({ range, prefix, separator, refetchOn, chosen, choose }:
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     const row = tree.rows(active, 1)[0];
-    const step = { ArrowDown: 1, ArrowUp: -1, PageDown: pageStep, PageUp: -pageStep }[event.key];
+    const step = { ArrowDown: 1, ArrowUp: -1, PageDown: rowsPerPageKey, PageUp: -rowsPerPageKey }[event.key];
     const isFolder = row?.kind === "item" && row.item.kind === "folder";
     if (step !== undefined) setActive(Math.max(0, Math.min(tree.rowCount - 1, active + step)));
     else if (event.key === "Home") setActive(0);

@@ -35,7 +35,7 @@ export function ValueEditor({
   // `seen` is the key's `modRevision` when the edit began.
   const hasConflict = isRead && (entry?.modRevision ?? "0") !== seen;
   const wasJson = entry !== undefined && isJson(entry.value) && /^\s*[[{]/.test(entry.value);
-  const isBroken = wasJson && kind === "text" && !isJson(text);
+  const isInvalidJson = wasJson && kind === "text" && !isJson(text);
   const keepsLease = entry?.lease !== undefined;
   const field = useRef<HTMLTextAreaElement>(null);
   useLayoutEffect(() => field.current?.focus({ preventScroll: true }), []);
@@ -88,7 +88,7 @@ export function ValueEditor({
       {value === undefined ? (
         <p class="problem">{translate("Enter each byte as two hexadecimal digits: 00 ff 41.")}</p>
       ) : undefined}
-      {isBroken ? (
+      {isInvalidJson ? (
         <p class="problem">{translate("The value is no longer valid JSON. You can still save it.")}</p>
       ) : undefined}
       <ErrorAlert error={error} />

@@ -12,7 +12,7 @@ import { formatMicroseconds, shortMethod } from "./trace-format.js";
 import { Waterfall } from "./waterfall.js";
 
 const pollEveryMs = 5000;
-const firstTraces = 40;
+const initialTraceLimit = 40;
 /** The most traces that a member returns in one response. */
 const tracesMax = 1000;
 type Choice = "slowest" | "newest" | "failed";
@@ -22,7 +22,7 @@ export function RequestsScreen() {
   const { health, diagnostics } = useApp();
   const id = route.value.values.get("id");
   const [choice, setChoice] = useState<Choice>("slowest");
-  const [limit, setLimit] = useState(firstTraces);
+  const [limit, setLimit] = useState(initialTraceLimit);
   const { value, error } = usePolled(
     (stop) =>
       diagnostics.traces(

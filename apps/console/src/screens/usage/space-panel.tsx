@@ -13,7 +13,7 @@ import { EscapedBytes } from "../../components/escaped-bytes.js";
 import { urlOf, urlOfKey, bytesInRoute, route } from "../../route.js";
 import { UsageTable, WithBar } from "./usage-table.js";
 
-const addressOfScan = (prefix: ByteString): string => urlOf("usage", { prefix: toBase64(prefix) });
+const urlOfScan = (prefix: ByteString): string => urlOf("usage", { prefix: toBase64(prefix) });
 const size = (bytes = "0"): string => formatBytes(Number(bytes));
 
 /** Shows the disk usage under a prefix. A scan reads the whole database, so it starts only on request. */
@@ -22,7 +22,7 @@ export function SpacePanel() {
   const [repeats, setRepeats] = useState(0);
   const scan = (next: ByteString): void => {
     if (next === prefix) setRepeats(repeats + 1);
-    else location.hash = addressOfScan(next);
+    else location.hash = urlOfScan(next);
   };
   return (
     <>
@@ -64,7 +64,7 @@ function Report({ report }: { report: DiskUsage }) {
     ],
   });
   const link = (bytes: ByteString, isPrefix = bytes.endsWith("/")) => (
-    <a href={isPrefix ? addressOfScan(bytes) : urlOfKey(bytes)}>
+    <a href={isPrefix ? urlOfScan(bytes) : urlOfKey(bytes)}>
       <EscapedBytes bytes={bytes} />
     </a>
   );

@@ -125,8 +125,8 @@ async function resolve(session: Session, { first, last }: HistoryRange, context:
   const from = first && (await revisionOf(session, first, context));
   const to = last && (await revisionOf(session, last, context));
   // A single time, as opposed to a period, selects the revision that was current then.
-  const isSpan = first?.kind === "time" && (last?.kind !== "time" || last.text !== first.text);
-  return { first: from !== undefined && isSpan ? from + 1n : from, last: to };
+  const isPeriod = first?.kind === "time" && (last?.kind !== "time" || last.text !== first.text);
+  return { first: from !== undefined && isPeriod ? from + 1n : from, last: to };
 }
 
 /** Whether the range ends before it begins. A period without any revision is empty, but valid. */

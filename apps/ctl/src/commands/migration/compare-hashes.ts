@@ -51,16 +51,18 @@ export async function compareHashes(survey: ClusterSurvey): Promise<Hashes> {
   }
   if (revision === undefined || voters[0] === undefined) return { reason: "no voting member responds" };
   // At the revision of a compaction, etcd 3.4 hashes only "the latest", and later releases can give a recorded hash instead.
-  const isLatest = await isCompactedAt(survey, voters[0], revision);
+  const requestsLatestRevision = await isCompactedAt(survey, voters[0], revision);
   const hashes = new Map<ReachedMember, number>();
   const revisionRanges = new Set<string>();
   for (const voter of voters.toSorted((one, other) => isLeader(one) - isLeader(other))) {
     const options = { endpoint: voter.endpoint, timeoutMs: Math.max(hashTimeoutMs, survey.timeoutMs) };
-    const request = { revision: isLatest ? 0n : revision };
+    const request = { revision: requestsLatestRevision ? 0n : revision };
     const response = await orFailure(survey.session.client.call(hashKvOnce, request, options));
     if (response instanceof Error) return { reason: `${nameOf(voter)}: ${errorText(response)}` };
     hashes.set(voter, response.hash);
-    revisionRanges.add(`${response.compactRevision} to ${isLatest ? response.header?.revision : revision}`);
+    revisionRanges.add(
+      `${response.compactRevision} to ${requestsLatestRevision ? response.header?.revision : revision}`,
+    );
     if (revisionRanges.size > 1)
       return { reason: `they cover different revisions: ${[...revisionRanges].join(", ")}; try again` };
   }

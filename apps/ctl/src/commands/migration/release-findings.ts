@@ -27,7 +27,7 @@ export function releaseFindings(releases: readonly string[], clusterVersion: str
     versions.push({ check: "versions", result: "unsafe", message, upgrade: newest });
   }
   if (versions.length === 0) versions.push({ check: "versions", result: "ok", message: summary });
-  return [...versions, ...etcdDifferences.flatMap((difference) => behaviour(difference, sorted, hasAuth))];
+  return [...versions, ...etcdDifferences.flatMap((difference) => behaviourFindings(difference, sorted, hasAuth))];
 }
 
 function unsafeRelease(release: string): Finding[] {
@@ -47,7 +47,7 @@ function unsafeRelease(release: string): Finding[] {
 }
 
 /** Reports a difference if any of the members' releases, `sorted` from old to new, still has the old behaviour. */
-function behaviour(difference: EtcdDifference, sorted: readonly string[], hasAuth: boolean): Finding[] {
+function behaviourFindings(difference: EtcdDifference, sorted: readonly string[], hasAuth: boolean): Finding[] {
   const older = sorted.filter((release) => fixedIn(difference, release) !== undefined);
   const upgrade = older.map((release) => fixedIn(difference, release)).at(-1);
   if (upgrade === undefined) return [];

@@ -39,7 +39,7 @@ export type OpenArchive = Readonly<{
 const collectEverySteps = 64;
 
 /** V8 would wait for 8 MiB of garbage, and as much again accumulates while it marks the heap in steps. */
-function collectingNowAndThen(): () => void {
+function periodicGarbageCollector(): () => void {
   let steps = 0;
   return () => {
     if (++steps % collectEverySteps === 0) collectGarbage("all");
@@ -87,7 +87,7 @@ export async function withArchive<T>(
       try {
         return await work({
           archive,
-          catalog: await readCatalog({ ...archive, onProgress: collectingNowAndThen() }),
+          catalog: await readCatalog({ ...archive, onProgress: periodicGarbageCollector() }),
           timelineId: nonEmpty(flags.timeline),
           throwIfInterrupted,
         });
@@ -106,7 +106,7 @@ export async function withArchive<T>(
  * Loads the function that opens a database with the server's state machine, to replay the archived log into it. It is
  * loaded lazily, because few commands need it.
  */
-export async function loadReplica(world: World) {
+export async function loadReplicaOpener(world: World) {
   world.tuneForArchive?.("replaying");
   return (await import("@quorate/state-machine/replay")).openReplica;
 }

@@ -12,7 +12,7 @@ import type { Forms } from "../../output/forms.js";
 import { clockOf, consoleLog } from "../console-log.js";
 import { parseEtcdVersion } from "../etcd-version-flag.js";
 import { deriveIdentity, memberRecordOf, targetDirectoriesOf } from "../new-member.js";
-import { archiveFlags, loadReplica, markJson, type OpenArchive, withArchive } from "./open-archive.js";
+import { archiveFlags, loadReplicaOpener, markJson, type OpenArchive, withArchive } from "./open-archive.js";
 import { StepProgress } from "./replay-progress.js";
 import { writeSnapshotFile } from "./snapshot-file.js";
 import { type RevisionRule, revisionFlags, revisionRuleOf } from "./start-revision.js";
@@ -87,7 +87,7 @@ async function restorePlan(
       archive,
       { plan, directory },
       {
-        openReplica: await loadReplica(world),
+        openReplica: await loadReplicaOpener(world),
         onProgress: progress.onReplayProgress,
         onSkipped: (error) => context.warn(`Using other objects, which give the same state, because ${error.message}.`),
       },

@@ -9,7 +9,7 @@ import { CommandFailure } from "../../command-failure.js";
 import { ExitCode } from "../../exit-codes.js";
 import { defineCommand } from "../../cli/command.js";
 import { clockOf } from "../console-log.js";
-import { archiveFlags, loadReplica, markJson, withArchive } from "./open-archive.js";
+import { archiveFlags, loadReplicaOpener, markJson, withArchive } from "./open-archive.js";
 import { StepProgress } from "./replay-progress.js";
 
 const problemsShownMax = 20;
@@ -31,7 +31,7 @@ The result is written to the archive, where the cluster reads it for "backup sta
   run: (context) =>
     withArchive(context, async ({ archive, catalog, timelineId }) => {
       const progress = new StepProgress(context.world);
-      const ports = { openReplica: await loadReplica(context.world), onProgress: progress.onReplayProgress };
+      const ports = { openReplica: await loadReplicaOpener(context.world), onProgress: progress.onReplayProgress };
       const directory = mkdtempSync(join(context.flags["temp-dir"] || tmpdir(), "quorate-verify-"));
       const verifying = verifyArchive(archive, { catalog, timelineId, directory }, ports);
       const {

@@ -8,7 +8,7 @@ import type { Turn } from "../../ports/turn.js";
 export type Scheduling = Readonly<{ scheduler: Scheduler; flows: Flows }>;
 
 /** Input up to this size is parsed immediately, so that lease renewals, probes and pings do not queue. */
-const urgentBytesMax = 1024;
+const immediateInputBytesMax = 1024;
 
 /**
  * Submits the work on client connections (TLS handshakes, parsing, JSON and HTTP pages) to the thread's fair scheduler.
@@ -25,7 +25,7 @@ export class ConnectionScheduler implements ListenerScheduler {
 
   /** The most bytes of a connection's deferred input that are parsed before other connections get a turn. */
   get stepBytes(): number {
-    return this.scheduling?.scheduler.isQueueLong === true ? urgentBytesMax : Number.POSITIVE_INFINITY;
+    return this.scheduling?.scheduler.isQueueLong === true ? immediateInputBytesMax : Number.POSITIVE_INFINITY;
   }
 
   accepted(): void {
@@ -36,7 +36,7 @@ export class ConnectionScheduler implements ListenerScheduler {
     const { scheduling } = this;
     if (scheduling === undefined) return true;
     if (scheduling.scheduler.canRunNow && !scheduling.scheduler.isQueueLong) return true;
-    return bytes <= urgentBytesMax && !scheduling.scheduler.isFlooding(flowOf(scheduling, peer));
+    return bytes <= immediateInputBytesMax && !scheduling.scheduler.isFlooding(flowOf(scheduling, peer));
   }
 
   run(peer: PeerInfo, run: () => void): void {

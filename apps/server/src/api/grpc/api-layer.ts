@@ -190,14 +190,14 @@ export class ApiLayer {
    */
   probe(options: { isLinearizable: boolean }, signal: AbortSignal): Promise<string | undefined> {
     return new Promise((resolve) => {
-      const asker = {
+      const probeCall = {
         isOver: false,
         reply: () => resolve(undefined),
         replyParts: () => resolve(undefined),
         fail: (status: { message: string }) => resolve(status.message),
       };
       signal.addEventListener("abort", () => resolve("context canceled"), { once: true });
-      const serial = this.register(asker);
+      const serial = this.register(probeCall);
       this.link.send({
         kind: "range",
         serial,

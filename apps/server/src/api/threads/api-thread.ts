@@ -49,7 +49,7 @@ class ApiThread {
   readonly #requests = new RequestPacker();
   /** A flow, the unit of fair scheduling, has the requests of one user on one connection. */
   readonly #flows = new Flows();
-  readonly #pending = new PendingCalls(this.#flows);
+  readonly #pendingCalls = new PendingCalls(this.#flows);
   readonly #scheduler: Scheduler;
   readonly #clock: ThreadClock;
   readonly #logger: AppLogger;
@@ -80,7 +80,7 @@ class ApiThread {
     const scheduling = { ...schedulingOf({}), queuedMax };
     this.#scheduler = new Scheduler(scheduling, { clock: this.#clock, turn: realTurn, recordWait: () => {} });
     // The scheduler counts the calls that wait in the core, also reads, toward the bound of its queue.
-    this.#scheduler.writes = this.#pending;
+    this.#scheduler.writes = this.#pendingCalls;
     const outputs: LogOutput = {
       write: (line, metadata) => this.#post({ kind: "line", line, facts: metadata }),
       close: () => {},
@@ -116,7 +116,7 @@ class ApiThread {
   #receive(message: ToApiThread): void {
     if (message instanceof ArrayBuffer) {
       readResponses(message, (response) => {
-        this.#pending.onResponse(response);
+        this.#pendingCalls.onResponse(response);
         if (this.#localReads?.receive(response) !== true) this.#api?.receive(response);
       });
       this.#scheduler.writesDequeued();
@@ -201,7 +201,7 @@ class ApiThread {
 
   #queueRequest(message: ToCore): void {
     this.#scheduleFlush();
-    this.#pending.onRequest(message);
+    this.#pendingCalls.onRequest(message);
     if (message.kind === "cancel") this.#scheduler.writesDequeued();
     this.#requests.add(message);
   }

@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { MirrorPlace } from "@quorate/mvcc";
 import type { LineFacts } from "@quorate/telemetry";
-import type { Counts } from "@quorate/telemetry/internal";
+import type { MetricIncrements } from "@quorate/telemetry/internal";
 import type { RoomSize } from "@quorate/transport";
 import type { HttpInfo } from "@quorate/transport/internal";
 import type { ClientObservation } from "../../certificates/recent-clients.js";
@@ -77,7 +77,7 @@ export type FromApiThread =
   /** A formatted line for the log, and its metadata. */
   | { kind: "line"; line: string; facts: LineFacts | undefined }
   /** The metric increments since the last report, the current load, and the totals since the thread's start. */
-  | { kind: "counted"; counts: Counts; load: ClientLoad; totals: ThreadTotals }
+  | { kind: "counted"; counts: MetricIncrements; load: ClientLoad; totals: ThreadTotals }
   | { kind: "page"; id: number; request: PageRequest }
   /** The client has cancelled the page request. */
   | { kind: "page-gone"; id: number }

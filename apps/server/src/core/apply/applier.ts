@@ -197,22 +197,22 @@ export class Applier {
   }
 
   #applyNow(entry: Entry, nowMs: number): WaitingSteps<void> | undefined {
-    const migrationRuling = this.#dependencies.logGuard.examine(entry);
+    const etcdOverrides = this.#dependencies.logGuard.examine(entry);
     if (entry.kind === "normal" && entry.data.length > 0) {
       return this.#applyRequest(
-        migrationRuling?.data === undefined ? entry : { ...entry, data: migrationRuling.data },
-        migrationRuling,
+        etcdOverrides?.data === undefined ? entry : { ...entry, data: etcdOverrides.data },
+        etcdOverrides,
         nowMs,
       );
     }
     const applied = { index: entry.index, term: entry.term };
     this.#dependencies.progress.applied = applied;
     if (entry.kind === "normal") this.#dependencies.state.mvcc.markApplied(applied);
-    else this.#applyConfChange(entry, migrationRuling);
+    else this.#applyConfChange(entry, etcdOverrides);
     return undefined;
   }
 
-  #applyConfChange(entry: Entry, migrationRuling: EtcdApplyOverrides | undefined): void {
+  #applyConfChange(entry: Entry, etcdOverrides: EtcdApplyOverrides | undefined): void {
     const { index, term } = entry;
     const { state, raft, ids, availability, peers, changeMembers, leaveCluster } = this.#dependencies;
     const { change, id } = readConfChange(decodeConfChange(entry.kind, entry.data));
@@ -220,7 +220,7 @@ export class Applier {
     const nowMs = this.#ports.clock.monotonicMs();
     const context = { index, term, nowMs, isAwaited, identity: undefined, isReplay: false };
     const span = this.#dependencies.spans.applying(index, isAwaited ? id.serial : undefined);
-    const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax, migrationRuling);
+    const outcome = applyConfChange(state, raft, change, context, this.#options.bootstrap.learnersMax, etcdOverrides);
     span?.end(outcome.kind === "refused" ? { errorDetail: outcome.errorDetail.code } : { committed: undefined });
     availability.membersChanged();
     this.#dependencies.witness.membersChanged();
@@ -231,7 +231,7 @@ export class Applier {
 
   #applyRequest(
     entry: Entry,
-    migrationRuling: EtcdApplyOverrides | undefined,
+    etcdOverrides: EtcdApplyOverrides | undefined,
     nowMs: number,
   ): WaitingSteps<void> | undefined {
     const { state, ids, spans, responses } = this.#dependencies;
@@ -244,7 +244,7 @@ export class Applier {
     const isReplay = index <= this.#lastIndexAtStart;
     const trace = span?.context;
     const memory = responses.memory.forWrites;
-    const waived = migrationRuling?.waived;
+    const waived = etcdOverrides?.waived;
     const context = { index, term, nowMs, isAwaited, identity, isReplay, trace, memory, waived, onPart: this.#onPart };
     const [revisionBefore, bufferedBefore] = [state.mvcc.revision, isAwaited ? state.mvcc.writeBufferBytes() : 0];
     const applying = { entry, view, context, span, revisionBefore, bufferedBefore, isOverQuota };
@@ -252,7 +252,7 @@ export class Applier {
     if (view.field === EntryField.compaction) {
       this.#dependencies.watches.compacting(CompactionRequest.decode(entry.data, view.start, view.end));
     }
-    const rejection = migrationRuling?.rejection;
+    const rejection = etcdOverrides?.rejection;
     const outcome = rejection === undefined ? applyRequest(state, entry.data, view, context) : reject(rejection);
     const first = "kind" in outcome ? { done: true as const, value: outcome } : outcome.next();
     if (first.done !== true) return this.#runRemainingSteps(applying, outcome as WaitingSteps<KvOutcome>, first.value);

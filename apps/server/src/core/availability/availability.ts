@@ -110,9 +110,9 @@ export class Availability implements LinkObserver {
   }
 
   /** There is a new leader, or entries have been applied. */
-  advanced(): void {
+  reconsiderService(): void {
     if (this.service.level < ServiceLevel.unavailable) return;
-    this.#machine.advanced(this.#facts());
+    this.#machine.reconsiderService(this.#facts());
     this.#performActions();
   }
 

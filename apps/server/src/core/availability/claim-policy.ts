@@ -23,7 +23,7 @@ export class ClaimPolicy {
   /** The index that only the peer can advance, and since when entries have waited for that. */
   #awaited = { index: 0, sinceMs: 0 };
   /** Since when the peer has kept up, and since when it has also been healthy. */
-  #currentSinceMs = 0;
+  #caughtUpSinceMs = 0;
   #healthySinceMs = 0;
   #hasPeerReported = false;
   #wasAlone = false;
@@ -49,14 +49,14 @@ export class ClaimPolicy {
     const isFailing = isBlocked || isLeaderless || hasUnusableLink(view, peer) || (namesOnlySelf && isBehind);
     const dueMs = this.#claimDelayMs(view, facts, peer, namesOnlySelf);
     this.#evidenceMs = Math.min(dueMs, Math.max(0, this.#evidenceMs + (isFailing ? heartbeatMs : -heartbeatMs)));
-    if (isFailing || isBehind) this.#currentSinceMs = this.#nowMs;
+    if (isFailing || isBehind) this.#caughtUpSinceMs = this.#nowMs;
     if (isFailing || isBehind || peer.status?.isHealthy !== true) this.#healthySinceMs = this.#nowMs;
 
     if (isFailing && voters.soloVoter === self) return "rest";
     if (isFailing) return this.#evidenceMs >= dueMs && view.stall.cause !== "log" ? "claim" : "watch";
-    if (view.leader !== self || this.#currentSinceMs === this.#nowMs) return "rest";
+    if (view.leader !== self || this.#caughtUpSinceMs === this.#nowMs) return "rest";
     const isHealthy = this.#nowMs - this.#healthySinceMs > this.#releaseDelayMs;
-    return isHealthy || this.#nowMs - this.#currentSinceMs > limits.backoffFactorMax * periodMs
+    return isHealthy || this.#nowMs - this.#caughtUpSinceMs > limits.backoffFactorMax * periodMs
       ? "release"
       : "may-release";
   }

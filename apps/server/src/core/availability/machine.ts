@@ -46,7 +46,7 @@ export class AvailabilityMachine {
   #peers: readonly LinkView[] = [];
   #claimIntent: ClaimIntent = "rest";
   /** Clients are being sent to other members. */
-  #isDiverting = false;
+  #isSendingClientsAway = false;
   /** The time that ticks have counted. The following times are on this clock. */
   #tickedMs = 0;
   #leaderlessMs = 0;
@@ -132,7 +132,7 @@ export class AvailabilityMachine {
   }
 
   /** There is a new leader, or entries have been applied. A member that can serve again does not wait for its tick. */
-  advanced(facts: Facts): void {
+  reconsiderService(facts: Facts): void {
     if (this.#service.level < ServiceLevel.unavailable || facts.leader === undefined) return;
     this.#leaderlessMs = 0;
     this.#setService(decideService(this.#buildView(facts)));
@@ -225,9 +225,9 @@ export class AvailabilityMachine {
     this.#service = service;
     if (service.level < ServiceLevel.unavailable) this.#unavailableMs = 0;
     // A member that waits for its peers at the start has no clients to send away.
-    const isDiverting = service.level !== ServiceLevel.serving && this.#leaderlessMs < this.#tickedMs;
-    if (isDiverting !== this.#isDiverting) this.#emit({ kind: "diverting", service });
-    this.#isDiverting = isDiverting;
+    const isSendingClientsAway = service.level !== ServiceLevel.serving && this.#leaderlessMs < this.#tickedMs;
+    if (isSendingClientsAway !== this.#isSendingClientsAway) this.#emit({ kind: "diverting", service });
+    this.#isSendingClientsAway = isSendingClientsAway;
   }
 
   /** Notices the beginning and the end of a term in which this member leads. */

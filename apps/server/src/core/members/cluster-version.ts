@@ -63,12 +63,12 @@ export class ClusterVersion {
     this.#timer?.cancel();
     if (this.#isStopped) return;
     this.#timer = this.#clock.after(checkIntervalMs, () => this.check(), "coarse");
-    if (!this.#mayDecide || this.#isFetching) return;
+    if (!this.#mayProposeVersion || this.#isFetching) return;
     if (this.#others().length === 0) return this.#decide([this.#serverVersion]);
     this.#isFetching = true;
     this.fetchVersions().then((versions) => {
       this.#isFetching = false;
-      if (!this.#isStopped && this.#mayDecide) this.#decide(versions);
+      if (!this.#isStopped && this.#mayProposeVersion) this.#decide(versions);
     });
   }
 
@@ -106,7 +106,7 @@ export class ClusterVersion {
     this.#timer?.cancel();
   }
 
-  get #mayDecide(): boolean {
+  get #mayProposeVersion(): boolean {
     const { leadership, state } = this.#dependencies;
     const { mayChangeClusterVersion, maySetFirstVersion } = state.compatibility;
     return leadership.isLeader && (mayChangeClusterVersion || maySetFirstVersion);

@@ -25,7 +25,7 @@ import { decodeTrace, encodeTrace } from "../peers/message-batch.js";
 import { ifSampled } from "../tracing/sampled.js";
 
 /** A learner may be promoted when it has this fraction of the leader's log. */
-const readyShare = 0.9;
+const readyLogFraction = 0.9;
 /** How long the leader waits to apply its committed entries before it checks a learner. */
 const applyWaitMs = 1000;
 
@@ -183,11 +183,11 @@ export class PromoteLearner implements RequestOwner {
     if (own === undefined) return { code: "server/not-leader" };
     const learner = progress.find(({ member }) => member === id);
     if (learner === undefined) return { code: "server/member-not-found" };
-    if (learner.match < own.match * readyShare) {
+    if (learner.match < own.match * readyLogFraction) {
       this.#ports.logger.error("rejecting promote learner: learner is not ready", {
         "learner-id": id.toString(16),
         "learner-ready-percent": learner.match / own.match,
-        "ready-percent-threshold": readyShare,
+        "ready-percent-threshold": readyLogFraction,
       });
       return { code: "server/learner-not-ready" };
     }

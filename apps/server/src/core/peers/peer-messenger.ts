@@ -144,7 +144,7 @@ export class PeerMessenger implements PeerReceiver {
   #warnedAtMs = Number.NEGATIVE_INFINITY;
   #unreadable = 0;
   #isStopped = false;
-  #isPostponing = false;
+  #isReleaseTimerSet = false;
   /** The only member that has forwarded writes in this event loop iteration. Its batches are sent first. */
   #priorityPeer: MemberId | undefined;
 
@@ -397,10 +397,10 @@ export class PeerMessenger implements PeerReceiver {
 
   /** Sets the timer that sends delayed messages if no later message has replaced them. */
   #releaseAfter(delayMs: number): void {
-    if (this.#isPostponing) return;
-    this.#isPostponing = true;
+    if (this.#isReleaseTimerSet) return;
+    this.#isReleaseTimerSet = true;
     this.#clock.after(delayMs, () => {
-      this.#isPostponing = false;
+      this.#isReleaseTimerSet = false;
       if (!this.#isStopped) this.#releaseDue();
     });
   }

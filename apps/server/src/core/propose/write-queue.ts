@@ -132,7 +132,7 @@ export class WriteQueue implements RequestOwner {
   #inFlightCount = 0;
   #bypassedMs = 0;
   #queuedBytes = 0;
-  #isResuming = false;
+  #isFillScheduled = false;
   #overdueUntilMs = Number.NEGATIVE_INFINITY;
   /** The index of the last write from this queue that was applied. */
   #lastIndex = 0;
@@ -372,10 +372,10 @@ export class WriteQueue implements RequestOwner {
 
   #scheduleFill(): void {
     const flow = this.#queue.peek()?.item.flow;
-    if (this.#isResuming || flow === undefined) return;
-    this.#isResuming = true;
+    if (this.#isFillScheduled || flow === undefined) return;
+    this.#isFillScheduled = true;
     const run = (): void => {
-      this.#isResuming = false;
+      this.#isFillScheduled = false;
       this.#fillWindow();
     };
     this.#dependencies.scheduler.enqueue("input", { flow, request: undefined, run });

@@ -67,7 +67,7 @@ export class LogCompaction {
   #snapshotIndex: number;
   /** When the last checkpoint was asked for. */
   #checkpointAtMs = Number.NEGATIVE_INFINITY;
-  #trimmedAt: number;
+  #lastTrimIndex: number;
   /** Bytes trimmed since the last snapshot record. A restart would read them into memory again. */
   #replayBytes = 0;
   #isSaving = false;
@@ -90,7 +90,7 @@ export class LogCompaction {
     this.#logger = ports.logger;
     this.#fatal = ports.fatal;
     this.#snapshotIndex = dependencies.snapshotRecordIndex;
-    this.#trimmedAt = dependencies.state.mvcc.applied.index;
+    this.#lastTrimIndex = dependencies.state.mvcc.applied.index;
   }
 
   /** True when the log in memory is larger than what is kept for members that lag. */
@@ -105,7 +105,7 @@ export class LogCompaction {
 
   /** Entries up to here are applied. */
   applied(index: LogIndex): void {
-    if (index - this.#trimmedAt >= this.#trimEvery || this.#dependencies.log.bytes > this.#keptBytesMax())
+    if (index - this.#lastTrimIndex >= this.#trimEvery || this.#dependencies.log.bytes > this.#keptBytesMax())
       this.#trim(index);
     const isDue = index - this.#snapshotIndex >= this.#snapshotCount || this.#replayBytes > this.#catchUpBytes;
     if (isDue && !this.#isSaving && this.#mayRecord(this.#dependencies.state.mvcc.applied)) this.#save(index);
@@ -117,7 +117,7 @@ export class LogCompaction {
    */
   restoring(index: LogIndex): void {
     this.#snapshotIndex = index;
-    this.#trimmedAt = index;
+    this.#lastTrimIndex = index;
   }
 
   /** The snapshot is installed: the log on disk before it may be deleted. */
@@ -173,7 +173,7 @@ export class LogCompaction {
   }
 
   #trim(index: LogIndex): void {
-    this.#trimmedAt = index;
+    this.#lastTrimIndex = index;
     const { log, state, compacted } = this.#dependencies;
     const applied = Math.min(index, state.mvcc.applied.index);
     const keep = this.#isAlone() ? trimEveryMax : this.#catchUpEntries;

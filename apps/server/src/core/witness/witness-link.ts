@@ -30,7 +30,7 @@ export class WitnessLink {
   #call: Promise<unknown> | undefined;
   #endedAtMs = Number.NEGATIVE_INFINITY;
   /** The latest record must be read again before its successor is created. */
-  #isOutdated = true;
+  #needsRead = true;
   /** Successful reads do not show that a store which has rejected a write works again. */
   #hasWriteFailed = false;
   #situation = { name: "", sinceMs: 0 };
@@ -54,7 +54,7 @@ export class WitnessLink {
   /** The latest record, if it was read so recently that creating its successor is likely to succeed. */
   get fresh(): StoredRecord | undefined {
     const isRecent = this.#nowMs - this.#endedAtMs <= readIntervalPeriods.min * this.#periodMs;
-    return isRecent && !this.#isOutdated ? this.client.latest : undefined;
+    return isRecent && !this.#needsRead ? this.client.latest : undefined;
   }
 
   /** @param trouble names what is wrong, and is empty if nothing is. Each change of it, or of the term, starts frequent reads. */
@@ -76,7 +76,7 @@ export class WitnessLink {
         await Promise.all([this.client.refresh(), this.mismatch.load()]);
         await this.client.identify();
         if (testsWrite || this.#hasWriteFailed) await this.#write(() => this.client.testWrite());
-        this.#isOutdated = false;
+        this.#needsRead = false;
       }));
   }
 
@@ -86,7 +86,7 @@ export class WitnessLink {
     await this.#run(async () => {
       isCreated = await this.#write(() => this.client.append(record));
       // Whatever the outcome, the next record needs a new read first, which limits the rate of records.
-      this.#isOutdated = true;
+      this.#needsRead = true;
     });
     return isCreated;
   }
@@ -120,7 +120,7 @@ export class WitnessLink {
     this.#endedAtMs = this.#nowMs;
     if (error === undefined) this.reachedAtMs = this.#endedAtMs;
     else {
-      this.#isOutdated = true;
+      this.#needsRead = true;
       failed();
     }
     if (error !== undefined && this.problem === undefined) logger.warn("cannot use the witness", { ...fields, error });

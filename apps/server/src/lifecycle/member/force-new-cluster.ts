@@ -23,7 +23,7 @@ import type { Recovered, Wal } from "@quorate/wal";
 import { readConfChange } from "../../core/wire/conf-change-id.js";
 import { markRecovered } from "../../origin/machine.js";
 import { writeMarkers } from "./load-origin.js";
-import { readOutdated } from "./outdated-log.js";
+import { readOutdatedLogMarker } from "./outdated-log.js";
 import type { MemberPorts } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";
 
@@ -58,7 +58,7 @@ export async function forceNewCluster(
   // This member had bootstrapped a cluster of its own, and stopped before its first write because a peer's handshake
   // showed that it belongs to a larger cluster (`isSecondStore`, in the marker file `log-outdated`). By setting the
   // flag afterwards, the operator confirms that a new cluster is intended.
-  if (term === undefined && readOutdated(ports.files)?.isSecondStore === true) {
+  if (term === undefined && readOutdatedLogMarker(ports.files)?.isSecondStore === true) {
     await ports.confirmForce?.({ cluster, others: [] });
     // The marker file `recovered` records that an operator has made a new cluster of this data.
     await writeMarkers([markRecovered], ports);

@@ -13,11 +13,11 @@ export type OutdatedLog = Readonly<{
 }>;
 
 /** @throws the system's error. */
-export function markOutdated(files: MemberFiles, error: Error, wallMs: number): void {
+export function markLogOutdated(files: MemberFiles, error: Error, wallMs: number): void {
   files.writeNow("logOutdated", `${error.message}\n${new Date(wallMs).toISOString()}\n`);
 }
 
-export function readOutdated(files: MemberFiles): OutdatedLog | undefined {
+export function readOutdatedLogMarker(files: MemberFiles): OutdatedLog | undefined {
   const [message, time = ""] = files.read("logOutdated")?.split("\n") ?? [];
   if (message === undefined) return undefined;
   const acknowledged = Number(/^raft\/log-lost acknowledged=(\d+)/.exec(message)?.[1]) || undefined;

@@ -52,7 +52,7 @@ export type RecoveredMember = Readonly<{
  * The fraction of the quota that the database may fill when it is converted to a newer data format. The conversion adds
  * checksums, and must not raise the NOSPACE alarm.
  */
-const conversionQuotaShare = 0.9;
+const formatUpgradeQuotaShare = 0.9;
 
 /**
  * Opens the WAL and the database, and restores the Raft node from them.
@@ -80,7 +80,7 @@ export async function recoverMember(
         storeThread: settings.hasStoreThread,
         // During a migration from etcd, a new database has the format of one that was converted from etcd's.
         format: settings.store.dataFormatMax === 1 || isMigrating ? 1 : 2,
-        conversionBytesMax: (settings.store.quotaBytes ?? Number.POSITIVE_INFINITY) * conversionQuotaShare,
+        conversionBytesMax: (settings.store.quotaBytes ?? Number.POSITIVE_INFINITY) * formatUpgradeQuotaShare,
         quotaBytes: settings.store.quotaBytes,
         ...storeMemoryOf(settings),
         ...(settings.store.batchIntervalMs === undefined ? {} : { flushDelayMs: settings.store.batchIntervalMs }),

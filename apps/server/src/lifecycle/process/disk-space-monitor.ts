@@ -10,7 +10,7 @@ const ballastBytes = 4_194_304;
 /** With less free space, writes are rejected. It exceeds what one request needs in the WAL and the database. */
 const freeBytesMin = 8_388_608;
 /** The size of the test write at a start. A quota or a lack of inodes does not show in `statfs`, only in a write. */
-const startBytes = 131_072;
+const startProbeBytes = 131_072;
 /** The disks are checked once a second, or less often while they have space for that many seconds of fast writes. */
 const check = { msMin: 1000, msMax: 10_000, bytesPerMs: 1_000_000 };
 /**
@@ -64,7 +64,7 @@ export class DiskSpaceMonitor {
     await Promise.all(this.#directories.map((directory) => this.#files.remove(join(directory, probeName))));
     await this.check();
     const [databaseDirectory] = this.#directories as [string];
-    if (this.#hasFreeSpace && (await this.#canWrite(databaseDirectory, startBytes))) await this.#ensureBallast();
+    if (this.#hasFreeSpace && (await this.#canWrite(databaseDirectory, startProbeBytes))) await this.#ensureBallast();
     else await this.#files.remove(this.#ballastPath);
   }
 
@@ -128,7 +128,7 @@ export class DiskSpaceMonitor {
 
   async #canWrite(directory: string, bytes: number): Promise<boolean> {
     const path = join(directory, probeName);
-    const outcome = await this.#files.write(path, bytes, { isSynced: bytes > startBytes });
+    const outcome = await this.#files.write(path, bytes, { isSynced: bytes > startProbeBytes });
     await this.#files.remove(path);
     // Another failure says nothing about space; the log and the database report their own.
     return outcome !== "no-space";

@@ -9,7 +9,7 @@ type Library = Readonly<{ path: string; descriptor: number }>;
 export const sqliteAddon = "better-sqlite3/addon";
 
 /** How the addons that threads need are loaded from their packages, by the name under which the bundle requires them. */
-const finders: Readonly<Record<string, (require: NodeJS.Require) => unknown>> = {
+const addonLoaders: Readonly<Record<string, (require: NodeJS.Require) => unknown>> = {
   "@node-rs/crc32": (require) => require("@node-rs/crc32"),
   [sqliteAddon]: (require) => require(join(dirname(require.resolve("better-sqlite3")), "binding.js")).getBinding(),
 };
@@ -22,7 +22,7 @@ const finders: Readonly<Record<string, (require: NodeJS.Require) => unknown>> = 
 export function withSharedAddons(require: NodeJS.Require): (id: string) => unknown {
   const loaded = new Map<string, unknown>();
   return (id) => {
-    const find = finders[id];
+    const find = addonLoaders[id];
     if (find === undefined) return require(id);
     if (!loaded.has(id)) {
       const key = `quorate/addon/${id}`;

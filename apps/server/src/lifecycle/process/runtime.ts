@@ -41,7 +41,7 @@ export class Runtime {
   #policyState: Decision["state"] | undefined;
   #timer: Timer | undefined;
   #isReceivingSnapshot = false;
-  #counted = { bytes: 0, bytesPerKey: 0 };
+  #lastKeyCount = { bytes: 0, bytesPerKey: 0 };
 
   constructor(host: RuntimeHost, ports: { clock: Clock; logger: Logger }) {
     this.#host = host;
@@ -70,9 +70,9 @@ export class Runtime {
 
   #bytesPerKey(store: Store): number {
     const bytes = store.uncompressedBytes();
-    if (Math.abs(bytes - this.#counted.bytes) >= recountAfterBytes)
-      this.#counted = { bytes, bytesPerKey: bytes < recountAfterBytes ? 0 : bytes / store.keyCount() };
-    return this.#counted.bytesPerKey;
+    if (Math.abs(bytes - this.#lastKeyCount.bytes) >= recountAfterBytes)
+      this.#lastKeyCount = { bytes, bytesPerKey: bytes < recountAfterBytes ? 0 : bytes / store.keyCount() };
+    return this.#lastKeyCount.bytesPerKey;
   }
 
   #decide(): void {

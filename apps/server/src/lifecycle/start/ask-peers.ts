@@ -15,7 +15,7 @@ import { directoryOf } from "../member/load-origin.js";
 import type { MemberSettings } from "../member/member-options.js";
 import type { StartHost } from "./host.js";
 import { storedMembers } from "./inspect.js";
-import { type OutdatedLog, readOutdated } from "../member/outdated-log.js";
+import { type OutdatedLog, readOutdatedLogMarker } from "../member/outdated-log.js";
 import type { PeerVerdict } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 
@@ -47,7 +47,7 @@ export async function askPeers(
   const { clock, files, logger } = ports;
   const { histories } = host;
   const { member, cluster, lastIndex, isFresh, origin } = readLocalLog(settings, ports);
-  const outdated = readOutdated(files);
+  const outdated = readOutdatedLogMarker(files);
   if (histories === undefined || (!isFresh && outdated?.acknowledged === undefined)) return "unknown";
   const members = await findMembers(settings, host);
   const ids = members.map(({ id }) => id.toString(16));

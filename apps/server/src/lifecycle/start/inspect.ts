@@ -108,11 +108,11 @@ export function storedMembers(path: string): Readonly<{ term: number; members: r
 
 /** Classifies the last run's corruption marker. It lists `peers` only if that run has restarted itself for a repair. */
 function corruptionMarkerOf(files: MemberFiles): DirectoryState["corruptionMarker"] {
-  const note = readCorruptionMarker(files);
-  if (note === undefined) return "none";
-  if (note.isRequested === true) return "request";
-  if (note.peers === undefined || note.version !== productVersion) return "suspect";
-  return note.peers.length > 0 ? "restart" : "restart-alone";
+  const savedMarker = readCorruptionMarker(files);
+  if (savedMarker === undefined) return "none";
+  if (savedMarker.isRequested === true) return "request";
+  if (savedMarker.peers === undefined || savedMarker.version !== productVersion) return "suspect";
+  return savedMarker.peers.length > 0 ? "restart" : "restart-alone";
 }
 
 /**

@@ -7,7 +7,7 @@ import { RecoverError } from "../member/recover-error.js";
 import type { Failure } from "./database-steps.js";
 import { formerCluster } from "./inspect.js";
 import { type MemberIdentity, type Join, StartRefused } from "./host.js";
-import { markOutdated } from "../member/outdated-log.js";
+import { markLogOutdated } from "../member/outdated-log.js";
 import { afterRemoval } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 
@@ -106,7 +106,7 @@ export class JoinSteps {
   #abandonLog(error: Error): void {
     const { clock, files, logger, restart, fatal } = this.#ports;
     try {
-      markOutdated(files, error, clock.wallMs());
+      markLogOutdated(files, error, clock.wallMs());
     } catch {
       return fatal(error); // The member ends with the error that says what to do.
     }

@@ -48,7 +48,7 @@ export class PeerRepair {
   /** The possible sources, each with the reason for its last failure. */
   readonly #sources: Map<MemberId, string>;
   /** The only members that may be sources. Undefined if every member that connects may be one. */
-  readonly #allowed: readonly MemberId[] | undefined;
+  readonly #allowedSources: readonly MemberId[] | undefined;
   #fetch: CopyFetch | undefined;
   #isVerifying = false;
 
@@ -66,7 +66,7 @@ export class PeerRepair {
     this.#integrityFile = new IntegrityFile(ports.files, ports);
     this.#fileWork = new FileOperationQueue(settings);
     this.#sources = new Map(others.map((member) => [member, ""]));
-    this.#allowed = isComplete ? others : undefined;
+    this.#allowedSources = isComplete ? others : undefined;
   }
 
   get identity(): RepairLog["identity"] {
@@ -150,7 +150,7 @@ export class PeerRepair {
     const { databasePath } = this.#settings;
     this.#fetch = new CopyFetch({ source, databasePath }, parts, { clock: this.#ports.clock, network });
     try {
-      if (this.#allowed?.includes(source) === false) {
+      if (this.#allowedSources?.includes(source) === false) {
         throw new Error("this member's log does not list it, so it may be left over from before --force-new-cluster");
       }
       const copy = await this.#fetch.run();

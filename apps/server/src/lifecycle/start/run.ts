@@ -26,7 +26,7 @@ import {
 import { IntegrityFile, repairWindowDays } from "../../features/integrity/integrity-file.js";
 import { inspect, inspectLog, inspectUnlocked, isRestored, type InspectedLog } from "./inspect.js";
 import { JoinSteps, type StartedMember } from "./join-steps.js";
-import { readOutdated } from "../member/outdated-log.js";
+import { readOutdatedLogMarker } from "../member/outdated-log.js";
 import { PeerRepair } from "./peer-repair.js";
 import {
   type PeerVerdict,
@@ -54,7 +54,7 @@ export function runStart(settings: MemberSettings, ports: StartPorts, host: Star
 class StartRunner {
   readonly #ports: StartPorts;
   readonly #host: StartHost;
-  readonly #joining: JoinSteps;
+  readonly #joinSteps: JoinSteps;
   readonly #attempts: CompletedStep[] = [];
   #settings: MemberSettings;
   #failure: Failure | undefined;
@@ -70,7 +70,7 @@ class StartRunner {
     this.#settings = settings;
     this.#ports = ports;
     this.#host = host;
-    this.#joining = new JoinSteps(settings, ports, host.join);
+    this.#joinSteps = new JoinSteps(settings, ports, host.join);
   }
 
   async run(): Promise<StartedMember> {
@@ -91,7 +91,7 @@ class StartRunner {
     }
     // From now on, starting peers can fetch what this member remembers of them.
     this.#host.histories?.publish(this.#member.core.history);
-    return this.#joining.supervise(this.#member);
+    return this.#joinSteps.supervise(this.#member);
   }
 
   #inspect(): DirectoryState {
@@ -131,7 +131,7 @@ class StartRunner {
       case "join":
       case "replace":
         return this.#prepareNewLog(
-          await this.#joining.joinAsLearner(this.#failure?.outcome === "log-lost" ? this.#failure : undefined),
+          await this.#joinSteps.joinAsLearner(this.#failure?.outcome === "log-lost" ? this.#failure : undefined),
         );
       case "resume": {
         const isJoining = ports.files.has("joining");
@@ -180,7 +180,7 @@ class StartRunner {
     if (files.read("forced") !== staleFlagMarker) return;
     if (this.#settings.bootstrap.forcesNewCluster !== true) return void (await files.ensure("forced", undefined));
     // `isSecondStore`: the member has run as a cluster of its own, although it belongs to a larger one.
-    if (readOutdated(files)?.isSecondStore !== true) return;
+    if (readOutdatedLogMarker(files)?.isSecondStore !== true) return;
     logger.warn("ignoring --force-new-cluster: it was already set when the data directory was empty");
     this.#ignoreForce();
   }
@@ -208,7 +208,7 @@ class StartRunner {
     const reason = causeOf(this.#failure, this.#ports);
     const end = await run(new PeerRepair(this.#settings, this.#ports, { ...log, reason, givesUp }));
     if (end !== "removed") return end;
-    await this.#joining.rejoinIfReplaced();
+    await this.#joinSteps.rejoinIfReplaced();
     throw new StartRefused("removed", "it has been removed from the cluster");
   }
 
@@ -243,7 +243,7 @@ class StartRunner {
         reason: "--force-new-cluster is ignored",
       });
     };
-    const fatal = (error: Error): void => this.#joining.fatal(error);
+    const fatal = (error: Error): void => this.#joinSteps.fatal(error);
     const ports = { ...this.#ports, confirmForce, confirmMove: this.#host.confirmMove, fatal };
     this.#member = await startMember(this.#settings, ports, step);
     if (step.kind === "force") await files.ensure("logOutdated", undefined);
@@ -260,7 +260,7 @@ class StartRunner {
       case "migration-stopped":
         return loadMigration(ports.files, ports); // It throws the reason.
       case "log-outdated": {
-        const outdated = readOutdated(ports.files);
+        const outdated = readOutdatedLogMarker(ports.files);
         const code = outdated?.isSecondStore === true ? "recover/second-store" : "recover/log-lost";
         return new RecoverError({ code, reason: outdated?.reason || reason });
       }

@@ -1,9 +1,9 @@
 import type { MemberOptions } from "./open-member.js";
 
-type Identifying = "name" | "identity" | "initialMembers" | "clientURLs" | "databasePath";
+type PerMemberOption = "name" | "identity" | "initialMembers" | "clientURLs" | "databasePath";
 
 /** The options that the server's tests and the simulation share: those of a member on simulated ports, without threads. */
-export const simulatedOptions: Omit<MemberOptions, Identifying> = {
+export const simulatedOptions: Omit<MemberOptions, PerMemberOption> = {
   walDirectory: "/wal",
   tickMs: 100,
   electionTicks: 10,

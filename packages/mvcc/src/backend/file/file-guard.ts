@@ -3,7 +3,7 @@
 const free = 0;
 const held = 1;
 const lockAt = 0;
-const fileAt = 1;
+const generationAt = 1;
 
 /**
  * A mutex in shared memory that keeps one thread from opening the database while another replaces the file. SQLite
@@ -21,7 +21,7 @@ export class FileGuard {
 
   /** The file's generation: the number of times that it has been replaced. */
   get fileGeneration(): number {
-    return Atomics.load(this.#state, fileAt);
+    return Atomics.load(this.#state, generationAt);
   }
 
   /** @returns false if another thread holds the guard. After true, the caller must `release` it. */
@@ -41,12 +41,12 @@ export class FileGuard {
 
   /** To be called while the guard is held. */
   markReplaced(): void {
-    Atomics.add(this.#state, fileAt, 1);
-    Atomics.notify(this.#state, fileAt);
+    Atomics.add(this.#state, generationAt, 1);
+    Atomics.notify(this.#state, generationAt);
   }
 
   /** Resolves when the current file has been replaced. Waiting for that does not keep a thread alive. */
   async whenReplaced(): Promise<void> {
-    await Atomics.waitAsync(this.#state, fileAt, this.fileGeneration).value;
+    await Atomics.waitAsync(this.#state, generationAt, this.fileGeneration).value;
   }
 }

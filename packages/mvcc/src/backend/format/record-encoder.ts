@@ -43,11 +43,11 @@ export class RecordEncoder {
   originalBytes = 0;
   #savings = noSavings;
   readonly #seen = new Uint8Array(256);
-  readonly #reusing: () => void;
+  readonly #beforeOverwrite: () => void;
 
   /** @param reusing is called before earlier records are overwritten. */
-  constructor(reusing: () => void = () => {}) {
-    this.#reusing = reusing;
+  constructor(beforeOverwrite: () => void = () => {}) {
+    this.#beforeOverwrite = beforeOverwrite;
   }
 
   encode(source: Uint8Array, from: number, to: number): void {
@@ -83,7 +83,7 @@ export class RecordEncoder {
 
   #reserve(length: number): void {
     if (this.end + length > this.bytes.length) {
-      this.#reusing();
+      this.#beforeOverwrite();
       if (length > this.bytes.length) this.bytes = Buffer.allocUnsafeSlow(length);
       this.end = 0;
     }

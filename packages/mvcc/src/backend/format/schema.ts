@@ -163,7 +163,7 @@ export function openForReading(settings: { path: string; cacheBytes: number }): 
  * Opens a complete database file that is not in use, checks its header, length and tables, and passes it to `look`.
  * @throws MvccError as `openForWriting`, and when the file is empty.
  */
-export function withCheckedDatabase<T>(path: string, look: (db: Connection) => T): T {
+export function withCheckedDatabase<T>(path: string, inspect: (db: Connection) => T): T {
   return withOpenErrors(path, () => {
     const db = new Database(path, { readonly: true });
     try {
@@ -171,7 +171,7 @@ export function withCheckedDatabase<T>(path: string, look: (db: Connection) => T
       checkLength(db, path);
       for (const table of ["latest", "history", "versions", "fences"])
         db.prepare(`SELECT * FROM ${table} LIMIT 1`).get();
-      return look(db);
+      return inspect(db);
     } finally {
       db.close();
     }

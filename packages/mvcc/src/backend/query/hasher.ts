@@ -56,8 +56,8 @@ export class Hasher {
   /** The last row ID at or below the compaction revision. 0 means that all rows are hashed. */
   readonly #compactedRowId: number;
   readonly #endRowId: number;
-  readonly #keepRowId: number;
-  #markRowId: number;
+  readonly #keepSetEndRowId: number;
+  #firstPassRowId: number;
   #hashRowId = 1;
   /** Rows are read up to just before this row ID. `#unchanged` follows them. */
   #readEndRowId = 1;
@@ -88,11 +88,11 @@ export class Hasher {
     this.#compactedRowId = compacted === undefined ? 0 : rowIdOf(compacted + 1) - 1;
     const isKeepSetEmpty = this.#compactedRowId > 0 && !this.#hasKeepSet(db, end.keyCount, rowIdOf(upTo));
     // With an empty keep set etcd hashes whatever compaction has left, which is what is live at the compaction revision.
-    this.#keepRowId = isKeepSetEmpty ? this.#compactedRowId + 1 : this.#endRowId;
+    this.#keepSetEndRowId = isKeepSetEmpty ? this.#compactedRowId + 1 : this.#endRowId;
     this.summary = isKeepSetEmpty ? undefined : earlier?.summary;
     this.#superseded = (earlier && this.summary?.begin(upTo, earlier.storeBytes)) ?? new RowIdSet();
-    const marksNothing = this.#compactedRowId === 0 && this.summary === undefined;
-    this.#markRowId = marksNothing ? this.#endRowId : finished === undefined ? 1 : rowIdOf(finished + 1);
+    const skipsFirstPass = this.#compactedRowId === 0 && this.summary === undefined;
+    this.#firstPassRowId = skipsFirstPass ? this.#endRowId : finished === undefined ? 1 : rowIdOf(finished + 1);
   }
 
   /** Continues in another file with the same rows. */
@@ -103,12 +103,13 @@ export class Hasher {
 
   /** Works on about `limit` rows. @returns the hash when it is known. */
   advance(limit: number): number | undefined {
-    if (this.#markRowId < this.#keepRowId) {
-      const to = Math.min(this.#markRowId + limit, this.#keepRowId);
+    if (this.#firstPassRowId < this.#keepSetEndRowId) {
+      const to = Math.min(this.#firstPassRowId + limit, this.#keepSetEndRowId);
       // A summary also needs to know which of the newer rows the compaction removes.
       const lastRowId = this.summary === undefined ? this.#compactedRowId : this.#endRowId;
-      for (const rowId of this.#superseders.all(this.#markRowId, to, lastRowId)) this.#superseded.add(rowId as number);
-      this.#markRowId = to;
+      for (const rowId of this.#superseders.all(this.#firstPassRowId, to, lastRowId))
+        this.#superseded.add(rowId as number);
+      this.#firstPassRowId = to;
       return undefined;
     }
     for (const work = { rows: 0, bytes: 0 }; work.rows < limit && work.bytes < bytesPerAdvanceMax; ) {

@@ -37,7 +37,7 @@ export function prepareReads(db: Connection): ReadStatements {
     open: prepare(text.replaceAll("SPAN", "key >= ?")),
   });
   const linked = "latest l LEFT JOIN history h ON h.seq = l.seq";
-  const [latestRecord, soundRecord] = [
+  const [latestRecord, verifiedRecord] = [
     recordOrPlaceholderSql(sql, sql.isLatest),
     recordOrPlaceholderSql(sql, sql.matchesChecksum),
   ];
@@ -51,11 +51,11 @@ export function prepareReads(db: Connection): ReadStatements {
   const historyOf = (rows: string): Query =>
     raw(
       `SELECT ${concatenateSql("r")}, group_concat(seq || ',' || main || ',' || sub || ',' || kind || ',' || coalesce(previous, 0), ';')
-       FROM (SELECT seq, main, sub, kind, previous, ${soundRecord} AS r FROM history h WHERE ${rows})`,
+       FROM (SELECT seq, main, sub, kind, previous, ${verifiedRecord} AS r FROM history h WHERE ${rows})`,
     );
   // Finds the first sparse index entry from a key on that is after a revision or row ID, or for which `isPastEnd`
   // holds.
-  const nextSigned = (isPastEnd: string): Query =>
+  const nextSparseIndexEntry = (isPastEnd: string): Query =>
     raw(`${selectSparseIndex} WHERE key >= ? AND (${isPastEnd} main > ? OR seq >= ?) ORDER BY key, main, seq LIMIT 1`);
   // Without the outer join, SQLite would silently skip an entry whose key is not in the table.
   const leased = `SELECT e.key, e.lease, l.seq, l.mod, l.created, l.version, ${sql.latestChecksum} AS checksum
@@ -91,13 +91,13 @@ export function prepareReads(db: Connection): ReadStatements {
       `SELECT seq, ${sparseIndexEntryMatches} FROM versions WHERE key = ${unplannedParameter} AND main > ? ORDER BY main, seq LIMIT 1`,
     ),
     // The scan also returns the entry that ends it, so that this one can be verified.
-    nextInSparseIndex: { bounded: nextSigned("+key >= ? OR"), open: nextSigned("") },
+    nextInSparseIndex: { bounded: nextSparseIndexEntry("+key >= ? OR"), open: nextSparseIndexEntry("") },
     sparseIndexKeyAfter: span("SELECT key FROM versions WHERE SPAN ORDER BY key LIMIT 1 OFFSET ? + 0", pluck),
     history: historyOf(`seq >= ? ORDER BY seq ${limitParameter}`),
     historyAt: historyOf(`seq IN (SELECT value FROM json_each(?)) ORDER BY seq ${limitParameter}`),
     changes: raw(
       `SELECT ${concatenateSql("r")}, group_concat(kind)
-       FROM (SELECT kind, ${soundRecord} AS r FROM history h
+       FROM (SELECT kind, ${verifiedRecord} AS r FROM history h
              WHERE seq BETWEEN ? AND ? AND (previous IS NULL OR kind = 1) ORDER BY seq)`,
     ),
     bounds: raw(`SELECT ${meta(stateNames.lastRowId)}, ${meta(stateNames.compactedPlusOne)}`),

@@ -61,7 +61,7 @@ export class Rewrite {
   readonly #omitted: OmittedRows | undefined;
   #syncedBytes = 0;
   /** The range at the end of the file that the disk is writing while the next batch is copied. */
-  #started: ByteRange = [0, 0];
+  #writingRange: ByteRange = [0, 0];
   #batchRows = 64;
   /** The file's size before the history was copied, and the record bytes copied since. */
   #indexEnd = 0;
@@ -146,7 +146,7 @@ export class Rewrite {
   /** Call it after `finish`. The size of the new file's history, as a `SizeMeasurement` would measure it. */
   copiedRows(pageBytes: number): MeasuredRows {
     const bytes = this.#recordBytes + this.#counts.rows * rowNumberBytes;
-    return { bytes, pages: (this.#started[1] - this.#indexEnd) / pageBytes, lastRowId: this.#copiedRowId };
+    return { bytes, pages: (this.#writingRange[1] - this.#indexEnd) / pageBytes, lastRowId: this.#copiedRowId };
   }
 
   discard(): void {
@@ -172,17 +172,17 @@ export class Rewrite {
    * copying.
    */
   #commit(): void {
-    const [file, [from, to]] = [this.#file, this.#started];
-    if (from < to) file.writeBack([this.#started]);
+    const [file, [from, to]] = [this.#file, this.#writingRange];
+    if (from < to) file.writeBack([this.#writingRange]);
     if (to - this.#syncedBytes >= sliceBytes) {
       file.sync();
       this.#syncedBytes = to;
     }
     this.#copy.exec("COMMIT");
     const end = fileBytes(this.path);
-    this.#started = [Math.max(to, end - stepLimits.bytes), end];
-    file.writeBack(stepsOfRange([to, this.#started[0]]));
-    if (to < end) file.writeBack([this.#started], "start");
+    this.#writingRange = [Math.max(to, end - stepLimits.bytes), end];
+    file.writeBack(stepsOfRange([to, this.#writingRange[0]]));
+    if (to < end) file.writeBack([this.#writingRange], "start");
   }
 
   #writeMeta(): void {
@@ -193,14 +193,14 @@ export class Rewrite {
         .set(stateNames.savedBytes, this.#savings.savedBytes)
         .set(stateNames.extremeSavedBytes, this.#savings.extremeSavedBytes);
     }
-    writeMeta(this.#copy, advanceStamp(meta, this.#started[1]), formatOf(this.#source));
+    writeMeta(this.#copy, advanceStamp(meta, this.#writingRange[1]), formatOf(this.#source));
   }
 
   *#copyIndexes(): Generator<void> {
     yield* this.#copyLatest();
     yield* this.#leases.copySlices();
     yield* this.#copySparseIndex();
-    this.#indexEnd = this.#started[1];
+    this.#indexEnd = this.#writingRange[1];
   }
 
   /** Stops at the key that is greatest when it starts, so that it does not chase ascending writes. */

@@ -89,7 +89,7 @@ class PageWalk {
   readonly #reached: Uint8Array;
   readonly #content: ContentCheck | undefined;
   /** The same for the pages that `#content` has been given. */
-  readonly #given: Uint8Array;
+  readonly #contentChecked: Uint8Array;
   readonly #map: Buffer;
   /** Only a check of the content needs more of an overflow page than the number of the next. */
   readonly #overflow: Buffer;
@@ -113,7 +113,7 @@ class PageWalk {
     this.#pause = pause;
     this.#reached = new Uint8Array((this.#pages >>> 3) + 1);
     this.#content = content;
-    this.#given = new Uint8Array(content === undefined ? 0 : this.#reached.length);
+    this.#contentChecked = new Uint8Array(content === undefined ? 0 : this.#reached.length);
     this.#map = Buffer.alloc(pageBytes);
     this.#overflow = Buffer.alloc(content === undefined ? 4 : pageBytes);
   }
@@ -130,7 +130,7 @@ class PageWalk {
     for (let number = 1; number <= this.#pages; number++) {
       const isReserved = number === this.#lockPage || number === this.#mapPageOf(number);
       check(hasBit(this.#reached, number) !== isReserved);
-      if (this.#content === undefined || hasBit(this.#given, number)) continue;
+      if (this.#content === undefined || hasBit(this.#contentChecked, number)) continue;
       this.#read(number, this.#overflow);
       if (++this.#count % pagesPerSlice === 0) this.#pause();
     }
@@ -227,8 +227,8 @@ class PageWalk {
 
   #read(number: number, into: Buffer): Buffer {
     check(readBlocking(this.#descriptor, into, (number - 1) * this.#pageBytes) === into.length);
-    if (this.#content !== undefined && into.length === this.#pageBytes && !hasBit(this.#given, number)) {
-      setBit(this.#given, number);
+    if (this.#content !== undefined && into.length === this.#pageBytes && !hasBit(this.#contentChecked, number)) {
+      setBit(this.#contentChecked, number);
       this.#content.page((number - 1) * this.#pageBytes, into);
     }
     return into;

@@ -181,14 +181,14 @@ export class Compactor {
 
   /** Scans for obsolete rows, and removes sparse index entries. @returns the number of rows scanned. */
   #findObsolete(progress: Progress, limit: number, file: CompactedFile): number {
-    const [count, last, bytes, previous, isSound, sparseIndexed, foundBytes, leafBytes] = this.#scanTotals.get(
+    const [count, last, bytes, previous, matchesChecksums, sparseIndexed, foundBytes, leafBytes] = this.#scanTotals.get(
       progress.afterRowId,
       limit,
       {
         to: progress.to,
       },
     ) as ScanTotals;
-    if (isSound === 0) throw corruption(this.#path, rowChecksumMismatch);
+    if (matchesChecksums === 0) throw corruption(this.#path, rowChecksumMismatch);
     progress.isOver = count < limit;
     if (last === null) return 0;
     const add = (rowId: number): void => {

@@ -32,7 +32,7 @@ export class ConcurrencyCalls {
   readonly #caller: LocalCaller;
   readonly #clock: Clock;
   /** Limits the calls that may block, and divides that limit among clients. */
-  readonly #share: FairShare;
+  readonly #blockingShare: FairShare;
   readonly #nonBlockingShare: FairShare;
   #waiting = 0;
 
@@ -45,7 +45,7 @@ export class ConcurrencyCalls {
       countMax: options.waitingMax ?? waitingMaxDefault,
       itemBytes: waitingBytes,
     };
-    this.#share = new FairShare(bounds);
+    this.#blockingShare = new FairShare(bounds);
     this.#nonBlockingShare = new FairShare(bounds);
     const services = new GrpcServices({ borrowsMessages: true });
     registerKv(services, api);
@@ -63,7 +63,7 @@ export class ConcurrencyCalls {
 
   /** Serves a unary call that may block. */
   respond(call: UnaryCall, handler: ConcurrencyHandler): void {
-    this.#serveUnary(call, this.#share, handler);
+    this.#serveUnary(call, this.#blockingShare, handler);
   }
 
   /**
@@ -85,7 +85,7 @@ export class ConcurrencyCalls {
 
   /** Serves a server-streaming call, which ends when `handler` does. */
   stream(call: StreamCall, handler: (client: LocalClient, signal: AbortSignal) => Promise<void>): void {
-    this.#serve(call, this.#share, async (client, signal) => {
+    this.#serve(call, this.#blockingShare, async (client, signal) => {
       await handler(client, signal);
       if (!call.isOver) call.end();
     });

@@ -69,8 +69,8 @@ export class FailoverRejections {
    * True if the client has declared another endpoint, or is etcd's Go client and has not kept returning to this member.
    */
   mayFailOver(call: RejectableCall): boolean {
-    const habit = retryBehaviorOf(call);
-    return habit === "moves" || (habit === "retries" && !this.connectionOf(call).isPinned(this.nowMs));
+    const retryBehavior = retryBehaviorOf(call);
+    return retryBehavior === "moves" || (retryBehavior === "retries" && !this.connectionOf(call).isPinned(this.nowMs));
   }
 
   fail(call: RejectableCall): true {

@@ -14,7 +14,7 @@ export type PastVersions = Readonly<{ entries: readonly PastEntry[]; end: "creat
 
 type ReadAt = (key: ByteString, revision: number) => Promise<Entry | undefined>;
 
-/** Reads up to `steps` earlier versions of a key, each at the revision before the next version's `modRevision`. */
+/** Reads up to `versionsMax` earlier versions of a key, each at the revision before the next version's `modRevision`. */
 export async function readPast(read: ReadAt, entry: Entry, versionsMax: number): Promise<PastVersions> {
   const entries: Entry[] = [];
   let current = entry;

@@ -205,7 +205,7 @@ export class Stream implements AdmissionCandidate {
 
   /**
    * Marks the message as complete. With `isHandled`, it keeps its memory grant while its handler works, until
-   * `leaveAdmission`. Otherwise the grant is released now.
+   * `releaseMemoryGrant`. Otherwise the grant is released now.
    */
   endMessage({ isHandled }: { isHandled: boolean }): void {
     if (this.admission === "admitted") this.unacknowledged -= this.messageBytes; // `admit` already granted this window.

@@ -28,7 +28,7 @@ export function protocolOf(bytes: Buffer): Protocol | undefined {
 
 /**
  * Reads from a socket until `protocolOf` knows, then hands over all that was read. Nothing is read after that.
- * `after` starts the time limit. A socket that ends, fails or times out is destroyed, and `done` does not run.
+ * `startTimeout` starts the time limit. A socket that ends, fails or times out is destroyed, and `done` does not run.
  */
 export function sniff(
   socket: Socket,

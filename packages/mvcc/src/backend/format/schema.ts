@@ -160,7 +160,7 @@ export function openForReading(settings: { path: string; cacheBytes: number }): 
 }
 
 /**
- * Opens a complete database file that is not in use, checks its header, length and tables, and passes it to `look`.
+ * Opens a complete database file that is not in use, checks its header, length and tables, and passes it to `inspect`.
  * @throws MvccError as `openForWriting`, and when the file is empty.
  */
 export function withCheckedDatabase<T>(path: string, inspect: (db: Connection) => T): T {

@@ -76,7 +76,7 @@ describe("hexRows", () => {
   });
 });
 
-describe("editingOf", () => {
+describe("toEditable", () => {
   for (const text of ["a\nb", "a\r\nb\r\n", "", "=1+1"]) {
     it(`gives back ${JSON.stringify(text)} when nothing was changed`, () => {
       const editing = toEditable(fromText(text));

@@ -96,7 +96,7 @@ describe("readTlsFiles", () => {
   }
 });
 
-describe("trustedBySystem", () => {
+describe("systemCaCertificates", () => {
   it("names each authority once, in a form that Node takes", () => {
     const trusted = systemCaCertificates();
     expect(new Set(trusted).size).toBe(trusted.length);

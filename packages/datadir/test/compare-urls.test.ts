@@ -8,7 +8,7 @@ async function resolve(host: string): Promise<readonly string[]> {
   return hosts[host] ?? [host];
 }
 
-describe("whyDifferent", () => {
+describe("describeUrlDifference", () => {
   it.each([
     [["http://both:1"], ["http://127.0.0.1:1"], undefined],
     [["http://[::1]:1"], ["http://both:1"], undefined],

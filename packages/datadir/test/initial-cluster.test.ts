@@ -78,7 +78,7 @@ describe("parseInitialCluster", () => {
   });
 });
 
-describe("clusterOfOne", () => {
+describe("singleMemberCluster", () => {
   it("repeats the name for each URL", () => {
     expect(singleMemberCluster("n", urls("http://h:1", "http://h:2"))).toBe("n=http://h:1,n=http://h:2");
   });

@@ -166,7 +166,7 @@ describe("Lessor", () => {
   });
 });
 
-describe("Schedule", () => {
+describe("DeadlineHeap", () => {
   it("has the earliest first, after any insertions, moves and removals", () => {
     const step = fc.record({ item: fc.nat(20), dueMs: fc.option(fc.nat(50), { nil: undefined }) });
     fc.assert(

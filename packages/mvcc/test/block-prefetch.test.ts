@@ -47,7 +47,7 @@ function build() {
   return { clock, kept, state, gathering, startsOf };
 }
 
-describe("BlockGathering", () => {
+describe("BlockPrefetch", () => {
   it("asks for each fence once, in slices, and keeps what it is given", () => {
     const { kept, gathering, startsOf } = build();
     expect(startsOf()).toBeUndefined();

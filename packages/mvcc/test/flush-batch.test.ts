@@ -12,7 +12,7 @@ const changeOf = (key: string, valueBytes: number): BatchChange => {
   return { ...place, revision: 3, sub: 0, previousRowId: 0, version: 1 };
 };
 
-describe("encodeRun", () => {
+describe("encodeFlushBatch", () => {
   it("packs into memory of runs that are written, whatever it held", () => {
     const memory = new FlushBatchPool();
     const first = encodeFlushBatch([changeOf("a", 900_000), changeOf("b", 900_000)], memory);
@@ -39,7 +39,7 @@ describe("encodeRun", () => {
   });
 });
 
-describe("PackedChanges", () => {
+describe("FlushBatchCursor", () => {
   it("finds each change by its place, in whichever run it is", () => {
     const log = Array.from({ length: 6 }, (_, i): BatchChange => {
       const change = { ...changeOf(`k${i}`, i), revision: 2 ** 40 + i, sub: i % 2, previousRowId: i * 2 ** 33 };

@@ -41,7 +41,7 @@ describe("encodeLongRecord", () => {
   }
 });
 
-describe("mayStay", () => {
+describe("canReferenceValue", () => {
   it("takes long values only, and none that would keep much else in memory", () => {
     const memory = new Uint8Array(1_000_000);
     expect(canReferenceValue(memory.subarray(0, 900_000))).toBe(true);

@@ -103,7 +103,7 @@ describe("startElection", () => {
   });
 });
 
-describe("answerVoteRequest", () => {
+describe("handleVoteRequest", () => {
   const ask = (candidate: number, of: number, last: readonly [number, number]) =>
     ({
       kind: "message",

@@ -214,7 +214,7 @@ describe("snapshots of a leader", () => {
   });
 });
 
-describe("noteUnreachable", () => {
+describe("handleUnreachable", () => {
   it("goes back to probing", () => {
     const member = buildLeader([]);
     accept(member, 2, 1);

@@ -7,7 +7,7 @@ import { at, buildConfState, buildEntries, buildMember, drain, id, term } from "
 
 const start = { kind: "restart", hardState: undefined, confState: buildConfState() } as const;
 
-describe("settingsOf", () => {
+describe("resolveSettings", () => {
   for (const [options, problem] of [
     [{ id: id(0) }, "the id is 64 bits and not zero"],
     [{ id: id(1n << 64n) }, "the id is 64 bits and not zero"],

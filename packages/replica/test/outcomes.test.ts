@@ -12,7 +12,7 @@ const objects = [[], {}, [1, 2], [2, 1], [[1], 2], { a: 1 }, { b: 1 }, { a: { b:
 const instances = [1, 2].flatMap((n) => [new Date(n), Buffer.of(n), new Set([n]), new Map([["a", n]])]);
 const samples = [...primitives, ...objects, ...instances];
 
-describe("Outcomes", () => {
+describe("OutcomeHasher", () => {
   it("tells results apart", () => {
     expect(new Set(samples.map((sample) => hashOf(sample))).size).toBe(samples.length);
   });

@@ -17,7 +17,7 @@ function openPipe(): { reader: number; writer: number } {
   return { reader, writer: openSync(path, "w") };
 }
 
-describe("SteadyWriter", () => {
+describe("BestEffortWriter", () => {
   it("does not wait for a reader that stands still, and goes on when it reads again", () => {
     const { reader, writer } = openPipe();
     const output = new BestEffortWriter(writer, { ownsDescriptor: false });

@@ -22,7 +22,7 @@ async function buildPair() {
   return { client, accepted };
 }
 
-describe("readBare", () => {
+describe("readDirectly", () => {
   it("hands over what the stream held, then the rest without the stream, then the end", async () => {
     const { client, accepted } = await buildPair();
     client.write(much.subarray(0, 10));
@@ -62,7 +62,7 @@ describe("readBare", () => {
   });
 });
 
-describe("BareWriter", () => {
+describe("DirectWriter", () => {
   it("says how much a socket took until it was full", async () => {
     const { client, accepted } = await buildPair();
     const writer = new DirectWriter(accepted);

@@ -3,7 +3,7 @@ import { FlushScheduler } from "../src/flush-scheduler.js";
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-describe("TurnEnd", () => {
+describe("FlushScheduler", () => {
   it("has everybody send once: at the end of the turn, or sooner when told so", async () => {
     const sent: string[] = [];
     const turnEnd = new FlushScheduler();

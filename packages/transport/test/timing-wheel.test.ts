@@ -7,7 +7,7 @@ function entryAt(expiresMs: number, run: () => void): WheelEntry {
   return { expiresMs, wheelNext: undefined, wheelPrevious: undefined, wheelSlot: -1, onExpire: run };
 }
 
-describe("Wheel", () => {
+describe("TimingWheel", () => {
   it("rings every entry once, never early and at most a tick and a half late, whatever is removed meanwhile", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.integer({ min: 0, max: 3000 }), fc.boolean()), { maxLength: 60 }), (plan) => {

@@ -27,7 +27,7 @@ function prepareAll(ahead: Preallocator, offset: number): number {
   return slices;
 }
 
-describe("SpaceAhead", () => {
+describe("Preallocator", () => {
   it("prepares a little of a log that nobody writes to, not the whole segment", () => {
     const { ahead, allocated } = buildLog();
     expect(prepareAll(ahead, 0)).toBe(16);

@@ -17,7 +17,7 @@ function buildRecord() {
   return { record: new CommitIndexWriter({ append }, { clock }), written, clock };
 }
 
-describe("CommitRecord", () => {
+describe("CommitIndexWriter", () => {
   it("writes the last commit index alone when no entry comes", async () => {
     const { record, written, clock } = buildRecord();
     for (const commit of [5, 6, 7]) record.postpone(state(commit));

@@ -12,7 +12,7 @@ const put = { request: { kind: "requestPut", value: { key } } };
 const request = (parts: object): Uint8Array => InternalRaftRequest.encode({ header: { ID: 1n }, ...parts } as never);
 const beside = (hex: string): Uint8Array => Buffer.concat([request({ put: { key } }), Buffer.from(hex, "hex")]);
 
-describe("whyRefused", () => {
+describe("findRejectionReason", () => {
   it.each(["3.4.23", "3.5.33", "3.6.14", "3.7.1"])("admits every recorded entry of etcd %s", (version) => {
     const text = readFileSync(new URL(`testdata/etcd-${version}.json`, import.meta.url), "utf8");
     const { entries } = JSON.parse(text) as { entries: RecordedEntry[] };

@@ -7,7 +7,7 @@ const change = (kind: Change["kind"], key: string): Change =>
   ({ kind, keyLatin1: Buffer.from(key).toString("latin1"), record: new Uint8Array(10) }) as unknown as Change;
 const commit = (...changes: Change[]): Committed => ({ revision: 2, changes }) as unknown as Committed;
 
-describe("WatchedPrefixes", () => {
+describe("PrefixMetrics", () => {
   it("counts what is written below each prefix, in one or in several of them, and nothing else", async () => {
     const metrics = createMetrics({ grpcMethods: [] });
     const prefixes = new PrefixMetrics(["/a/", "/a/b/", "é"], metrics);

@@ -28,7 +28,7 @@ describe("discoverMembers", () => {
   });
 });
 
-describe("provenMembers", () => {
+describe("verifyMembers", () => {
   const domain = "example.test";
 
   async function certificateFor(host: string) {

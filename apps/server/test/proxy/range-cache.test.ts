@@ -92,7 +92,7 @@ describe("writtenBy", () => {
   });
 });
 
-describe("OpenAccess", () => {
+describe("AnonymousAccessCheck", () => {
   it("asks once for all who came before the question, and again for those who came after it", async () => {
     const responses: ((revision: bigint | undefined) => void)[] = [];
     const access = new AnonymousAccessCheck(() => new Promise((resolve) => responses.push(resolve)));

@@ -15,7 +15,7 @@ function counts(candidates: Route[], times: number): Record<string, number> {
   return found;
 }
 
-describe("Routes", () => {
+describe("RouteSelector", () => {
   it("takes turns without weights", () => {
     expect(counts([route("a"), route("b")], 10)).toEqual({ a: 5, b: 5 });
   });

@@ -291,7 +291,7 @@ describe("a client of shared watches", () => {
   }
 });
 
-describe("tellsProgressRightly", () => {
+describe("hasReliableProgress", () => {
   it("knows the versions of etcd that do", () => {
     const right = ["3.4.25", "3.5.8", "3.6.0", "3.7.1", "3.10.0"];
     const wrong = ["3.3.27", "3.4.23", "3.5.7", ""];

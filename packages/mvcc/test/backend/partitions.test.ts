@@ -50,7 +50,7 @@ function putMany(mvcc: Mvcc, keys: readonly string[]): void {
   transaction.commit();
 }
 
-describe("Fences", () => {
+describe("Partitions", () => {
   it("finds the stretch of a key and sums stretches", () => {
     const partitions = new Partitions([
       { key: "", count: 3 },

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { rowIdOfRevision } from "../../src/backend/query/row-id-search.js";
 import { RowIdSet } from "../../src/backend/write/row-id-set.js";
 
-describe("seqOfRevision", () => {
+describe("rowIdOfRevision", () => {
   it("finds the first change of a revision, with gaps and many changes a revision", () => {
     const history = fc.array(
       fc.record({ changes: fc.integer({ min: 1, max: 9 }), jump: fc.constantFrom(1, 1, 1, 50) }),
@@ -41,7 +41,7 @@ describe("seqOfRevision", () => {
   });
 });
 
-describe("SeqSet", () => {
+describe("RowIdSet", () => {
   it("has what was added", () => {
     const set = new RowIdSet();
     const members = [0, 1, 31, 32, 32767, 32768, 5_000_000_000, 9007199254740991];

@@ -31,7 +31,7 @@ function openBackend(): { body: Backend; failures: Error[] } {
   return { body, failures };
 }
 
-describe("openThreadBody", () => {
+describe("openThreadBackend", () => {
   it("runs no job in the caller's thread, however small", async () => {
     const { body, failures } = openBackend();
     const checkpoint: BackendJob = { kind: "checkpoint" };

@@ -96,7 +96,7 @@ describe("writeVarint", () => {
   });
 });
 
-describe("signEntry", () => {
+describe("addIdentity", () => {
   it("writes what a protobuf encoder would, for names of any length and ids of any size", () => {
     const name = fc.oneof(fc.string({ unit: "grapheme", maxLength: 20 }), fc.constant("n".repeat(200)));
     fc.assert(

@@ -7,7 +7,7 @@ import { Pipeline } from "../../src/rafthttp/pipeline.js";
 
 const seed = Number(process.env.SEED ?? 1);
 
-describe("FrameCutter", () => {
+describe("MessageParser", () => {
   it(`finds the same messages however the stream is split (SEED=${seed})`, () => {
     const random = new SimulatedRandom(seed);
     for (let round = 0; round < 300; round++) {
@@ -37,7 +37,7 @@ describe("FrameCutter", () => {
   });
 });
 
-describe("AppendCutter", () => {
+describe("AppendFrameParser", () => {
   const framed = (bytes: Uint8Array) => [lengthPrefix(bytes.length), bytes];
   const encode = (frame: AppendFrame): Uint8Array[] =>
     frame.kind === "message"

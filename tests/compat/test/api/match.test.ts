@@ -7,7 +7,7 @@ const match = (expected: Json, actual: Json, unordered: string[] = [], remembere
   return remembered;
 };
 
-describe("matchAnswer", () => {
+describe("matchResponse", () => {
   const equal: [string, Json, Json, string[]?][] = [
     ["equal objects", { a: 1, b: [true, "x"] }, { b: [true, "x"], a: 1 }],
     ["any value", { a: "$any" }, { a: { b: 1 } }],

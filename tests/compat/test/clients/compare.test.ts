@@ -11,7 +11,7 @@ const steps: ScriptStep[] = [
 const compare = (etcd: Json[], ours: Json[], differences: Parameters<typeof compareResponses>[3] = []) =>
   compareResponses("go", steps, { etcd, ours }, differences);
 
-describe("compareAnswers", () => {
+describe("compareResponses", () => {
   it("counts equal answers, whatever the order of their fields", () => {
     expect(compare([{ a: 1, b: { c: 2, d: 3 } }, []], [{ b: { d: 3, c: 2 }, a: 1 }, []])).toEqual({
       passed: [expect.any(String), expect.any(String)],
@@ -72,7 +72,7 @@ describe("etcdWords", () => {
   }
 });
 
-describe("printAnswers", () => {
+describe("printResponses", () => {
   it("goes on after an error", async () => {
     const printed: Json[] = [];
     const run = async ({ op }: ScriptStep) => {

@@ -12,7 +12,7 @@ function read(text: string, options: { isHead?: boolean; step?: number } = {}): 
   return reader;
 }
 
-describe("AnswerReader", () => {
+describe("ResponseReader", () => {
   const chunked =
     "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nA: 1\r\nA: 2\r\n\r\n3\r\nabc\r\n1\r\nd\r\n0\r\nT: x\r\n\r\n";
   for (const step of [1, 2, 7, 1000]) {

@@ -16,7 +16,7 @@ function pushCut(messages: JsonSplitter, bytes: Buffer, cuts: readonly number[])
   });
 }
 
-describe("JsonMessages", () => {
+describe("JsonSplitter", () => {
   it("finds the same objects wherever the bytes are cut", () => {
     const objects = fc.array(fc.dictionary(fc.string({ unit: "binary" }), fc.jsonValue()), { maxLength: 5 });
     fc.assert(

@@ -48,7 +48,7 @@ const responses: readonly (readonly [string, fc.Arbitrary<Uint8Array>])[] = [
   ],
 ];
 
-describe("jsonPieces", () => {
+describe("jsonSlices", () => {
   it.each(responses)("makes the JSON of a whole answer of %s, wherever it is cut", (path, arbitrary) => {
     const route = routes.get(path) as Route;
     fc.assert(
@@ -79,7 +79,7 @@ describe("JsonStream", () => {
   });
 });
 
-describe("sendPieces", () => {
+describe("sendSlices", () => {
   it("lets others have a turn between two pieces, and stops when the client has gone", () => {
     const call = new FakeHttpCall("/v3/kv/range");
     const turns: (() => void)[] = [];

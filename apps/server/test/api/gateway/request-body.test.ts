@@ -2,7 +2,7 @@ import type { HttpCall } from "@quorate/transport/internal";
 import { describe, expect, it } from "vitest";
 import { BodyBudget, UnaryBodyReader } from "../../../src/api/gateway/request-body.js";
 
-describe("WholeBody", () => {
+describe("UnaryBodyReader", () => {
   it("pauses interleaved HTTP/1.1 bodies instead of refusing them when they exceed the budget together", () => {
     const chunk = new Uint8Array(20_000);
     const budget = new BodyBudget({ bytesMax: 500_000, totalMax: 8_000_000 });

@@ -7,7 +7,7 @@ const sizes = (filesMax: number): number[] => {
   return [clients.size.max, peers.size.max];
 };
 
-describe("connectionRooms", () => {
+describe("connectionLimits", () => {
   for (const filesMax of [256, 1024, 20_000, 65_536]) {
     it(`leaves a member that may open ${filesMax} files the ones that it needs itself`, () => {
       const [clients = 0, others = 0] = sizes(filesMax);

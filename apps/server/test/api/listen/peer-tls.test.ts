@@ -217,7 +217,7 @@ describe("TLS between members", () => {
   });
 });
 
-describe("whyElsewhere", () => {
+describe("checkClientAddress", () => {
   it("does not wait for the names before the one that matches", async () => {
     const never = () => new Promise<string[]>(() => {});
     const slow: NameService = {

@@ -18,7 +18,7 @@ function buildInputQueue() {
   return { inbox: inputQueue, turns, rounds, take };
 }
 
-describe("Inbox", () => {
+describe("InputQueue", () => {
   it("hands over at the end of a turn what came in it, in order", () => {
     const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
     inputQueue.open(take);

@@ -14,7 +14,7 @@ function buildRequests() {
   return { requests, sent, asked, owner };
 }
 
-describe("Requests", () => {
+describe("PendingRequests", () => {
   it("asks the part that works on a request, until it is answered", () => {
     const { requests, sent, asked, owner } = buildRequests();
     requests.register(1, owner("gate"));

@@ -78,7 +78,7 @@ function buildGate(seed = 1) {
   return { gate, raft, clock, asked, ended, counted, warned, read, turn, apply, allow };
 }
 
-describe("ReadGate", () => {
+describe("ReadIndexQueue", () => {
   it("asks once for all reads of a turn", () => {
     const { gate, asked, turn } = buildGate();
     turn("a", "b", "c");

@@ -22,7 +22,7 @@ function judge(members: string, change: MemberChange): string {
   return obstacle?.errorDetail.code ?? "allowed";
 }
 
-describe("findObstacle", () => {
+describe("checkReconfig", () => {
   it.each([
     ["1", add("2?"), "allowed"],
     ["1 2", add("3?"), "allowed"],

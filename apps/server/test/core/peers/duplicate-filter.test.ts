@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { DuplicateFilter } from "../../../src/core/peers/duplicate-filter.js";
 
-describe("FrameWindow", () => {
+describe("DuplicateFilter", () => {
   it("takes each number of a life once, in whatever order they come", () => {
     const window = new DuplicateFilter();
     const come = [1, 3, 2, 3, 1, 10, 4, 10, 4, 2];

@@ -31,7 +31,7 @@ function hurried(): MessageCoalescer {
   return postponed;
 }
 
-describe("Postponed", () => {
+describe("MessageCoalescer", () => {
   it("tells the commit index at once while writes come one by one", () => {
     const postponed = new MessageCoalescer();
     for (let index = 1; index < 10; index++) {

@@ -179,7 +179,7 @@ describe("a request that was checked without a read index", () => {
   });
 });
 
-describe("PeerMail", () => {
+describe("PeerMessenger", () => {
   it("forgets the frames of a member that is gone, and of no other", () => {
     const [{ mail, pushed }, sender] = [buildMail(one), buildMail(two)];
     sender.mail.enqueue([{ from: two, to: one, message: heartbeat }]);

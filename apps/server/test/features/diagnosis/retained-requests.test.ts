@@ -22,7 +22,7 @@ function fill(shelves: RetainedRequests<ReturnType<typeof request>>, requests: r
 
 const times = (list: readonly { tookMs: number }[]) => list.map(({ tookMs }) => tookMs).sort((a, b) => b - a);
 
-describe("RequestShelves", () => {
+describe("RetainedRequests", () => {
   it("keeps the slowest requests of each method, whatever the others are like", () => {
     const shelves = new RetainedRequests<ReturnType<typeof request>>();
     fill(

@@ -20,7 +20,7 @@ function keep(notes: RevisionMetadataTable, path: string, warnings: string[] = [
   return new RevisionMetadataStore(notes, { clock, logger, revisionMetadataFile: openRotatingFile(path) } as never);
 }
 
-describe("KeepNotes", () => {
+describe("RevisionMetadataStore", () => {
   it("finds after a restart what was noted before it", () => {
     const path = join(directory, "restart");
     const first = new RevisionMetadataTable();

@@ -6,7 +6,7 @@ import { decodeBlocks } from "../../../src/features/diagnosis/revision-metadata-
 const ann = { user: "ann", client: encodeClientLabel("10.0.0.7", "grpc-go/1.80.0") };
 const nobody = { user: "", client: "" };
 
-describe("ChangeNotes", () => {
+describe("RevisionMetadataTable", () => {
   it("knows when each revision was made, and by whom", () => {
     const notes = new RevisionMetadataTable();
     notes.changed(2, 1_000.7, ann);

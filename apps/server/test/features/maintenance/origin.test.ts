@@ -36,7 +36,7 @@ describe("isConflict", () => {
   });
 });
 
-describe("decodeClaim", () => {
+describe("decodeStatement", () => {
   it("reads what was written, and nothing that is malformed or unknown", () => {
     expect(decodeStatement(encodeStatement(restored("ab")))).toEqual(restored("ab"));
     for (const text of [undefined, "", "7", "null", '{"kind":"later"}', '{"kind":"restored"}']) {

@@ -18,7 +18,7 @@ function mustPlan(text: string, ttlSeconds = 300): TokenConfig {
   return plan;
 }
 
-describe("planTokens", () => {
+describe("parseTokenConfig", () => {
   it.each([
     ["", { kind: "none" }],
     ["simple", { kind: "simple", ttlMs: 300_000 }],

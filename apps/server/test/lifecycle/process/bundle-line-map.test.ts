@@ -13,7 +13,7 @@ import {
 // Lines 3 to 7 are a.js from its line 10 on, 8 is the bundler's, from 9 on it is b.js.
 const places: LineMap = { sources: ["../a.js", "../../b.js"], runs: [1, -1, 0, 3, 0, 10, 8, -1, 0, 9, 1, 1] };
 
-describe("placeBefore", () => {
+describe("originalPosition", () => {
   it.each([
     [1, undefined],
     [3, { source: "../a.js", line: 10 }],
@@ -30,7 +30,7 @@ describe("placeBefore", () => {
   });
 });
 
-describe("nameSources", () => {
+describe("installStackTraceMapper", () => {
   const before = Error.prepareStackTrace;
   afterEach(() => {
     Error.prepareStackTrace = before;
@@ -80,7 +80,7 @@ describe("nameSources", () => {
   });
 });
 
-describe("readPlaces", () => {
+describe("parseLineMap", () => {
   it("does without a table that is not there", () => {
     expect(parseLineMap(undefined)).toBeUndefined();
   });

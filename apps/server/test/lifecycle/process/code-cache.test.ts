@@ -55,7 +55,7 @@ describe("discard", () => {
   });
 });
 
-describe("KeptCode", () => {
+describe("CodeCache", () => {
   it("runs files that ask for each other and for Node's modules", async () => {
     const directory = buildBundle();
     expect(await start(directory, undefined)).toBe(`part of main/${join(directory, "main.js")}`);

@@ -49,7 +49,7 @@ function build(disks: { "/data"?: Disk; "/log"?: Disk }) {
   return { state, files, said, start };
 }
 
-describe("DiskRoom", () => {
+describe("DiskSpaceMonitor", () => {
   it("keeps a spare file, removes it for a start on a full disk, and makes it again when there is space", async () => {
     const disk = { reported: plenty, real: plenty };
     const { files, said, start } = build({ "/log": disk });

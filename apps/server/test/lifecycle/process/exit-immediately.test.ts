@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 
 const program = fileURLToPath(new URL("busy-process.ts", import.meta.url));
 
-describe("endAtOnce", () => {
+describe("exitImmediately", () => {
   for (const code of [0, 2]) {
     it(`ends with ${code} although a thread is in a call that does not come back`, () => {
       const { status, signal, stdout, stderr } = spawnSync(process.execPath, [program, `${code}`], {

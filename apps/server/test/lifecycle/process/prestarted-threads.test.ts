@@ -26,7 +26,7 @@ function open() {
   return { early, workers };
 }
 
-describe("EarlyThreads", () => {
+describe("PrestartedThreads", () => {
   it("gives a waiting thread its data and ports, once", async () => {
     const { early, workers } = open();
     await early.start("echo", options);

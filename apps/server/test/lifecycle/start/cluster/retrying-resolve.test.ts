@@ -23,7 +23,7 @@ function build({ knownAtMs }: { knownAtMs: number }) {
   };
 }
 
-describe("patientResolve", () => {
+describe("retryingResolve", () => {
   it("waits for a name that appears late", async () => {
     expect(await build({ knownAtMs: 20_000 })()).toEqual(["10.0.0.1", 20_000]);
   });

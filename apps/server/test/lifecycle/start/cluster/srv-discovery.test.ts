@@ -30,7 +30,7 @@ async function discover(advertised: string, services: Readonly<Record<string, re
 
 const records = ["b.example.com.", "a.example.com."].map((name) => ({ name, port: 2380, priority: 1 }));
 
-describe("discoverByService", () => {
+describe("discoverBySrv", () => {
   it("finds itself by its address, and numbers the others", async () => {
     const cluster = "one=http://a.example.com:2380,0=http://b.example.com:2380";
     const services = { "_etcd-server._tcp.example.com": records };

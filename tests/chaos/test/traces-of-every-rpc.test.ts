@@ -219,9 +219,9 @@ it.each([0, 1])(
     for (const { id, traceId, method, durationUs } of sampled.filter(({ code }) => code === 0)) {
       const kept = await diagnostics<proto.TraceResponse>("Trace", { id, exportedNames: true });
       // A lock or an election also lists the member's calls to itself. Only their work is exported.
-      const isStep = ({ name, parentId }: proto.TraceSpan) =>
+      const isStep = ({ name, parentId }: (typeof kept.spans)[number]) =>
         /^v3(lock|election)pb\./.test(method) && parentId === kept.spans[0]?.id && name.startsWith("etcdserverpb.");
-      const isKnown = (span: proto.TraceSpan) => isStep(span) || namesIn(traceId).includes(span.name);
+      const isKnown = (span: (typeof kept.spans)[number]) => isStep(span) || namesIn(traceId).includes(span.name);
       const wrong = kept.spans.filter((span) => !isKnown(span) || span.durationUs > durationUs);
       expect
         .soft(

@@ -102,19 +102,19 @@ describe("a compaction", () => {
   });
 
   it.each([
-    [{ bytes: 50_000, leafBytes: 10_000, batches: 1 }, true],
-    [{ bytes: 50_000, leafBytes: 9999, batches: 1 }, false],
-    [{ bytes: 49_999, leafBytes: 49_999, batches: 1 }, false],
-    [{ bytes: 20_000, leafBytes: 20_000, batches: 38 }, true],
-    [{ bytes: 20_000, leafBytes: 20_000, batches: 37 }, false],
-    [{ bytes: 2e8, leafBytes: 1e8, batches: 9000 }, true],
-    [{ bytes: 3e8, leafBytes: 1e8, batches: 9000 }, true],
-    [{ bytes: 2e8, leafBytes: 1e8, batches: 8999 }, false],
+    [{ bytes: 50_000, leafBytes: 10_000, runs: 1 }, true],
+    [{ bytes: 50_000, leafBytes: 9999, runs: 1 }, false],
+    [{ bytes: 49_999, leafBytes: 49_999, runs: 1 }, false],
+    [{ bytes: 20_000, leafBytes: 20_000, runs: 38 }, true],
+    [{ bytes: 20_000, leafBytes: 20_000, runs: 37 }, false],
+    [{ bytes: 2e8, leafBytes: 1e8, runs: 9000 }, true],
+    [{ bytes: 3e8, leafBytes: 1e8, runs: 9000 }, true],
+    [{ bytes: 2e8, leafBytes: 1e8, runs: 8999 }, false],
   ])("that removes %j rewrites the file: %s", (removal, expected) => {
-    expect(isRewriteCheaper(removal, buildJobs({ pages: removal.batches > 99 ? 600_000 : 100 }).size)).toBe(expected);
+    expect(isRewriteCheaper(removal, buildJobs({ pages: removal.runs > 99 ? 600_000 : 100 }).size)).toBe(expected);
   });
 
-  const large = { afterRowId: 6, removal: { bytes: 16_000, leafBytes: 16_000, batches: 1 } };
+  const large = { afterRowId: 6, removal: { bytes: 16_000, leafBytes: 16_000, runs: 1 } };
   it.each<[Partial<BackendSize>, number, Revision | undefined, string]>([
     [{}, 25_001, undefined, "rewrite"],
     [{}, 25_000, undefined, "compact"],

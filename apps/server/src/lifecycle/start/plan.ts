@@ -77,8 +77,7 @@ export type RefusalReason =
 
 export type Step = Readonly<
   { reason: string } & (
-    /** "convert" turns etcd's files into Quorate's. "lock" binds the listeners and locks the directory. */
-    | { kind: "convert" | "lock" }
+    | { kind: "convert" | "lock" } // "convert" turns etcd's files into Quorate's. "lock" binds the listeners and locks the directory.
     /**
      * Asks the peers whether this ID has voted or acknowledged anything that its WAL lacks. With `waits`, silent peers
      * get time to start.

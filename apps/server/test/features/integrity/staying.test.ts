@@ -269,7 +269,7 @@ describe("a corrupt member", () => {
     await restartCorrupted(harness, m1);
     await compact(harness, m1);
     await harness.cluster.advance(1000);
-    expect(conditionOf(harness, m1).corruption).not.toBe("");
+    expect(conditionOf(harness, m1)?.corruption).toMatch(/./);
   });
 
   it("counts as absent in the check of a removal while it is repaired", async () => {

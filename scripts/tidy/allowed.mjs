@@ -265,11 +265,6 @@ export const exceptions = [
     allowed: "setInterval",
     reason: "the idle store thread checks that its files exist; a clock of core cannot be used from another thread",
   },
-  ...["node:os", "node:process"].map((allowed) => ({
-    where: "packages/mvcc/src/body/mapping.ts",
-    allowed,
-    reason: "whether the page cache can hold the file decides only how fast it is read, in any thread",
-  })),
   {
     where: "packages/mvcc/src/backend/threads/thread-throttle.ts",
     allowed: "performance",

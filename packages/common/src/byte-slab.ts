@@ -8,6 +8,7 @@ export class ByteSlab {
   /** Above this a request gets a buffer of its own: it would waste what is left of the chunk. */
   readonly #sharedBytesMax: number;
   #chunk: ArrayBuffer | undefined;
+  /** The bytes of the current chunk that have been handed out. */
   #used = 0;
 
   constructor(chunkBytes = 65_536) {

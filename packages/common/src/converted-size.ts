@@ -4,7 +4,7 @@
  */
 export const conversionGrowthMax = 3;
 
-/** The smallest quota under which a converted database leaves a tenth for further writes. */
+/** The smallest backend quota of which a converted database of `bytes` leaves a tenth free for further writes. */
 export function quotaForConverted(bytes: number): number {
   return Math.ceil(bytes / 0.9);
 }

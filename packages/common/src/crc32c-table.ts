@@ -1,5 +1,6 @@
 // CRC-32C for short inputs, for which a call into native code costs more than it saves.
 
+/** The number of input bytes for each step, each of which has a table of its own ("slicing-by-8"). */
 const slices = 8;
 
 /** Tables for eight bytes at a time. @see Kounavis and Berry, A Systematic Approach to Building High Performance CRC Generators, 2005. */

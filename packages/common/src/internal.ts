@@ -53,11 +53,13 @@ export { openTunnel } from "./net/proxy-tunnel.js";
 export { sniNameOf, authorityOf, serverNameOf } from "./net/server-address.js";
 export { lookUpService } from "./net/service-lookup.js";
 export { isNoSpace } from "./no-space.js";
+// `Pacing` inserts pauses between the steps of background work.
 export { Pacing, pauseMsAfter } from "./pacing.js";
 export type { OriginChecker, SnapshotSink } from "./peer-network.js";
 export { normalizedPem } from "./pem.js";
 export { productVersion } from "./product-version.js";
 export { RejectionLog } from "./rejection-log.js";
+// `reloading` loads credentials again when they are used, at most once a second.
 export { reloading } from "./reloading.js";
 export { readRereadable } from "./rereadable.js";
 export { RpcConventions } from "./rpc-conventions.js";

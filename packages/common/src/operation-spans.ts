@@ -2,7 +2,7 @@
 import { context, type Span, type SpanOptions, SpanStatusCode, type Tracer, trace } from "@opentelemetry/api";
 import { productVersion } from "./product-version.js";
 
-/** The tracer of the application's SDK. It does nothing until one is registered. */
+/** The tracer of the application's OpenTelemetry SDK. It does nothing until an SDK is registered. */
 export function globalTracer(packageName: string): Tracer {
   return trace.getTracer(packageName, productVersion);
 }

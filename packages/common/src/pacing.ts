@@ -40,6 +40,7 @@ export class Pacing {
   #baselineSyncMs = 0;
   #baselineSamples = 0;
   #workedAtMs = Number.NEGATIVE_INFINITY;
+  /** The start of the current window, and the total duration of the slow syncs in it. */
   #window = { fromMs: Number.NEGATIVE_INFINITY, slowMs: 0 };
   #speedUpTimer: Timer | undefined;
 

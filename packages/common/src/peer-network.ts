@@ -96,6 +96,7 @@ export interface OriginChecker {
    * Reports a call that is rejected because it is for another cluster or member, or comes from a removed member.
    * @returns a rejection of the caller's origin, if that should be sent as the reason instead.
    */
+  // `claim` is the caller's origin statement.
   mismatch?(
     call: Readonly<{ from: MemberId; to: MemberId; isSameCluster: boolean; claim: string | undefined }>,
   ): string | undefined;

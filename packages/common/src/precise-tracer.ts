@@ -4,8 +4,8 @@ import type { Clock } from "./clock.js";
 type WallClock = Pick<Clock, "wallMs">;
 
 /**
- * A tracer whose spans take their times from `clock`. The SDK starts spans at `Date.now()`, a whole millisecond,
- * which puts the steps of a fast request in the wrong order.
+ * A tracer whose spans take their times from `clock`. OpenTelemetry's SDK starts spans at `Date.now()`, a whole
+ * millisecond, which puts the steps of a fast request in the wrong order.
  */
 export function preciseTracer(tracer: Tracer, clock: WallClock): Tracer {
   const precise: Tracer = Object.create(tracer);

@@ -1,6 +1,7 @@
 import process from "node:process";
 
 const pipesMax = 64;
+/** The content of each pipe that has been read, with the least recently used one first. */
 const pipes = new Map<string, Uint8Array>();
 
 /**

@@ -13,6 +13,7 @@ export class RpcConventions {
     this.#isOptedIn = /(^|,)\s*rpc(\/dup)?\s*(,|$)/.test(environment.OTEL_SEMCONV_STABILITY_OPT_IN ?? "");
   }
 
+  /** The span attributes that identify the called method. */
   call(service: string, method: string): Record<string, string> {
     return {
       "rpc.system.name": "grpc",
@@ -22,6 +23,7 @@ export class RpcConventions {
     };
   }
 
+  /** The span attributes for a call's gRPC status code. */
   status(code: number): Record<string, string | number> {
     return { "rpc.status_code": canonicalNameOf(code), "rpc.grpc.status_code": code };
   }

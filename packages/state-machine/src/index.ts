@@ -1,7 +1,9 @@
 export { isAuthField } from "./apply/apply-auth.js";
 export { applyConfChange, applyToMembership } from "./apply/apply-conf-change.js";
+// `hasKeys` says whether any key is attached to a lease.
 export { hasKeys } from "./apply/apply-lease.js";
 export { applyRequest } from "./apply/apply-request.js";
+// A `RetainedTxn` is a transaction that is kept until its response has been sent.
 export { RetainedTxn } from "./apply/retained-txn.js";
 export { countTxn } from "./apply/count-txn.js";
 export { openTxnSnapshot, planTxn, type TxnPlan } from "./apply/txn-plan.js";

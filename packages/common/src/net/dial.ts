@@ -79,6 +79,7 @@ export function firstConnected(
   if (only !== undefined && attempts.length === 1) return only(signal);
   return new Promise((resolve, reject) => {
     const raceAbort = new AbortController();
+    /** The attempts that have not been started yet. */
     const waiting = [...attempts];
     const errors: Error[] = [];
     let timer: NodeJS.Timeout | undefined;

@@ -2,6 +2,7 @@ import process from "node:process";
 import { canonicalAddress } from "./address.js";
 import { searchedNames } from "./service-lookup.js";
 
+/** Access to the system's files and to DNS, which tests replace. `query` returns the addresses of a name. */
 type Sources = Readonly<{ readFile(path: string): Promise<string>; query(name: string): Promise<readonly string[]> }>;
 
 const system: Sources = {

@@ -12,7 +12,10 @@ export type EndpointPolicyPorts<Endpoint> = Readonly<{
   probe(endpoint: Endpoint, kind: ProbeKind, signal: AbortSignal): Promise<EndpointFailure | undefined>;
 }>;
 
-/** Called, repeatedly, while an endpoint is avoided and another one serves. `isDown`: it is not merely slow. */
+/**
+ * Called repeatedly while an endpoint is avoided and another one serves. `isDown` is true if a probe of the endpoint
+ * has failed, and false if it may merely be slow.
+ */
 type Listener = (failure: EndpointFailure, isDown: boolean) => void;
 
 type Probe = {
@@ -27,6 +30,7 @@ type Probe = {
 /** What is known about one endpoint. */
 class EndpointHealth<Endpoint> {
   readonly endpoint: Endpoint;
+  /** One listener for each monitored call or stream on this endpoint. */
   readonly listeners = new Set<Listener>();
   state: "unknown" | "serving" | "avoided" = "unknown";
   failure: EndpointFailure | undefined;
@@ -38,7 +42,7 @@ class EndpointHealth<Endpoint> {
   probedAtMs = Number.NEGATIVE_INFINITY;
   failedProbes = 0;
   failedProbeStartMs = Number.NEGATIVE_INFINITY;
-  /** The durations of successful probes. */
+  /** The durations of the latest and of the fastest successful probe. */
   latestProbeMs = 0;
   fastestProbeMs: number | undefined;
 
@@ -54,6 +58,7 @@ const overdueBaseMs = 150;
 /** The minimum time between probes of an endpoint. While others serve, it doubles each time it is avoided again. */
 const probeGapMs = 250;
 const probeGapMaxMs = 8_000;
+/** An endpoint that is avoided again within this time adds to its `recentAvoidances`. */
 const avoidanceWindowMs = 30_000;
 /** Doubles with each failure, so that a slow network cannot fail all probes. */
 const probeTimeoutMs = 2_000;
@@ -218,6 +223,7 @@ export class EndpointPolicy<Endpoint> {
     this.#staggerTimer = this.#ports.clock.after(staggerMs, () => this.#connectNext());
   }
 
+  /** Probes this endpoint, or all of them if this one is not serving or its probe is overdue. */
   #check(health: EndpointHealth<Endpoint>, kind: ProbeKind): void {
     if (this.#rank(health) === 0) this.#probe(health, kind);
     else this.#probeAll();
@@ -306,6 +312,7 @@ export class EndpointPolicy<Endpoint> {
     health.avoidedAtMs = this.#ports.clock.monotonicMs();
   }
 
+  /** Tells the listeners of avoided endpoints, but only if a recent probe has confirmed that another one serves. */
   #notify(): void {
     const confirmed = this.#endpoints.filter(
       (health) => isServing(health) && health.probe === undefined && this.#elapsedMs(health.probedAtMs) <= monitorMs,

@@ -11,7 +11,9 @@ const systemLookupsMax = 2;
  * is started beside it.
  */
 const directLookupDelayMs = 100;
+/** The system lookups that wait for a free resolver thread or have had to, by host. */
 const queued = new Map<string, Promise<readonly string[]>>();
+/** The number of system lookups that are running or queued. */
 let systemLookups = 0;
 let lookupCache: LookupCache | undefined;
 

@@ -41,7 +41,7 @@ export function openTunnel(
     request.on("connect", ({ statusCode = 0, statusMessage = "" }, _socket, early) => {
       if (Math.floor(statusCode / 100) !== 2)
         return fail(`${statusCode} ${/^[ -~]{0,100}/.exec(statusMessage)}`.trim());
-      // An HTTP/2 server speaks first, so its bytes may have come with the proxy's.
+      // `early` holds the bytes that followed the proxy's response. They exist because an HTTP/2 server speaks first.
       if (early.length > 0) socket.unshift(early);
       resolve(socket);
     });

@@ -12,7 +12,7 @@ export type ServerAddress = Readonly<{ place: SocketPlace; isTls: boolean | unde
  * Parses an address in any form that etcd's Go client takes: `host:port`, `:port`, `[host]:port`, `http(s)://host:port`, and
  * `unix(s):` with none to three slashes. As there, a URL's user, path and query are ignored. gRPC's own names (`dns:///host:port`,
  * `passthrough:///host:port`, `unix-abstract:name`) are taken too.
- * @returns the address, or the reason why the text is none.
+ * @returns the address, or the reason why the text is not an address.
  */
 export function parseServerAddress(text: string, defaultPort: number): ServerAddress | string {
   const [, unix, slashes, path = ""] = /^(unixs?|unix-abstract):(\/\/)?(.*)$/is.exec(text) ?? [];

@@ -25,7 +25,10 @@ export async function lookUpService(name: string, environment: Environment = sys
   throw failure;
 }
 
-/** @see resolv.conf(5), `search`, `domain` and `ndots`. */
+/**
+ * The full names to query for `name`, in order, given the text of resolv.conf.
+ * @see resolv.conf(5), `search`, `domain` and `ndots`.
+ */
 export function searchedNames(name: string, config: string): readonly string[] {
   if (name.endsWith(".")) return [name];
   const domains = [...config.matchAll(/^(?:search|domain)[ \t]+(.*)$/gm)].at(-1)?.[1]?.split(/\s+/) ?? [];

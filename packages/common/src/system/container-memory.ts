@@ -62,10 +62,10 @@ export function containerMemory(read: ReadText = readText, machineBytes = totalm
       const limitBytes = ownGroup === undefined ? 0 : hardLimitOf(ownGroup);
       if (ownGroup === undefined || !(limitBytes > 0 && limitBytes < machineBytes)) return Number.POSITIVE_INFINITY;
       const stat = read(`${ownGroup.directory}/memory.stat`) ?? "";
-      // The group's figure lags, so the difference is not zero even for a process that is alone.
+      // The cgroup's usage figure lags, so subtracting `ownBytes` would leave a remainder even with no other process.
       const isAlone = processes().length <= 1;
       const total = (name: string): number => field(stat, ownGroup.isV2 ? name : `total_${name}`);
-      // These lists hold anonymous memory and files in memory, but not what a process has freed lazily.
+      // The kernel's LRU lists below hold anonymous memory and in-memory files, but not lazily freed pages.
       // Locked pages, ramfs and a tmpfs with `noswap`, which Kubernetes mounts, are on the list "unevictable".
       const usedBytes = total("active_anon") + total("inactive_anon") + total("unevictable");
       const fileBytes = Math.max(total("shmem"), total("unevictable"));

@@ -17,7 +17,7 @@ export function tryExitAtOnce(code: number, moduleUrl: string): void {
 
 /** As `process.exit`, which would wait for a running DNS lookup until a dead name server has timed out. */
 export function exitDespiteLookups(code: number, moduleUrl: string): never {
-  // As the last listener, so that the others run.
+  // The listener is added last, so that the other exit listeners run before it.
   if (isSystemLookupRunning()) process.once("exit", () => tryExitAtOnce(code, moduleUrl));
   process.exit(code);
 }

@@ -54,7 +54,7 @@ async function findDataInBackground(uid: number, path: string): Promise<Stats | 
   return undefined;
 }
 
-/** The permission bits of the group and of others, as far as these can write the file. */
+/** The mask of the permission bits of the group and of others, each included only if it may write the file. */
 const otherWritersOf = ({ mode }: Stats): number =>
   (mode & constants.S_IWGRP ? 0o070 : 0) | (mode & constants.S_IWOTH ? 0o007 : 0);
 
@@ -138,6 +138,7 @@ export function copyOwnerAndMode(path: string, replaced: string): void {
   ifPermitted(() => changeOwner(path, created, reference));
 }
 
+/** Changes the owner, and restores the one of `before` if this process can then no longer use the file. */
 function changeOwner(path: string, before: Stats, { uid, gid }: Stats): void {
   lchownSync(path, uid, gid);
   try {

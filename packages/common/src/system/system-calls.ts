@@ -30,6 +30,7 @@ class MissingCall extends Error {
 }
 
 const unavailableCodes: readonly unknown[] = ["EINVAL", "ENOSYS", "ENOTSUP", "EPERM", "ESPIPE"];
+/** The C library as each caller has loaded it, by `moduleUrl`. */
 const loaded = new Map<string, SystemCalls>();
 
 /** Whether an error says that a call cannot be made here, rather than that it has failed. */

@@ -47,6 +47,7 @@ export async function connectTls(
   { place, tls }: { place: SocketPlace; tls: ClientTls },
   signal: AbortSignal,
 ): Promise<TLSSocket> {
+  // `place` is the server's address: a host and port, or the path of a Unix socket.
   const { context, authorities, separated, verifiesServer, serverName, checkServer, protocol = "h2" } = tls;
   plainSocket.on("error", () => {}); // It is reported below.
   const verify = verifiesServer && authorities !== undefined ? await loadPeerVerifier() : undefined;

@@ -52,7 +52,8 @@ const reader = new ChainReader();
 const chainsBySocket = new WeakMap<TLSSocket, Chain>();
 
 /**
- * The certificates that the other end sent, in its order. A resumed session has only the first, and a client's none.
+ * The certificates that the other end sent, in its order. In a resumed session, a server has only the first of them,
+ * and a client has none.
  * @param restored the chain of the session that this connection resumes. Later calls return it too.
  */
 export function presentedCertificates(socket: TLSSocket, restored?: Chain): Chain {

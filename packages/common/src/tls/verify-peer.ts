@@ -33,6 +33,7 @@ export function authoritiesOf({ ca, allowPartialTrustChain, crl, pfx }: SecureCo
 
 /** What is known of the other end after a handshake. */
 export type PeerIdentity = Readonly<{
+  /** The certificates that the other end sent, with its own one first. */
   presented: readonly X509Certificate[];
   /** Whether OpenSSL, and for a server Node's check of the name, accepted the certificate. */
   isAuthorized: boolean;

@@ -152,7 +152,10 @@ export function applyCompaction(state: MemberState, request: CompactionRequest, 
   return { kind: "done", response: builder.raw(headerAt(state, committed.revision, context.term)).take(), committed };
 }
 
-/** Applies the writes of an entry, however many keys they change. */
+/**
+ * Applies the writes of an entry, however many keys they change. The store writes a large entry in parts, and reports
+ * each to `onPart`. The result has the commit and, in `counts`, the number of keys that each write has changed.
+ */
 export function write(state: MemberState, writes: readonly Write[], context: ApplyContext): WaitingSteps<Written> {
   const { index, term, trace: link, onPart } = context;
   return state.mvcc.write({ index, term }, writes, { link, onPart });

@@ -35,6 +35,7 @@ export function* applyLeaseRevoke(
   context: ApplyContext,
 ): WaitingSteps<Outcome> {
   const id = request.ID as LeaseId;
+  // `counts` has the number of keys that each write has changed. The first write deletes the lease's keys.
   const written = state.lessor.has(id) ? yield* write(state, revocationWrites(id), context) : undefined;
   return catchLeaseError(() => {
     revoke(state, id, written?.counts[0] ?? 0, context); // refuses a lease that is unknown
@@ -71,6 +72,7 @@ export function* applyLeaseWork(state: MemberState, work: LeaseWork, context: Ap
   return { kind: "done", response: emptyBytes, committed };
 }
 
+/** Converts the batch from its wire form. `seenIndex` is the leader's applied index when it made the batch. */
 function entryOf({ expired, checkpoints, term, seenIndex }: LeaseWork): LeaseEntry {
   return {
     expired: expired as readonly bigint[] as readonly LeaseId[],

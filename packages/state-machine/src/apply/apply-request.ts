@@ -59,6 +59,7 @@ export function applyRequest(
     return reject({ code: "server/corrupt" });
   }
   const hasSpace = !checksAlarms || !state.alarms.isActive(AlarmType.NOSPACE);
+  // `view` locates the request within the entry's `data`, and its `field` is the kind of request.
   const { start, end } = view;
   const checksPermissions = state.auth.isEnabled && context.waived?.permissions !== true;
   switch (view.field) {

@@ -8,6 +8,7 @@ import { planTxn, sizeOfTxn, type TxnPlan } from "./txn-plan.js";
  * decoded request with its encoding, which takes about a thirtieth of the memory.
  */
 export class RetainedTxn {
+  /** A read view of the store before the transaction. Writes can be replayed on it without changing the store. */
   readonly snapshot: Snapshot;
   /** The number of operations and comparisons, in both branches and at all depths. */
   readonly operations: number;

@@ -16,7 +16,7 @@ export type TxnPlan = Readonly<{ succeeded: boolean; compared: number; steps: re
 /** One operation of the branch taken; a nested transaction has its own plan. */
 export type TxnStep = Readonly<{ operation: RequestOp; nested: TxnPlan | undefined }>;
 
-/** The state before a transaction, with the older revisions that its ranges may name. */
+/** Opens a read view of the state before a transaction, including the older revisions that its ranges ask for. */
 export function openTxnSnapshot(mvcc: Mvcc, request: TxnRequest, memory: ReadMemory | undefined): Snapshot {
   const oldest = Math.max(
     Math.min(oldestRequestedRevision(request), mvcc.revision),

@@ -148,7 +148,7 @@ class TxnResponseWriter {
     return writeDeleteResponse(this.#out, snapshot, request, deleted);
   }
 
-  /** @returns how many keys it has changed. */
+  /** Notes the next write for replay on the snapshot. @returns how many keys that write has changed. */
   #recordWrite(request: PutRequest | DeleteRangeRequest): number {
     const count = this.#txn.counts[this.#writeCount++] as number;
     this.#pendingWrites.push(request);
@@ -160,7 +160,7 @@ class TxnResponseWriter {
   #updatedSnapshot(): Snapshot {
     const { snapshot, counts } = this.#txn;
     if (this.#pendingWrites.length === 0) return snapshot;
-    // After the last write, the store itself has the state, and has it in its caches.
+    // After the last write, the store's next revision is exactly this state, and is cached, so nothing is replayed.
     if (this.#writeCount === counts.length && this.#hasChanged) {
       this.#pendingWrites = [];
       snapshot.readNextRevision();

@@ -5,6 +5,7 @@ import type { ApplyContext, MemberState } from "../state/replicated-state.js";
 /**
  * Runs a permission check, under an `auth.permission` span when the request is sampled. The check's
  * arguments are passed separately, so that callers build no closure for the other requests.
+ * @param subject what `check` examines: a request or a lease ID.
  */
 export function checkPermission<State extends Pick<MemberState, "authSpans">, Subject>(
   state: State,

@@ -21,6 +21,7 @@ export function findOverlap(operations: readonly RequestOp[]): ServerErrorDetail
   return writeSetOf(operations) === undefined ? { code: "server/duplicate-key" } : undefined;
 }
 
+/** @returns undefined if two of the writes overlap. */
 function writeSetOf(operations: readonly RequestOp[]): WriteSet | undefined {
   const writeSet: WriteSet = { puts: new Set(), deletions: deletedSpansOf(operations) };
   for (const { request } of operations) {
@@ -36,6 +37,7 @@ function writeSetOf(operations: readonly RequestOp[]): WriteSet | undefined {
   return writeSet;
 }
 
+/** Adds the writes of both branches of a nested transaction. @returns false if it finds an overlap. */
 function addNested(into: WriteSet, success: readonly RequestOp[], failure: readonly RequestOp[]): boolean {
   const first = writeSetOf(success);
   const second = writeSetOf(failure);

@@ -4,6 +4,7 @@ import type { AlgorithmIdentifier, SubjectPublicKeyInfo } from "@peculiar/asn1-x
 /** "other": Go does not know the algorithm, so only OpenSSL can vouch for its strength. */
 export type SignatureClass = "supported" | "insecure" | "other";
 
+// Object identifiers of signature algorithms. `rsa` and `ecdsa` are the prefixes of their families.
 const rsa = "1.2.840.113549.1.1";
 const ecdsa = "1.2.840.10045.4";
 const ed25519 = "1.3.101.112";

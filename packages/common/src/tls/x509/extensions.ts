@@ -20,14 +20,15 @@ export type Extensions = Readonly<{
   maySignHandshakes: boolean;
   /** The extended key usages. */
   purposes: readonly string[] | undefined;
+  /** The subject alternative names. */
   names: Names;
   /** The exact bytes of the subjectAltName extension, in hexadecimal. */
   rawNames: string | undefined;
   constraints: NameConstraints | undefined;
   policies: Policies;
-  /** An extension that Go's parser refuses. */
+  /** The object identifier of the first extension that Go's parser refuses. */
   malformed: string | undefined;
-  /** A critical extension that Go does not process. */
+  /** The object identifier of the first critical extension that Go does not process. */
   unhandled: string | undefined;
 }>;
 
@@ -113,6 +114,7 @@ export function readExtensions(extensions: readonly Extension[]): Extensions {
   };
 
   const names = readNames(childrenOf(ids.altNames));
+  // The tag 0xa0 selects the permitted subtrees of the name constraints, and 0xa1 the excluded ones.
   const subtrees = (tag: number): readonly Element[] =>
     childrenOf(ids.nameConstraints)
       .filter((side) => side.tag === tag)

@@ -12,6 +12,7 @@ export function incompatibilitiesOf(
   certificates: readonly X509Certificate[],
   use: "server" | "client" | "authorities",
 ): Incompatibility[] {
+  /** Maps each reason to its `isCertain`. */
   const found = new Map<string, boolean>();
   const add = (reason: string | undefined, isCertain: boolean): unknown => reason && found.set(reason, isCertain);
   for (const [index, certificate] of certificates.entries()) {

@@ -15,6 +15,7 @@ const anyPolicy = "551d2000";
  * @param path from the top, without the trust anchor.
  */
 export function satisfiesPolicies(path: readonly Readonly<{ policies: Policies; isSelfIssued: boolean }>[]): boolean {
+  /** The policies that the next certificate may assert: the expected_policy_sets of the tree's deepest level. */
   let expected = new Set([anyPolicy]);
   // The RFC's counters explicit_policy, policy_mapping and inhibit_anyPolicy.
   let [explicit, mapping, any] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];

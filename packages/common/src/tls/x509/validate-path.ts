@@ -53,6 +53,7 @@ function* signedPaths(leaf: X509Certificate, options: PathOptions): Generator<re
   const distinct = new Map(options.intermediates.map((one) => [one.fingerprint256, one]));
   const intermediates = [...distinct.values()].filter(({ fingerprint256 }) => !trusted.has(fingerprint256));
   const signatures = new Map<string, boolean>();
+  /** The number of descents to an intermediate so far, which `pathStepsMax` limits. */
   let steps = 0;
 
   function isSignedBy(child: X509Certificate, parent: X509Certificate): boolean {

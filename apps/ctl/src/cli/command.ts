@@ -42,7 +42,7 @@ export interface CommandContext<F extends FlagTable> {
    * @throws CommandFailure if `forms` lacks that format.
    */
   print(forms: Forms): void;
-  /** Prints text regardless of --write-out. */
+  /** Prints text regardless of --write-out. `page` buffers the text for standard output. */
   printText(write: (page: OutputWriter) => void): void;
   /** A line on standard error. */
   warn(line: string): void;

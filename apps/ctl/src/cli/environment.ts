@@ -28,6 +28,7 @@ export function applyEnvironment(
   commandVariables: readonly string[],
   world: World,
 ): void {
+  // The variables that were recognized. Any other variable with the prefix causes a warning.
   const used = new Set(commandVariables);
   for (const name of Object.keys(table).sort()) {
     const variable = variableOf(name);

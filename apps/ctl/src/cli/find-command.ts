@@ -101,6 +101,6 @@ function unknownCommand(path: readonly Command[], word: string): CommandFailure 
 const editDistanceMax = 2;
 
 function isSimilar(word: string, name: string): boolean {
-  // A name as short as "du" would be near every short word.
+  // A name as short as "du" is within the edit distance of every short word, so it matches only by prefix.
   return name.startsWith(word) || (name.length > editDistanceMax && distance(word, name) <= editDistanceMax);
 }

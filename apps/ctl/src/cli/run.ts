@@ -64,6 +64,7 @@ async function runFound(found: FoundCommand, world: World): Promise<number> {
   }
 }
 
+/** Prints the error that ended a command on standard error. @returns the exit code. */
 function report(
   error: unknown,
   found: FoundCommand | undefined,

@@ -18,14 +18,14 @@ export function requireMemory(world: World, bytes: number): void {
   );
 }
 
+/** The memory that is left in a container shared with a member, or infinity. `world` is the process's I/O interface. */
 export function availableMemoryBytes(world: World): number {
   return world.availableMemoryBytes?.() ?? Number.POSITIVE_INFINITY;
 }
 
 /**
  * The largest response that fits into the container. One copy of it is in memory, and a reserve is left for the member
- * that sends
- * it and for printing.
+ * that sends it and for printing.
  */
 export function responseBytesMax(world: World): number {
   const spare = availableMemoryBytes(world);

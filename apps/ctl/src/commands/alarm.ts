@@ -23,6 +23,7 @@ const alarmDisarm = defineCommand({
     const { timeoutMs } = context;
     if (context.args.length > 0) throw badArguments("alarm disarm command accepts no arguments");
     const session = await context.connect();
+    // All requests share one timeout. `world` is the process's I/O interface, which includes the clock.
     const deadlineMs = context.world.clock.nowMs() + timeoutMs;
     const request = { action: AlarmRequest_AlarmAction.GET };
     const { alarms } = await session.call(rpcs.alarmList, request, { timeoutMs });
@@ -45,6 +46,7 @@ export const alarm = defineCommand({
   commands: [alarmDisarm, alarmList],
 });
 
+/** Returns a printer of the response for each --write-out format. */
 function formsOf(response: AlarmResponse): Forms {
   return {
     simple(page) {

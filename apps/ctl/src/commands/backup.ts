@@ -112,6 +112,7 @@ function statusRowsOf(name: string, backup: BackupCondition): [string, string][]
   if (backup.oldestRevision !== 0n) {
     statusRows.push(["Oldest", `revision ${backup.oldestRevision} at ${timeOf(backup.oldestTimeUs)}`]);
   }
+  // A gap is a span of revisions that the archive lacks.
   const end = gapBeforeRevision === 0n ? "the next base" : `revision ${gapBeforeRevision}`;
   if (gapAfterRevision !== 0n) statusRows.push(["Gap", `between revision ${gapAfterRevision} and ${end}`]);
   const result = backup.verificationFailure === "" ? "passed" : `failed: ${backup.verificationFailure}`;
@@ -125,6 +126,7 @@ function stateOf({ silent, backup }: MemberCondition): string {
   return `${backup.uploader ? "uploading" : "standby"}${backup.error === "" ? "" : `, failing: ${backup.error}`}`;
 }
 
+/** Returns a printer of the response for each --write-out format. */
 function formsOf(response: BackupResponse): Forms {
   const uploader = uploaderOf(response);
   const rows = [

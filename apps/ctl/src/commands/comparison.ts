@@ -58,6 +58,7 @@ const results = new Map<string, number>([
   ["<", Result.LESS],
 ]);
 
+/** The operand of a comparison, tagged with its kind. A parser returns undefined for a malformed operand. */
 type Union = Compare["targetUnion"];
 type TargetParser = { readonly target: number; readonly read: (text: string) => Union };
 

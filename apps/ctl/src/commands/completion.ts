@@ -39,6 +39,7 @@ function usage(message: string): CommandFailure {
   return new CommandFailure(ExitCode.Error, message, { display: "usage" });
 }
 
+/** Generates the completion script for one shell. */
 type Writer = (program: string, words: Completions) => string;
 
 const shells: Readonly<Record<string, Writer>> = { bash, zsh, fish, powershell };
@@ -63,6 +64,7 @@ function cases(words: Completions): string {
 /**
  * Generates shell code that finds the current command from the typed words, and sets `choices` to its completions. As
  * in etcdctl, flags are offered only after a dash, so the shell offers files where no subcommand can follow.
+ * `typed` and `current` are the shell's expressions for the preceding words and for the word being completed.
  */
 function findChoices(
   program: string,

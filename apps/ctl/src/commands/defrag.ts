@@ -18,6 +18,7 @@ export const defrag = defineCommand({
   async run(context) {
     if (context.flags["data-dir"] !== "") return runOffline(context, { commandPath: ["defrag"], flags: ["data-dir"] });
     const session = await connectToSelectedEndpoints(context);
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { clock } = context.world;
     let failures = 0;
     for (const endpoint of session.endpoints) {

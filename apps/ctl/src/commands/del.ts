@@ -37,6 +37,7 @@ export const del = defineCommand({
 
 /**
  * Builds the request. For a range end without --range, it warns and waits two seconds so that the user can interrupt.
+ * @param world the process's I/O interface, for the warning and the timer.
  * @throws CommandFailure, exit code 128
  */
 export async function buildDeleteRequest(

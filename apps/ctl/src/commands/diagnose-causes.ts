@@ -11,7 +11,7 @@ export type EndpointFinding = Readonly<{ finding: Finding; member: bigint | unde
 
 const severityNames = new Map(Object.entries(Severity).map(([name, value]) => [value as number, name]));
 
-/** A diagnosis that the client has made itself, because no member responds, has no analysis. */
+/** Returns the analyzed causes. If no member responded, there is no analysis, and each finding is its own cause. */
 export function causesOf({ analysis, findings }: DiagnoseResponse): Cause[] {
   if (analysis === undefined) return findings.map(standaloneCause);
   return analysis.causes.filter((cause): cause is Cause => cause.finding !== undefined);
@@ -35,6 +35,7 @@ export function withFindings(
       ({ finding: { kind, memberIds } }) =>
         /^(member-away|cut-link|slow-link|repairing|cpu-)/.test(kind) && memberIds.some((id) => id === member),
     );
+  // The endpoint findings that follow from `cause`. With undefined, those that have no known cause.
   const explainedBy = (cause: Cause | undefined): Finding[] =>
     endpoints.filter((one) => causeOf(one) === cause).map(({ finding }) => finding);
   const causes = [

@@ -24,6 +24,7 @@ export function groupByStore(views: readonly View[]): View[][] {
  */
 export function conditionsToRelay(views: readonly View[]): MemberCondition[] {
   const known = new Map(views.flatMap(respondingMembersOf).map((member) => [member.memberId, member]));
+  // A `silent` member is one that did not respond to the member that made the diagnosis.
   const isLacking = views[0]?.response.members.some(({ silent, memberId }) => silent && known.has(memberId));
   return isLacking === true ? [...known.values()] : [];
 }
@@ -46,6 +47,7 @@ export function findDifferentStores(groups: readonly (readonly View[])[]): Findi
   ];
 }
 
+/** Orders views from the most complete: with a quorum, then with more responding members, then with a later term. */
 function compare(a: View, b: View): number {
   const termOf = ({ response }: View): number => Number(response.members[0]?.raftTerm ?? 0);
   return (

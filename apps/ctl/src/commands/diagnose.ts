@@ -64,11 +64,12 @@ Otherwise it succeeds whatever it finds, unless --check is given.`,
 });
 
 /**
- * Queries all endpoints, and has the member with the most complete view analyze their reports. @throws if none
- * responds.
+ * Queries all endpoints, and has the member with the most complete view analyze their reports.
+ * @throws ClientError if no endpoint responds.
  */
 async function diagnoseAll(session: Session, timeoutMs: number): Promise<DiagnoseResponse> {
-  // Retries would delay the result for a stopped member. They can be disabled only for writes, so declare this as one.
+  // Retries would delay the result if a member is stopped. Only writes can opt out of them, so the call is declared a
+  // write.
   const rpc = session.endpoints.length > 1 ? ({ ...rpcs.diagnose, effect: "write" } as const) : rpcs.diagnose;
   const requestDiagnosis = (endpoint: string, request: DiagnoseRequest, signal?: AbortSignal) =>
     session.call(rpc, request, { endpoint, timeoutMs, signal, retryWrites: "never", isQuiet: true }).then(
@@ -78,14 +79,15 @@ async function diagnoseAll(session: Session, timeoutMs: number): Promise<Diagnos
         throw error;
       },
     );
+  // Resolves when a diagnosis arrives that covers a quorum of the members.
   const quorum = Promise.withResolvers<void>();
   const leaderless = new Set<string>();
   const results = await Promise.all(
     [...new Set(session.endpoints)].sort().map(async (endpoint) => {
       const cancellation = new AbortController();
       void quorum.promise.then(() => abortIfUnresponsive(session, endpoint, cancellation));
-      // A partitioned member blocks a call whose token it has not seen. It checks for a leader before that, so a probe
-      // still shows that it has none.
+      // A partitioned member blocks a call with an auth token that it has not seen. It checks for a leader before it
+      // checks the token, so a probe still reveals that it has no leader.
       void quorum.promise.then(async () => {
         if (cancellation.signal.aborted) return;
         const [probe] = await probeEndpoints({ client: session.client, endpoints: [endpoint] }, livenessTimeoutMs);
@@ -147,6 +149,7 @@ async function abortIfUnresponsive(
   });
 }
 
+/** Returns a printer of the response for each --write-out format. */
 function formsOf(response: DiagnoseResponse): Forms {
   const { findings, members } = response;
   return {

@@ -47,6 +47,7 @@ function readVersion(args: readonly string[]): string {
   return version;
 }
 
+/** Sends a Downgrade request. @returns a printer of the response for each --write-out format. */
 async function request(
   context: CommandContext<FlagTable>,
   action: keyof typeof actions,

@@ -31,6 +31,7 @@ export function duRequest(prefix: string, flags: FlagValues<typeof duFlags>): Di
   };
 }
 
+/** Returns a printer of the report for each --write-out format. */
 export function duForms(report: DiskUsageReport): Forms {
   return {
     simple: (page) => printReport(page, report),

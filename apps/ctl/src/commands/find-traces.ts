@@ -49,6 +49,8 @@ export async function listTraces(
   const mayBeIncomplete =
     first instanceof ClientError ? first.status === StatusCode.NotFound : first.silentMembers.length > 0;
   if (session.endpoints.length < 2 || !mayBeIncomplete) return orThrow(first);
+  // `after` is the paging cursor, a trace ID. The lists are fetched from their start, and paged after the merge. `base`
+  // is the list that one member has collected from its peers.
   const fullRequest = { ...request, after: "", limit: BigInt(limitMax) };
   const options = { timeoutMs: Math.min(timeoutMs, localTracesTimeoutMs), isQuiet: true };
   const [base, ...localLists] = await Promise.all([

@@ -53,6 +53,7 @@ export const get = defineCommand({
     const { timeoutMs, flags } = context;
     const request = buildRangeRequest(context.args, flags);
     const session = await context.connect();
+    // `answer` is the codec of the response. The lazy codec decodes each pair only when it is printed.
     const response = flags.stream
       ? await readStream(session, request)
       : await session.call({ ...rpcs.range, answer: lazyRangeCodec }, request, { timeoutMs });

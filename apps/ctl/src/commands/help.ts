@@ -13,6 +13,7 @@ export function helpCommand(root: () => Command): Command {
     group: "Utility commands",
     async run(context) {
       const path = [root()];
+      // `world` is the process's I/O interface, which tells whether the output is a terminal.
       const { world } = context;
       const heading = (text: string) => styled(text, "bold", world.stdout, world);
       for (const word of context.args) {

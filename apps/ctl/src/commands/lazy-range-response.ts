@@ -6,6 +6,7 @@ import { wireFields } from "../connection/wire-fields.js";
  */
 export type LazyRangeResponse = Omit<RangeResponse, "kvs"> & { readonly kvs: Iterable<KeyValue> };
 
+// The protobuf field numbers of `RangeResponse.kvs` and `RangeStreamResponse.range_response`.
 const kvsField = 2;
 const rangeResponseField = 1;
 
@@ -19,6 +20,7 @@ export const lazyRangeChunkCodec = decodeOnlyCodec(RangeStreamResponse, (bytes) 
 
 /** Joins the chunks of a streamed response into one response. */
 export function joinRangeChunks(chunks: readonly LazyRangeResponse[]): LazyRangeResponse {
+  // Only an array can be empty, because a chunk with pairs has a lazy iterable.
   const filled = chunks.filter(({ kvs }) => !Array.isArray(kvs) || kvs.length > 0);
   function* pairs(): Generator<KeyValue> {
     for (const { kvs } of filled) yield* kvs;

@@ -44,6 +44,7 @@ export const makeMirror = defineCommand({
     const { flags, args } = context;
     const [destination = ""] = args;
     if (args.length !== 1) throw badArguments("make-mirror takes one destination argument");
+    // `world` is the process's I/O interface, which prompts for the password.
     const login = await readDestinationLogin(flags, context.world);
     const from = await context.connect();
     const to = await context.connectTo({ ...destinationOf(destination, flags), ...login });
@@ -114,7 +115,9 @@ class Mirror {
     return this.#copied;
   }
 
-  /** Does not return. @throws ClientError, CommandFailure */
+  /**
+   * Copies the keys, unless --rev is given, and then each change until an error. @throws ClientError, CommandFailure
+   */
   async run(): Promise<void> {
     const start = this.#startRevision > 1n ? this.#startRevision : (await this.#copyAll()) + 1n;
     const watch = this.#from.client.bytes.watch(prefix(this.#prefix), { startRevision: start });
@@ -160,6 +163,7 @@ class Mirror {
     await this.#commit(operations);
   }
 
+  /** Writes the operations in one transaction. @returns an empty list for the operations of the next one. */
   async #commit(success: RequestOp[]): Promise<RequestOp[]> {
     if (success.length > 0) {
       await this.#call(this.#to, rpcs.txn, { success });

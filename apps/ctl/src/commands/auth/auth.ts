@@ -14,6 +14,7 @@ const enable = defineCommand({
     const { timeoutMs } = context;
     requireNoArguments(context.args, "enable");
     const session = await context.connect();
+    // All requests share one timeout. `world` is the process's I/O interface, which includes the clock.
     const deadlineMs = context.world.clock.nowMs() + timeoutMs;
     const remainingTime = () => ({ timeoutMs: deadlineMs - context.world.clock.nowMs() });
     while (!(await tryEnable(session, remainingTime))) {

@@ -20,6 +20,7 @@ import {
   writeTimeoutMs,
 } from "./load.js";
 
+/** The size of a workload: how many keys are written, and by how many concurrent clients. */
 type Plan = { readonly keys: number; readonly clients: number };
 
 const plans: Readonly<Record<LoadName, Plan>> = {
@@ -54,6 +55,7 @@ export const checkDataScale = defineCommand({
     print(
       `Start data scale check for work load [${plan.keys} key-value pairs, ${pairBytes} bytes per key-value, ${plan.clients} concurrent clients].`,
     );
+    // `after` is the member's resident memory after the writes. `world` is the process's I/O interface.
     const { stats, after } = await untilInterrupted(context.world, async (interrupted) => {
       const written = await writeAll(session, { plan, prefix }, interrupted, context.world);
       const result = { stats: written, after: await residentBytes(session, context) };

@@ -53,8 +53,8 @@ export function keysUnder(prefix: string): WireRange {
 }
 
 /**
- * Requires the prefix to be empty, because the check ends by deleting all keys under it. @throws CommandFailure, exit
- * code 3
+ * Requires the prefix to be empty, because the check ends by deleting all keys under it.
+ * @throws CommandFailure with `hint` as its message, exit code 3
  */
 export async function requireNoKeys(session: Session, prefix: string, hint: string): Promise<void> {
   const { kvs } = await session.call(rpcs.range, { ...keysUnder(prefix), limit: 1n });
@@ -66,6 +66,7 @@ export class RequestStats {
   readonly #errors = new Map<string, number>();
   #count = 0;
   #sumSeconds = 0;
+  // The sum of the squared latencies, from which the standard deviation is computed.
   #squaresSeconds = 0;
   #slowestSeconds = 0;
 

@@ -49,6 +49,7 @@ export const checkPerf = defineCommand({
       prefix,
       `prefix "${prefix}" has keys. Delete with 'etcdctl del --prefix ${prefix}' first`,
     );
+    // `seconds` is how long the writes took. `world` is the process's I/O interface.
     const { stats, seconds } = await untilInterrupted(context.world, async (interrupted) => {
       const result = await writeSteadily(session, { plan, prefix }, interrupted, context.world);
       await cleanUp(session, keysUnder(prefix), context);
@@ -77,6 +78,7 @@ async function writeSteadily(
   const progress = new Progress(world);
   let sent = 0;
   while (elapsedSeconds() < plan.seconds && !interrupted.aborted) {
+    // The number of writes that should have been sent by now.
     const due = Math.floor(elapsedSeconds() * plan.writesPerSecond);
     for (; sent < due && running.size < plan.clients; sent += 1) {
       const key = randomKey(prefix);

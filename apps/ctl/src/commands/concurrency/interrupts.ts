@@ -6,6 +6,7 @@ import type { World } from "../../world.js";
 /**
  * Runs `run` with a signal that the first SIGINT or SIGTERM aborts, so that it can shut down gracefully. A second
  * signal ends the program, in case the shutdown is waiting for a member that is down.
+ * @param world the process's I/O interface, which delivers the signals.
  */
 export async function untilInterrupted<T>(world: World, run: (interrupted: AbortSignal) => Promise<T>): Promise<T> {
   const interrupted = new AbortController();

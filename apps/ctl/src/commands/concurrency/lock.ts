@@ -40,6 +40,7 @@ SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command, and the proces
     }
     const ttlSeconds = readTtl(context);
     const session = await context.connect();
+    // `world`, the process's I/O interface, delivers signals and starts the command.
     return untilInterrupted(context.world, async (interrupted) => {
       const heldLock = await session.client
         .lock(argumentBytes(name), { ttlSeconds, signal: interrupted })

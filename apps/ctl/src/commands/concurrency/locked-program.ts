@@ -22,6 +22,7 @@ export async function runLockedProgram(
   { env, lost, warn }: Options,
   world: World,
 ): Promise<ChildEnd> {
+  // A job is the command with every process that it starts. `world` is this process's I/O interface.
   const starting = world.startJob(argv, env);
   let hasCommandEnded = false;
   let isInterrupted = false;

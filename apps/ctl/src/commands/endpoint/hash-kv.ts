@@ -34,6 +34,7 @@ export const endpointHashKv = defineCommand({
   },
 });
 
+/** Returns a printer of the results for each --write-out format. */
 function formsOf(results: readonly EndpointHash[]): Forms {
   return {
     simple(page) {

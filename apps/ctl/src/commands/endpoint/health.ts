@@ -32,6 +32,7 @@ export const endpointHealth = defineCommand({
   flags: clusterFlags,
   async run(context) {
     const session = await connectToSelectedEndpoints(context);
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { clock } = context.world;
     const results: Health[] = [];
     await Promise.all(
@@ -64,6 +65,7 @@ async function probe(
   return { endpoint, isHealthy: error === "", took: formatGoDuration(tookMs), error };
 }
 
+/** Returns an error text if an alarm is active or the alarms cannot be listed, and otherwise an empty string. */
 async function alarmsOf(session: Session, endpoint: string, timeoutMs: number): Promise<string> {
   try {
     const request = { action: AlarmRequest_AlarmAction.GET };
@@ -76,6 +78,7 @@ async function alarmsOf(session: Session, endpoint: string, timeoutMs: number): 
   }
 }
 
+/** Returns a printer of the results for each --write-out format. */
 function formsOf(results: readonly Health[], warn: (line: string) => void): Forms {
   return {
     simple(page) {

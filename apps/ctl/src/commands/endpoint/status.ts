@@ -38,6 +38,7 @@ is learner, raft term, raft index, raft applied index, errors, downgrade target 
   },
 });
 
+/** Returns a printer of the results for each --write-out format. */
 function formsOf(results: readonly EndpointStatus[]): Forms {
   return {
     simple(page) {

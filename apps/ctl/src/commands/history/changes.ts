@@ -8,6 +8,7 @@ import { PairReader } from "./pair-reader.js";
 import { isTooLarge } from "./request-size.js";
 import type { KeySelection } from "./key-selection.js";
 
+/** The maximum number of keys in one range request. */
 const pageKeys = 1_000n;
 /** The maximum number of buffered events. Further events stay in the member's history until they are read. */
 const waitingEventsMax = 1_000;
@@ -27,6 +28,7 @@ export type Change = WatchEvent<Uint8Array, Uint8Array>;
 /**
  * Yields all changes in a range of revisions, oldest first.
  * @param revisions the last revision must already exist.
+ * @param clock the clock of `World`, the process's I/O interface.
  * @throws ClientError "etcd/compacted", with `compactRevision`, if the first revision has been compacted.
  */
 export async function* readChanges(

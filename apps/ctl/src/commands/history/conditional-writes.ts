@@ -42,6 +42,7 @@ export async function executeWrites(
   return responses.map(({ response }) => response?.kind === "responseTxn" && response.value.succeeded);
 }
 
+/** Builds a transaction that executes the write only if the key still has the expected `modRevision`. */
 function guarded({ key, modRevision, put }: ConditionalWrite): TxnRequest {
   const targetUnion = { kind: "modRevision", value: modRevision } as const;
   const compare = Compare.create({ key, result: Result.EQUAL, target: Target.MOD, targetUnion });

@@ -28,12 +28,14 @@ were created or deleted. With -w json there is one object for each key, with bot
   async run(context) {
     const selection = parseKeySelection("diff", context.args, context.flags);
     if (context.flags.from === "") throw badArguments("diff command needs --from, the revision to begin with");
+    // `world`, the process's I/O interface, provides the current time for a point such as "2h ago".
     const start = parseHistoryPoint("from", context.flags.from, context.world);
     const end = context.flags.to === "" ? undefined : parseHistoryPoint("to", context.flags.to, context.world);
     const { timeoutMs } = context;
     const session = await context.connect();
     const from = await revisionOf(session, start, context);
     const wanted = end && (await revisionOf(session, end, context));
+    // These reads also fail early if a revision has been compacted or does not exist yet.
     const newest = await newestRevision(session, selection, { revision: from, timeoutMs });
     if (wanted !== undefined) await newestRevision(session, selection, { revision: wanted, timeoutMs });
     const to = wanted ?? newest;

@@ -25,6 +25,7 @@ const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600
 /**
  * Parses 5, "2h ago" or 2026-12-18T10:00. A time without a zone is local time.
  * @param flag the flag that holds the text, for the error.
+ * @param world the process's I/O interface, which provides the current time.
  * @throws CommandFailure, exit code 128
  */
 export function parseHistoryPoint(flag: string, text: string, world: Pick<World, "now">): HistoryPoint {

@@ -8,6 +8,7 @@ const singleRequestsMax = 8;
 export class LiveLeases {
   readonly #session: Session;
   readonly #timeoutMs: number;
+  /** Whether each lease that was queried individually is alive, by lease ID. */
   readonly #known = new Map<bigint, boolean>();
   /** The IDs of all leases once they have been listed, or "denied" if the user may not list them. */
   #listed: ReadonlySet<bigint> | "denied" | undefined;
@@ -35,7 +36,7 @@ export class LiveLeases {
     await Promise.all(
       toQuery.map(async (ID) => {
         const { TTL } = await this.#session.call(rpcs.leaseTimeToLive, { ID }, { timeoutMs: this.#timeoutMs });
-        this.#known.set(ID, TTL >= 0n); // 0 is a lease in its last second
+        this.#known.set(ID, TTL >= 0n); // A TTL of 0 means that the lease is in its last second.
       }),
     );
   }

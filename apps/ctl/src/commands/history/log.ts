@@ -39,6 +39,7 @@ The whole value at a revision: get <key> --rev=<revision>`,
   flags,
   async run(context) {
     const selection = parseKeySelection("log", context.args, context.flags);
+    // `world`, the process's I/O interface, provides the current time for a bound such as "2h ago".
     const points = parseHistoryRange(context.flags.rev, context.world);
     const { limit } = context.flags;
     if (limit < 1n || limit > limitMax)
@@ -57,6 +58,7 @@ The whole value at a revision: get <key> --rev=<revision>`,
     const compacted = await collectChanges(history, { session, selection, first: wanted.first, last, context });
     if (compacted > last) throw compactedFailure(last, compacted);
     if (compacted > 0n && wanted.first === undefined) {
+      // Fill the rest of the limit with the last changes from before the compaction.
       const rest = { revision: compacted, limit: Number(limit) - history.count, timeoutMs };
       history.addOlder(await lastChanges(session, selection, rest));
     }
@@ -205,6 +207,7 @@ async function lastChanges(
 /** `compacted` is the compaction revision, or 0n. `authors` has the time and client of each known revision. */
 type HistoryMetadata = { readonly compacted: bigint; readonly authors: ReadonlyMap<bigint, ChangeNote> };
 
+/** Returns a printer of the changes for each --write-out format. */
 function formsOf(rows: readonly Row[], { compacted, authors }: HistoryMetadata): Forms {
   const cells = rows.map(({ revision, what, key, size, start }) => {
     const metadata = authors.get(revision);

@@ -47,6 +47,7 @@ export class PairReader {
         throw new ClientError({ code: "client/bad-answer", message: "two reads of one revision differ in their keys" });
       }
       const bytes = pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+      // The number of pairs of this average size that would make a response of the wanted size.
       const fitting = Math.ceil((responseBytesWanted * pairs.length) / bytes);
       this.#batchKeys = Math.min(fitting, 2 * this.#batchKeys, this.#batchKeysMax);
       return pairs;

@@ -7,6 +7,7 @@ import { isKubernetesObject } from "./kubernetes-object.js";
 /**
  * Returns the write that turns a key's current state (`from`) into the state to restore (`to`), or undefined if the
  * value and the lease are unchanged.
+ * @param options with `ignoresKubernetes`, even a Kubernetes object may share a transaction with other writes.
  */
 export function writeFor(
   { key, from, to }: Difference,

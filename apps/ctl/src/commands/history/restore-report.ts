@@ -5,6 +5,7 @@ import { printableText } from "../../output/printable-text.js";
 export class RestoreReport {
   readonly #print: (forms: Forms) => void;
   readonly #isDryRun: boolean;
+  /** The number of keys with each outcome, and the number of committed transactions. */
   readonly #count = { restored: 0, deleted: 0, left: 0, unknown: 0, transactions: 0 };
 
   constructor(print: (forms: Forms) => void, options: { readonly isDryRun: boolean }) {
@@ -21,6 +22,7 @@ export class RestoreReport {
     return !this.#isDryRun && restored + deleted + unknown > 0;
   }
 
+  /** Counts a committed transaction. */
   committed(): void {
     this.#count.transactions += 1;
   }
@@ -33,6 +35,7 @@ export class RestoreReport {
     this.#record("left", key, why);
   }
 
+  /** Reports a key whose transaction failed in a way that leaves open whether it was applied. */
   unknown(key: Uint8Array): void {
     this.#record("unknown", key, "its transaction may have been applied");
   }

@@ -28,6 +28,7 @@ export class RestoreWriter {
   /** Writes whose leases have not been checked yet. They are looked up in one batch. */
   #unchecked: ConditionalWrite[] = [];
   #uncheckedBytes = 0;
+  /** The checked writes for the next transaction. `#bytes` is their size. */
   #writes: ConditionalWrite[] = [];
   #bytes = 0;
 
@@ -61,6 +62,7 @@ export class RestoreWriter {
     for (const write of writes) {
       const skipReason = skipReasonFor(write, { includesLeased, isAlive: (lease) => leases.isAlive(lease) });
       if (skipReason !== undefined) {
+        // A key that is "left" is skipped, and stays as it is.
         report.left(write.key, skipReason);
         continue;
       }
@@ -130,7 +132,7 @@ function wantedLease({ put }: ConditionalWrite): bigint {
   return put?.lease ?? 0n;
 }
 
-/** The key is in the comparison and in the write. */
+/** The approximate size of a write in a request. The key counts twice, because the comparison contains it too. */
 function sizeOf({ key, put }: ConditionalWrite): number {
   return 2 * key.length + (put?.value.length ?? 0);
 }

@@ -43,6 +43,7 @@ appears: stop them before you restore objects that depend on each other.`,
   group: "Key-value commands",
   flags,
   async run(context) {
+    // `world` is the process's I/O interface, which provides the time and delivers signals.
     const { world, timeoutMs } = context;
     const selection = parseKeySelection("restore", context.args, context.flags);
     if (context.flags.rev === "") throw badArguments("restore command needs --rev, the revision to go back to");

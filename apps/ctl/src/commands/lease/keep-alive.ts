@@ -40,6 +40,7 @@ export const leaseKeepAlive = defineCommand({
     const session = await context.connect();
     if (context.flags.once) return formsOf(await renewOrFail(session, id), id);
     let hasRenewed = false;
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     for await (const response of renewals(session, id, context.world)) {
       hasRenewed = true;
       context.print(formsOf(response, id));
@@ -72,6 +73,7 @@ async function renewOrFail(session: Session, id: bigint): Promise<LeaseKeepAlive
 /** Yields each confirmed renewal. Ends when the lease is gone, or when its TTL has passed without a confirmation. */
 async function* renewals(session: Session, id: bigint, world: World): AsyncGenerator<LeaseKeepAliveResponse, void> {
   const { clock } = world;
+  // The TTL of the last confirmed renewal, and the time until which it guarantees that the lease is alive.
   let alive: { readonly untilMs: number; readonly ttlMs: number } | undefined;
   for (;;) {
     const sentMs = clock.nowMs();
@@ -98,6 +100,7 @@ async function* renewals(session: Session, id: bigint, world: World): AsyncGener
   }
 }
 
+/** Returns a printer of a renewal for each --write-out format. */
 function formsOf(response: LeaseKeepAliveResponse, id: bigint): Forms {
   return {
     simple: (page) => page.line(`lease ${hexId(id)} keepalived with TTL(${response.TTL})`),

@@ -45,6 +45,7 @@ export async function adoptState(parts: Parts, name: string, signal: Signal): Pr
 async function findSource(driver: Driver, name: string, signal: Signal): Promise<AdoptionSource> {
   const members = await driver.read(() => currentMembers(driver.applier.roster), signal);
   if (!members.some((member) => member.name === name)) throw failed(`"${name}" is not a member`);
+  // A report is a member's description of itself, or a string that says why the request for it failed.
   const membersWithReports = await Promise.all(
     members.map(async (one) => ({ ...one, report: await driver.peers.requestReport(one.name) })),
   );
@@ -54,6 +55,7 @@ async function findSource(driver: Driver, name: string, signal: Signal): Promise
     if (typeof report === "string" || report.id !== id || report.cluster === undefined) continue;
     // A member of such an old version would stop at the first entry of the adoption.
     if (isTooOld(report)) throw failed(upgradeAdvice(member.name));
+    // `epoch` identifies the current run of the member's process.
     if (member.name === name) source = { id, name, epoch: report.epoch };
     if (role === "voter") voters++;
   }

@@ -40,8 +40,10 @@ export class Adoption {
   readonly #propose: (data: Uint8Array) => void;
   /** The chunks received so far, as views of log entries. Together they have the format of a snapshot file. */
   readonly #chunks: Uint8Array[] = [];
+  /** The step that this member has proposed and that has not been applied yet. */
   #unconfirmed: { data: Uint8Array; retryAtTicks: number; resolve(): void } | undefined;
   #sending: Promise<void> | undefined;
+  /** Ticks since the adoption began or its last step was applied. */
   #idleTicks = 0;
   #isStopped = false;
 
@@ -93,6 +95,7 @@ export class Adoption {
     await this.#sending;
   }
 
+  /** Writes the received chunks to a new snapshot file, from which the state can be restored. */
   async writeFile(): Promise<SnapshotFile> {
     const writer = this.#context.storage.files.create();
     try {
@@ -156,6 +159,7 @@ export class Adoption {
       position: this.#chunks.length,
     } satisfies PositionedStep);
     const payload = Buffer.concat([header, Uint8Array.of(0), chunk]);
+    // No request waits for a step, so the fields that identify and order a member's proposals are 0.
     return encodeProposal({
       isAdoption: true,
       proposer: 0,

@@ -17,6 +17,7 @@ import { restoreSnapshot, takeSnapshot } from "./snapshots.js";
 import type { SnapshotHeader, StoredSnapshot } from "./storage.js";
 
 export type ApplierHost = Readonly<{
+  /** This member's pending proposals, which are given their results or are told to resend. */
   proposals: Pick<Proposals, "applied" | "coveredBySnapshot" | "resend">;
   /**
    * Proposes an entry of an `Adoption`, which replaces all members' states with one member's. The proposal can be lost.
@@ -72,7 +73,9 @@ export class Applier {
   /** True while a snapshot reads the state, so that no command may change it. */
   #isCapturing = false;
   #snapshotRetryMs = Number.NEGATIVE_INFINITY;
+  /** The snapshot that is being written. */
   #saving: Promise<void> | undefined;
+  /** The latest run of the apply loop, which `stop` waits for. */
   #running: Promise<void> | undefined;
   #isRunning = false;
   readonly #stopping = new AbortController();
@@ -190,6 +193,8 @@ export class Applier {
     if (entry.data.length === 0) return;
     const data = entry.kind === "normal" ? entry.data : decodeConfChange(entry.kind, entry.data).context;
     const proposal = decodeProposal(data);
+    // `epoch` is the run of the proposer's process, and `sequence` numbers the proposals of that run. `previous` is the
+    // number of the proposal that must be applied first.
     const { epoch, sequence, previous } = proposal;
     // Older versions cannot replay such an entry, so a snapshot must cover it before a rollback.
     if (proposal.isAdoption) {
@@ -243,6 +248,8 @@ export class Applier {
   #applyMembershipChange({ index }: Entry, { payload, sequence }: Proposal, isOwn: boolean): void {
     const requested = jsonCodec.decode(payload) as MemberListChange;
     const change = changeMemberList(this.roster, requested);
+    // A string in `change` is the reason for a rejection. `resolvedAt` marks earlier divergences as resolved, unless
+    // the entry asks to keep them with `keepsDifference`.
     if ("resetsOutcomes" in requested && typeof change !== "string") {
       this.outcomes.reset(index);
       if (requested.keepsDifference !== true) this.outcomes.resolvedAt = index;
@@ -352,6 +359,7 @@ export class Applier {
     return { index, term, cluster, roster: structuredClone(this.roster), outcomes: this.outcomes.save() };
   }
 
+  /** Takes a snapshot. `captured` is called once commands can no longer affect it. */
   async #save(captured: () => void): Promise<void> {
     const { storage, settings, ports, warn } = this.#context;
     const { signal } = this.#stopping;

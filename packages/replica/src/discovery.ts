@@ -28,9 +28,12 @@ export class Discovery {
   /** The peers that were already reported as belonging to another cluster. */
   readonly #reportedForeignPeers = new Set<string>();
   #ticks = 0;
+  /** The obstacles that the last poll found, as phrases for `explain`. */
   #problems: string[] = [];
   #isPolling = false;
+  /** Whether the warning that this member has lost its data was emitted. */
   #hasWarned = false;
+  /** The bootstrap of the cluster, which `stop` waits for. */
   #creating: Promise<void> | undefined;
 
   /**
@@ -96,6 +99,7 @@ export class Discovery {
     if (storage.snapshot !== undefined) return this.#checkMembership(reports, storage.snapshot.cluster);
     const withData = [...reports.values()].filter(({ cluster }) => cluster !== undefined);
     if (withData.length > 0) return this.#explainWait(latestMemberList(withData));
+    // `configured` lists the names in that process's `members` option.
     for (const [name, { configured }] of reports) {
       if (JSON.stringify(configured) !== JSON.stringify(names)) this.#problems.push(`"${name}" lists other members`);
     }
@@ -137,6 +141,7 @@ export class Discovery {
       else if ((reports.get(name)?.cluster ?? cluster) !== cluster)
         this.#problems.push(`"${name}" was recovered into a new cluster`);
     }
+    // The reports of the members that have applied this member's removal.
     const informed = [...reports.values()].filter((one) => one.cluster === cluster && this.#isRemovedIn(one.roster));
     if (informed.length === 0) return;
     const voters = votersIn(latestMemberList(informed));

@@ -16,6 +16,7 @@ export class DivergenceDetector {
   readonly #results = new Map<string, { index: number; agrees: boolean | undefined; agreedUpTo: number }>();
   readonly #context: Context;
   readonly #driver: Driver;
+  /** The divergence for which a warning was last emitted. */
   #reported: Divergence | undefined;
   /** True while `#realignHashes` waits for its proposal. */
   #isRealigning = false;
@@ -25,6 +26,7 @@ export class DivergenceDetector {
     this.#driver = driver;
   }
 
+  /** Whether the member's digest matched at the last comparison. Undefined if there is no valid comparison. */
   agrees(id: string): boolean | undefined {
     const result = this.#results.get(id);
     return result !== undefined && result.index >= this.#driver.applier.outcomes.resolvedAt ? result.agrees : undefined;
@@ -74,6 +76,7 @@ export class DivergenceDetector {
     const { index, since } = own;
     const same = [this.#context.settings.name];
     const other: string[] = [];
+    // The index up to which the differing members are known to have agreed with this one.
     let agreed = index;
     for (const { id, name, digest } of reports) {
       if (digest === undefined) continue;
@@ -94,6 +97,7 @@ export class DivergenceDetector {
    * Restarts the hashes if they cannot be compared, as after a snapshot of version 0.2 or a change of `comparedValue`.
    */
   #realignHashes(own: OutcomeDigest, reports: readonly MemberReport[]): void {
+    // `method` identifies how the results were hashed. It is null if the hash cannot be compared with any other.
     const isIncomparable = reports.some(({ digest }) => digest && (own.method === null || digest.since < own.since));
     // Keep the hashes while a divergence is unresolved, because they show the operator which members agree.
     if (!isIncomparable || this.#isRealigning || this.#driver.difference !== undefined) return;

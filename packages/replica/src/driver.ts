@@ -58,6 +58,7 @@ export class Driver {
   readonly #log: MemoryLog;
   readonly #spans: RaftSpans;
   readonly #events: RaftEventLog;
+  /** Resolves when `isReplayed` becomes true. */
   readonly #replayed = Promise.withResolvers<void>();
   /** This member's position in the member list, or -1. */
   #proposer = -1;
@@ -106,6 +107,7 @@ export class Driver {
       granted: () => this.applier.tick(),
     });
     this.applier = new Applier(context, {
+      // The members take their snapshots in turn, one at a time.
       turn: this.#snapshotMutex,
       proposals: this.#proposals,
       replayIndex,
@@ -140,6 +142,7 @@ export class Driver {
         this.#fastCampaignTicks = electionTicks;
       },
       roster: () => this.applier.roster,
+      // This member's part of the status report that other members poll. `turn` is its request for the snapshot mutex.
       state: (digestIndex) => {
         const { applied, roster, outcomes } = this.applier;
         return {
@@ -190,6 +193,7 @@ export class Driver {
     });
   }
 
+  /** Asks Raft to transfer the leadership to `to`. */
   transfer(to: MemberId): void {
     this.#step({ kind: "transfer", to });
   }
@@ -264,6 +268,7 @@ export class Driver {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
+    // `turn` runs its callback in the next event loop iteration.
     this.#context.ports.turn(() => {
       this.#isScheduled = false;
       this.#flush();
@@ -283,6 +288,7 @@ export class Driver {
     }
   }
 
+  /** Passes the waiting proposals and reads to Raft. */
   #submit(): void {
     if (this.#proposer >= 0 && this.applier.adoption === undefined) {
       this.#proposals.send(this.#proposer, (input) => {
@@ -291,6 +297,7 @@ export class Driver {
         this.#step(input);
       });
     }
+    // A round is a group of reads that share one ReadIndex request.
     const round = this.#reads.takeRound();
     if (round === undefined) return;
     if (round.traces.length > 0) this.#spans.readRequested(round.context, round.traces);
@@ -356,11 +363,13 @@ export class Driver {
     this.#step({ kind: "message", from, message });
   }
 
+  /** Starts the Raft spans of a proposal, if it carries a trace context. */
   #trace(entry: ProposedEntry): void {
     const trace = traceOf(entry);
     if (trace !== undefined) this.#spans.proposed(trace.spanId, trace);
   }
 
+  /** Passes a received snapshot to Raft, and deletes its file if Raft does not accept it. */
   #install(from: MemberId, term: Term, snapshot: StoredSnapshot): void {
     const { storage, settings, warn } = this.#context;
     // This member may have joined another cluster while the file was being written.

@@ -10,6 +10,7 @@ import { idOf, votersIn } from "./member-list.js";
  */
 const retryTicks = 3 * electionTicks;
 
+/** `to` is the target's name, or undefined for any other voter. `waitTicks` counts down to the next attempt. */
 type Transfer = { readonly request: Request; readonly to: string | undefined; waitTicks: number };
 
 /** Implements `Replica.transferLeadership`. */
@@ -66,6 +67,7 @@ export class LeadershipTransfers {
     if (!this.#requests.isOpen(request)) return;
     const report = await peers.requestReport(name);
     if (!this.#requests.isOpen(request) || transfer.waitTicks > 0) return;
+    // `problem` is the explanation that the request's timeout error will give. A string report is such an explanation.
     if (typeof report === "string") request.problem = report;
     else if (report.id !== id || report.applied < commit) request.problem = `"${name}" has not caught up`;
     else {

@@ -58,6 +58,7 @@ export function votersIn(roster: MemberList): MemberList {
   return roster.filter(({ role }) => role === "voter");
 }
 
+/** The Raft configuration that corresponds to the member list. */
 export function confStateOf(roster: MemberList): ConfState {
   const learners = roster.filter(({ role }) => role === "learner");
   return { ...emptyConfState, voters: ascending(votersIn(roster).map(idOf)), learners: ascending(learners.map(idOf)) };

@@ -32,6 +32,7 @@ export class Membership {
       throw membershipRejected(`"${name}" is already a member at ${existing.address}; remove it first`);
     }
     await this.#driver.peers.withJoiningPeer(name, address, async () => {
+      // `cluster` is the ID of the cluster whose data the process has. It is undefined while its directory is empty.
       const { id, cluster } = await this.#pollUntilReachable(name, signal);
       if (existing === undefined && cluster !== undefined) {
         throw membershipRejected(
@@ -117,6 +118,7 @@ export class Membership {
         const timer = ports.clock.after(settings.tickMs, async () => {
           const report = await this.#driver.peers.requestReport(name);
           if (typeof report !== "string") return this.#requests.resolve(request, report);
+          // The string says why the process is unreachable. A timeout error will quote it.
           request.problem = report;
           if (this.#requests.isOpen(request)) poll();
         });

@@ -72,6 +72,7 @@ export class Monitor {
     const { commit } = node.status();
     // The others have probably applied this entry by now, and still have its digest.
     const index = Math.max(this.#appliedAtLastPoll, applier.applied.index - digestsKept / 2);
+    // This member's digest at `index`.
     const own = applier.outcomes.at(index);
     this.#appliedAtLastPoll = applier.applied.index;
     this.#isPolling = true;

@@ -27,8 +27,10 @@ export function openReplica<Command, Result, State>(
 }
 
 type Resources = Readonly<{
+  /** The settings, ports and storage from which the caller builds the replica's `Context`. */
   parts: Omit<Context, "warn" | "fail">;
   restart: RestartState;
+  /** Closes the storage and the listener, and unlocks the directory. */
   release(): Promise<void>;
   /** Sets the handler for a failure of the log. */
   onFatal(handler: (error: Error) => void): void;
@@ -53,6 +55,7 @@ async function openResources<Value>(
   use: (resources: Resources) => Promise<Value>,
 ): Promise<Value> {
   await checkInitialState(settings);
+  // The functions that close what has been opened so far. They run in reverse order.
   const opened: (() => unknown)[] = [];
   const release = async (): Promise<void> => {
     for (const close of opened.splice(0).reverse()) await close();

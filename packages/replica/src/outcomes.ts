@@ -45,11 +45,13 @@ export class OutcomeHasher {
   /** The index of the latest `adoptState` or `resetComparison`. */
   resolvedAt = 0;
   readonly #ownMethod: number;
+  /** Ring buffers of `hash` and `throws` after each of the latest entries, indexed by log index. */
   readonly #recent = new Int32Array(digestsKept);
   readonly #recentThrows = new Int32Array(digestsKept);
   #method: number | null = null;
   #throws: number | undefined;
   #since = 0;
+  /** The first and last index for which a digest has been computed since `reset`. */
   #first = 1;
   #last = 0;
   #hash = 0;
@@ -86,6 +88,7 @@ export class OutcomeHasher {
     return difference !== undefined && difference.index >= this.resolvedAt ? difference : undefined;
   }
 
+  /** Adds the result of a command to the hash. */
   returned(result: unknown): void {
     this.#debt = Math.max(0, this.#debt - listingBudget.perCommand);
     if (typeof result === "object" && result !== null && this.#debt > listingBudget.debtMax) {
@@ -94,6 +97,7 @@ export class OutcomeHasher {
     }
     const hasher = new ValueHasher(partsMax);
     this.#hash = mix(this.#hash, hasher.hash(result));
+    // `listed` is the number of properties that the hasher had to enumerate.
     if (hasher.listed > 2 * partsMax) this.#debt += hasher.listed;
   }
 
@@ -110,6 +114,7 @@ export class OutcomeHasher {
     this.#recentThrows[index % digestsKept] = this.#throws ?? 0;
   }
 
+  /** The digest after the entry at `index`, or undefined if that is not among the kept entries. */
   at(index: number): OutcomeDigest | undefined {
     if (index < this.#first || index > this.#last || index <= this.#last - digestsKept) return undefined;
     const throws = this.#throws === undefined ? undefined : this.#recentThrows[index % digestsKept];

@@ -13,8 +13,8 @@ import { decodeSnapshot, type StoredSnapshot } from "./storage.js";
 
 /**
  * A pending request for the `SnapshotMutex`, which lets one member at a time take a snapshot. The member with the
- * lowest
- * `last` snapshot index goes first. `isClaimed` is true while the member intends to go next, or is taking its snapshot.
+ * lowest `last` snapshot index goes first. `isClaimed` is true while the member intends to go next, or is taking its
+ * snapshot.
  */
 export type SnapshotMutexRequest = Readonly<{ last: number; isClaimed: boolean }>;
 
@@ -50,6 +50,7 @@ export const isTooOld = (report: PeerReport): boolean => !("epoch" in report);
 
 export const upgradeAdvice = (name: string): string => `"${name}" runs a version before 0.6.0; upgrade through 0.6.0`;
 
+/** The callbacks through which `Peers` delivers what it receives, and reads this member's state. */
 export type PeerHost = Readonly<{
   message(from: MemberId, message: RaftMessage): void;
   /** The snapshot's file is on this member's disk. */
@@ -57,6 +58,7 @@ export type PeerHost = Readonly<{
   linkLost(peer: MemberId): void;
   connectionRefused(peer: MemberId): void;
   roster(): MemberList;
+  /** The changing part of this member's report, with the digest at `digestIndex`. */
   state(digestIndex: number): Omit<PeerReport, "id" | "cluster" | "configured">;
 }>;
 
@@ -171,6 +173,7 @@ export class Peers {
   /** @returns false when the message was dropped. */
   send(envelope: Envelope): boolean {
     const { kind } = envelope.message;
+    // "ordered" messages keep their order. "urgent" ones, such as heartbeats and votes, may overtake them.
     const urgency = kind === "append" || kind === "append-response" || kind === "propose" ? "ordered" : "urgent";
     return this.#context.ports.network.send(peerOf(envelope.to), this.#encode(envelope), urgency);
   }

@@ -30,8 +30,10 @@ export class Proposals {
   readonly #pending = new Map<number, Pending>();
   #unsent = new Set<Pending>();
   #lastSequence = 0;
+  /** The sequence number of the last proposal that was sent, which the next one names as its predecessor. */
   #lastSent = 0;
   #sentBytes = 0;
+  /** Ticks for which sent proposals have waited without any of them being applied. */
   #idleTicks = 0;
   #retryTicks = firstRetryTicks;
 

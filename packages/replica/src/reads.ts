@@ -10,6 +10,7 @@ type Read = {
    * The number of the first ReadIndex request after the read began. That request or any later one can serve the read.
    */
   readonly round: number;
+  /** The read index, once Raft has returned it. */
   index: LogIndex | undefined;
 };
 
@@ -22,6 +23,7 @@ export class Reads {
   readonly #awaitingIndex = new Set<Read>();
   /** These have an index, and wait until it is applied. */
   readonly #awaitingApply = new Set<Read>();
+  /** The number of the latest ReadIndex request. Each request is called a round. */
   #round = 0;
   #idleTicks = 0;
   #isRoundDue = false;
@@ -51,6 +53,7 @@ export class Reads {
     return { context: Buffer.from(`${this.#epoch} ${round}`), traces };
   }
 
+  /** Schedules a new ReadIndex request for the waiting reads, because the last one may have been lost. */
   retry(): void {
     this.#isRoundDue = true;
   }

@@ -42,6 +42,7 @@ async function recover(context: Context, { hardState, entries }: RestartState): 
   const end: EntryId = entries.at(-1) ?? storage.snapshot;
   const last = { index: end.index, term: end.term };
   const replayed = Promise.withResolvers<void>();
+  // This applier only replays the log. It has no `turn` (the mutex for snapshots), so it takes no snapshots.
   const applier: Applier = new Applier(context, {
     proposals: { applied: ignore, coveredBySnapshot: ignore, resend: ignore },
     propose: ignore,
@@ -70,6 +71,7 @@ async function recover(context: Context, { hardState, entries }: RestartState): 
     term,
     cluster: String(randomMemberId(name, ports.random)),
     roster,
+    // The running hash of the commands' results, which members compare to detect divergence.
     outcomes: applier.outcomes.save(),
   };
   const snapshot = toRaftSnapshot(await takeSnapshot(context, header, { signal: new AbortController().signal }));

@@ -18,6 +18,7 @@ export class BatchBuffer {
   readonly #allocate: AllocateBytes;
   readonly #pendingBytesMax: number;
   #bytes: Uint8Array;
+  /** The number of bytes of `#bytes` that the batch fills. */
   #used = batchRecordBytes;
   #entries = 0;
 
@@ -37,6 +38,7 @@ export class BatchBuffer {
     return this.#used;
   }
 
+  /** The number of log entries in the batch. */
   get entries(): number {
     return this.#entries;
   }
@@ -56,6 +58,7 @@ export class BatchBuffer {
    */
   add(batch: WalBatch): void {
     const { reset } = batch;
+    // `entry.head` is an optional prefix of an entry's data, which is stored in the same record.
     let needed = this.#used + (batch.state === undefined ? 0 : recordBytes(checkedLength(batch.state)));
     if (reset !== undefined) needed += recordBytes(checkedLength(reset.data));
     for (const entry of batch.entries) needed += recordBytes(checkedLength(entry.data, entry.head?.length));

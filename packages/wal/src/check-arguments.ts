@@ -4,6 +4,7 @@ import { checkArray, checkOptions, checkPath } from "@quorate/common/internal";
 import type { WalBatch, WalOptions, WalSnapshot } from "./wal.js";
 
 export function checkWalOptions(options: WalOptions): void {
+  // A number is the option's minimum, and a string is its type.
   checkOptions(options, "options", {
     segmentBytesMax: 1,
     segmentsKept: 0,
@@ -28,6 +29,7 @@ export function checkAppend(batch: WalBatch, done: () => void): void {
     if (entry.head !== undefined) checkBytes(entry.head, "entry.head");
   }
   if (batch.state !== undefined) checkBytes(batch.state, "batch.state");
+  // `links` are the trace contexts of the requests in the batch.
   if (batch.links !== undefined) checkArray(batch.links, "batch.links");
   checkType(batch.mustSync, "batch.mustSync", "boolean");
   if (batch.reset !== undefined) checkSnapshot(batch.reset, done);

@@ -7,6 +7,7 @@ import { FileLocks } from "@quorate/common/internal";
  */
 export type LockFile = (path: string) => (() => void) | undefined;
 
+/** Takes the operating system's file locks. */
 export const fileLocks = /* @__PURE__ */ new FileLocks(import.meta.url);
 
 export const lockFileNatively: LockFile = (path) => fileLocks.lockOwn(path);

@@ -62,7 +62,7 @@ export function getUint53(bytes: Uint8Array, at: number): number {
 /**
  * Writes a record except for its checksum, which the thread that writes the file adds.
  * Padding bytes are never zero, so a complete record ends with a nonzero byte and a torn one with zero.
- * @param header a prefix of the record's data, written before `data`.
+ * @param prefix the first bytes of the record's data, written before `data`.
  * @returns the offset after the record.
  */
 export function putRecord(

@@ -20,10 +20,13 @@ export class InlineWal implements Wal {
   /** Double buffering: this batch collects appends while `#writing` is written. */
   #filling: BatchBuffer;
   #writing: BatchBuffer;
+  /** The number of `append` and `saveSnapshot` calls that `#filling` holds. */
   #fillingAppends = 0;
   #mustSync = false;
+  /** Whether a write, a sync or a change of segment is in progress. */
   #isBusy = false;
   #isScheduled = false;
+  /** The argument of a `release` call that the next flush carries out. */
   #releaseUpTo: LogIndex | undefined;
   /** Set by `retireSegments` until the new segment, which supersedes the existing ones, is started. */
   #isRetiring = false;
@@ -96,6 +99,7 @@ export class InlineWal implements Wal {
     if (this.#isClosed) this.#abandon();
   }
 
+  /** Closes the log without writing the pending appends, whose callbacks are never called. */
   #abandon(): void {
     this.#log.close();
     this.fail();
@@ -107,6 +111,7 @@ export class InlineWal implements Wal {
     return !this.#hasFailed;
   }
 
+  /** Counts an append that has been added to `#filling`, and schedules its write. */
   #added(mustSync: boolean): void {
     this.#fillingAppends += 1;
     this.#mustSync ||= mustSync;
@@ -149,6 +154,7 @@ export class InlineWal implements Wal {
     this.#fillingAppends = 0;
     this.#mustSync = false;
     this.#isBusy = true;
+    // Called once the log can take the next batch.
     const ready = (): void => {
       batch.reset();
       this.#isBusy = false;

@@ -37,6 +37,7 @@ class WalThread {
 
   constructor(data: WalThreadData) {
     this.#data = data;
+    // `control` is the shared memory with the lock and the counters through which the appender hands over batches.
     this.#batches = new SharedBatchesConsumer(data.control);
     this.#reports = new SharedReportsWriter(data.reports);
   }
@@ -78,6 +79,7 @@ class WalThread {
     let needsPreallocation = false;
     let idleWaitMs = quietMs;
     while (!this.#isStopped) {
+      // A counter that the appender increments to wake this thread. It is read first, so that no wake-up is missed.
       const { signal } = this.#batches;
       receive();
       if (this.#retry !== undefined) {
@@ -131,11 +133,13 @@ class WalThread {
   #writeNext(log: SegmentLog, receive: () => void): boolean {
     const batch = this.#batches.take(receive);
     if (batch === undefined) return false;
+    // `appends` is the number of calls that the batch acknowledges, and `used` is its size in bytes.
     const { appends, used, mustSync } = batch;
     const written = (bytes: number, writeMs: number, syncMs: number | undefined): void => {
       const { segmentCount: segments, offset: segmentBytes } = log;
       this.#reports.add({ appends, bytes, writeMs, syncMs, segments, segmentBytes });
     };
+    // `write` calls this once it can take the next batch. The loop needs no such notice, because its I/O blocks.
     const ready = (): void => {};
     if (used > 0) log.write(batch, mustSync, ({ bytes, writeMs, syncMs }) => written(bytes, writeMs, syncMs), ready);
     else if (mustSync) log.sync(() => written(0, 0, undefined));

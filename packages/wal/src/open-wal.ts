@@ -85,6 +85,7 @@ async function open(options: WalOptions, ports: WalPorts, disk: Disk): ReturnTyp
     segmentBytesMax: options.segmentBytesMax ?? defaultSegmentBytesMax,
     segmentsKept: options.segmentsKept ?? defaultSegmentsKept,
     unsafeNoSync: options.unsafeNoSync ?? false,
+    // Only a log with its own thread preallocates, so `start` also uses this setting to choose the implementation.
     preallocates: options.thread === true,
     pendingBytesMax: options.pendingBytesMax ?? defaultPendingBytesMax,
   };
@@ -111,6 +112,7 @@ function randomSalt({ random = new RealRandom() }: WalPorts): number {
   return random.integer(0, 0xffffffff);
 }
 
+/** A log that is ready for writing: the state from which the writer continues, and the last segment's file. */
 type Opened = { tail: LogTail; file: DiskFile };
 
 function start(
@@ -191,6 +193,7 @@ async function createLog(
   const buildDirectory = isInPlace ? directory : `${directory}.quorate-tmp`;
   const name = segmentName(segment.sequence, segment.firstIndex);
   const header = encodeSegmentHeader({ ...segment, salt, previousChecksum: 0, previousEnd: 0 });
+  // The preamble is a segment's first batch, which holds the metadata. `used` is its size in bytes.
   const preamble = segmentPreamble(metadata, undefined, undefined);
   const { used } = preamble;
   const batchHeader = {
@@ -247,6 +250,7 @@ async function repairAndSync(
       ports.logger.info("repaired WAL", fields);
     }
     file.allocate(options.segmentBytesMax);
+    // `readResult.synced` is the position up to which the last segment is known to be synced.
     if (!rewriteTail(file, readResult.synced, tail)) {
       throw withCode(
         "wal/write-failed",

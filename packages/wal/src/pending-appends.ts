@@ -26,6 +26,7 @@ export class PendingAppends {
     return this.#waiting.length;
   }
 
+  /** The totals of the writes that have completed since the log was opened. */
   get totals(): { batches: number; syncs: number; entries: number; bytes: number } {
     return { batches: this.#batches, syncs: this.#syncs, entries: this.#entries, bytes: this.#bytes };
   }

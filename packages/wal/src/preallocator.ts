@@ -44,6 +44,7 @@ export class Preallocator {
   /** The end of the preallocated space in the current segment. */
   #filled = 0;
   #nextFile: DiskFile | undefined;
+  /** The end of the preallocated space in the next segment. */
   #nextFilled = 0;
   /** Set when preallocation finds the disk full. The log continues until a batch itself does not fit. */
   #isDiskFull = false;
@@ -165,6 +166,7 @@ export class Preallocator {
     return file;
   }
 
+  /** Writes and syncs one slice of zeros at `from`. @returns the offset at which the slice ends. */
   #fill(file: DiskFile, from: number): number {
     const length = Math.min(sliceBytes, this.#segmentBytesMax - from);
     for (let at = 0; at < length; at += this.#chunkBytes) {

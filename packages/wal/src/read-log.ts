@@ -75,6 +75,7 @@ function readSegments(options: ReadOptions, ports: { disk: Disk; logger: Logger 
     `${options.directory}/${segmentName(segment.sequence, segment.firstIndex)}`;
   const last = readSegment(disk, pathOf(newest), newest, { isLast: true });
   const isWhole = options.isWhole === true || options.includesCovered === true;
+  // The last index that a snapshot covers.
   const covered = last.records.lastSnapshotIndex();
   const needed = isWhole ? 0 : firstNeeded(segments, covered);
   const log = new LogContents(isWhole ? undefined : covered);

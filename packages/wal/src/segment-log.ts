@@ -22,6 +22,7 @@ export type LogTail = Readonly<{
   batchNumber: number;
   lastIndex: LogIndex;
   metadata: Uint8Array;
+  /** The caller's latest opaque state, such as Raft's hard state. */
   state: Uint8Array | undefined;
   snapshot: WalSnapshot | undefined;
 }>;
@@ -29,6 +30,7 @@ export type LogTail = Readonly<{
 export type SegmentLogOptions = Readonly<{
   directory: string;
   segmentBytesMax: number;
+  /** Released segments are deleted only while the log has more segments than this. */
   segmentsKept: number;
   unsafeNoSync: boolean;
   /** Write zeros ahead of the batches, so that a sync need not record new extents. */
@@ -125,6 +127,7 @@ export class SegmentLog {
     if (this.#hasFailed) return;
     const began = this.#ports.monotonicMs();
     this.#seal(batch);
+    // `batch.used` is the batch's size in bytes. Its buffer may be larger.
     const write = (): void => this.#file.write(this.#position.offset, [batch.bytes.subarray(0, batch.used)]);
     this.#retryWhileDiskFull("write", undefined, write, () => this.#finishBatch(batch, mustSync, began, done, ready));
   }

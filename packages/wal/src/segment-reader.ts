@@ -68,6 +68,7 @@ export class SegmentReader {
     }
   }
 
+  /** Creates the error that reports corruption at `offset` of this segment. */
   corrupt(offset: number, reason: string): WalError {
     return new WalError({ code: "wal/corrupt", file: this.path, offset, reason });
   }

@@ -50,12 +50,15 @@ function unlock(words: Int32Array): void {
  * other. The WAL thread swaps the slots as soon as its sync ends, without waiting for the appender's event loop.
  */
 export class SharedBatchesProducer {
+  /** The shared memory that holds the lock and the counters listed in `Word` and `SlotWord`. */
   readonly control: SharedArrayBuffer = new SharedArrayBuffer(controlBytes);
   readonly #words: Int32Array = new Int32Array(this.control);
   readonly #slots: readonly BatchBuffer[];
+  /** For each slot, the number of `add` and `addSnapshot` calls that its batch holds. */
   readonly #appends = [0, 0];
   #takeCountSeen = 0;
   #isWakeDeferred = false;
+  /** Set if `wake` was called while waking was deferred. */
   #isWakeDue = false;
 
   constructor(options: { pendingBytesMax: number }, send: (message: SlotMemory) => void) {
@@ -132,6 +135,7 @@ export class SharedBatchesProducer {
   }
 }
 
+/** A slot's batch. `used` is its size in bytes, and `appends` is the number of calls that it holds. */
 type Filled = { slot: number; used: number; appends: number; mustSync: boolean; generation: number };
 
 /** Swaps the slots and returns the filled one, or undefined if it is empty. */

@@ -2,10 +2,12 @@
 // in shared memory. Waking the appender with a message instead would take a third longer.
 /** The report of a batch that has been written and, if required, synced. */
 export type ThreadReport = {
+  /** The number of `append` and `saveSnapshot` calls that the batch completes. */
   appends: number;
   bytes: number;
   writeMs: number;
   syncMs: number | undefined;
+  /** The number of segments on disk after the batch, and the bytes used in the last of them. */
   segments: number;
   segmentBytes: number;
 };

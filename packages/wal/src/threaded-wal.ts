@@ -28,6 +28,7 @@ export type WalThreadData = Readonly<{
   preallocatedUpTo: number;
   /** The lock and the counters through which the two threads hand over batches. */
   control: SharedArrayBuffer;
+  /** The ring buffer through which the WAL thread reports completed batches. */
   reports: SharedArrayBuffer;
   port: MessagePort;
 }>;
@@ -66,6 +67,7 @@ export class ThreadedWal implements Wal {
   #segmentBytes: number;
   #releasedUpTo = 0 as LogIndex;
   #isDiskFull = false;
+  /** Resolves the promise of `close`. */
   #closing: (() => void) | undefined;
   #isClosed = false;
   #hasFailed = false;

@@ -3,7 +3,9 @@ import type { Clock, Tracer } from "@quorate/common";
 import type { Span } from "@quorate/common/internal";
 import type { WalBatch } from "./wal.js";
 
+/** The size of a written batch, and the duration of its sync if it had one. */
 type Report = Readonly<{ bytes: number; syncMs: number | undefined }>;
+/** The numbers of calls and of log entries that shared the batch. */
 type Counts = Readonly<{ appends: number; entries: number }>;
 
 /** Describes everything that was written and synced together. */

@@ -105,6 +105,7 @@ export class AppliedLog {
     return departures.length === 0 ? { ...batch, entries } : { ...batch, entries, departures };
   }
 
+  /** Reads the entries `from` to `to`. `end` is the index and term that the last of them must have. */
   async #readWal(
     from: number,
     to: number,

@@ -20,6 +20,7 @@ const missingMsMax = 10_000;
  * disappeared or become unreadable, timelines (backed-up histories) of other clusters, and results of `backup verify`.
  */
 export class ArchiveCheck {
+  /** The result of the last `backup verify`, as read from the archive. */
   verification: VerificationRecord | undefined;
   readonly #context: BackupContext;
   readonly #job: RetriedJob;
@@ -59,6 +60,7 @@ export class ArchiveCheck {
       const { source, ports, options } = this.#context;
       this.#dueMs = this.#nowMs() + checkEveryMs;
       await this.assertEndExists(writer, signal);
+      // Confirms that this member still leads and has applied everything that is committed.
       const isCurrent = async (): Promise<boolean> => (await source.catchUp()) && source.leadership.isLeader;
       // A competitor is the timeline of another cluster that uses the same archive.
       const competitor = await writer.meetOthers(isCurrent, signal);

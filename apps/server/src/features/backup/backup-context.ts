@@ -51,7 +51,9 @@ export type BackupContext = Readonly<{
   /** The revision and time after each batch of applied entries. */
   journal: Journal;
   log: AppliedLog;
+  /** What this member knows about the archive. */
   archiveState: ArchiveState;
+  /** Counters since the start of the process: uploaded bytes and objects, failed attempts, and gaps in the archive. */
   totals: { bytes: number; segments: number; bases: number; failures: number; gaps: number };
 }>;
 
@@ -71,7 +73,7 @@ export function recordCheckpoint(
   journal.dropPointsBefore(archiveState.restorableIndex);
 }
 
-/** Counts the failures of a job, and logs each different one and the recovery. */
+/** Counts the failures of a job, and logs each different one and the recovery. `step` names the job in the log. */
 export function createJobReporter({ ports, options, totals }: BackupContext, step: string) {
   return (error: string | undefined, isRepeated: boolean): void => {
     if (error === undefined) return ports.logger.info("backup has recovered", { step, url: options.url });

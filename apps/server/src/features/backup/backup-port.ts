@@ -10,6 +10,7 @@ import type { PeerCopies } from "@quorate/mvcc/internal";
 export type BackupSource = Readonly<{
   state: MemberState;
   log: MemoryLog;
+  /** Makes the copy of the database that is uploaded as a base snapshot. */
   copies: Pick<PeerCopies, "backup">;
   /** The entries that were applied as by an older etcd release, which a restore must apply in the same way. */
   departures: EtcdDeviationLog;

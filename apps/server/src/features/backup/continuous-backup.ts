@@ -155,6 +155,7 @@ export class ContinuousBackup implements MemberBackup {
   async #drain(uploader: Uploader): Promise<boolean> {
     let timer: Timer | undefined;
     const isDone = await new Promise<boolean>((resolve) => {
+      // `count` numbers the periods of `stopWaitMs`. Another one follows only if a segment was uploaded in this one.
       const wait = (count: number): void => {
         const { segments } = this.totals;
         timer = this.#context.ports.clock.after(stopWaitMs, () =>

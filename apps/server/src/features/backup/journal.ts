@@ -55,6 +55,7 @@ export class Journal {
     return this.#points.at(-1) as JournalPoint;
   }
 
+  /** Records a point for the entries that have been applied since the previous call. */
   applied(): void {
     const { log, state } = this.#source;
     const last = this.last;

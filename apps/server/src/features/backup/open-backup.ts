@@ -19,6 +19,7 @@ export function openBackup(
   peerUrls: readonly string[],
 ): CreateBackup | string {
   const { url, keyFile, s3 } = settings;
+  // The flag that is being checked, which an error message names.
   let flag = "--backup-s3-endpoint";
   try {
     if (s3.endpoint !== undefined) parseS3Endpoint(s3.endpoint);

@@ -17,6 +17,7 @@ export class UploadBackoff {
   #failureCount = 0;
   #failedMs = Number.NEGATIVE_INFINITY;
   #dueMs = 0;
+  /** The unconfirmed upload that `resume` checks again, and the callback that receives what it has stored. */
   #pending: Readonly<{ upload: UnconfirmedUpload; done(written: Written): void }> | undefined;
 
   /** @param pauseMs doubles from the first value to the second. */

@@ -53,6 +53,7 @@ export class Uploader {
   #writer: ArchiveWriter | undefined;
   /** True from a loss of objects until the archive can be restored again. */
   #hasLostObjects = false;
+  /** Calls of `requestBase` so far, and how many of them preceded the start of the last uploaded base. */
   #basesRequested = 0;
   #basesServed = 0;
   #pruneDueMs = 0;
@@ -116,6 +117,7 @@ export class Uploader {
     const writer = this.#writer;
     const { last, base } = writer ?? {};
     const oldest = writer?.oldest;
+    // The oldest change that the archive cannot restore yet. Its age is the backup's lag.
     const waiting = journal.firstChangeAfter(archiveState.restorableIndex);
     const { verification } = this.#check;
     // A competitor is the timeline of another cluster that uses the same archive.
@@ -185,6 +187,7 @@ export class Uploader {
     });
   }
 
+  /** Opens the writer, which finds this cluster's timeline in the archive or starts a new one. */
   async #open(signal: AbortSignal, onProgress: () => void): Promise<void> {
     const { source, options, ports, journal, log, archiveState } = this.#context;
     const { state, leadership } = source;
@@ -364,6 +367,7 @@ export class Uploader {
     const pruneDelayMs = Math.max(pruneEveryMsMin, writer.listedCount * pruneMsPerObject);
     this.#pruneDueMs = Math.min(this.#pruneDueMs, this.#nowMs() + pruneDelayMs);
     if (removed > 0) ports.logger.info("deleted expired backup objects", { objects: removed });
+    // These are the spans of revisions that can be restored. If there are several, gaps lie between them.
     const [first, ...later] = writer.restorable ?? [];
     if (writer !== this.#writer || first === undefined) return;
     const beforeRevision = writer.needsBase ? 0 : later.at(-1)?.from.revision;

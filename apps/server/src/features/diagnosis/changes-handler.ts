@@ -15,6 +15,7 @@ const revisionsMax = 10_000;
 
 type Dependencies = Readonly<{
   state: Pick<MemberState, "mvcc">;
+  /** The time and author of recent revisions, in memory. `metadataStore` has those of older ones. */
   metadata: RevisionMetadataTable;
   metadataStore: RevisionMetadataStore;
   applyMonitor: ApplyMonitor;
@@ -101,6 +102,7 @@ export class ChangesHandler {
       .slice(0, revisionsMax)
       .map(Number)
       .map((revision) => (revision >= metadata.first ? metadata : metadataStore.read()).find(revision));
+    // `by` holds the fields that identify the author of the revision.
     const changes = known
       .filter((note) => note !== undefined)
       .map(({ revision, timeMs, ...by }) =>

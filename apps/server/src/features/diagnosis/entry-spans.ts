@@ -41,6 +41,7 @@ export function memberSpansOf(
     const endMs = earliest(persistedMs, applied?.atMs);
     spanRecords.push({ name: "core.propose", startMs: arrivedMs, endMs, facts });
     spanRecords.push({ name: "wal.append", startMs: submittedMs, endMs: persistedMs, facts });
+    // `committed.by` is the member whose acknowledgement completed the quorum.
     const quorum =
       committed?.by === undefined ? [] : [{ name: "raft.quorum.member", value: committed.by.toString(16) }];
     if (!isOnlyMember)

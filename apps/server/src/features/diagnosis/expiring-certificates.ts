@@ -23,6 +23,7 @@ export function selectExpiring(certificates: readonly CertificateExpiry[], nowMs
   });
 }
 
+/** A certificate together with one member that has reported it. */
 type Use = Readonly<{ member: MemberCondition; certificate: ExpiringCertificate }>;
 
 /** One finding for each certificate, however many members and flags refer to it. */

@@ -21,6 +21,7 @@ type Trigger = readonly [words: string, kinds: readonly FindingKind[]];
 type Reaction = Readonly<{
   sentence: string;
   member: bigint;
+  /** The kinds of findings about `member` that can have caused the reaction. */
   kinds: readonly string[];
   mayBeCausedByOthers?: boolean;
   timeMs?: number;
@@ -129,7 +130,10 @@ function describeRisk(links: readonly ClusterLink[], members: Members): string {
   // A claimant could continue without the other voter, by recording a claim at the witness (a shared object store).
   const claimants = members.filter((member) => !member.learner && canClaim(member, members));
   const usableLinks = links.filter(({ state }) => state !== "cut" && state !== "drops-large-packets");
-  /** A leader needs its own link to each member of a quorum. */
+  /**
+   * Whether a quorum exists `over` these links and `without` that member. A leader needs its own link to each voter in
+   * it.
+   */
   const hasQuorum = (over: readonly ClusterLink[], without?: bigint): boolean => {
     const left = running.filter((id) => id !== without);
     const pairs = over

@@ -29,6 +29,7 @@ export function explainRequest(request: RetainedRequest, view: ClusterView): Exp
 }
 
 function attributedWaitsOf(request: RetainedRequest, view: ClusterView): AttributedWait[] {
+  // `work` says whether the request was a read, a write or neither.
   const { work, steps, interruptions, leaders, startMs, endMs } = request;
   const { self, nameOf } = view;
   // Steps are the calls that the member has made to itself to serve a lock or an election.
@@ -47,8 +48,9 @@ function attributedWaitsOf(request: RetainedRequest, view: ClusterView): Attribu
 }
 
 /**
- * Adds the request's time in the scheduler's queue as a wait of its own. The first wait in the queue is subtracted from
- * the stage in which it occurred, and any later ones from the last stage.
+ * Adds the request's time in the scheduler's queue as a wait of its own. `queued` holds the period of its first wait
+ * there and the total of all. The first is subtracted from the stage in which it occurred, and the rest from the last
+ * stage.
  */
 function withQueueTime(
   waits: readonly Wait[],
@@ -77,6 +79,7 @@ function readWaits({ work, startMs, endMs }: RetainedRequest, self: MemberId, na
   const servedMs = (work.kind === "read" ? work.servedMs : undefined) ?? endMs;
   const isLeaderAsked = work.kind === "read" && work.isLinearizable && !work.isOnlyMember;
   // A read also waits for the entries before it to be applied.
+  // `disks` lists the members whose slow disk can prolong a stage.
   const stage = isLeaderAsked
     ? { ...leaderWait("waiting for the read index from the leader", self), disks: [self] }
     : mainThreadOf(self, nameOf);

@@ -23,6 +23,8 @@ function addWrite(
   let parent = root;
   if (own?.isLeader !== true) {
     const knownMs = Math.min(own?.committedMs ?? endMs, endMs);
+    // `queued` is the request's first wait in the scheduler's queue, and `knownMs` is when this member learned of the
+    // commit.
     const proposedMs = queued !== undefined && queued.endMs < knownMs ? queued.endMs : startMs;
     const name = memberSpans.length === 0 ? "raft.propose" : "raft.forward";
     parent = tree.add(root, self, { name, startMs: proposedMs, endMs: knownMs });

@@ -15,7 +15,9 @@ const findingsWindowMs = 60_000;
 /** A shortage of CPU time is detected only after the pauses that it causes have recurred for up to this long. */
 const cpuDetectionDelayMs = 10_000;
 
-/** Whether the fault behind a finding had begun by that time. */
+/**
+ * Whether the fault behind a finding had begun by `timeMs`. `known` holds the members' reports and the current time.
+ */
 export function hadBegun(fault: Finding, timeMs: number, known: EvidenceSubset): boolean {
   return (onsetOf(fault, known) ?? known.nowMs - findingsWindowMs) <= timeMs + toleranceMs;
 }
@@ -48,6 +50,7 @@ function onsetOf(fault: Finding, { members, nowMs }: EvidenceSubset): number | u
         .filter((one) => one.kind === kind && matches(memberId, one.peerId))
         .map(({ timeUs }) => toLocalClockMs(timeUs, memberId, members)),
     );
+  // `own` is the first onset that an affected member reports of itself, and `ofLinks` the first on an affected link.
   const own = (kind: OnsetKind): number | undefined => earliest(reported(kind, isAbout));
   const ofLinks = (kind: OnsetKind): number | undefined =>
     earliest(

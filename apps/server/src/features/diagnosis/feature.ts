@@ -29,7 +29,10 @@ type Kernel = KernelView<
   | "otherMembers"
 >;
 
-/** Traces of slow and failed requests, the times and authors of changes, and `quoratectl diagnose`. */
+/**
+ * Traces of slow and failed requests, the times and authors of changes, and `quoratectl diagnose`. `moreFindings`
+ * returns the problems that other features add to a diagnosis.
+ */
 export function openDiagnosis(
   kernel: Kernel,
   moreFindings: MoreFindings,

@@ -45,6 +45,7 @@ function describeMinority(members: Members): Finding {
   const away = formatMemberList(members.filter((member) => isDown(member, members)));
   const sentence = `No quorum is reachable from ${formatMemberList(responded)}: writes and linearizable reads are unavailable there.`;
   const advice = `Repeat this with the endpoints of all members, since ${away} may be serving behind a network partition. Start the members that are down. If too many are permanently lost to form a quorum, follow docs/recovery.md.`;
+  // `about` lists the members that a finding concerns.
   const about = responded.map(({ memberId }) => memberId);
   return finding({ severity: Severity.CRITICAL, kind: "no-leader", sentence, advice, about });
 }

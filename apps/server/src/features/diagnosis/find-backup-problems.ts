@@ -26,6 +26,7 @@ function checkMemberBackup({ backup, memberId, memberName: member, leader, learn
   const { error, lagUs, maxLagUs, gapAfterRevision, gapBeforeRevision } = backup;
   const advice =
     "Check the backup target: its endpoint, its credentials, its key file, and that no other cluster has used this --backup-url. Writes are not affected. See: backup status.";
+  // Only one member uploads. The others test whether they could take over, and report a failure as `error`.
   if (!backup.uploader) {
     if (error === "") return [];
     return found(

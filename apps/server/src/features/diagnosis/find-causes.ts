@@ -62,6 +62,7 @@ const clusterWideKinds: readonly string[] = [
 
 /** Groups findings (diagnosed problems) into causes, the worst first. Each appears once, as a cause or as a symptom. */
 export function findCauses(findings: readonly Finding[], known: EvidenceSubset): Cause[] {
+  // A finding that an expired certificate explains is not grouped with others, so that it becomes that cause's symptom.
   const isOfCertificate = (one: Finding): boolean =>
     findings.some((cause) => cause.kind === "certificate-expired" && explains(cause, one, known));
   const ungrouped = findings.filter((one) => !isOfCertificate(one));
@@ -100,6 +101,7 @@ function explains(cause: Finding, symptom: Finding, known: EvidenceSubset): bool
       if (symptom.memberIds.length > 0) return involvesAnyOf(symptom.memberIds);
       return members.some(({ memberId, learner }) => !learner && involvesAnyOf([memberId]));
     case "slow-request": {
+      // What the request spent most of its time waiting for, and at which members.
       const wait = slowRequests.find(({ id }) => id === factOf(symptom, "id"))?.wait;
       if (wait?.kind === "election" && (cause.kind === "slow-disk" || cause.kind === "disk-full"))
         return involvesAnyOf(wait.memberIds) && hasTransferredLeadershipForDisk(cause, members);
@@ -110,7 +112,7 @@ function explains(cause: Finding, symptom: Finding, known: EvidenceSubset): bool
       );
     }
     case "cut-link":
-      // A member that has responded with its condition is not too starved to use its links.
+      // A member that has responded to the diagnosis has enough CPU time to use its links.
       if (cause.kind.startsWith("cpu-") && members.some((one) => !one.silent && involvesAnyOf([one.memberId])))
         return false;
       return involvesAnyOf(symptom.memberIds);

@@ -35,6 +35,7 @@ export function findLinkFaults(links: readonly ClusterLink[], members: readonly 
       ? linkFaultAdvice[fault]
       : `${linkFaultAdvice[fault]} The members cannot tell which direction is faulty.`;
     const kind = fault === "slow" || fault === "lossy" ? "slow-link" : "cut-link";
+    // What the first member of the link has measured about the second.
     const view = members.find(({ memberId }) => memberId === oneId)?.peers.find(({ memberId }) => memberId === otherId);
     const facts = { one, other, roundTripUs, clockDifferenceUs: view?.clockDifferenceUs ?? 0n, fault };
     const findingFields = { severity: Severity.WARNING, kind, sentence, advice, about: [oneId, otherId] } as const;

@@ -176,6 +176,7 @@ function findClocksApart(members: readonly MemberCondition[]): Finding[] {
 
 function checkClocks(member: MemberCondition, peer: PeerCondition, members: readonly MemberCondition[]): Finding[] {
   const about = [member.memberId, peer.memberId].sort((a, b) => (a < b ? -1 : 1));
+  // `at` is the peer's own status report, whereas `peer` is what `member` has measured about it.
   const at = members.find(({ memberId }) => memberId === peer.memberId);
   if (at === undefined || !peer.connected) return [];
   const [one, other] = about.map((id) => (id === at.memberId ? at : member).memberName) as [string, string];

@@ -75,6 +75,7 @@ export function mergeLeaderChanges(members: Members): LeaderChange[] {
     const claims = all.map(({ change }) => change).filter(({ reason }) => reason === "witness-claim");
     const group = all.filter(({ change }) => !claims.some(({ previousId }) => previousId === change.previousId));
     const base = (group.find(({ by, change }) => by === change.leaderId) ?? group[0])?.change;
+    // `base` is the best record of the change, and `own` is the old leader's record of it.
     const own = group.find(({ by, change }) => by === base?.previousId && by === change.previousId);
     return [
       ...claims.reverse(),

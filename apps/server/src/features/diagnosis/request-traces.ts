@@ -104,6 +104,7 @@ export class RequestTraces {
     const request = this.#requestOf(call);
     if (call.wantsTrace) this.#retained.addExplicitlyTraced(request);
     if (request.hasFailed || this.isSlow(call.path, call.endMs, request.tookMs)) this.#retained.add(request);
+    // Only reads and writes pass through stages whose timestamps must be collected.
     const staged = readsAndWritesOf(request);
     if (staged.length === 0) return;
     this.#pending.push(...staged);
@@ -155,6 +156,7 @@ export class RequestTraces {
    */
   async complete(request: RetainedRequest): Promise<void> {
     const staged = readsAndWritesOf(request);
+    // `staged` holds the reads and writes, which are the only requests that have stage timestamps.
     await this.#collect(staged);
     const ageMs = this.#clock.monotonicMs() - request.endMs;
     const isDone = staged.every((one) => one.work.kind !== "write" || isComplete(one, this.#members));
@@ -182,6 +184,9 @@ export class RequestTraces {
     });
   }
 
+  /**
+   * With `exportedNames`, the spans have the names and parents of a trace that is sent to an OpenTelemetry collector.
+   */
   spansOf(request: RetainedRequest, { exportedNames }: { exportedNames: boolean }): TraceSpan[] {
     return (exportedNames ? exportedSpansOf : spansOf)(
       request,
@@ -240,6 +245,10 @@ export class RequestTraces {
     return { ...request, path, startMs, endMs, tookMs: endMs - startMs, hasFailed: isOpen, ...stages };
   }
 
+  /**
+   * What this member has recorded of a request. `work` says whether it is a read or a write, and `queued` holds the
+   * times at which it waited in the scheduler's queue.
+   */
   #stagesOf(
     request: RequestSummary | undefined,
   ): Pick<RetainedRequest, "work" | "queued" | "memberSpans" | "silentMembers" | "interruptions" | "leaders"> {

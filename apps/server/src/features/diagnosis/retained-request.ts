@@ -51,6 +51,7 @@ export type Work =
       readonly isTxn: boolean;
       /** The cluster has no other member, so the read did not wait for a ReadIndex. */
       readonly isOnlyMember: boolean;
+      /** When the member began to read the keys. Undefined if that was not recorded. */
       readonly servedMs: number | undefined;
     }
   /** `index` is the index of the request's entry, or undefined if no entry has been found in the log. */

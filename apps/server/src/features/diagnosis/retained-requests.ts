@@ -12,6 +12,7 @@ const failedMax = 300;
 /** The number of requests retained because their callers asked for a trace. */
 const explicitlyTracedMax = 300;
 
+/** The slowest requests of one window. Another one is added only if it took longer than `thresholdMs`. */
 type TimeWindow<T> = { readonly startMs: number; readonly requests: T[]; thresholdMs: number };
 
 /** The retained requests of one method. The windows are ordered oldest first. */

@@ -20,6 +20,7 @@ export class RevisionMetadataRecorder implements ChangeRecorder {
     this.#metadata.proposed(serial, client);
   }
 
+  /** Called for an applied entry that has advanced the store's revision from `before` to `revision`. */
   changed(view: EntryView, context: ApplyContext, before: number, revision: number, nowMs: number): void {
     const metadata = this.#metadata;
     const { term, isReplay, isAwaited, identity } = context;

@@ -137,6 +137,7 @@ export class RevisionMetadataTable {
     const found: number[] = [];
     // After a jump of the clock, the time of the first change no longer shows what came before it.
     const isFromStart = runs[0]?.first === emptyRevision + 1 && runs.every(({ first, end }) => first !== end);
+    // The last revision so far that was created by `timeMs`. A clock that has jumped can yield several, in `found`.
     let reached = isFromStart ? emptyRevision : undefined;
     for (const { first, end, startMs } of runs) {
       if (first === end) reached = undefined;

@@ -118,6 +118,7 @@ export class SpanTree {
     return id;
   }
 
+  /** Adds the span of this name from one member's spans (`part`). @returns its ID, or undefined if there is none. */
   addNamed(parent: string, part: MemberSpans, name: string): string | undefined {
     const spanRecord = findSpan(part, name);
     return spanRecord && this.add(parent, part.member, spanRecord);

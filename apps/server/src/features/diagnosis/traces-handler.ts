@@ -40,6 +40,7 @@ export class TracesHandler {
   /** The traces of all members in one list. */
   async list(request: TracesRequest): Promise<RpcResult<TracesResponse>> {
     const otherMembers = this.#otherMembers;
+    // The peers to query. Those that do not respond are reported as `silentMembers`.
     const asked = request.local ? [] : otherMembers.ids;
     // Peers return everything up to `limitMax`, since pagination applies to the merged list.
     const query = TracesRequest.encode({ ...request, local: true, after: "", limit: BigInt(limitMax) });

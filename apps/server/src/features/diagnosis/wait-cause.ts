@@ -108,11 +108,13 @@ class ClusterAtInstant {
     return this.#totalMs(member, "starved") >= starvedShare * (this.#context.endMs - this.#context.startMs);
   }
 
+  /** The cause for a wait on a member that is short of CPU time. */
   starved(member: MemberId): WaitCause {
     const description = `waiting for member ${this.#context.nameOf(member)}, which was short of CPU time`;
     return { kind: "cpu", description, culprits: [member] };
   }
 
+  /** The cause if one of these members is down, stalled or short of CPU time at this moment. */
   pauseOf(members: readonly MemberId[]): WaitCause | undefined {
     for (const member of members) {
       const [name, culprits] = [this.#context.nameOf(member), [member]];
@@ -227,6 +229,7 @@ class ClusterAtInstant {
     return { kind: "unreachable", description, culprits: [member, ...silent] };
   }
 
+  /** The cause if the member has no quorum without the peers that respond late. */
   #lateQuorum(member: MemberId): WaitCause | undefined {
     if (this.#hasQuorumWithout(this.#peersWithLinkState(member, [...lateKinds, ...silentKinds]))) return undefined;
     return this.#latePeersCause(member, this.#peersWithLinkState(member, lateKinds));
@@ -255,8 +258,7 @@ class ClusterAtInstant {
 
   /**
    * True if a pause of the peer is ruled out as the reason why it was late: the peer has reported its own pauses, or
-   * the
-   * member has rated the link itself as slow.
+   * the member has rated the link itself as slow.
    */
   #blamesLink(member: MemberId, peer: MemberId): boolean {
     return this.#hasReport(peer) || this.wasEverInterrupted(member, "link-slow", peer);

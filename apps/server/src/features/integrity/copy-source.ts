@@ -88,9 +88,8 @@ export class CopySource {
     const copy = await storeInternals.backupForPeer(signal, { isVerifiedFirst: true });
     let outcome = await this.#transfer(to, copy);
     // Sending the live database file (a copy with `verified`) fails if the store has to change that file meanwhile,
-    // which
-    // under load can happen at every source. The receiver may try each source only once, so fall back to a separate
-    // copy.
+    // which under load can happen at every source. The receiver may try each source only once, so fall back to a
+    // separate copy.
     if (outcome === "unreadable" && "verified" in copy)
       outcome = await this.#transfer(to, await storeInternals.backup(signal, { purpose: "peer" }));
     if (outcome !== "delivered") throw new Error("the transfer of its copy failed");

@@ -111,6 +111,7 @@ export class CorruptionHandler {
     return this.#corruption !== undefined || this.#file.contents.isUnrepaired === true;
   }
 
+  /** The corruption's part of this member's status report. */
   condition(): Partial<IntegrityCondition> {
     return {
       corruption: this.#corruption === undefined ? "" : describeCorruption(this.#corruption),
@@ -217,6 +218,7 @@ export class CorruptionHandler {
   /**
    * Checks that the cluster can spare this member, before every voluntary restart. The caller must call `#writeMarker`
    * before it awaits anything else, so that peers see this member as restarting without a gap.
+   * @param departure whether the restart may cost the cluster its quorum.
    */
   async #mayLeave(departure: OutagePolicy): Promise<boolean> {
     this.#pendingLeaveChecks++;
@@ -337,6 +339,7 @@ export class CorruptionHandler {
     });
   }
 
+  /** Why this member cannot be repaired at all, or undefined if it can. */
   #repairObstacle(): string | undefined {
     const { state } = this.#kernel;
     if (this.#restart === undefined) return "it cannot restart itself on this system";

@@ -24,6 +24,7 @@ type StoredMarker = Omit<CorruptionMarker, "peers"> & { peers?: { member: string
  * @returns false if no marker could be written.
  */
 export async function writeCorruptionMarker(files: MemberFiles, marker: CorruptionMarker): Promise<boolean> {
+  // The file `spare` is the one that reserves space, and writing undefined deletes it.
   const write = (): Promise<void> => files.write("suspect", encodeMarker(marker));
   return write()
     .catch(() => files.write("spare", undefined).then(write))

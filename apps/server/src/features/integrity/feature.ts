@@ -32,6 +32,7 @@ type Kernel = KernelView<
   | "storeInternals"
 >;
 
+/** `checkpointLog` makes all applied entries durable in the database, and lets the WAL delete them. */
 export type IntegrityDependencies = CorruptionHandlerPorts & Readonly<{ checkpointLog(): Promise<void> }>;
 
 /** What the rest of the daemon uses of this feature. */
@@ -54,6 +55,7 @@ export function openIntegrity(
   const corruptionHandler = new CorruptionHandler(kernel, file, { restart, divertClients });
   const scrubber = new Scrubber(kernel, { file, corruptionHandler, peers: new PeerComparison(kernel), checkpointLog });
   const source = new CopySource(kernel, corruptionHandler);
+  // A condition is a member's status report, of which this is the part on scrubs, corruption and repairs.
   const condition = (): IntegrityCondition =>
     IntegrityCondition.create({
       ...file.condition(),

@@ -16,7 +16,7 @@ export type Repair = Readonly<{
 }>;
 
 type Contents = Readonly<{
-  /** The next scrub is due one interval after this time. */
+  /** The next scrub, a full verification of the WAL and the database, is due one interval after this time. */
   scheduledFromMs?: number | undefined;
   scrubbedAtMs?: number | undefined;
   /** The member has restarted for a repair, but neither a repair nor a successful scrub has completed since. */

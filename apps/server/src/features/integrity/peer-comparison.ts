@@ -13,9 +13,11 @@ type Kernel = KernelView<"state" | "peerRequests" | "otherMembers">;
 
 /** A part of the state has had this digest after each entry from `since` to the member's applied index. */
 type Digest = Readonly<{ since: number; digest: number }>;
+/** What a member reports: its applied index, its revision, and a digest for each named part of its state. */
 type Digests = Readonly<{ applied: number; revision: number; parts: Readonly<Record<string, Digest | undefined>> }>;
 /** The digests of one part of the state. `peers` lists only members whose digest is comparable with `own`. */
 type Comparison = Readonly<{ partName: string; own: number; peers: readonly { member: MemberId; digest: number }[] }>;
+/** `isOutvoted`: a majority of the members agrees on data that differs from this member's. */
 type Difference = Readonly<{ reason: string; isOutvoted: boolean }>;
 
 /** The start of the corruption reason when a majority agrees on data that differs from this member's. */

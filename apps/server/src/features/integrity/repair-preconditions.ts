@@ -67,7 +67,7 @@ export async function hasApplyingVoter(kernel: Kernel): Promise<boolean> {
   return [...(await availableVoters(kernel)).values()].some(isApplying);
 }
 
-/** The conditions of the other voters that answer and are not leaving for a repair. */
+/** The integrity status of each other voter that responds and is not leaving for a repair. */
 async function availableVoters({
   state,
   otherMembers,

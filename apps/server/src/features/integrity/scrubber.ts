@@ -13,6 +13,7 @@ import { startChildSpan } from "../../core/tracing/child-span.js";
 
 type Kernel = KernelView<"state" | "wal" | "walDirectory" | "disk" | "pacing">;
 type Dependencies = Readonly<{
+  /** Stores the scrub schedule and the history of repairs. */
   file: IntegrityFile;
   corruptionHandler: CorruptionHandler;
   peers: PeerComparison;
@@ -74,6 +75,7 @@ export class Scrubber {
     });
   }
 
+  /** The scrubs' part of this member's status report. */
   condition(): Partial<IntegrityCondition> {
     return {
       scrubbing: this.#progress !== undefined,

@@ -13,6 +13,7 @@ export async function checkWal(
   { walDirectory, disk, pacing, ports }: KernelView<"walDirectory" | "disk" | "pacing">,
   signal?: AbortSignal,
 ): Promise<boolean> {
+  // The generator yields the size of each verified batch, and returns whether the WAL is complete.
   const batches = checkSegments(walDirectory, { disk });
   try {
     for (;;) {

@@ -5,6 +5,7 @@ import { SnapshotResponse } from "@quorate/proto";
 import { MessageBuilder } from "@quorate/state-machine";
 import type { Turn } from "../../ports/turn.js";
 
+/** The protobuf field numbers of `SnapshotResponse`. */
 const field = { remainingBytes: 2, blob: 3 } as const;
 
 /** etcd's chunk size. A large snapshot uses larger chunks, since each message costs as much as 30 kB of data. */

@@ -58,6 +58,7 @@ export function openMaintenance(
       autoCompaction.start();
       corruptionCheck.start();
     },
+    // Called while this member has applied an entry of the current term.
     upToDate() {
       orphanedAlarms.check();
       formats.check();

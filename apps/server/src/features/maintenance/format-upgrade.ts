@@ -24,9 +24,8 @@ export class FormatUpgrade {
     this.#accepted = store.dataFormatMax ?? 2;
     this.#logger = ports.logger;
     this.#isRecorded = dependencies.files.has("format");
-    // A member of release 0.6.0 upgrades its own database only after it has asked every member for the newest format
-    // that
-    // it accepts, and the one that it has.
+    // A member of release 0.6.0 upgrades its own database only after it has asked every member for two formats: the
+    // newest that it accepts, and the one that its database has.
     dependencies.peerRequests.register(PeerRequestKind.dataFormat, async () =>
       Uint8Array.of(this.#accepted, dependencies.state.mvcc.format),
     );

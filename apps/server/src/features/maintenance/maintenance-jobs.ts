@@ -47,8 +47,10 @@ export class MaintenanceJobs implements RequestOwner {
   readonly #options: Options;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  /** Runs a callback in a later iteration of the event loop. */
   readonly #turn: Turn;
   readonly #tracer: Tracer | undefined;
+  /** Receives the start and the duration of each job, for the metrics. */
   readonly #observe: CoreObserver;
   readonly #fatal: (error: Error) => void;
   /** The snapshots by request serial: one that is being sent, or the controller of one whose copy is being made. */

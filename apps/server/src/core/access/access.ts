@@ -135,7 +135,10 @@ export class Access {
     );
   }
 
-  /** The caller is identified in the first step, so a later change of permissions rejects it as outdated. */
+  /**
+   * Checks `stepItems` items in each step. The caller is identified in the first step, so a later change of permissions
+   * rejects it as outdated.
+   */
   *#checkEach<Item>(
     caller: Caller,
     items: Iterable<Item>,

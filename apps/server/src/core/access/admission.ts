@@ -32,6 +32,7 @@ export class Admission {
   readonly #dependencies: AdmissionDependencies;
   readonly #requestBytesMax: number;
   readonly #waitMs: number;
+  /** The number of messages that wait for the entry that issued their token. */
   #waiting = 0;
   /** Watch streams that wait for their token, with the messages that have arrived on them since. */
   readonly #heldWatchMessages = new Map<number, WatchMessage[]>();

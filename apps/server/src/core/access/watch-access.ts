@@ -73,7 +73,10 @@ export class WatchAccess {
     return identity === undefined || identity.revision < this.#auth.revision;
   }
 
-  /** A JWT can be outdated on its way from the login, so each gets one retry. */
+  /**
+   * A JWT is outdated if permissions change between the login and its use, so each token gets one more login. @returns
+   * false if this token has had it.
+   */
   #takeRetry({ token }: Caller): boolean {
     if (this.#outdatedTokens.has(token)) return false;
     if (this.#outdatedTokens.size === outdatedTokensMax) this.#outdatedTokens.clear();

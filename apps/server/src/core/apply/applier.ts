@@ -54,6 +54,7 @@ import { traceField } from "../tracing/sampled.js";
 /** A request whose entry is being applied, and the state that was recorded before its apply began. */
 type ApplyingRequest = Readonly<{
   entry: Entry;
+  /** The entry's request ID and type, and the position of the request in its bytes. */
   view: EntryView;
   context: ApplyContext;
   span: ReturnType<ProposalSpans["applying"]>;
@@ -75,14 +76,18 @@ type ApplierDependencies = Readonly<{
   ids: RequestIds;
   progress: ApplyProgress;
   requests: PendingRequests;
+  /** What is needed to send a large response in chunks. */
   responses: ResponseDependencies;
   scheduler: Scheduler;
   flows: Flows;
   leaseKeys: LeaseKeyLists;
+  /** The writes of local clients. It is told how long each took to apply. */
   writes: WriteQueue;
   proposals: Proposals;
+  /** The proposals that were sent to the leader, and are kept until they are applied. */
   forwarded: ForwardedProposals;
   spans: ProposalSpans;
+  /** Records when each request reached each stage, to explain slow requests. */
   stages: StageRecorder;
   /** Records the client and the time of each revision. */
   changes: ChangeRecorder;
@@ -244,6 +249,7 @@ export class Applier {
     const isReplay = index <= this.#lastIndexAtStart;
     const trace = span?.context;
     const memory = responses.memory.forWrites;
+    // The checks that this apply skips, because the etcd members of a migrating cluster do not make them.
     const waived = etcdOverrides?.waived;
     const context = { index, term, nowMs, isAwaited, identity, isReplay, trace, memory, waived, onPart: this.#onPart };
     const [revisionBefore, bufferedBefore] = [state.mvcc.revision, isAwaited ? state.mvcc.writeBufferBytes() : 0];
@@ -349,6 +355,7 @@ export class Applier {
     } else if (response instanceof Uint8Array) this.#respond(view, entry.data, { response });
     else {
       if (span?.call !== undefined) response.traceNext?.(span.call);
+      // The client to which the time for sending the response is charged.
       const account = this.#finishedWrite ?? { flow: this.#dependencies.flows.internal, request: undefined };
       respond(responses, { serial: view.serial, account, body: response, isApplied: true });
     }

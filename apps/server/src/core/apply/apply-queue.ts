@@ -38,6 +38,7 @@ export class ApplyQueue {
   #next = 0;
   /** The steps of the entry at `#next`, once it has begun. */
   #steps: WaitingSteps<void> | undefined;
+  /** The time that the steps of the current entry have taken so far. */
   #entryMs = 0;
   #busySinceMs: number | undefined;
   #isWaiting = false;
@@ -79,6 +80,7 @@ export class ApplyQueue {
     this.#abandon();
   }
 
+  /** Rolls back the entry that is partly applied, if there is one. */
   #abandon(): void {
     const steps = this.#steps;
     if (steps === undefined) return;
@@ -106,7 +108,8 @@ export class ApplyQueue {
     this.#busySinceMs ??= nowMs;
     const busySinceMs = this.#busySinceMs;
     let last: Entry | undefined;
-    // An entry that was waiting may have been committed by the store, and nothing may see that before its last step.
+    // If an entry is partly applied, the store may have committed its changes during the wait. No request may see them
+    // before the entry's last step, so the next step runs even without budget.
     let mustStep = this.#steps !== undefined;
     while (this.backlog > 0 && !this.#isWaiting && (mustStep || this.#budget.mayApply) && this.#hasBufferSpace) {
       mustStep = false;

@@ -24,8 +24,8 @@ export function whenCompacted(
   if (!CompactionRequest.decode(entry.data, start, end).physical) return respond();
   requests.register(serial, ownerWithoutTimeout);
   mvcc.whenCompacted().then(respond, (error: unknown) => {
-    // The compaction is applied. Its rows went with a file that a snapshot replaced, or will go once the disk has free
-    // space.
+    // The compaction itself is applied. Either a snapshot has replaced the file with the old rows, or they will be
+    // deleted once the disk has free space.
     if (isTransient(error)) return respond();
     // The member has stopped and has failed its pending requests. Its next start resumes the compaction.
     if (error instanceof MvccError && error.fault.code === "mvcc/closed") return;

@@ -31,6 +31,7 @@ type Dependencies = Readonly<{
   readIndexQueue: Pick<ReadIndexQueue, "stalled">;
   leadership: Pick<Leadership, "transfer">;
   voteDelay: Pick<VoteDelay, "remainingMs">;
+  /** The state of the witness, an external store that can make one of two voters a quorum by itself. */
   witness: Pick<ClaimKeeper, "voters" | "policyFacts">;
   otherMembers: Pick<OtherMembers, "requestAll">;
   memberConditions: Pick<MemberConditions, "all" | "leaderHistory">;
@@ -59,6 +60,7 @@ export class Availability implements LinkObserver {
   readonly #ports: CorePorts;
   readonly #timers = new Map<TimerName, Timer>();
   #send: SendReport | undefined;
+  /** The main thread's cumulative use of the CPU, as of the last tick. */
   #usage: ThreadUsage = { cpuMs: 0, activeMs: 0, queuedMs: 0, blocksRead: 0 };
   #hasMembersChanged = false;
   #isStopped = false;
@@ -160,6 +162,7 @@ export class Availability implements LinkObserver {
     this.#performActions();
   }
 
+  /** Sets the function that sends link reports to peers. */
   attach(send: SendReport): void {
     this.#send = send;
   }
@@ -268,6 +271,7 @@ export class Availability implements LinkObserver {
         return this.#stallChanged(action);
       case "fail-waiting-reads":
         return readIndexQueue.stalled();
+      // A report shares the connection of the entries, so that it measures the delay that they have.
       case "send-report":
         return this.#send?.(action.to, encodeReport(action.report), "behind-entries");
       case "send-bypass-report":

@@ -17,6 +17,7 @@ const { leader: limits, link: linkLimits, service, time } = thresholds;
  */
 export class ClaimPolicy {
   readonly #peerLag = new ApplyLag();
+  /** The time since the start, counted in ticks. */
   #nowMs = 0;
   /** How long the peer has been failing. It grows while the peer fails, and decays at the same rate. */
   #evidenceMs = 0;
@@ -27,7 +28,9 @@ export class ClaimPolicy {
   #healthySinceMs = 0;
   #hasPeerReported = false;
   #wasAlone = false;
+  /** When this member last stopped being a quorum by itself. */
   #rejoinedAtMs = Number.NEGATIVE_INFINITY;
+  /** How long the peer must stay healthy before the claim is released. */
   #releaseDelayMs = 0;
 
   /**

@@ -30,6 +30,7 @@ export class CpuShortage {
   readonly #timing: Timing;
   /** The time that was lost before each tick of the window, oldest first. */
   readonly #lostMs: number[] = [];
+  /** As of the last tick: when the next one was due, and the thread's cumulative usage. */
   #last: Readonly<{ dueMs: number; usage: ThreadUsage }> | undefined;
 
   constructor(timing: Timing) {
@@ -67,6 +68,8 @@ export class CpuShortage {
     if (last === undefined || usage.blocksRead > last.usage.blocksRead) return 0;
     const cpuMs = usage.cpuMs - last.usage.cpuMs;
     const queuedMs = usage.queuedMs - last.usage.queuedMs;
+    // The thread wanted to run while the tick was late, while its event loop was active, and while it ran or waited for
+    // a CPU.
     const wantedMs = Math.max(nowMs - last.dueMs, usage.activeMs - last.usage.activeMs, cpuMs + queuedMs);
     return Math.max(0, wantedMs - limits.workFactor * cpuMs);
   }

@@ -136,6 +136,7 @@ function changeForLinks(
   const change = (to: MemberId | undefined, reason: LeaderChangeReason, periods: number): LeaderChange => {
     return { to, reason, afterMs: periods * timing.periodMs };
   };
+  // The best peer that reaches a quorum, and more voters than those in `than`, over links whose grade `passes`.
   const reachingMore = (than: readonly MemberId[], passes: (grade: LinkGrade) => boolean): MemberId | undefined => {
     const reach = (link: LinkView): MemberId[] => confirmedReach(view, link, passes);
     const better = links.filter(
@@ -162,6 +163,7 @@ function changeForLinks(
   }
   // Raft does not notice the loss of the quorum while heartbeats pass and entries do not.
   if (!isQuorum(view.voters, connected)) return mayStepDown ? change(undefined, "no-quorum", 1) : undefined;
+  // `better` has more usable links than this member. `wider` also reaches a voter from which this member is cut off.
   const wider = reachingMore(connected, isGood);
   if (wider !== undefined) return change(wider, "cut-link", 1);
   if (better !== undefined) return change(better, "slow-link", limits.optionalTransfer);

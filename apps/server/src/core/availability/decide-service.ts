@@ -53,7 +53,8 @@ function findCause(view: AvailabilityView): ServiceCause {
   const { stall, lagMs, unavailableMs, timing } = view;
   if (!hasWorkingLeader(view)) return findCauseWithoutLeader(view);
   const link = leaderLink(view);
-  // If the leader commits only with this member, every other member waits for its log and its link too.
+  // If the leader needs this member for a quorum, the clients of all members wait for this member's disk and link, so
+  // sending them away gains nothing.
   const hasQuorumWithoutSelf = (passes: typeof isUsable): boolean =>
     link === undefined || isQuorum(view.voters, otherVotersReachedBy(view, link, passes));
   if (hasHealthyPeer(view, thresholds.link.idleProbe)) {
@@ -89,6 +90,7 @@ function findCauseWithoutLeader(view: AvailabilityView): ServiceCause {
   if (hasCurrentReports && !isBehind && isNeededForQuorum(view)) return "none";
   if (!reachesQuorum(view, isConnected)) return "no-quorum";
   if (unavailableMs > 0 || leaderlessMs > service.outage * timing.periodMs) return "no-leader";
+  // The others probably have a working leader, because there is one or an election would have ended by now.
   const isLeftOut = leader !== undefined || leaderlessMs > thresholds.leader.election * timing.periodMs;
   // A report this recent was sent after the silence of a cut link began.
   return isLeftOut && hasHealthyPeer(view, thresholds.link.cut) ? "no-leader" : "none";

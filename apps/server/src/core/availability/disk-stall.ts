@@ -9,6 +9,7 @@ class StallCounter {
   ticks = 0;
   /** The part of those ticks that is attributed to the disk rather than to CPU throttling. */
   diskTicks = 0;
+  /** The count of completed work at the last tick, or -1 if nothing was waiting then. */
   #completed = -1;
 
   ticked(completed: number, { isWaiting, weight }: { isWaiting: boolean; weight: number }): void {
@@ -32,6 +33,7 @@ export class DiskStall implements Stall {
   #writesDone = 0;
   #isInstalling = false;
   #cause: StallCause | undefined;
+  /** The ticks since the current interval began. `#longestTicks` has the longest wait in it and in the previous one. */
   #ticks = 0;
   #longestTicks = { current: 0, previous: 0 };
 

@@ -22,12 +22,14 @@ type Attempt = {
   /** This member's position among the remaining voters, by ID, and their number. */
   readonly rank: number;
   readonly voters: number;
+  /** When the attempt ends, and Raft's own timeout takes over. */
   readonly untilMs: number;
   /** The term whose leader's messages are dropped meanwhile, as the network may do. */
   readonly ignoredTerm: number | undefined;
   /** Each pre-vote and each vote doubles the wait after the next one. */
   preVotes: number;
   votes: number;
+  /** When this member campaigns next. */
   dueMs: number;
   /** A member with a lower ID and an up-to-date log has started a pre-vote since this one did. */
   isYielding: boolean;
@@ -51,6 +53,7 @@ export class ElectionTimer {
   readonly #lastContact = { leader: undefined as MemberId | undefined, term: 0, ticks: 0, excusedTicks: 0 };
   /** This member drops the responses to its pre-votes, so that another one is elected. */
   #abstains = false;
+  /** How long this member has polled for its peers since its start. */
   #peerPollMs = 0;
 
   constructor(settings: Settings, emit: Emit) {

@@ -28,6 +28,7 @@ export class LeaderTerm {
   /** This member got the leadership by a transfer, and has been short of CPU time or had a slow link ever since. */
   #isAppointed: boolean;
   #failedTransferees: MemberId[] = [];
+  /** The number of transfers that were tried in this term, and when the last change was tried. */
   #transfers = 0;
   #triedAtMs = Number.NEGATIVE_INFINITY;
   /** How long the reason for a change has persisted, as a fraction of its `afterMs`. At 1 the change is made. */
@@ -50,6 +51,7 @@ export class LeaderTerm {
   ticked(nowMs: number, view: AvailabilityView, { replication, lastEntry }: Facts): LeaderChange | undefined {
     if (replication === undefined) return undefined;
     this.#waitIndex = view.stall.waitMs === 0 ? undefined : (this.#waitIndex ?? lastEntry.index);
+    /** Updates the state for this tick, starts a poll if one is due, and returns the inputs for `decideLeader`. */
     const change = decideLeader(view, this.#observe(nowMs, view, replication));
     const wanted = replication.transferee === undefined || change?.to === undefined ? change : undefined;
     this.#updateEvidence(wanted);

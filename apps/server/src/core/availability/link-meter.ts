@@ -27,19 +27,29 @@ export class LinkMeter {
   isThrottled = false;
   readonly #timing: Timing;
   readonly #pending: Pending[] = [];
+  /** The number of the last report that was sent. `#lastProbe` is that of the last one that asked for a reply. */
   #number = 0;
   #lastProbe = 0;
+  /**
+   * The last report that the peer has acknowledged, the bytes sent before it, and those received before its
+   * acknowledgement.
+   */
   #acknowledged = { number: 0, sentBytes: 0, receivedBytes: 0 };
+  /** The peer's last report, and when it arrived. */
   #received = { number: 0, atMs: 0 };
+  /** The time since the start, counted in ticks. */
   #tickedMs = 0;
   #silentMs = 0;
+  /** A moving average of the share of ticks at which an acknowledgement was overdue. */
   #overdueShare = 0;
+  /** The shortest round trip of the current interval, which began at `sinceMs`, and that of the previous one. */
   #baseline = { current: Number.POSITIVE_INFINITY, previous: Number.POSITIVE_INFINITY, sinceMs: 0 };
   /** The last late ticks, newest first. */
   #lateAtMs: number[] = [];
   /** When the last stalls began, newest first. A stall is a series of late round trips. */
   #stallsAtMs: number[] = [];
   #slowAtMs = Number.NEGATIVE_INFINITY;
+  /** The number of the last probe that was padded to the size of an entry. */
   #lastPadded = 0;
   #isLate = false;
   #isSlow = false;
@@ -147,7 +157,8 @@ export class LinkMeter {
     this.#acknowledged = { number: acknowledged, sentBytes: sent?.sentBytes ?? this.sentBytes, receivedBytes };
     this.#silentMs = 0;
     if (sent?.number !== acknowledged) return true;
-    // Over a longer time, the drift between the two clocks would hide anything but a long delay.
+    // After a long hold, the drift between the two clocks would hide anything but a long delay.
+    // `heldMs` is the time for which the peer kept the report before it sent the acknowledgement.
     const roundTripMs = Math.max(0, nowMs - sent.atMs - heldMs);
     if (heldMs <= 2 * this.#timing.heartbeatMs || roundTripMs > heldMs)
       this.#recordRoundTrip(roundTripMs, sent, isBusy);
@@ -188,6 +199,7 @@ export class LinkMeter {
     if (this.#isSlow || this.#isTooSlow) this.#slowAtMs = nowMs;
   }
 
+  /** Whether at least `ticks` ticks within the last `periods` periods had a late round trip. */
   #wasLate(ticks: number, periods: number): boolean {
     return this.#isWithin(this.#lateAtMs[ticks - 1], periods);
   }

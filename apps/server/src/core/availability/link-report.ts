@@ -20,8 +20,9 @@ export type MemberStatus = Readonly<{
   isBackingOff: boolean;
   /** Its CPU limit or its host pauses it often. */
   isThrottled: boolean;
-  /** It gets the CPU time that it asks for, and has no limit on that. */
+  /** It gets the CPU time that it asks for. */
   hasSpareCpu: boolean;
+  /** It has no CPU limit. */
   isUnlimited: boolean;
   /** It is a quorum without the other voter, by the decision of their witness (an external store). */
   isAlone?: boolean;
@@ -35,8 +36,9 @@ export type MemberStatus = Readonly<{
 
 /** The part of a report that measures the round trip, without comparing clocks. */
 export type Echo = Readonly<{
+  /** The sequence number of this report. */
   number: number;
-  /** The last report that the sender has received, and how long ago. */
+  /** The number of the last report that the sender has received. `heldMs` is how long ago that arrived. */
   acknowledged: number;
   heldMs: number;
 }>;

@@ -29,7 +29,9 @@ export class Link {
   /** Undefined until this process of the peer has sent a report. */
   status: MemberStatus | undefined;
   probedAtMs = Number.NEGATIVE_INFINITY;
+  /** The log index that the peer has last acknowledged. */
   acknowledgedIndex = 0;
+  /** The peer refuses connections, so its process has probably ended. */
   isRefusing = false;
   readonly #id: MemberId;
   readonly #timing: Timing;
@@ -39,6 +41,7 @@ export class Link {
   #statusAtMs = Number.NEGATIVE_INFINITY;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
   #sinceBypassReportMs = Number.POSITIVE_INFINITY;
+  /** The peer's last bypass report said that the connection for entries is blocked. */
   #isBlockedForPeer = false;
   /** How long the link has been cut without a break, while the peer did not refuse connections. */
   #cutMs = 0;
@@ -91,6 +94,7 @@ export class Link {
     if (this.status === undefined) return;
     this.#sinceBypassReportMs = 0;
     this.#isBlockedForPeer = isBlocked;
+    // A bypass report has no number. It is newer than the report `after`, and older than the next one.
     this.#updateStatus(status, after + 0.5, nowMs);
   }
 

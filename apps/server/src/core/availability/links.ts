@@ -22,11 +22,13 @@ export class Links {
   readonly #settings: Settings;
   readonly #emit: Emit;
   readonly #links = new Map<MemberId, Link>();
+  /** This member's own status, which each report carries. */
   #status: MemberStatus | undefined;
   /** The size of recent entries. A link only has to carry what the cluster really sends. */
   #entryBytes = 0;
   #leader: MemberId | undefined;
   #tickDueMs = Number.POSITIVE_INFINITY;
+  /** Until this time, this member's own load explains a delay. */
   #busyUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(settings: Settings, emit: Emit) {
@@ -73,6 +75,7 @@ export class Links {
         const report = { status, after, entryBytes: Math.ceil(this.#entryBytes), isBlocked };
         this.#emit({ kind: "send-bypass-report", to: id, report });
       }
+      // Enough ticks have passed since the last probe of this link.
       const hasPaused = everyTicks <= 1 || Math.round((nowMs - link.probedAtMs) / heartbeatMs) >= everyTicks;
       const isDue =
         isMeasured && id === leader ? link.meter.isOverdue : probesOften && hasPaused && grade !== "unknown";

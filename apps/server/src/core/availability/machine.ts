@@ -262,6 +262,7 @@ export class AvailabilityMachine {
     const { leader, term } = facts;
     // A queue of delayed messages that has just been released makes the link look too slow for a moment.
     this.#leaderUnusableMs = isLeaderUnusable(view) ? this.#leaderUnusableMs + timing.heartbeatMs : 0;
+    // Either this member finds the leader unusable, or a peer reports that the leader's term has ended.
     const isGivenUp = this.#leaderUnusableMs > time.brief * timing.periodMs;
     const isNewlyEnded = this.#endedTerm !== term;
     const hasEnded = this.#peers.some(

@@ -8,6 +8,7 @@ export const lagMaxMs = 1_500;
 const confirmTimeoutMs = 2_000;
 
 type ApplyMonitorDependencies = Readonly<{
+  /** `singleVoterReadIndex` is defined while this member leads and needs no other voter to confirm a read. */
   raft: Pick<RaftNode, "singleVoterReadIndex" | "isLeader" | "term">;
   readIndexQueue: Pick<ReadIndexQueue, "wait" | "remove">;
 }>;

@@ -51,6 +51,7 @@ export type Cause = { finding: Finding; symptoms: Finding[]; reactions: string[]
 type FindingFields = Readonly<{
   severity: number;
   kind: FindingKind;
+  /** The description of the problem, for operators. */
   sentence: string;
   advice: string;
   /** The IDs of the members that have the problem. */

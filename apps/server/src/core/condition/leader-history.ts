@@ -18,9 +18,11 @@ export class LeaderHistory {
   changes: readonly LeaderChange[] = [];
   /** The last term in which this member campaigned at the leader's request. */
   #transferTerm = 0;
+  /** The last term in which this member became a quorum by itself. @see claimed */
   #claimTerm = 0;
   readonly #self: MemberId;
   readonly #clock: Clock;
+  /** The last known leader, and the first and the latest tick at which it led. */
   #last: { leader: MemberId; term: number; sinceMs: number; seenAtMs: number } | undefined;
   #resignation: Readonly<{ reason: string; atMs: number }> | undefined;
   /** The times of the transfers that clients have requested, by their target. */

@@ -27,6 +27,7 @@ type ConditionDependencies = Readonly<{
   progress: ApplyProgress;
   leadership: Leadership;
   stall: Pick<Stall, "waitMs" | "longestWaitMs">;
+  /** Has the durations of WAL syncs, and records the interruptions that explain slow requests. */
   stages: StageRecorder;
   peerRequests: PeerRequests;
   otherMembers: OtherMembers;
@@ -103,6 +104,7 @@ export class MemberConditions {
     }
   }
 
+  /** Builds this member's condition. */
   own(): MemberCondition {
     const { state, progress, leadership, stall, stages, watchHub, otherMembers } = this.#dependencies;
     const syncs = stages.syncs();
@@ -169,7 +171,8 @@ export class MemberConditions {
   }
 
   /**
-   * The conditions of all members, this one's first. With `waitsForStarvedPeers`, it waits longer if a peer is short of CPU time.
+   * The conditions of all members, this one's first. With `isPatient`, it waits longer for a peer that is short of CPU
+   * time.
    */
   async all({ isPatient: waitsForStarvedPeers = false } = {}): Promise<readonly MemberCondition[]> {
     const { otherMembers, state, availability } = this.#dependencies;

@@ -26,6 +26,7 @@ export const localMemberCaller: Caller = { token: undefined, certificateName: un
  * requests. `stream` identifies an open watch stream.
  */
 export type ToCore =
+  // `trace`, wherever it occurs, is the OpenTelemetry context of the client's call.
   | ClientRequest
   /**
    * A write request, already encoded as a log entry. `client` is recorded as the author of the revisions that it makes.

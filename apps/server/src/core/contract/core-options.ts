@@ -110,6 +110,7 @@ export type Limits = Readonly<{
   slowApplyMs: number;
   /** A request that takes longer is explained in the log. Absent: none is. */
   slowRequestMs?: number | undefined;
+  /** The interval between progress notifications for watchers that request them. */
   watchProgressMs: number;
   /** The most watchers on this member, over all streams. Absent: unlimited. */
   watchersMax?: number | undefined;
@@ -148,6 +149,7 @@ export type MemoryOptions = Readonly<
     | "workerYoungBytes",
     number
   > & {
+    /** The whole memory budget. */
     limitBytes?: number;
     copyThreads?: number;
     compactionHashBytes?: number;
@@ -323,6 +325,7 @@ export type CorePorts = Readonly<{
   revisionMetadataFile?: RotatingFile | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
+  /** Receives the events that metrics count. */
   observe: CoreObserver;
   /**
    * An operation found corruption and failed without side effects. With `halts` it was the apply of an entry, so no
@@ -338,6 +341,7 @@ export type CorePorts = Readonly<{
  */
 export interface PasswordHasher {
   hash(password: string): Promise<string>;
+  /** @param client identifies the caller, so that one client's logins cannot delay those of all others. */
   matches(password: string, hash: string, client?: string): Promise<boolean>;
 }
 

@@ -43,7 +43,9 @@ export type Allocation = Readonly<{ bytes: number; isFromReserve: boolean }>;
 
 type Bounds = Readonly<{
   shareBytes(): number | undefined;
+  /** Whether the process is short of memory. */
   hasPressure(): boolean;
+  /** The most items in the share, whatever their size. */
   countMax: number;
   /** The minimum size of one item. */
   itemBytes: number;

@@ -49,6 +49,7 @@ export interface LogGuard {
 
 /** Records the client and the time of each revision. Called for every write. */
 export interface ChangeRecorder {
+  /** The request numbered `serial` is a write by `client`, which is a label of its address and program. */
   proposed(serial: number, client: string): void;
   /** An entry has made the revisions after `before` up to `revision`, at `nowMs` on the monotonic clock. */
   changed(view: EntryView, context: ApplyContext, before: number, revision: number, nowMs: number): void;

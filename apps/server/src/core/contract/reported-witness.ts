@@ -26,6 +26,7 @@ export function newestRecord(members: Members): WitnessRecord | undefined {
 export function canClaim({ memberId, witness, integrity }: MemberCondition, members: Members): boolean {
   if (integrity?.halted === true) return false;
   if (witness === undefined || witness.id !== reportedWitness(members)?.id) return false;
+  // `problem` and `obstacle` are messages for operators, and are empty while nothing prevents a claim.
   const isNamed = newestRecord(members)?.memberIds.includes(memberId) === true;
   return isNamed && witness.record !== undefined && witness.problem === "" && witness.obstacle === "";
 }

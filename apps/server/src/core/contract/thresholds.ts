@@ -38,7 +38,7 @@ export const thresholds = {
     distance: 3600,
     /** Entries that were sent before a link report may delay it by their transfer time at this rate. */
     bytesPerMs: 1000,
-    /** A link with a large backlog still counts as usable at this rate. */
+    /** A link with a large backlog of entries still counts as usable if it transfers them at this rate. */
     usableBytesPerMs: 100,
     /** The time between two probes of a link between followers while nothing is wrong. */
     idleProbe: 2,
@@ -107,7 +107,7 @@ export const thresholds = {
      * this long has no other endpoint.
      */
     returnMs: 100,
-    /** The same for a member that is only degraded: two pauses, for clients that are set to make few attempts. */
+    /** `returnMs` for a member that is only degraded: two pauses, for clients that are set to make few attempts. */
     degradedReturnMs: 40,
     /** The attempts of one request have the same deadline, apart from this jitter. */
     deadlineStepMs: 50,

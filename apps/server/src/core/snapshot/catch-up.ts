@@ -12,7 +12,10 @@ import type { SnapshotSender } from "./snapshot-sender.js";
 const returningExtraBytes = 67_108_864;
 /** A member that is catching up may fall behind by this much, or by twice the database's size. */
 const catchingUpBytesMin = 1_073_741_824;
-/** etcd's default. A lower setting asks for snapshots, so it also limits what a returning member gets from the WAL. */
+/**
+ * etcd's default for `--snapshot-catchup-entries`. An operator who lowers that flag wants lagging members to get
+ * snapshots sooner, so a lower value also limits how many entries a returning member gets from the WAL.
+ */
 const catchUpEntriesDefault = 5000;
 
 type Dependencies = Readonly<{
@@ -24,6 +27,7 @@ type Dependencies = Readonly<{
   raft: Pick<RaftNode, "status" | "isLeader">;
   log: Pick<MemoryLog, "firstIndex" | "lastIndex">;
   inputQueue: Pick<InputQueue, "push">;
+  /** The entries that were dropped from memory, which it reads from the WAL. */
   compacted: CompactedLog;
   /** `pinnedIndex` is the index of the oldest snapshot that is being sent, or was a moment ago. */
   snapshotSender: Pick<SnapshotSender, "pinnedIndex">;
@@ -90,6 +94,7 @@ export class CatchUp implements CompactedEntries {
       if (follower === undefined || follower.match + 1 >= log.firstIndex) this.#readers.delete(id);
       else if (!follower.isActive && follower.state === "probe") reader.entries = [];
     }
+    // For each member that still needs the WAL, the index up to which it does not.
     const needed = [this.#coveredIndex];
     if (raft.isLeader && this.#ports.hasFreeSpace?.() !== false) {
       for (const { member, state, match, next } of progress) {
@@ -122,6 +127,7 @@ export class CatchUp implements CompactedEntries {
     }
     const isLimitedByCount = catchUpEntries < catchUpEntriesDefault || state.compatibility.isMigrating;
     if (isLimitedByCount && log.lastIndex - index > catchUpEntries) return false;
+    // A configured `catchUpBytes` limits the lag to the log in memory, which this member is already behind.
     return catchUpBytes === undefined && bytes <= databaseBytes + returningExtraBytes;
   }
 

@@ -15,6 +15,7 @@ import type { SnapshotReceiver } from "./snapshot-receiver.js";
 /** The components that have to react when a snapshot replaces the database. */
 type InstallDependencies = Readonly<{
   state: MemberState;
+  /** This member's commit and applied indexes. */
   progress: ApplyProgress;
   watchHub: WatchHub<Watch>;
   applier: Applier;

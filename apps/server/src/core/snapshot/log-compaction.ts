@@ -40,7 +40,9 @@ type LogDependencies = Readonly<{
   /** The index of the last snapshot record in the WAL, or 0 if there is none. */
   snapshotRecordIndex: LogIndex;
   raft: Pick<RaftNode, "confState" | "isLeader" | "status">;
+  /** Drops entries from memory, and remembers how to read them from the WAL. */
   compacted: Pick<CompactedLog, "compact">;
+  /** Lets the WAL delete entries, unless a lagging follower needs them. */
   catchUp: Pick<CatchUp, "release">;
   /** Delays a snapshot record while the log is still needed to prove where this member's data came from. */
   origins: Pick<OriginGuard, "mayRecordSnapshot">;
@@ -189,7 +191,10 @@ export class LogCompaction {
     this.#replayBytes += bytes - log.bytes;
   }
 
-  /** The last entry, at most `limit`, that no follower is known to need. One that is behind the log in memory is left out. */
+  /**
+   * The last entry, at most `limit`, that all followers have. A follower that already needs entries from before the log
+   * in memory is ignored.
+   */
   #replicatedIndex(limit: number): number {
     const { raft, log } = this.#dependencies;
     if (!raft.isLeader) return limit;

@@ -9,6 +9,7 @@ const chunkBytes = 262_144;
 
 export type WalRead = Readonly<{
   directory: string;
+  /** `from` and `to` are the indexes of the first and the last entry to read. */
   from: number;
   to: number;
   /** An applied entry, at or after `to`. */

@@ -40,6 +40,7 @@ export class SnapshotReceiver {
   readonly #fileQueue: FileOperationQueue;
   readonly #receiver: CopyReceiver;
   readonly #measureFreeBytes: MvccPorts["measureFreeBytes"];
+  /** The number of snapshots that Raft has accepted and that have not replaced the database yet. */
   #uninstalled = 0;
   /** Completely received snapshots that Raft may still ask to install, by path. */
   readonly #completed = new Map<string, LogIndex>();

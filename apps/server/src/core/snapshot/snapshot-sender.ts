@@ -43,6 +43,7 @@ type SenderDependencies = Readonly<{
   log: { readonly firstIndex: LogIndex };
   raft: { readonly term: Term; readonly confState: ConfState };
   inputQueue: Pick<InputQueue, "push">;
+  /** Called when a member has received a whole snapshot. */
   delivered?(to: MemberId): void;
 }>;
 
@@ -58,6 +59,7 @@ type Ports = Readonly<{
 type Copy = {
   readonly copyId: number;
   readonly backupPromise: Promise<Backup>;
+  /** The last applied entry that the copy contains. */
   index: LogIndex;
   /** The members of the cluster when the copy was made. */
   readonly confState: ConfState;

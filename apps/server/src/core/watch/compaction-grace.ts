@@ -2,7 +2,7 @@ import type { Clock, Revision, Timer } from "@quorate/common";
 import type { WatchHub } from "@quorate/mvcc";
 import type { FileOwner, GracePeriod, HistoryRetention } from "@quorate/mvcc/internal";
 
-/** How often it is decided again whether a compaction keeps waiting. */
+/** The interval between reviews, each of which decides whether a compaction keeps waiting for its watchers. */
 const reviewMs = 100;
 /**
  * The delay is attributed to another client only if that one has stalled this much longer, so that two slow ones do not
@@ -20,6 +20,7 @@ type Dependencies<Handle> = Readonly<{
 }>;
 
 type Compaction<Handle> = {
+  /** `grace` holds back the deletion of old revisions. `retention` lists the watchers that still need them. */
   readonly grace: GracePeriod;
   readonly retention: HistoryRetention<Handle>;
   /** The watcher whose client is named in the log as the cause of the delay. */
@@ -71,6 +72,7 @@ export class CompactionGrace<Handle> {
     const mayContinue = grace.decide();
     let slowest: Handle | undefined;
     let longestMs = 0;
+    // The retention keeps the watchers for which the callback returns true, and reports whether any remain.
     const isRetaining = retention.review(({ handle }, revisions) => {
       const stalledMs = this.#dependencies.stalledMs(handle);
       if (!mayContinue({ revisions, stalledMs })) return false;

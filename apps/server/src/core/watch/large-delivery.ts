@@ -25,6 +25,9 @@ export interface LargeDeliverySink {
  */
 export class LargeDelivery implements PacedJob {
   readonly isRejectable = false;
+  /**
+   * The oldest revision that this job reads, for the previous values. The pacer uses it to coordinate with compactions.
+   */
   readonly oldestRevision: Revision;
   readonly #pacer: ResponsePacer;
   readonly #memory: ResponseMemory;
@@ -49,6 +52,7 @@ export class LargeDelivery implements PacedJob {
 
   readonly stalledMs = (): number => this.#sink.stalledMs();
 
+  /** Runs the first step now, or queues it. `sends` tells the pacer that a step produces bytes for the client. */
   start(): void {
     if (this.#memory.maySendAtOnce(this.#remainingBytes)) this.#pacer.run(this);
     else this.#pacer.schedule(this, { sends: true });
@@ -59,7 +63,8 @@ export class LargeDelivery implements PacedJob {
     const bytes = lengthOf(parts);
     this.#memory.allocated(bytes);
     this.#remainingBytes -= bytes;
-    // A compaction that was under way may have removed a change that the same revision superseded.
+    // If a transaction wrote a key twice, a compaction that was already running may have removed the first of the two
+    // events. The events then no longer add up to the announced size.
     if (isLast ? this.#remainingBytes !== 0 : this.#remainingBytes <= 0)
       return this.abort({ code: "server/watch-interrupted" });
     if (parts.length > 0) this.#sink.send(parts, this.#remainingBytes);

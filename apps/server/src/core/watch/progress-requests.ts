@@ -3,6 +3,7 @@ import type { Watcher, WatchHub, WatchSink } from "@quorate/mvcc";
 /** Requests of one stream that may wait. Further ones share their responses. etcd drops them beyond 128. */
 const waitingMax = 1024;
 
+/** `Handle` is the caller's own object for a watcher. `sink` receives the events of the stream's watchers. */
 type Stream<Handle> = Readonly<{
   sink: WatchSink<Handle>;
   watches: ReadonlyMap<bigint, Readonly<{ watcher: Watcher<Handle> | undefined }>>;
@@ -15,6 +16,7 @@ type Stream<Handle> = Readonly<{
 export class ProgressRequests<Handle, OwnStream extends Stream<Handle>> {
   readonly #watchHub: WatchHub<Handle>;
   readonly #respond: (stream: OwnStream) => void;
+  /** The number of unanswered requests of each stream. */
   readonly #waiting = new Map<OwnStream, number>();
   /** Streams that wait only because the store has a revision that is not published (delivered to the watchers) yet. */
   readonly #awaitingPublish = new Set<OwnStream>();

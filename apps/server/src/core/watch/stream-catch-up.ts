@@ -77,6 +77,7 @@ export class StreamCatchUp<Handle> {
     this.#scheduled.delete(stream);
     const appliedBytes = this.#appliedBytes - (this.#appliedBytesAtLastRun.get(stream) ?? this.#appliedBytes);
     const steps = Math.min(1 + Math.floor(appliedBytes / keepUp.stepBytes), keepUp.stepsMax);
+    // "more": events remain. "waiting": the client must read first. "idle": all watchers have caught up.
     let progress: WatchProgress = "more";
     for (let step = 0; step < steps && progress === "more" && (step === 0 || !stream.sink.isFull); step++) {
       progress = this.#dependencies.watchHub.advanceSink(stream.sink, this.#dependencies.stepBytes());

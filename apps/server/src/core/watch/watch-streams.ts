@@ -76,7 +76,9 @@ export type Watch = {
   readonly progressNotify: boolean;
   readonly fragment: boolean;
   readonly stream: Stream;
+  /** Counts what is sent to this watcher, for the usage statistics. */
   readonly observer: WatcherObserver | undefined;
+  /** Its registration in the `WatchHub`. Undefined until the response to its creation has been sent. */
   watcher: Watcher<Watch> | undefined;
   /** Events were sent since the last progress notification, so none is due. */
   hasSentEvents: boolean;
@@ -95,6 +97,7 @@ type Stream = {
   /** The last request that created a watcher. Time spent on catching up is attributed to it. */
   request: ToCore | undefined;
   readonly watches: Map<bigint, Watch>;
+  /** The callbacks through which the `WatchHub` delivers events to this stream. */
   readonly sink: WatchSink<Watch>;
   /** The call's span, when it is traced. */
   trace: SpanContext | undefined;
@@ -151,8 +154,10 @@ export class WatchStreams {
   readonly #deliveryBytes: number;
   /** What is left of the budget for delivering an entry to its watchers. Finite only while an entry is published. */
   #deliveryBytesLeft = Number.POSITIVE_INFINITY;
+  /** Counts the watchers that get the entry being published, if that entry is traced. */
   #delivered: DeliveryStats | undefined;
   readonly #catchUp: StreamCatchUp<Watch>;
+  /** Delays the physical compaction for watchers that still need the compacted revisions. */
   readonly #grace: CompactionGrace<Watch>;
   readonly #progressRequests: ProgressRequests<Watch, Stream>;
   #progressTimer: Timer | undefined;

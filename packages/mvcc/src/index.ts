@@ -1,3 +1,4 @@
+// The public exports of the multi-version key-value store. A "record" is an encoded `mvccpb.KeyValue`.
 import "./open/check-node.js";
 
 export {
@@ -10,17 +11,22 @@ export {
   readKey,
   readRange,
 } from "./key-value/decoded.js";
+// `DatabaseFacts` is what `inspectDatabase` reads from a file without opening a store on it.
 export { type DatabaseFacts, checkDatabase, inspectDatabase, replaceDatabase } from "./offline/inspect-database.js";
 export type { KeyRange } from "./record/key-range.js";
+// A usage report adds up the space that keys and their history take, by key prefix.
 export type { UsageQuery, UsageReport } from "./record/usage-tally.js";
+// `DatabaseBuilder` writes a new database file from records. `BuiltState` is the store's state in that file.
 export { type BuiltState, DatabaseBuilder } from "./offline/database-builder.js";
 export { DatabaseReader } from "./offline/database-reader.js";
 export type { StoredRecord } from "./offline/stored-record.js";
 export type {
+  // A key and the lease that it is attached to.
   Attachment,
   Backup,
   Change,
   Committed,
+  // The caller's code for writing a copy of the store in another format.
   CopyProgram,
   DataFormat,
   DeleteResult,
@@ -32,14 +38,17 @@ export type {
   HistorySearchLimits,
   KeyMeta,
   KeyPut,
+  // A number of keys and their total length.
   KeyVolume,
   LargeCommit,
   LiveBackup,
+  // Where a read replica finds its store, and how far it has caught up.
   MirrorPlace,
   MirrorState,
   Mvcc,
   MvccOptions,
   MvccPorts,
+  // Receives a large range in chunks (`RangePiece`) from reader threads.
   PieceSink,
   PutResult,
   RangeCursor,
@@ -57,11 +66,14 @@ export type {
   Write,
   WriteOptions,
   WriteTransaction,
+  // The result of `Mvcc.write`.
   Written,
 } from "./mvcc.js";
 export { isInconsistent, isProbableBug } from "./backend/verify/corruption.js";
+// A read replica, which serves ranges in another thread.
 export { Mirror } from "./read-replica/mirror.js";
 export { MvccError, type MvccFault } from "./mvcc-error.js";
+// `MvccSafeguards` are the extra options of `openMvcc` that protect the store.
 export { type MvccSafeguards, openMvcc } from "./open/open-mvcc.js";
 export { openKeyValueStore } from "./key-value/key-value-store.js";
 export type {

@@ -347,7 +347,7 @@ export type KeyPut = Readonly<{ key: Uint8Array; value: Uint8Array | "keep"; lea
 export type Write =
   | (KeyPut & Readonly<{ kind: "put" }>)
   | Readonly<{ kind: "delete"; range: KeyRange }>
-  /** Deletes the keys that are attached to a lease, in key order. It does not go together with "put" or "delete". */
+  /** Deletes the keys that are attached to a lease, in key order. It cannot be combined with "put" or "delete". */
   | Readonly<{ kind: "delete-leased"; lease: LeaseId }>
   /** Starts the next revision, unless the current one has no changes. */
   | Readonly<{ kind: "next-revision" }>
@@ -648,6 +648,7 @@ export interface Mvcc {
    */
   chargedBytes(): number;
   keyCount(): number;
+  /** The memory that unflushed changes take. */
   writeBufferBytes(): number;
   /** True when the write buffer has reached its limit. Apply should then wait for `onHeadDrained`. */
   isHeadFull(): boolean;
@@ -743,6 +744,7 @@ export type MirrorState = Readonly<{
   file: number;
   /** The row ID of the last change that the replica has found in the file. */
   flushedRowId: number;
+  /** The row ID of the last change that the replica has, flushed or not. */
   lastRowId: number;
 }>;
 
@@ -761,6 +763,6 @@ export type CopyRequest = Readonly<{
   to: string;
   /** The `memory` of a `Pacing`. */
   pacing?: SharedArrayBuffer | undefined;
-  /** Present for `stream`: the thread writes to a `CopyOutput` instead of the file. */
+  /** For `stream`, the ring buffer of a `CopyOutput`, to which the thread writes instead of the file. */
   ring?: SharedArrayBuffer | undefined;
 }>;

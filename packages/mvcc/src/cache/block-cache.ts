@@ -63,6 +63,7 @@ export class BlockCache {
   readonly #large = new Map<number, Uint8Array>();
   #largeBytes = 0;
   #bytes = 0;
+  /** The rows read since the scores were last halved. */
   #rows = 0;
   #clockHand = 0;
   readonly #requestPrefetch: ((partitionIndex: number) => void) | undefined;

@@ -53,11 +53,13 @@ export class BlockFile {
   readonly #clock: Clock;
   readonly #files: FileCalls;
   #file: ScratchFile | undefined;
+  /** The allocated length of the file, in multiples of `unitBytes`. */
   #end = 0;
   /** The size to which the file may grow. It is 0 until free space has been measured. */
   #endMax = 0;
   /** Positions that are free again, by their number of units. */
   #free = new Map<number, number[]>();
+  /** The slots whose write has not begun. `#writingBytes` counts them and the writes in flight. */
   #waiting: Slot[] = [];
   #waitingBytes = 0;
   #writingBytes = 0;

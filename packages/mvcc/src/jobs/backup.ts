@@ -24,7 +24,9 @@ type Parts = Readonly<{ path: string; owner: FileOwner; runtime: Runtime; teleme
 export class Backups {
   readonly #parts: Parts;
   readonly #running = new Map<Promise<unknown>, AbortController>();
+  /** The number of temporary paths handed out, which makes each one unique. */
   #count = 0;
+  /** The number of running copy programs, each of which may hold a read transaction. */
   #transactions = 0;
 
   constructor(parts: Parts) {

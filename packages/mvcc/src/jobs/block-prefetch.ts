@@ -45,6 +45,7 @@ export class BlockPrefetch implements BackgroundTask {
     this.#wakeAfter = parts.wakeAfter;
   }
 
+  /** Queues the partition with the index `at`. */
   request(at: number): void {
     this.#requested.add(at);
     if (this.#isWaking) return;

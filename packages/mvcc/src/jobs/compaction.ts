@@ -58,6 +58,7 @@ type Parts = RewriteParts &
 type Stage =
   | { kind: "hash" }
   | { kind: "rows"; afterRowId: number }
+  // The rewrite is cancelled if the old file grows beyond `pagesMax`.
   | { kind: "rewrite"; afterRowId: number; rewrite: FileRewrite; pagesMax: number }
   | { kind: "finish" };
 
@@ -92,9 +93,10 @@ export class Compactions implements BackgroundTask {
   readonly #queue: (CompactionRequest & FileUse)[] = [];
   readonly #hashes: CompactionHash[] = [];
   #finished: Revision | undefined;
+  /** The revision of the last compaction that was applied, whether or not it has finished. */
   #requested: Revision | undefined;
   #stage: Stage | undefined;
-  /** Each compaction gets one attempt at a rewrite. */
+  /** The revision of the last compaction that considered a rewrite. Each gets only one attempt. */
   #attemptedTo: number | undefined;
   #span: Span | undefined;
   #waiters: Waiter[] = [];

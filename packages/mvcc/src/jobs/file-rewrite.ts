@@ -40,6 +40,7 @@ export type RewriteParts = Readonly<{
 export class FileRewrite {
   readonly #parts: RewriteParts;
   readonly #request: FileUse;
+  /** Releases the rewrite's hold on the file and its disk space in the lock manager. */
   readonly #release: () => void;
   readonly #pause: Pause;
   /** Undefined before the first job. */

@@ -23,7 +23,7 @@ export type FlushSettings = Readonly<{
 export interface FlushListener {
   /** Called when the backend has committed these memtables, before they leave the write buffer. */
   flushed(memtables: readonly Memtable[], result: BackendResult): void;
-  /** A checkpoint has written what maintenance, a compaction or a format conversion, had left in SQLite's log. */
+  /** Called after a checkpoint that wrote the pages of maintenance work (a compaction or a format conversion). */
   maintained(workMs: number): void;
 }
 
@@ -59,11 +59,13 @@ export class Flusher {
   readonly #clock: Clock;
   readonly #listener: FlushListener;
   readonly #telemetry: MvccTelemetry;
+  /** Makes the scheduler call `nextWork`. */
   readonly #wake: () => void;
   readonly #isFileHeld: () => boolean;
   readonly #periodic: PeriodicCheckpoint;
   #state: { flushed: EntryId; durable: EntryId; lastRowId: number };
   #timer: Timer | undefined;
+  /** True once the flush delay of the buffered changes has passed. */
   #isDue = false;
   /** The log index of the last applied compaction. */
   #compactionIndex = 0;
@@ -335,6 +337,7 @@ export class Flusher {
     this.#periodic.checkpointing();
     const { flushed } = this;
     const span = this.#telemetry.start("mvcc.checkpoint", {});
+    // The reported duration includes the preceding write-back.
     const done = (own: BackendResult): void => {
       const result = { ...own, workMs: preparingMs + own.workMs };
       this.#telemetry.end(span, result);
@@ -381,6 +384,7 @@ export class Flusher {
   }
 }
 
+/** Resolves the waiters up to `index`, and returns the others. */
 function settle(waiters: readonly Waiter[], index: LogIndex): Waiter[] {
   const left: Waiter[] = [];
   for (const waiter of waiters) {

@@ -13,6 +13,7 @@ type Parts = Readonly<{
   /** A conversion that makes the file larger waits while it has this many bytes in use. */
   bytesMax: number;
   logger: Logger;
+  /** Called once the last row has been converted. */
   converted: () => void;
 }>;
 
@@ -25,6 +26,7 @@ export class FormatUpgrade implements BackgroundTask {
   readonly #fileUse = { kind: "conversion" } as const;
   #waiters: Readonly<{ resolve: () => void; reject: (error: Error) => void }>[] = [];
   #job: "upgrade" | "convert" = "convert";
+  /** The pages in use before the last conversion job. `#isGrowing` is true if that job added to them. */
   #pagesBefore = 0;
   #isGrowing = false;
 

@@ -7,7 +7,10 @@ const rows = 4000;
 export class HashLock {
   #holder: object | undefined;
 
-  /** The next slice of the holder's hash, or undefined while another one runs. `begin` is called for the first. */
+  /**
+   * The next job of `holder`'s hash, or undefined while another hash runs. `begin` says what to hash, and is called
+   * only for the first job.
+   */
   nextJob(holder: object, begin: () => HashRequest): BackendJob | undefined {
     const request = this.#holder === undefined ? begin() : undefined;
     this.#holder ??= holder;

@@ -20,6 +20,7 @@ const checkpointsMax = 3;
 export class LiveBackups {
   readonly #parts: Parts;
   readonly #stopping = new Set<AbortController>();
+  /** The backup that is open now. `#last` is the most recent one, which may have ended. */
   #file: LiveFile | undefined;
   #last: LiveFile | undefined;
   #isClosed = false;
@@ -107,6 +108,7 @@ export class LiveBackups {
     return promise;
   }
 
+  /** Opens the file as a backup. No job may write to SQLite's log until its verification has started. */
   #hold(stopping: AbortController): LiveFile | undefined {
     const resume = this.#parts.scheduler.pause();
     try {

@@ -16,6 +16,7 @@ export type LiveFileParts = Readonly<{
   clock: Clock;
   /** Determines the pauses between reads, which leave the disk to other work. */
   pacing: Pacing | undefined;
+  /** Called when the verification of the file fails. */
   checkFailed: (cause: unknown) => void;
 }>;
 
@@ -79,6 +80,7 @@ export class LiveFile implements LiveBackup {
         const expected = await this.#verifiedChecksums;
         if (this.#readChecksums.some((checksum, number) => checksum !== expected[number])) throw changed();
       }
+      // Mark the copy's header as not in WAL mode, so that it can be opened without SQLite's log.
       if (at === 0) chunk.fill(1, journalModeAt, journalModeAt + 2);
       this.readBytes = Math.max(this.readBytes, end);
       for (let from = Math.max(0, fromByte - at); from < chunk.length; from += bytes) {

@@ -4,6 +4,7 @@ type Parts = Readonly<{
   clock: Clock;
   /** Whether a backup is reading an older state of the database. */
   isCopying: () => boolean;
+  /** Called when a step has become due. */
   wake: () => void;
 }>;
 

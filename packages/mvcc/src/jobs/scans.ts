@@ -20,6 +20,7 @@ type Parts = Readonly<{
   scheduler: Scheduler;
   /** The lock manager. A "reader" that it holds keeps compactions beyond its revision from removing rows. */
   owner: FileOwner;
+  /** Lets only one hash run at a time. */
   lock: HashLock;
   telemetry: MvccTelemetry;
 }>;
@@ -30,6 +31,7 @@ type Parts = Readonly<{
  */
 export class Scans {
   readonly #parts: Parts;
+  /** Numbers the usage scans, so that the store thread can tell their jobs apart. */
   #lastId = 0;
 
   constructor(parts: Parts) {

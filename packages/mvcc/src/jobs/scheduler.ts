@@ -40,6 +40,7 @@ export interface SchedulerListener {
 }
 
 /** Maintenance jobs, for which at most an operator waits. `Pacing` determines the pauses between them. */
+// "survey" measures the unused space in the file's pages, and "pack" rewrites rows to close it.
 const pacedJobs: ReadonlySet<BackendJob["kind"]> = new Set([
   "compact",
   "vacuum",
@@ -72,6 +73,7 @@ export class Scheduler {
   #isBusy = false;
   #isDispatching = false;
   #isStopped = false;
+  /** True if the last job was urgent work, so a background slice comes next. */
   #wasUrgent = false;
   #afterJob: (() => void)[] = [];
   /** Jobs that precede all others. While the backend is reserved, only these run. */
@@ -81,6 +83,7 @@ export class Scheduler {
   readonly #pacing: Pacing | undefined;
   /** During a pacing pause, urgent work starts but background slices do not. */
   #isPacingPause = false;
+  /** The pause that the pacing has asked for and that has not been taken yet. */
   #owedPauseMs = 0;
 
   constructor(

@@ -20,8 +20,10 @@ export class StreamedCopy implements StoreCopy {
   /** The copy thread's messages that have not been processed. */
   readonly #messages: StreamMessage[] = [];
   #writing: Promise<void> | undefined;
+  /** How the copy thread ended: with an error, or having "made" the whole copy. Undefined while it runs. */
   #outcome: { error: unknown } | "made" | undefined;
   #wake: (() => void) | undefined;
+  /** The spill file, once the reader has reached it. `#spill` is the lock manager's reservation for that file. */
   #overflow: SharedFile | undefined;
   #isRead = false;
   readonly #owner: FileOwner;

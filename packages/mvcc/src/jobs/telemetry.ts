@@ -15,6 +15,7 @@ export type MvccSpanName =
 
 type SpanCause = Readonly<{ parent?: SpanContext | undefined; links?: readonly SpanContext[] }>;
 
+/** Histogram bucket bounds for the duration of a job. */
 const seconds = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1.024, 2.048, 4.096, 8.192];
 
 const backupBuckets = Array.from({ length: 17 }, (_, power) => 0.01 * 2 ** power);

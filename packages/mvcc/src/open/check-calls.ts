@@ -159,6 +159,10 @@ function guardTransaction(transaction: WriteTransaction, checkOpen: () => void):
   });
 }
 
+/**
+ * Wraps the methods that `checks` names, so that `checkState` and their argument check run first. With `reject`, a
+ * method returns its result for the error instead of throwing.
+ */
 function guard<Target extends object>(
   target: Target,
   checks: Checks<Target>,

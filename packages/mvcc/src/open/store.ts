@@ -144,6 +144,7 @@ export class Store
   readonly view: ReadView;
   readonly readPool: ReadPool;
   readonly recent: RecentKeys;
+  /** `memory` holds the records of buffered changes. `slab` holds the fields around a long value. */
   readonly memory = new RecordArena();
   readonly slab = new ByteSlab();
   readonly #parts: StoreDependencies;
@@ -421,6 +422,7 @@ export class Store
     this.#setApplied(entry);
   }
 
+  /** Ends the open transaction, and makes its outcome visible. Undefined means that it was aborted. */
   finish(outcome: TransactionOutcome | undefined): void {
     this.#transaction = undefined;
     const parent = this.#transactionSpan?.parent;
@@ -614,6 +616,7 @@ export class Store
     return this.#request(() => this.#flusher.whenDurable(this.#applied.index));
   }
 
+  /** Registers a waiter through `begin`, and wakes the scheduler so that the awaited work starts. */
   #request(begin: () => Promise<void>): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const done = begin();
@@ -826,6 +829,7 @@ export class Store
     if (this.#isClosed && this.#failure !== undefined) throw this.#failure;
   }
 
+  /** Asserts that `entry` may be applied now. */
   #checkNext(entry: EntryId): void {
     assert(
       this.#transaction === undefined && !this.#largeWrites.isBusy && !this.#isFindingDeletions,

@@ -36,6 +36,10 @@ export type GracePeriod = Readonly<{
  * meanwhile.
  */
 type Delayed = Readonly<{ ms: number; bytes: number }>;
+/**
+ * A waiting use. `since` is the value of `delayed` when it was requested, and `blockers` are the uses that it waits
+ * for. `logged` has the client that the last log line about the wait named.
+ */
 type Request = { since: Delayed; blockers: readonly FileUse[]; blockedAtMs: number; logged?: Pick<FileUse, "client"> };
 
 /** A client that has delayed maintenance. `atMs` is when it last did. */
@@ -69,6 +73,7 @@ export class FileOwner {
   readonly #queue = new Map<FileUse, Request>();
   readonly #cancelled = new WeakSet<FileUse>();
   #store: OwnedStore | undefined;
+  /** Resolved and replaced whenever the waiters of `acquire` should be decided again. */
   #change = Promise.withResolvers<void>();
   #timer: Timer | undefined;
   #isMeasuring = false;
@@ -241,6 +246,7 @@ export class FileOwner {
     if (waits.length > 0 || this.#usesSpace()) this.#timer ??= this.#ports.clock.after(reviewMs, () => this.#review());
   }
 
+  /** The periodic check of all waits. It logs the long ones, and makes slow clients that cause them spill or end. */
   #review(): void {
     this.#timer = undefined;
     this.#store?.wake();
@@ -280,6 +286,7 @@ export class FileOwner {
     if (!this.#isMeasuring && this.#usesSpace()) void this.#reviewSpace();
   }
 
+  /** Cancels one holder if the disk is nearly full. */
   async #reviewSpace(): Promise<void> {
     this.#isMeasuring = true;
     const freeBytes = (await this.#ports.measureFreeBytes()) ?? Infinity;
@@ -292,6 +299,7 @@ export class FileOwner {
     return [...this.#holders].some((one) => one.kind === "live" || rules.isTemporaryFile(one));
   }
 
+  /** The queued requests that are still blocked, each with the uses that block it. */
   #waits(): { fileUse: FileUse; request: Request; blockers: FileUse[] }[] {
     const isActive = (one: FileUse): boolean => this.#queue.has(one) || (this.#holders.has(one) && !one.isWritten);
     const all = Array.from(this.#queue, ([fileUse, request]) => ({

@@ -172,6 +172,7 @@ export function findEvicted<U extends UseDescriptor>(
   freeBytes: number,
   fileBytes: number,
 ): U | undefined {
+  // The holders that leave less free space than their kind must.
   const short = holders.filter(({ kind, bytes = 0 }) => {
     if (kind !== "live") return (kind === "copy" || kind === "spill") && freeBytes < freeBytesMin[kind];
     // New pages pile up in SQLite's log, and the next checkpoint needs their space again. As much is left for further writes.
@@ -199,7 +200,9 @@ export type Lag = Readonly<{ revisions: number; stalledMs: number }>;
  */
 export type PendingRemoval = Delay & Readonly<{ isAwaited: boolean; usedQuotaShare: number }>;
 
-/** Its `stalledMs` is below etcdctl's timeout for a physical compaction or a defragmentation. */
+/**
+ * The default grace period. Its `stalledMs` is below etcdctl's timeout for a physical compaction or a defragmentation.
+ */
 const shortGrace = { totalMs: 10_000, stalledMs: 3000 };
 /** For a watcher whose events would fit into etcd's queue, unless the removal is urgent. */
 const longGrace = { totalMs: 60_000, stalledMs: 60_000, revisionsMax: 128 };

@@ -14,6 +14,7 @@ export const freeBytesMin = {
   "compaction-rewrite": 256 * mebibyte,
   /** The rest of a slow client's response. */
   spill: 256 * mebibyte,
+  /** The temporary file of the read cache. */
   cache: 1024 * mebibyte,
 } as const;
 

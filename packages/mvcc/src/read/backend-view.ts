@@ -208,6 +208,7 @@ export class BackendView {
       yield* latest;
       return;
     }
+    /** The key's record as of `revision`, or only the key if it did not exist then. */
     const older = ({ key, rowId }: DeletedKey): RecordOrAbsentKey => {
       const bytes = bytesFromLatin1(key);
       const record =

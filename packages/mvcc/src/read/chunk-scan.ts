@@ -46,8 +46,10 @@ export class ChunkScan {
   recordBytes: number;
   readonly #parts: Parts;
   readonly #options: Options;
+  /** Rows of the result that have been looked up, but not yet requested from a thread. */
   readonly #located: Row[] = [];
   readonly #requested: Requested[] = [];
+  /** The number of rows located so far. */
   #count = 0;
   #indexReadAhead: PendingChunk | undefined;
   #keysSinceIndex = indexKeys;
@@ -137,6 +139,7 @@ export class ChunkScan {
 
   #request(rows: readonly Row[]): Requested {
     const { pool, pace } = this.#parts;
+    // A negative number makes the thread leave a gap for a buffered record of that length.
     const numbers = rows.map((row) => (row instanceof Uint8Array ? -row.length : row.rowId));
     const bytesMax = 1.5 * pool.chunkBytes(pace.memory.stepBytes());
     const pending = this.#options.needsValues()

@@ -21,7 +21,9 @@ type SearchHost = Omit<HistorySource, "bounds"> & Readonly<{ bounds(): HistorySo
  * starts at a sparse index entry. The search looks in that order, so it may find a change twice but misses none.
  */
 export class IndexSearch implements HistorySearch {
+  /** The rows examined so far. */
   work = 0;
+  /** The first revision that the search does not cover. */
   end: Revision;
   readonly #store: SearchHost;
   readonly #span: Latin1Span;

@@ -126,8 +126,10 @@ class BatchBuilder {
   #rows = 0;
   /** Memory that the changes of the last revision take, those of other keys included. */
   #revisionBytes = 0;
+  /** The revisions of the last change passed to `admit`, and of the last one passed to `add`. */
   #examinedRevision: Revision | undefined;
   #addedRevision: Revision | undefined;
+  /** The first revision that a limit has excluded. */
   #next: Revision | undefined;
 
   constructor(limits: HistoryLimits) {
@@ -185,7 +187,8 @@ function* changesFrom(store: HistorySource, from: Revision): Generator<Change> {
 export function* backendChanges(store: RowSource, firstRowId: number, last: number): Generator<StoredChange> {
   const slab = new ByteSlab();
   const lastRowId = Math.min(last, store.view.backend.lastRowId);
-  // Compaction leaves gaps in the row IDs only up to its revision. A later gap means that rows were lost.
+  // Compaction leaves gaps in the row IDs only up to its revision. A later gap means that rows were lost. `keptRowId`
+  // is the previous row, if it is above that revision.
   let keptRowId: number | undefined;
   for (let rowId = firstRowId; rowId <= lastRowId; ) {
     const limit = Math.min(chunkRowsOf(store), lastRowId + 1 - rowId);

@@ -8,7 +8,10 @@ import { encodeRecord, parseRecord, recordValue, withoutValue } from "../record/
 import type { RangeSource, ScanOptions } from "./range-source.js";
 import type { ReadBudget } from "./read-budget.js";
 
-/** A put and the key's state before it. Its record is encoded when it is read. */
+/**
+ * A put and the key's state before it, which is "untouched" if no overlaid write has changed the key. Its record is
+ * encoded when it is read.
+ */
 type OverlayPut = Readonly<{ put: KeyPut; before: OverlayPut | "deleted" | "untouched" }>;
 
 const slab = new ByteSlab();

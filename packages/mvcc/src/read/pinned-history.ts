@@ -13,6 +13,7 @@ export class PinnedHistory implements HistoryReader {
   readonly #current: () => Revision;
   #unpin: (() => void) | undefined;
 
+  /** @param current returns the store's current revision. */
   constructor(host: RevisionHost, current: () => Revision) {
     this.#host = host;
     this.#current = current;

@@ -77,6 +77,7 @@ export class RevisionSource implements RangeSource {
 
   *scan(span: Latin1Span, options: ScanOptions, take: RecordConsumer): Steps<number> {
     const { keysOnly, limit, needsValues = always, pieces: sink } = options;
+    // `expect` is told once how many bytes the rest of the range will take.
     let { expect } = options;
     const [view, pace, pool] = [this.#view, this.pace, keysOnly ? undefined : this.#pool];
     let rest = isEmptySpan(span) ? undefined : span;
@@ -123,6 +124,7 @@ export class RevisionSource implements RangeSource {
     const view = this.#view;
     const revision = this.#revision();
     this.pace.spend(rowsOfCount, 0);
+    // The count is known at once for the newest state, and for a revision that the in-memory count log covers.
     const known = revision === undefined ? view.count(span) : view.countRecent(span, revision);
     if (known !== undefined) return known;
     // Walking the keys and correcting the current count from the history are both exact, and either may be much faster.

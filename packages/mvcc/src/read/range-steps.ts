@@ -71,7 +71,10 @@ export function readOneKey(record: Uint8Array | undefined, query: RangeQuery): R
   return { count: 1, more: false, records: [query.keysOnly === true ? keysOnlyRecord(record) : record] };
 }
 
-/** A range that is filtered, or not in key order. Its methods return the number of matches, or more than `limit` if there are more. */
+/**
+ * Reads a range that is filtered, or not in key order. Its methods return the number of matching records. They may stop
+ * counting once that exceeds `limit`.
+ */
 class FilteredOrSortedRead {
   readonly #source: RangeSource;
   readonly #query: RangeQuery;
@@ -135,6 +138,7 @@ class FilteredOrSortedRead {
   *#sorted(span: Latin1Span, limit: number, sort: RangeSort): Steps<number> {
     const { pace } = this.#source;
     const options = { keysOnly: this.#scansKeysOnly, limit: recordsNeeded(this.#query) };
+    // The sort key of the last record that an earlier pass has emitted.
     let after: Rank | undefined;
     for (let emitted = 0; ; ) {
       const bytes = pace.memory.reserveSort();

@@ -11,6 +11,7 @@ export interface PendingChunk {
   readonly wait: Wait | undefined;
   /** Returns the thread's result, or reads in the calling thread if there is none. @throws as `ChunkReader.read`. */
   take(): Chunk;
+  /** Discards the result, and frees the memory that was reserved for it. */
   drop(): void;
 }
 
@@ -69,6 +70,7 @@ export class ReadPool {
   readonly #slots = new Set<Slot>();
   #bytes = 0;
   #preloading: Preloading | undefined;
+  /** How many chunks in a row had to wait for the disk. */
   #slowChunks = 0;
   #slowUntilMs = Number.NEGATIVE_INFINITY;
   /** Prefetches have their own thread, because they would come too late if they queued behind the chunks of a range. */
@@ -78,6 +80,7 @@ export class ReadPool {
   #noStartUntilMs = Number.NEGATIVE_INFINITY;
   #wasUsed = false;
   #isClosed = false;
+  /** Resolves when all threads that were told to end have closed the file. */
   #ended: Promise<unknown> = Promise.resolve();
 
   constructor(parts: Parts, limits: Limits) {
@@ -231,6 +234,9 @@ export class ReadPool {
     slot.chunk = undefined;
   }
 
+  /**
+   * At or above `bytesMax`, frees the results of paused clients. @returns true if less than `bytesMax` is then in use.
+   */
   #evictStaleUntil(bytesMax: number): boolean {
     if (this.#bytes < bytesMax) return true;
     const nowMs = this.#parts.clock.monotonicMs();

@@ -88,6 +88,7 @@ export class ReadView {
   get(key: Uint8Array, revision: Revision | undefined): Uint8Array | undefined {
     if (revision !== undefined) return this.recordAt(key, latin1FromBytes(key), revision);
     const recent = this.#recent.record(key);
+    // The cache returns the record, or else its row ID, which is 0 for a deleted key.
     if (typeof recent === "object") return recent;
     if (recent === 0) return undefined;
     const version = recent === undefined ? this.#newestInWriteBuffer(key) : this.#writeBuffer.change(recent);
@@ -99,6 +100,7 @@ export class ReadView {
   batch(span: Latin1Span, revision: Revision | undefined, bounds: BatchBounds): Batch {
     const { backend } = this;
     const records: Uint8Array[] = [];
+    // A plain read needs whole records, and only the backend's latest ones.
     const isPlain = !bounds.keysOnly && (revision === undefined || revision >= backend.revision);
     let [rows, bytes] = [0, 0];
     const lookupsMax = backend.queryCounts.lookups + batchLookupsMax;

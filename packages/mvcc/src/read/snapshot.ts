@@ -29,7 +29,7 @@ export interface SnapshotHost {
   traced(steps: TracedRange, query: RangeQuery, parent: SpanContext): Steps<RangeTotals>;
 }
 
-/** A range that has not begun, and the revision that it reads. */
+/** A range read that has not begun, and its revision. `read` reports each number of records that it returns. */
 export type TracedRange = Readonly<{
   revision: Revision;
   read(countRecords: (records: number) => void): Steps<RangeTotals>;
@@ -41,6 +41,7 @@ export class StoreSnapshot implements Snapshot {
   readonly compactedRevision: Revision | undefined;
   readonly oldestRevision: Revision;
   readonly #host: SnapshotHost;
+  /** The work budget that divides all reads of this snapshot into steps. */
   readonly #pace: ReadBudget;
   readonly #base: RangeSource;
   readonly #release: () => void;

@@ -8,7 +8,7 @@ import type { WatcherState } from "./watcher-state.js";
 
 /**
  * The state of one pass that matches changes to watchers and builds their batches. `plain` and `withPrevious` are the
- * empty lists from which all batches grow.
+ * empty lists from which all batches grow. `Handle` is the caller's own value for identifying a watcher.
  */
 export type BatchingPass<Handle> = {
   readonly index: WatcherIndex<WatcherState<Handle>>;

@@ -4,6 +4,7 @@ import type { WatcherState } from "./watcher-state.js";
 /**
  * The round-robin queue of watchers that are catching up from the history. They are also indexed by sink, which is
  * their consumer, and by next revision. A queued watcher's `next` may change only through `move`.
+ * `Handle` is the caller's own value for identifying a watcher.
  */
 export class CatchUpQueue<Handle> {
   readonly all = new Set<WatcherState<Handle>>();
@@ -32,6 +33,7 @@ export class CatchUpQueue<Handle> {
     this.#addPosition(watcher);
   }
 
+  /** The watchers whose next revision is `position`. */
   at(position: Revision): Iterable<WatcherState<Handle>> {
     return this.#byPosition.get(position) ?? [];
   }

@@ -4,7 +4,7 @@ import type { WatcherState } from "./watcher-state.js";
 /**
  * Watchers with the same range, options and next revision get the same events, and form a cohort. Only one of them, its
  * representative, is matched against the changes, so that the work grows with the sum of changes and watchers instead
- * of their product.
+ * of their product. `Handle` is the caller's own value for identifying a watcher.
  */
 export class Cohorts<Handle> {
   readonly #firstRevision: Revision;
@@ -26,6 +26,7 @@ export class Cohorts<Handle> {
     let representatives = this.#representatives.get(members);
     if (representatives !== undefined) return representatives;
     representatives = [];
+    // The options and the position are packed into one number. `previous` is etcd's prev_kv option.
     const byKind = Map.groupBy(members, ({ next, noPut, noDelete, previous }) => {
       const options = Number(noPut) + 2 * Number(noDelete) + 4 * Number(previous);
       return 8 * Math.max(next - this.#firstRevision, 0) + options;

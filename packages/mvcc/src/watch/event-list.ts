@@ -88,15 +88,18 @@ export function isCreation(record: Uint8Array): boolean {
 export class EventList implements WatchBatch {
   readonly revision: Revision;
   readonly count: number;
+  /** How many of the events carry the key's previous record. */
   readonly previousValues: number;
   readonly byteLength: number;
   readonly firstRevision: Revision;
   readonly lastRevision: Revision;
   readonly #withPrevious: boolean;
   readonly #before: EventList | undefined;
+  /** The encoding of this list's last event. `#before` has the earlier events. */
   readonly #part: Uint8Array;
   #parts: readonly Uint8Array[] | undefined;
   #bytes: Uint8Array | undefined;
+  /** The argument and the result of the last call of `with`. */
   #nextEvent: WatchEvent | undefined;
   #next: EventList | undefined;
 
@@ -172,7 +175,7 @@ export class EventList implements WatchBatch {
   }
 }
 
-/** `EventList.split` for a batch that a hub has delivered. */
+/** `EventList.split` for a batch that a `WatchHub` has delivered. */
 export function splitBatch(batch: WatchBatch, limit: Readonly<{ bytesMax: number; eventBytes: number }>): Uint8Array[] {
   const { bytesMax, eventBytes } = limit;
   const fits = batch.byteLength + batch.count * eventBytes <= bytesMax;

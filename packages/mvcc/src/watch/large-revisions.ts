@@ -10,9 +10,13 @@ const changeBytes = 128;
 /** Changes that one step looks at, at most. */
 const stepChanges = 1024;
 
-/** A separate index entry for a watcher, so that the hub can remove the watcher itself at any time. */
+/**
+ * A separate index entry for a watcher, so that `WatchHub` can remove the watcher itself at any time. `Handle` is the
+ * caller's own value for identifying a watcher.
+ */
 type Entry<Handle> = Pick<WatcherState<Handle>, "watchedRange" | "groupPosition"> & {
   readonly watcher: WatcherState<Handle>;
+  /** The position and size of the watcher's events so far. Undefined before its first one. */
   measured: EventExtent | undefined;
 };
 

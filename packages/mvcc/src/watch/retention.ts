@@ -6,6 +6,7 @@ import { isLagging, type WatcherState } from "./watcher-state.js";
 /**
  * Lets lagging watchers survive one compaction, by pinning the history as it was before. A watcher that has caught up
  * past this compaction moves to the retention of the next one, so that it delays no compaction longer than necessary.
+ * `Handle` is the caller's own value for identifying a watcher.
  */
 export class Retention<Handle> implements HistoryRetention<Handle> {
   readonly #revision: Revision;
@@ -31,6 +32,11 @@ export class Retention<Handle> implements HistoryRetention<Handle> {
     this.#watchers.add(watcher);
   }
 
+  /**
+   * Releases the watchers that no longer lag behind this compaction, or that `keeps` rejects given the number of
+   * revisions by which they do. Closes the history once no watcher and no earlier retention needs it. Returns true
+   * while the history is still open.
+   */
   review(keeps: (watcher: Watcher<Handle>, behind: number) => boolean): boolean {
     const { isOpen } = this;
     for (const watcher of this.#watchers) {

@@ -15,6 +15,7 @@ const scansMin = 8;
 /**
  * A lagging watcher can catch up by a scan of the history, which all watchers share, or by an index search for its own
  * range, which is cheaper for a few keys. This class chooses between them, and holds the searches in progress.
+ * `Handle` is the caller's own value for identifying a watcher.
  */
 export class Searches<Handle> {
   readonly #rowsMax: number;
@@ -58,6 +59,7 @@ export class Searches<Handle> {
     const scans = Math.floor(search.work / wastedShare / this.#rowsMax);
     for (const watcher of readGroup) {
       if (isSameRange(watcher.watchedRange, first.watchedRange)) watcher.scansBeforeSearch = Math.max(scans, scansMin);
+      // Watchers with the same consumer (sink) back off too.
       else if (watcher.sinkState === first.sinkState)
         watcher.scansBeforeSearch = Math.max(scans, watcher.scansBeforeSearch);
     }

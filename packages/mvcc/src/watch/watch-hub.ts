@@ -50,6 +50,8 @@ export const defaultWatchHubOptions: WatchHubOptions = { revisionsMax: 1000, byt
  * The hub is synchronous and has no timers. Its owner calls `publish` after each commit. It calls `advance` while that
  * returns "more", about every 100 ms, and when a full sink has drained. An owner that schedules its consumers itself
  * uses `WatchSink.fellBehind` and `advanceSink` instead of `advance`.
+ *
+ * `Handle` is the caller's own value for identifying a watcher. The hub only passes it on.
  */
 export class WatchHub<Handle> {
   #source: WatchSource;
@@ -72,8 +74,10 @@ export class WatchHub<Handle> {
   readonly #blockedSinks = new Set<SinkState<Handle>>();
   readonly #sinksToFlush: SinkState<Handle>[] = [];
   #lastRetention: Retention<Handle> | undefined;
+  /** True while the hub may be calling sinks, which can call back into it. */
   #isBusy = false;
   #watchers = 0;
+  /** The numbers of watchers that wait for a full sink, wait for a large revision, and were compacted. */
   #blocked = 0;
   #largeWaiters = 0;
   #compacted = 0;
@@ -146,7 +150,9 @@ export class WatchHub<Handle> {
   /**
    * Call it just before the store is compacted to `revision`. The watchers that would miss events or previous
    * values, and that `keeps` accepts, continue as if there had been no compaction. Watchers added later do not.
-   * @returns undefined when there are none. Otherwise the caller reviews it until it has ended. Only for the server; it can change in any release.
+   * @param keeps is given a watcher and the number of revisions by which it lags behind `revision`.
+   * @returns undefined when there are no such watchers. Otherwise the caller calls its `review` until that returns
+   * false. Only for the server; it can change in any release.
    */
   retain(
     revision: Revision,
@@ -513,6 +519,7 @@ export class WatchHub<Handle> {
     return reader.hasPrevious === measured.hasPrevious;
   }
 
+  /** The first watcher of the queue that needs a history read. Those before it are handled on the way. */
   #firstReader(queue: Iterable<WatcherState<Handle>>): WatcherState<Handle> | undefined {
     let looked = 0;
     for (const watcher of queue) {
@@ -583,6 +590,7 @@ export class WatchHub<Handle> {
     }
   }
 
+  /** Adds a watcher to the synced ones if it needs nothing up to `revision`, and otherwise to the catch-up queue. */
   #attach(watcher: WatcherState<Handle>, revision: Revision): void {
     if (watcher.next > revision) {
       watcher.status = "synced";
@@ -600,6 +608,7 @@ export class WatchHub<Handle> {
     watcher.pendingEvents = events;
   }
 
+  /** Removes a watcher from the collection that belongs to its status. The caller sets the new status. */
   #detach(watcher: WatcherState<Handle>): void {
     switch (watcher.status) {
       case "synced":
@@ -651,6 +660,7 @@ export class WatchHub<Handle> {
     this.#sinksToFlush.push(sinkState);
   }
 
+  /** `#enter` and `#exit` enclose each call that may deliver events. `#exit` flushes the sinks that received any. */
   #enter(): void {
     assert(!this.#isBusy, "a sink does not call publish");
     this.#isBusy = true;

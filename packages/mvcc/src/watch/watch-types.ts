@@ -1,3 +1,5 @@
+// The types of `WatchHub`, "the hub", which delivers a store's changes to its watchers. The type parameter `Handle` is
+// the caller's own value for identifying a watcher.
 import type { Revision } from "@quorate/common";
 import type { KeyRange } from "../record/key-range.js";
 import type { Mvcc } from "../mvcc.js";

@@ -39,7 +39,7 @@ export type SinkState<Handle> = {
   needsFlush: boolean;
 };
 
-/** The hub's state for one watcher. */
+/** The state that `WatchHub` keeps for one watcher. `Handle` is the caller's own value for identifying it. */
 export class WatcherState<Handle> implements Watcher<Handle>, IndexItem {
   readonly handle: Handle;
   readonly sinkState: SinkState<Handle>;
@@ -69,6 +69,7 @@ export class WatcherState<Handle> implements Watcher<Handle>, IndexItem {
   /** True if its last step advanced only watchers that were further behind. */
   hasWaited = false;
 
+  /** @param present the store's current revision. */
   constructor(request: WatchRequest<Handle>, sinkState: SinkState<Handle>, present: Revision) {
     this.handle = request.handle;
     this.sinkState = sinkState;

@@ -69,7 +69,7 @@ class WrittenKeys {
   readonly #spans: Latin1Span[] = [];
   readonly #leases = new Set<bigint>();
 
-  /** @returns where to look for the keys of a deletion that the earlier writes do not affect. */
+  /** Records a write. @returns the span to search if it may delete many keys and no earlier write affects it. */
   add(write: Write): Latin1Span | undefined {
     if (write.kind === "delete-leased") {
       const isAffected = this.#spans.length > 0 || this.#leases.has(write.lease);

@@ -58,6 +58,7 @@ export class LargeTransaction {
   readonly #bucketChanges: BucketChange[] = [];
   /** How each part has changed the stored key counts. Readers get these edits only at the commit. */
   readonly #edits: PartitionEdits[] = [];
+  /** The changes that have not been sent to the store thread yet. */
   #part: Memtable;
   /** True while the store thread writes a part. The next part is prepared meanwhile. */
   #isWriting = false;

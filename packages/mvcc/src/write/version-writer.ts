@@ -41,6 +41,7 @@ export class VersionWriter {
   /** The `rowId` of the last change. */
   rowId: number;
   readonly #host: VersionHost;
+  /** The index of the next change within its revision: etcd's sub revision. */
   #sub = 0;
 
   constructor(host: VersionHost) {

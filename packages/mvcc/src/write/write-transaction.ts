@@ -32,7 +32,7 @@ export interface TransactionHost extends PreviousRecordSource, VersionHost {
   /** The cache of recently written keys. */
   readonly recent: RecentKeys;
   readonly bounds: ReadBounds;
-  /** Makes the outcome visible. */
+  /** Makes the outcome visible. Undefined means that the transaction was aborted. */
   finish(outcome: TransactionOutcome | undefined): void;
 }
 
@@ -41,6 +41,7 @@ export type TransactionOutcome = Readonly<{
   entry: EntryId;
   revision: Revision;
   lastRowId: number;
+  /** The revision to compact to, if the transaction requested a compaction. */
   compact: Revision | undefined;
   bucketChanges: readonly BucketChange[];
   changes: readonly BufferedVersion[];

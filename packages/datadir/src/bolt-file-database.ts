@@ -4,6 +4,7 @@ import type { BucketEntry, EtcdDatabase } from "./etcd-database.js";
 
 /** Reads etcd's bbolt file. The file must not be written to meanwhile. */
 export class BoltFileDatabase implements EtcdDatabase {
+  /** The names of the buckets. */
   readonly names: readonly string[];
   /** The size of the database's pages. The file may be longer. */
   readonly dataBytes: number;

@@ -56,6 +56,7 @@ export function buildOwnDatabase(
   const builder = new DatabaseBuilder(to, options);
   try {
     const meta = readMeta(source);
+    /** The revision of the new database. */
     let last = copyRecords(source, from, builder, options.onProgress);
     let compacted = compactionOf(meta);
     last = Math.max(last, compacted ?? 1);

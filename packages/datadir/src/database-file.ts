@@ -6,7 +6,10 @@ import { asDatadirError, DatadirError } from "./datadir-error.js";
 import type { EtcdDatabase } from "./etcd-database.js";
 import { QuorateDatabase } from "./quorate-database.js";
 
-/** An open database file in etcd's or Quorate's format. */
+/**
+ * An open database file in etcd's or Quorate's format. `names` lists its buckets, and `dataBytes` is its size without
+ * an appended digest or unused space after its pages.
+ */
 export type DatabaseFile = EtcdDatabase & Readonly<{ kind: "etcd" | "quorate"; dataBytes: number; close(): void }>;
 
 /** The size of the SHA-256 digest that is appended to a snapshot. */

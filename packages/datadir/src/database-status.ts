@@ -9,7 +9,7 @@ export type DatabaseStatus = Readonly<{
   revision: number;
   /** Keys that exist at the last revision. */
   totalKeys: number;
-  /** Undefined: it was made before etcd 3.6. */
+  /** etcd's storage version. Undefined for a database that was made before etcd 3.6. */
   storageVersion: string | undefined;
 }>;
 

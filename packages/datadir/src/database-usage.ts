@@ -60,7 +60,7 @@ function etcdUsage(file: BoltFileDatabase, path: string, query: UsageQuery, onPr
   }
 }
 
-/** The report as the API has it. `quotaBytes` is 0 without a quota. */
+/** Converts the report to its protobuf message. `quotaBytes` is 0 without a quota. */
 export function usageMessageOf(
   report: UsageReport,
   { databaseBytes, quotaBytes }: Readonly<{ databaseBytes: number; quotaBytes: number }>,

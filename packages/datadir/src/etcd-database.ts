@@ -8,15 +8,15 @@ export type BucketEntry = readonly [key: Uint8Array, value: Uint8Array];
 
 /** A store in etcd's layout of named buckets, whatever the format of the underlying file. */
 export interface EtcdDatabase {
-  /** Names in byte order. */
+  /** The names of the buckets, in byte order. */
   readonly names: readonly string[];
   /** Iterates in key order. A missing bucket is empty. Only one iteration may run at a time. */
   entries(bucket: string): Iterable<BucketEntry>;
 }
 
 /**
- * The buckets that etcd makes at its start, in byte order. Quorate calls those other than `key` side tables, and omits
- * its own.
+ * The buckets that etcd creates at its start, in byte order. Quorate calls those other than `key` side tables. The
+ * side tables that only Quorate has are omitted.
  */
 export const bucketNames: readonly string[] = [
   "key",

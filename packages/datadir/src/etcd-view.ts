@@ -9,6 +9,7 @@ const [oldestMinor, newestMinor] = [4, 7];
  * the cluster version and the storage version, which is 3.7 outside a migration or downgrade.
  */
 export function viewForEtcd(database: EtcdDatabase, minor?: number): EtcdDatabase {
+  /** The minor version to present. Undefined if the database needs no change. */
   const wanted = minor ?? olderMinorOf(database);
   if (wanted === undefined) return database;
   const version = Buffer.from(`3.${wanted}.0`);
@@ -35,7 +36,10 @@ function olderMinorOf(database: EtcdDatabase): number | undefined {
   return minors.length === 0 ? undefined : Math.min(...minors);
 }
 
-/** A key of a later version makes etcd fail, at once or at its next start. */
+/**
+ * The bucket `meta` for this version. An entry that a later version added makes etcd fail, at once or at its next
+ * start.
+ */
 function metaFor(database: EtcdDatabase, minor: number): readonly BucketEntry[] {
   const meta = new Map([...database.entries("meta")].map(([key, value]) => [Buffer.from(key).toString(), value]));
   if (minor >= 6) meta.set(metaNames.storageVersion, Buffer.from(`3.${minor}.0`));

@@ -13,6 +13,7 @@ export { readEtcdLog } from "./etcd-log/read-etcd-log.js";
 export { V2Keyspace } from "./etcd-log/v2-keyspace.js";
 export { writeEtcdLog } from "./etcd-log/write-etcd-log.js";
 export { viewForEtcd } from "./etcd-view.js";
+// `Resolve` is a function that looks up the addresses of a host.
 export { type Resolve, describeUrlDifference } from "./bootstrap/compare-urls.js";
 export {
   singleMemberCluster,
@@ -34,6 +35,7 @@ export { checkTarget, unfinishedRestoreIn } from "./member-target.js";
 export { encodeMigration, migrationOf } from "./migration-record.js";
 export { QuorateDatabase } from "./quorate-database.js";
 export { restoreBuiltDatabase } from "./restore-snapshot.js";
+// A side table is a bucket of replicated state other than keys, such as leases or users.
 export { type ComparedPart, type SideTable, sideTablesWhere } from "./side-tables.js";
 export { checkIntegrity, readablePath } from "./snapshot-source.js";
 export { verifyMember } from "./verify-member.js";

@@ -91,6 +91,7 @@ class StagingDirectories {
   readonly #disk = new RealDisk();
   /** Keyed by the parent of the staging directory. The data directory comes first. */
   readonly #locks = new Map<string, DirectoryLock>();
+  /** The paths that are already in place, which `rollBack` removes again. */
   readonly #moved: string[] = [];
 
   constructor(ports: Ports) {

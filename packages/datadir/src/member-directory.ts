@@ -46,6 +46,7 @@ export async function writeLog(directory: string, log: NewLog, ports: { clock: C
     { ...ports, disk: new RealDisk(), meter: silentMeter, fatal },
   );
   const state = log.hardState && encodeHardState(log.hardState);
+  /** Only the first append carries this snapshot record, after which the log begins. */
   let reset = log.snapshotRecord && encodeMark(log.snapshotRecord);
   for (const entries of batchesOf(log.entries)) {
     await new Promise<void>((resolve, reject) => {

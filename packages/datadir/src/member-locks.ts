@@ -41,6 +41,7 @@ export function lockEtcd(files: Files): Unlock {
 }
 
 function tryLockEtcd({ database, log = defaultWalDirectory(database), isExclusive }: Files): Unlock | undefined {
+  /** The result of each attempt to lock. Undefined means that another process holds that lock. */
   const held: (Unlock | undefined)[] = [];
   const unlock = (): void => {
     for (const release of held) release?.();

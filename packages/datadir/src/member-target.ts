@@ -77,8 +77,8 @@ export function checkEmptyTarget(target: MemberTarget): readonly string[] {
 }
 
 /**
- * As `checkEmptyTarget`. Like etcd's tool it also refuses an empty log directory, unless that cannot
- * simply be left out: a volume, a link, or one inside the data directory.
+ * As `checkEmptyTarget`. Like etcd's tool, it also refuses an existing empty log directory, unless the operator could
+ * not simply remove it: a volume, a link, or a directory inside the data directory.
  * @throws DatadirError "datadir/not-empty", "datadir/exists".
  */
 export function checkTarget(target: MemberTarget): void {

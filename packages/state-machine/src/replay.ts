@@ -32,7 +32,7 @@ function retryWithNormalizedEntry<T>(data: Uint8Array, apply: (data: Uint8Array)
   }
 }
 
-/** Opens a copy of a member's database and applies log entries to it as the member did. */
+/** Opens a replica: a copy of a member's database, to which a restore applies log entries as the member did. */
 export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes = Number.POSITIVE_INFINITY }) => {
   const clock = new RealClock();
   const mvcc = openMemberStore(
@@ -73,6 +73,7 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes =
     get index() {
       return mvcc.applied.index;
     },
+    /** Whether `settle` must be awaited: an entry is unfinished, or the store's write buffer is full. */
     get isFull() {
       return unfinished !== undefined || mvcc.isHeadFull();
     },
@@ -103,8 +104,9 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes =
       const resumed = first.value === undefined ? Promise.resolve() : new Promise<void>(first.value);
       unfinished = resumed.then(() => awaitSteps(outcome)).then(finish);
     },
+    /** Waits until all applied entries and their compactions are on disk. Rejects if the disk is full. */
     async settle() {
-      // The store would wait for free space without end.
+      // The store would wait for free space forever, so a full disk is detected by polling.
       let timer = clock.after(0, () => {});
       const diskFull = new Promise<never>((_, reject) => {
         const pollDiskFull = (): void => {

@@ -84,6 +84,7 @@ export function findDuplicateUrlError(cluster: InitialCluster): string | undefin
 /**
  * Says how the URLs of this member in the cluster differ from the ones it advertises, when they do.
  * @param differenceReason why they are not equal after names have been resolved; undefined when they are.
+ * @param ours this member's name and peer URLs: `listed` in `--initial-cluster`, and `advertised` by its own flag.
  */
 export function describeMismatch(
   ours: Readonly<{ name: string; listed: readonly MemberUrl[]; advertised: readonly MemberUrl[] }>,

@@ -8,13 +8,13 @@ export type MemberUrl = Readonly<{
   host: string;
   /** The port as it was written, empty for none. */
   port: string;
-  /** What follows the host; only of the unix schemes. */
+  /** What follows the host. Only the unix schemes have a path. */
   path: string;
   /** The URL as Go prints it, which is what enters ids, messages and comparisons. */
   text: string;
 }>;
 
-/** URLs, or why a text holds none. */
+/** The parsed URLs, or the reason why they are invalid. */
 export type ParsedUrls = { kind: "urls"; urls: readonly MemberUrl[] } | { kind: "invalid"; reason: string };
 
 const schemes: readonly string[] = ["http", "https", "unix", "unixs"];
@@ -31,7 +31,7 @@ export function parseUrls(texts: readonly string[]): ParsedUrls {
   return { kind: "urls", urls: urls.sort((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : 0)) };
 }
 
-/** @returns the URL, or the reason why it is none. Reasons that begin with `parse` are those of Go's own parser. */
+/** @returns the URL, or why the text is invalid. Reasons that begin with `parse` are those of Go's own parser. */
 function parseUrl(text: string): MemberUrl | string {
   const unparsable = (reason: string): string => `parse ${quoteGoText(text)}: ${reason}`;
   if (hasControlCharacter(text)) return unparsable("net/url: invalid control character in URL");

@@ -108,6 +108,7 @@ class InPlaceConversion {
   }
 
   async #build(): Promise<void> {
+    /** A backup directory that exists already, and must not be overwritten. */
     const taken = this.backups.flatMap((path) => [path, `${path}.part`]).find((path) => existsSync(path));
     if (taken !== undefined) throw new DatadirError({ code: "datadir/exists", path: taken });
     this.#discardStaged();
@@ -125,6 +126,7 @@ class InPlaceConversion {
     }
   }
 
+  /** Writes Quorate's database and log into the staging directories. `#installStaged` later moves them into place. */
   async #stage(etcd: StoppedEtcd): Promise<void> {
     const { onProgress } = this.#ports;
     const { logBytes, database: source } = etcd;
@@ -147,7 +149,10 @@ class InPlaceConversion {
     onProgress?.({ step: "replacing the files", percent: 100, bytes });
   }
 
-  /** One member over its quota stops the writes of the whole cluster. One that has not grown is no worse off. */
+  /**
+   * Refuses a converted database that has grown too near the quota, because one member over its quota stops the writes
+   * of the whole cluster. A database that has not grown is no worse off than under etcd.
+   */
   #checkQuota(bytes: number, etcdBytes: number): void {
     const { dataDir: path, quotaBytes } = this.#target;
     if (quotaBytes === undefined || bytes <= etcdBytes || quotaForConverted(bytes) <= quotaBytes) return;
@@ -164,7 +169,10 @@ class InPlaceConversion {
     }
   }
 
-  /** The backup gets its name when it is complete. From then on, files with these names are Quorate's. */
+  /**
+   * Moves etcd's files, which match `names`, into the backup directory. That gets its final name when it is complete,
+   * and from then on, files with these names are Quorate's.
+   */
   #moveToBackup(directory: string, names: RegExp): void {
     const backup = join(directory, backupName);
     if (existsSync(backup)) return;

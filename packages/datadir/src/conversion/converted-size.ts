@@ -17,6 +17,7 @@ const recordOverheadBytes = 40;
 export function checkSpaceForConversion(source: BoltFileDatabase, directory: string, extraBytes = 0): void {
   checkFreeSpace(directory, source.dataBytes * conversionGrowthMax + extraBytes, () => {
     let bytes = 0;
+    // `names` lists the buckets. For a record of the bucket "key", the index repeats the user's key.
     for (const name of source.names) {
       for (const [key, value] of source.entries(name)) {
         const indexed = name === "key" ? KeyValue.decode(value).key : key;

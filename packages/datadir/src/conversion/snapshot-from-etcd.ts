@@ -18,6 +18,7 @@ export type EtcdSnapshot = Readonly<{
   from: string;
   /** Must not exist. */
   to: string;
+  /** The index and term of the last log entry that the snapshot includes. */
   applied: EntryId;
   voters: readonly MemberId[];
   learners: readonly MemberId[];

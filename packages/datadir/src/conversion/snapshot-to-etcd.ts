@@ -53,6 +53,7 @@ export function snapshotToEtcd({ from, to, release, mislistedLearners = [] }: Qu
   }
 }
 
+/** A view of the database whose member records show the learners `ids` as voters. */
 function listingAsVoters(database: EtcdDatabase, ids: readonly MemberId[]): EtcdDatabase {
   const asListed = ([key, value]: BucketEntry): BucketEntry => {
     const id = ids.find((one) => one.toString(16) === Buffer.from(key).toString());
@@ -75,6 +76,7 @@ function keepsLastDeletion(release: string): boolean {
 function viewFor(database: EtcdDatabase, minor: number, keepsDeletion: boolean): EtcdDatabase {
   const { scheduledCompaction, finishedCompaction } = readMeta(database);
   // An unfinished compaction may have left records that the deletion hides. etcd completes it itself.
+  /** The revision whose deletions are left out of the view, if any. */
   const dropped = !keepsDeletion && scheduledCompaction === finishedCompaction ? finishedCompaction : undefined;
   const view = viewForEtcd(database, minor);
   return {

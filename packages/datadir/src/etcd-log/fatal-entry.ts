@@ -21,7 +21,7 @@ const clusterPath = /^\/0\/(version|members\/[0-9a-f]+\/attributes)$/;
 /**
  * Says why etcd would exit on a normal entry, then and at every later start. Only the outer fields
  * are examined.
- * @param minor the etcd version, 4 for 3.4. Absent: only what no version can apply is reported.
+ * @param minor etcd's minor version, 4 for 3.4. Without it, only entries that no version can apply are reported.
  */
 export function whyFatalToEtcd(data: Uint8Array, minor?: number): string | undefined {
   if (data.length === 0) return undefined;

@@ -8,6 +8,7 @@ export class FileWindow {
   readonly size: number;
   readonly #file: number;
   #buffer = Buffer.allocUnsafeSlow(windowBytes);
+  /** The range of the file that the buffer holds. */
   #start = 0;
   #end = 0;
 

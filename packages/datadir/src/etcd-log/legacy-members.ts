@@ -23,6 +23,7 @@ export const legacyLearnersMax = 1;
  * but do not read them from it, so after a restore it still lists the old cluster's. The authoritative source is the
  * last snapshot of the v2 store, and the log after it.
  * @param directory holds the snapshots.
+ * @param applied the index of the last log entry to take into account.
  * @param roles from the database of etcd 3.5. They reveal how that release treats an updated learner.
  * @throws DatadirError "datadir/corrupt".
  */
@@ -55,6 +56,7 @@ export function membersOfV2Tree(tree: V2Node): Membership {
 /** The membership that etcd keeps in its v2 store. Log entries are replayed on it as etcd would apply them. */
 export class V2MemberTable {
   #clusterVersion: string | undefined;
+  /** The number of writes to the v2 store that etcd makes for the entry that is being applied. */
   #writes = 0;
   readonly #members = new Map<MemberId, MemberRecord>();
   readonly #removed = new Set<MemberId>();

@@ -6,9 +6,12 @@ import type { Membership } from "./membership.js";
 /** The members as Raft has them, and the learners that etcd may list otherwise. */
 export type EtcdMembers = Readonly<{
   membership: Membership;
-  /** etcd has stored them as voters. */
+  /** The learners that etcd has stored as voters. */
   mislisted: readonly MemberId[];
-  /** Their peer URLs were updated afterwards, so whether they are listed as voters depends on the release. */
+  /**
+   * The learners whose peer URLs a replayed entry has updated. Whether etcd lists them as voters depends on its
+   * release.
+   */
   updated: readonly MemberId[];
 }>;
 

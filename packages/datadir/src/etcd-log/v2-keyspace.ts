@@ -70,6 +70,7 @@ export class V2Keyspace {
     const { method, path } = request;
     if (method === "SYNC") this.#expire(request.timeMs);
     if (!clientPath.test(method === "POST" ? `${path}/` : path)) return;
+    // The components of the path. The private methods locate a node by these `names`.
     const names = path.split("/").filter((name) => name !== "");
     if (method === "POST") this.#create([...names, this.#nextName()], request);
     else if (method === "PUT" && names.length > 1) this.#put(names, request);

@@ -55,7 +55,7 @@ export type V2Operation = Readonly<{
   prevIndex: number;
   prevExist: boolean | undefined;
   expiresMs: number;
-  /** Of a SYNC, which removes what has expired by then. */
+  /** The time of a SYNC request, which removes the keys that have expired by then. */
   timeMs: number;
 }>;
 

@@ -9,8 +9,10 @@ import { lengthBytes, paddingOf, RecordKind, segmentFileName } from "./etcd-log-
 const segmentBytesMax = 64_000_000;
 
 /**
- * Writes a log as files of etcd's, for tools that read those.
- * @param directory must not exist. @returns the number of files. @throws DatadirError "datadir/io".
+ * Writes a log as WAL segments in etcd's format, for tools that read those.
+ * @param directory must not exist.
+ * @returns the number of segments.
+ * @throws DatadirError "datadir/io".
  */
 export function writeEtcdLog(directory: string, log: MemberLog): number {
   try {
@@ -26,8 +28,10 @@ export function writeEtcdLog(directory: string, log: MemberLog): number {
 class EtcdLogWriter {
   readonly #directory: string;
   readonly #metadata: Uint8Array;
+  /** The encoded hard state, with which every segment ends. */
   readonly #state: Uint8Array;
   #file: number | undefined;
+  /** The size of the current segment. */
   #bytes = 0;
   #sequence = 0;
   #checksum = 0;

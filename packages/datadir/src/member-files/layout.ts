@@ -14,7 +14,10 @@ type StateFileSpec = Readonly<{
   /** The directory of the file. For "database", `name` is instead a suffix of the database's path. */
   base: "member" | "snapshots" | "database" | "log";
   name: string;
-  /** A "member" file is moved aside when the member's data is replaced. A "disk" file stays. */
+  /**
+   * What the file is about. One about the "member" is moved aside when the member's data is replaced. One about the
+   * "disk" stays.
+   */
   describes: "member" | "disk";
 }>;
 
@@ -29,7 +32,7 @@ export const stateFiles = {
   forced: { base: "member", name: "forced", describes: "disk" },
   /** Reserves space for a start on a full disk. */
   spare: { base: "member", name: "spare-room", describes: "disk" },
-  /** The log must not be used again, for a reason that a start cannot see. */
+  /** Says that the log must not be used again, for a reason that the next start could not detect by itself. */
   logOutdated: { base: "snapshots", name: "log-outdated", describes: "member" },
   /** The restore or import that the data comes from. */
   origin: { base: "database", name: ".origin", describes: "member" },
@@ -74,5 +77,5 @@ export function databaseFilesOf(path: string): readonly string[] {
 /** Where a corrupt database stays when another takes its place. */
 export const corruptPath = (databasePath: string): string => `${databasePath}.damaged`;
 
-/** Where it stays if that name is taken. The next repair replaces this file. */
+/** Where a corrupt database stays if `corruptPath` is taken. The next repair replaces this file. */
 export const latestCorruptPath = (databasePath: string): string => `${corruptPath(databasePath)}.latest`;

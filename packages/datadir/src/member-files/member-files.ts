@@ -13,7 +13,7 @@ import {
   stateFiles,
 } from "./layout.js";
 
-/** `log` is absent if the WAL is on another disk than this object's. No state files are kept beside it then. */
+/** `log` is absent if the WAL is not on the `Disk` that `MemberFiles` uses. No state files are kept beside it then. */
 type MemberFilePaths = Pick<Directories, "member" | "snapshots" | "database"> & Readonly<{ log?: string | undefined }>;
 
 /**
@@ -21,6 +21,7 @@ type MemberFilePaths = Pick<Directories, "member" | "snapshots" | "database"> & 
  * durable. Only the process that has locked the directory may make changes.
  */
 export class MemberFiles {
+  /** The member's directories, and the path of its database. */
   readonly places: MemberFilePaths;
   readonly #disk: Disk;
   /** Whether `write` runs in Node's thread pool instead of on the injected disk. */

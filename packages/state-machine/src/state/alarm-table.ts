@@ -59,7 +59,7 @@ export class AlarmTable {
 
   /**
    * Activates an alarm of a member.
-   * @returns what the caller is told: the alarm, or nothing for `AlarmType.NONE`.
+   * @returns the alarms to list in the response: this one, or none for `AlarmType.NONE`.
    */
   activate(writer: AlarmWriter, member: AlarmMember): readonly AlarmMember[] {
     if (member.alarm === AlarmType.NONE) return [];

@@ -85,12 +85,15 @@ export class EtcdCompatibility {
     return !this.isMigrating;
   }
 
-  /** etcd knows only single revocations, and never clears a checkpoint unless it writes them itself. */
+  /**
+   * Expiries and checkpoints are not batched for etcd, which knows only single revocations, and never clears a
+   * checkpoint unless it writes checkpoints itself.
+   */
   get mayBatchLeaseWork(): boolean {
     return !this.isMigrating;
   }
 
-  /** An etcd of the original version could not join after a change. */
+  /** After a change of the cluster version, an etcd member of the original version could no longer join. */
   get mayChangeClusterVersion(): boolean {
     return !this.isMigrating;
   }
@@ -125,7 +128,7 @@ export class EtcdCompatibility {
     return this.etcdReleases.some((release) => release.startsWith(`3.${oldestMinor}.`)) ? "v2" : "v3";
   }
 
-  /** 3.4 ignores a hash in the log, and would let the empty password log in. */
+  /** etcd 3.4 ignores a password hash in the log, and would then accept the empty password. */
   get needsPlainPasswords(): boolean {
     return this.mayHaveOlderBehaviour(etcdDifference.plainPassword);
   }
@@ -238,7 +241,7 @@ export class EtcdCompatibility {
     this.#update({ restartsDuringAlarm: { [proposer]: index, ...this.#record?.restartsDuringAlarm } });
   }
 
-  /** Whether such a start precedes the entry at this index. */
+  /** Whether `recordRestart` has recorded a start of this proposer before the entry at this index. */
   hasRestarted(proposer: number, index: number): boolean {
     return (this.#record?.restartsDuringAlarm?.[proposer] ?? index) < index;
   }
@@ -261,6 +264,7 @@ export class EtcdCompatibility {
     this.#update({ stoppedBecause });
   }
 
+  /** For each mislisted learner, by its hexadecimal ID, the index of the entry that updated its peer URLs. */
   get #mislistedSince(): Readonly<Record<string, number>> {
     const isOlder = this.behaviourOf(etcdDifference.learnerUpdate) === "older";
     return { ...(isOlder ? this.#record?.updatedLearners : {}), ...this.#record?.mislistedLearners };

@@ -149,7 +149,7 @@ export function findWitnessError(membership: Membership): ErrorDetail | undefine
     : { code, reason: `a witness needs exactly two voters, and the cluster has ${voters}` };
 }
 
-/** A witness serves two voters only: two of three would be a quorum without the one that acts alone. */
+/** A witness serves only two voters. With three, two could form a quorum while the witness lets the third act alone. */
 export function addsThirdVoter(membership: Membership, change: MemberChange): boolean {
   const addsVoter = change.kind === "promote" || (change.kind === "add" && !change.record.isLearner);
   return addsVoter && membership.voters().length >= 2;

@@ -89,7 +89,7 @@ export class Membership {
     return this.#members.get(id);
   }
 
-  /** The members from the log, and the assumed ones that the log has not reached yet. */
+  /** The members from the log, and those fetched from peers (`#assumed`) that the log has not named yet. */
   known(): readonly MemberRecord[] {
     const assumed = this.#assumed.filter(({ id }) => !this.#members.has(id) && !this.#removed.has(id));
     return [...this.list(), ...assumed].filter(({ id }) => !this.#forceRemoved.includes(id));

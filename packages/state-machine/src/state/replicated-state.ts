@@ -23,10 +23,12 @@ export type MemberState = Readonly<{
   auth: AuthStore;
   alarms: AlarmTable;
   membership: Membership;
+  /** What this member must do differently while the cluster migrates from etcd. */
   compatibility: EtcdCompatibility;
   headers: HeaderWriter;
+  /** Counts store operations for etcd's metrics. */
   operations: OperationCounts;
-  /** Both are absent without tracing. */
+  /** Create the tracing spans of auth and lease operations. Both are absent without tracing. */
   authSpans?: AuthSpans | undefined;
   leaseSpans?: LeaseSpans | undefined;
 }>;
@@ -77,7 +79,7 @@ export type ApplyContext = Readonly<{
   memory?: ReadMemory | undefined;
   /** Receives the changes in parts, if the entry makes too many to return them in its outcome. */
   onPart?: WriteOptions["onPart"];
-  /** Only during a migration from etcd. */
+  /** The checks to skip for this entry. Set only during a migration from etcd. */
   waived?: WaivedChecks | undefined;
   /** Only for the restore of a backup: an entry that makes several revisions stops at this one. */
   revisionMax?: number | undefined;
@@ -116,6 +118,7 @@ type StartupState = Readonly<{
   knownMembers?: readonly MemberRecord[] | undefined;
   /** The members that `--force-new-cluster` removes. */
   forceRemoved?: readonly MemberId[];
+  /** This member's persisted record of a migration from etcd, if it takes part in one. */
   migration?: StoredMigration | undefined;
 }>;
 

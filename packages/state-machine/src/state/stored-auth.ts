@@ -117,7 +117,10 @@ function nonUtf8KeysOf(rows: ReadonlyMap<string, Uint8Array>, name: string): str
   return [...rows.keys()].filter((key) => key !== nameKey(name) && nameOf(key) === name).sort();
 }
 
-/** Up to 0.6.0, a change of a name that is not UTF-8 added a row and left the outdated one. */
+/**
+ * The values without outdated rows. Up to 0.6.0, a change to a user or role whose name is not UTF-8 added a row and
+ * left the outdated one.
+ */
 function currentRows(rows: ReadonlyMap<string, Uint8Array>): Uint8Array[] {
   const isCurrent = (key: string): boolean => nameKey(nameOf(key)) === key || !rows.has(nameKey(nameOf(key)));
   return [...rows].flatMap(([key, value]) => (isCurrent(key) ? [value] : []));

@@ -149,7 +149,7 @@ export function viewEntry(data: Uint8Array): EntryView {
   return view;
 }
 
-/** Which request an entry of `encodeEntry` holds, a number of `EntryField`. */
+/** The kind of request in an entry that `encodeEntry` has made, as a value of `EntryField`. */
 export function fieldOf(entry: Uint8Array): number {
   return Math.floor(readVarint(entry, 0) / 8);
 }

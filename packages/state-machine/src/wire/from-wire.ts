@@ -43,8 +43,8 @@ const noBytes = new Uint8Array(0);
 const byKey = { order: "none", target: "key" } as const;
 
 /**
- * A client's range as the store understands it. The keys are copied, so that no buffer of a socket
- * is held.
+ * Converts a client's range request to the store's query. The keys are copied, so that the query does not keep a
+ * socket's buffer in memory.
  */
 export function rangeQueryFromWire(request: RangeRequest): RangeQuery {
   return {

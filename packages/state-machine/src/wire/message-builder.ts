@@ -21,7 +21,7 @@ export class MessageBuilder {
     return this.#length;
   }
 
-  /** What was written since the last `take`, in bytes that nobody else writes to. */
+  /** Returns a copy of what was written since the last `take`, and empties the builder. */
   take(): Uint8Array {
     const out = slab.take(this.#length);
     // Most responses are short, and creating a subarray costs more than copying a few bytes in a loop.
@@ -77,7 +77,7 @@ export class MessageBuilder {
     return this;
   }
 
-  /** The tag and length of a field whose bytes the caller puts behind it. */
+  /** Appends only the tag and length of a field. The caller supplies its content. */
   prefix(field: number, length: number): this {
     this.#reserve(20);
     this.#length = writeVarint(this.#bytes, this.#length, field * 8 + 2);

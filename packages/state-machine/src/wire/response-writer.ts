@@ -22,7 +22,7 @@ export type DeferredResponse = Readonly<{
 /** A larger record is a part of the response by itself: joining it with others would copy it twice. */
 export const joinedRecordBytesMax = 16_384;
 
-/** Empty between two steps of a response, so one is enough for all. */
+/** All writers share this builder, which is safe because each empties it at the end of its step. */
 const builder = new MessageBuilder();
 const placeholder = new Uint8Array(0);
 
@@ -43,7 +43,7 @@ type OpenMessage = Readonly<{ field: number; number: number; start: number; at: 
 export class ResponseWriter {
   /** Bytes that have been written since the last `take`. */
   length = 0;
-  /** Set by a step that has ended because a reader thread is at work. */
+  /** Set by a step that needs data from a reader thread. The caller must wait on it before running the next step. */
   wait: Wait | undefined;
   /** The buffered output. Undefined while the writer only measures. */
   #parts: Uint8Array[] | undefined = [];
@@ -70,7 +70,7 @@ export class ResponseWriter {
     return Math.max(this.length, this.#expectedLength);
   }
 
-  /** About so many more bytes will be written. */
+  /** Announces that about this many more bytes will be written. */
   expect(bytes: number): void {
     this.#expectedLength = this.length + bytes;
   }

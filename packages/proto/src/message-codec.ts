@@ -10,9 +10,10 @@ export interface MessageCodec<T> {
   /** Encodes into a buffer of its own, of exactly the size. Absent fields, and proto3 fields with their default, take no bytes. */
   encode(message: Partial<T>): Uint8Array;
   /**
-   * Encodes into a chunk shared with the results before and after, at a fraction of the cost: no buffer is allocated per message.
-   * The bytes are never changed afterwards. For results that are soon copied onwards: one that is kept keeps its chunk of 16 KiB
-   * alive, and its `buffer` must not be transferred to another thread. Longer messages get a buffer of their own.
+   * Encodes into a chunk that it shares with other results, which is much cheaper than allocating a buffer for each
+   * message. The bytes are never changed afterwards. It is meant for results that are soon copied: a result that is
+   * kept keeps its chunk of 16 KiB alive, and its `buffer` must not be transferred to another thread. Longer messages
+   * get a buffer of their own.
    */
   encodePooled(message: Partial<T>): Uint8Array;
   /** Appends the encoded fields, without length or tag. */

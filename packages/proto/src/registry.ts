@@ -13,7 +13,7 @@ export const services: ReadonlyMap<string, ServiceDescriptor> = new NamedList(se
 const codecs: ReadonlyMap<string, MessageCodec<unknown>> = new NamedList(codecList);
 
 /**
- * The codec of a message that is known by its full name only, as a route or a method gives it.
+ * Finds the codec of a message by its full name, such as a `MethodDescriptor` states.
  * @throws RangeError when there is no such message: the name comes from our own tables, so this is a mistake in the program.
  */
 export function codecOf(fullName: string): MessageCodec<unknown> {

@@ -133,7 +133,10 @@ export class Writer {
     return this.close(mark);
   }
 
-  /** For generated code: tag as a number (field number * 8 + 2), see `begin`. */
+  /**
+   * Like `begin`, but takes the encoded tag (field number * 8 + 2). The generated code calls this and the other
+   * `…Field` methods.
+   */
   beginField(tag: number, sizeHint: number): number {
     this.reserve(10);
     this.putTag(tag);
@@ -203,6 +206,10 @@ export class Writer {
     return mark;
   }
 
+  /**
+   * Writes the length prefix that `open` reserved, and moves the content if the prefix has another size. Returns that
+   * size.
+   */
   private close(mark: number): number {
     const reservedBytes = mark & 7;
     const at = this.from + (mark - reservedBytes) / 8;

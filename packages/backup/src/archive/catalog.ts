@@ -36,6 +36,7 @@ export type Timeline = Readonly<{
   ranges: readonly RestoreRange[];
   /** The bases that retention has kept below the floor, ascending. Each is a range of one point. */
   earlierPoints: readonly RestoreRange[];
+  /** A summary of its segments, including those that no base leads to. */
   log: LogSummary;
   floor: FloorName | undefined;
   /** Its last point. It lies after the last range while a base is being uploaded, or if an object is lost. */
@@ -47,6 +48,7 @@ export type Timeline = Readonly<{
 /** The bases, in ascending order, and the floor of a timeline. They are known without listing its segments. */
 export type TimelineOutline = TimelineName & { bases: Listed<BaseName>[]; floor: FloorName | undefined };
 
+/** How often `readCatalog` lists the archive at most, if retention keeps moving a floor meanwhile. */
 const listingsMax = 3;
 
 /**
@@ -120,6 +122,7 @@ async function listTimelines(
     .sort((a, b) => a.end.timeMs - b.end.timeMs || a.id.localeCompare(b.id));
 }
 
+/** The first restorable point and the last point of a timeline. */
 export const extentOf = ({ id, ranges, end }: Omit<Timeline, keyof Lineage>) => ({ id, from: ranges[0]?.from, end });
 
 /** @returns nothing for a timeline that is being deleted. */

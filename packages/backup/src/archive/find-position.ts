@@ -118,6 +118,7 @@ async function positionIfContinued(
   if (run === undefined || segment === undefined) return undefined;
   if (!((await endsInLog(segment, history)) ?? isKnownTimeline(history, timeline))) return undefined;
   if ((await findFork(archive, timeline.log.overlaps)) !== undefined) return undefined;
+  // The newest base is used only if its metadata can be read.
   const newest = timeline.ranges.at(-1)?.bases.at(-1);
   const base = newest && (await unlessCorrupt(readObjectMetadata(archive, newest.name))) && newest;
   return {
@@ -132,7 +133,8 @@ async function positionIfContinued(
 async function descendsFrom(archive: Archive, history: LocalHistory, timeline: Timeline): Promise<boolean> {
   const { log, end } = timeline;
   if (end.revision > (history.applied?.().revision ?? end.revision)) return false;
-  // A restored cluster has a new log, which cannot show where its data came from. Its own writes may have passed the end.
+  // A restored cluster has a new log, which cannot show where its data came from. Its own writes may have taken it past
+  // the timeline's last revision, so the revision at which it started is compared instead.
   const startsAbove =
     history.restoredRevision === undefined || Number(Buffer.from(history.restoredRevision)) >= end.revision;
   if (history.restoredFrom !== undefined && history.isEstablished !== true && startsAbove) return true;
@@ -158,7 +160,7 @@ async function hasLatestRequest({ metadata, entries }: Segment, history: LocalHi
   );
 }
 
-/** @returns undefined if the log cannot tell. */
+/** Whether the member's log has the end of the segment. @returns undefined if the log cannot tell. */
 async function endsInLog(segment: Segment, history: LocalHistory): Promise<boolean | undefined> {
   const hasRequest = await hasLatestRequest(segment, history);
   const last = segment.entries.at(-1) as Entry;

@@ -38,6 +38,7 @@ export type TimelineExtent = Readonly<{ id: string; from: Mark | undefined; end:
 /** A relation marker that is still to be written. */
 export type RelationMarker = readonly [owner: TimelineName, relation: RelationMarkerName["relation"], other: string];
 
+/** The IDs that identify a timeline. */
 type Named = Readonly<{ id: string; cluster: string }>;
 export const nameOf = ({ id, cluster }: Named): TimelineName => ({ cluster, timeline: id });
 

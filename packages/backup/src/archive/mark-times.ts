@@ -7,8 +7,8 @@ export type BatchMark = Mark &
     /** The changes since the previous mark were made at an unknown time before this mark's. */
     isUntimed?: boolean | undefined;
     /**
-     * The mark reuses the previous mark's time, because nothing has changed since, and later changes may predate its
-     * own.
+     * Nothing has changed since the previous mark, so this mark takes that mark's time. Its own time could be later
+     * than that of the changes that follow it.
      */
     keepsTime?: boolean | undefined;
   }>;

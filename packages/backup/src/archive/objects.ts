@@ -37,6 +37,7 @@ export type Archive = Readonly<{
   onProgress?: (() => void) | undefined;
 }>;
 
+/** A parsed name from a listing, with the size of the object. */
 export type Listed<Name extends ObjectName = ObjectName> = Name & Readonly<{ bytes: number }>;
 
 const progressEveryNames = 256;

@@ -59,6 +59,7 @@ export class OtherTimelines {
     await this.writePendingMarkers(archive);
     const ownId = this.#ownTimeline.timeline;
     const base = newestBase();
+    // The timelines that still exist in the archive.
     const present = new Map<string, TimelineExtent>();
     let isListed = false;
     for await (const object of listObjects(archive, "v1/base/")) {

@@ -47,6 +47,7 @@ export async function prune(
   context: RetentionContext,
 ): Promise<{ removed: number; floor: number }> {
   const timelineName = nameOf(timeline);
+  // The floor before this call.
   const before = timeline.floor?.index ?? 0;
   const floor = (await newFloor(timeline.ranges, limits, context)) ?? before;
   // Without the base at the floor, the earlier bases may be all that can be restored.
@@ -72,6 +73,7 @@ async function newFloor(
   context: RetentionContext,
 ) {
   const bases = ranges.flatMap((range) => range.bases);
+  // The position in `bases` of the oldest base that the limits still need.
   const oldest = Math.max(ageMs > 0 ? lastExpired(ranges, ageMs, context) : 0, count > 0 ? bases.length - count : 0);
   for (const base of bases.slice(1, oldest + 1).reverse()) if (await context.isComplete(base)) return base.at.index;
   return undefined;

@@ -38,6 +38,7 @@ export class TimelineAudit {
     return false;
   }
 
+  /** Downloads a base to check that it can be read to its end. */
   async isComplete(archive: Archive, { name }: BaseName): Promise<boolean> {
     if (this.#corruptBases.has(name)) return false;
     const isComplete =
@@ -49,6 +50,7 @@ export class TimelineAudit {
   /** Whether the segments that end with `last` exist back to the entry after `index`. A listing can lack the newest ones. */
   async isContiguousBackTo(archive: Archive, last: string, index: number): Promise<boolean> {
     let name: string | undefined = last;
+    // The index that the next older segment must reach for there to be no gap.
     let needed = 0;
     for (let count = 0; count < unlistedSegmentsMax; count++) {
       const segment: ObjectName | undefined = name === undefined ? undefined : parseName(name);

@@ -59,6 +59,7 @@ export type Batch = Readonly<{
   /** The entries that were applied by the rules of an older etcd release, during a migration from etcd. */
   departures?: EtcdDeviations | undefined;
 }>;
+/** A copy of the database to upload: its mark, its bytes, and optionally a HashKV result to verify it by. */
 export type BaseCopy = Mark &
   Readonly<{ chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>; hash?: RecordedHash | undefined }>;
 
@@ -71,6 +72,7 @@ export class ArchiveWriter {
   readonly isNew: boolean;
   readonly #options: WriterOptions;
   readonly #clock: WriterClock;
+  /** The timeline that this writer adds to. */
   readonly #name: TimelineName;
   /** The last segment of the timeline. */
   #tail: Tail | undefined;
@@ -235,6 +237,7 @@ export class ArchiveWriter {
     const metadata = encodeMetadata(this.#metadata(hash === undefined ? [] : [hash]));
     const { store, key } = this.#options;
     let bytes = 0;
+    // The first bytes of the stored object, which are compared with what is read back.
     let start = Buffer.alloc(0);
     async function* content() {
       yield metadata;

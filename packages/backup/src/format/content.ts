@@ -39,6 +39,7 @@ export type SegmentMetadata = Metadata &
   Readonly<{
     /** The last request before the first entry. Absent at the start of a cluster's archived history and after a gap. */
     link?: RequestLink | undefined;
+    /** The revision and time after some of the entries, including the last. */
     marks: readonly (readonly [index: number, revision: number, timeMs: number])[];
     /** The indexes of marks whose changes were made at an unknown time since the mark before. */
     untimed?: readonly number[] | undefined;

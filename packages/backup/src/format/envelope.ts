@@ -14,6 +14,7 @@ const keyIdAt = magic.length + 2;
 const saltAt = keyIdAt + keyIdBytes;
 const headerBytes = saltAt + 32;
 const tagBytes = 16;
+/** The bit of a frame's length field that marks the last frame. */
 const lastFlag = 0x8000_0000;
 export const frameBytes = 1 << 20;
 /** Compression adds a little to data that it cannot shrink. */
@@ -79,7 +80,7 @@ export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | un
       const plain = await decompress(compressed).catch((error) => {
         throw corrupt(name, "a frame cannot be decompressed", error);
       });
-      // Without a key, it is a view of the stored bytes.
+      // Without a key, `compressed` is a view of the stored bytes, and must not be freed.
       if (matchingKey !== undefined) freeBuffer(compressed);
       yield plain;
     }
@@ -112,8 +113,10 @@ function checkHeader(object: string, header: Buffer, key: ArchiveKey | undefined
 
 /** Binds each frame to the object's name and header, to its position, and to whether it is the last. */
 class FrameSealer {
+  /** The digest of the object's header and name. */
   readonly #context: Buffer;
   readonly #key: Buffer | undefined;
+  /** The number of frames so far, which is the next nonce. */
   #count = 0;
 
   constructor(name: string, header: Buffer, key: ArchiveKey | undefined) {

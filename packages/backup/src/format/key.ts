@@ -5,8 +5,9 @@ import { ArchiveError } from "../archive-error.js";
 /** An encryption key. Printing or serializing it does not reveal the secret. */
 export type ArchiveKey = Readonly<{
   secret: KeyObject;
+  /** Derived from the secret and stored in each object's header, to tell a wrong key from corruption. */
   id: Uint8Array;
-  /** The key that 0.3.0 and earlier read from the same file, if it is another. Their archives keep using it. */
+  /** The key that release 0.3.0 and earlier derived from the same file, if it differs. Their archives keep using it. */
   legacy?: ArchiveKey;
 }>;
 

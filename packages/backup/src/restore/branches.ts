@@ -25,6 +25,7 @@ export function forkError(timeline: string, fork: Overlap): ArchiveError {
 export class BranchFilter {
   /** The segment with which the branch leaves the other one. */
   readonly first: SegmentName;
+  /** The names of the segments offered so far, of either branch. */
   readonly #seen = new Set<string>();
   #hasBegun = false;
 

@@ -80,6 +80,7 @@ export function choosePoint(catalog: readonly Timeline[], target: Target, timeli
     );
   }
   if (match !== undefined) return planOf(match.timeline, match.range, target);
+  // No range has the target, so the error names the nearest ends of ranges.
   const boundaries = timelines
     .flatMap((timeline) =>
       allRanges(timeline).flatMap(({ from, to }) => [from, to].map((mark) => ({ timeline, mark }))),

@@ -1,6 +1,7 @@
 // A timeline is the history of one cluster in a backup archive. A base is a copy of the database, and a segment holds
-// consecutive log entries. A run is a series of segments without a gap. The floor is the index below which retention
-// has given up the log.
+// consecutive log entries. A run is a series of segments without a gap. A range is a span that can be restored: a base
+// and the segments that follow it without a gap. `allRanges` adds the single bases that are kept below the floor, which
+// is the index below which retention has given up the log.
 import { allRanges, isBelowFloor, type Timeline } from "../archive/catalog.js";
 import { type Archive, readObjectMetadata } from "../archive/objects.js";
 import { ArchiveError } from "../archive-error.js";
@@ -16,6 +17,7 @@ export async function findMissingObjects(archive: Archive, timeline: Timeline, a
   const { ranges, log, floor } = timeline;
   const listed = [...allRanges(timeline).flatMap(({ bases }) => bases), ...log.runs.map(({ last }) => last)];
   const known = new Set(listed.map(({ name }) => name));
+  // The last segments of the runs whose end cannot be reached by replaying from any base.
   const unreachable = log.runs
     .map(({ last }) => last)
     .filter(({ at }) => !ranges.some(({ to }) => to.index === at.index));

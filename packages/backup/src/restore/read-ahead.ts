@@ -5,7 +5,9 @@ import type { SegmentName } from "../format/names.js";
 
 /** At 50 ms for a request, this fetches over a thousand segments a second. */
 export const aheadSegmentsMax = 64;
-/** Segments wait as they are stored, so this also bounds the memory of those that compress well. */
+/**
+ * Downloaded segments stay compressed until they are read, so this also bounds the memory of those that compress well.
+ */
 export const aheadBytesMax = 8_388_608;
 
 export type PrefetchedSegment = Listed<SegmentName> & Readonly<{ read(): Promise<Segment> }>;
@@ -18,6 +20,7 @@ export async function* readAhead(
   const ended = new AbortController();
   const signal = AbortSignal.any([ended.signal, ...(archive.signal ? [archive.signal] : [])]);
   const waiting: PrefetchedSegment[] = [];
+  // The total stored size of the segments in `waiting`.
   let bytes = 0;
   try {
     for await (const name of names) {

@@ -85,6 +85,7 @@ export class Replay {
       const segment = await this.#log.segmentAfter(replica.index);
       if (segment === undefined) return;
       const ahead = segment.marks.filter(({ index }) => index > replica.index);
+      // For a target that is a time, the first mark after that time. The replay stops at the mark before it.
       const next = ahead.find(
         ({ index, timeMs }) => kind === "timeMs" && index > (timePosition?.fromIndex ?? 0) && timeMs > value,
       );

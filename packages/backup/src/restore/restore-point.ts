@@ -82,6 +82,7 @@ export async function restorePoint(
     if (!(error instanceof ArchiveError) || error.fault.code === "archive/no-such-point") throw error;
     if (fork !== undefined && plan.branch === undefined && (replay?.reached.index ?? -1) >= indexBeforeFork(fork))
       throw forkError(timeline.id, fork);
+    // The end of the preceding range is the last good point if no base of this range could be opened.
     const earlier = timeline.ranges[timeline.ranges.indexOf(range) - 1]?.to;
     throw failureOf({ error, timeline: timelineNameOf(plan), lastGood: replay?.reached ?? earlier });
   }
@@ -106,7 +107,10 @@ async function openFirstUsable(
   }
 }
 
-/** `untimed` is set if some changes have no known time, and may lie before or after the requested one. */
+/**
+ * Throws unless the replay has surely reached the requested point. `untimed` is set if some changes have no known time,
+ * and may lie before or after the requested one.
+ */
 function requireCertain(plan: Plan, { reached, untimed }: Replay): void {
   const { timeline, target, fork, branch } = plan;
   if (fork !== undefined && branch === undefined && reached.index > indexBeforeFork(fork))

@@ -41,6 +41,7 @@ export async function verifyArchive(
   );
   const startOf = ({ ranges, end }: Timeline): number => (ranges[0]?.from ?? end).index;
   const total = selected.reduce((sum, timeline) => sum + timeline.end.index - startOf(timeline), 0);
+  // Both count verified entries: `finished` those of completed timelines, and `done` also those of the current one.
   let [finished, done] = [0, 0];
   const timelines = [];
   const basesToReplace = [];

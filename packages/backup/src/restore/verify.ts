@@ -20,6 +20,7 @@ export type Verified = Readonly<{
   spare: readonly ArchiveError[];
   /** The newest point that was restored, with its HashKV. */
   latest: (Mark & Readonly<{ hash: number | undefined }>) | undefined;
+  /** The number of bases and segments that were read. */
   objects: number;
   /** Comparisons of the replayed state with the cluster's hashes and with later bases. */
   hashesCompared: number;
@@ -138,6 +139,7 @@ class Verification {
       await this.#finish();
   }
 
+  /** Records the point that the current replay has reached, and deletes its database. */
   async #finish(): Promise<void> {
     const replay = this.#replay;
     if (replay === undefined) return;
@@ -157,7 +159,7 @@ class Verification {
     this.#pending = this.#pending.filter((one) => !due.includes(one));
     for (const recorded of due) {
       const found = await replica.hashKv(recorded.revision);
-      // A hash is relative to the compaction of its moment.
+      // HashKV depends on the compact revision, so hashes can be compared only if that is the same.
       if (found === undefined || found.compactRevision !== recorded.compactRevision) continue;
       this.#hashesCompared++;
       if (found.hash === recorded.hash) continue;
@@ -166,6 +168,7 @@ class Verification {
     }
   };
 
+  /** Reports a problem if the replayed state differs from the base at the same index, `copied`. */
   async #compare(replayed: Replica, copied: Replica, object: string): Promise<void> {
     const digestOf = async (replica: Replica): Promise<string> => {
       await replica.settle();

@@ -23,6 +23,7 @@ export class CallSlots {
 
   #wait(signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
+      // Leaves the queue, either with the slot of a call that has returned or because of an abort.
       const leave = (): void => {
         this.#waiting.delete(leave);
         signal?.removeEventListener("abort", leave);

@@ -65,8 +65,8 @@ export class DirectorySlots {
     } catch {
       return; // On other systems each directory keeps its slots.
     }
-    // These calls may have entered a mount that appeared after the last reading, and must not block the mount beneath
-    // it.
+    // Forgets the slots of each directory whose mount has changed. Their calls may hang in a mount that appeared after
+    // the previous reading, and must not block calls to the mount beneath it.
     for (const [key, { directory, mount }] of this.#inUse)
       if (mountOf(directory, this.#mounts)?.id !== mount?.id) this.#inUse.delete(key);
   }

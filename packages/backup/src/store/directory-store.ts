@@ -18,10 +18,11 @@ const abandonedAfterMs = 3_600_000;
 const temporaryPrefix = ".upload-";
 
 type Operation = "write" | "read" | "list" | "delete";
+/** The arguments of `list`. */
 type Query = Readonly<{ prefix: string; after: string; signal: AbortSignal | undefined }>;
 /**
- * Makes the system calls of one operation, each when the mount's limit of concurrent calls allows. Their errors are
- * StoreErrors.
+ * Makes the system calls of one operation, each when the mount's limit of concurrent calls allows. The callback gets
+ * `file`, which calls a function of `node:fs` by name. Errors become StoreErrors.
  */
 type OperationCalls = InSlot &
   Readonly<{
@@ -101,7 +102,8 @@ export class DirectoryStore implements ConditionalStore {
         if (isLast) return;
       }
     } finally {
-      // Not awaited, because it can hang. An aborted read must end first, or it could get another file with this number.
+      // The close is not awaited, because it can hang. An aborted read must end first, or it could read another file
+      // that has been given the same descriptor.
       void Promise.allSettled([opening, reading]).then(([outcome]) => {
         const descriptor = outcome.status === "fulfilled" ? outcome.value : undefined;
         return descriptor === undefined ? undefined : call.cleanUp((file) => file("close", descriptor));
@@ -154,6 +156,7 @@ export class DirectoryStore implements ConditionalStore {
       prefix: prefix.slice(folder.length),
       after: after.startsWith(folder) ? after.slice(folder.length) : "",
     };
+    // `last` is the greatest name in the folder now. The listing ends there, even if files are added meanwhile.
     // Only the first folder may be missing. One that disappears later may be on a share that was unmounted.
     const last = await call((file) => {
       const finding = file("lastName", path, filter);
@@ -255,6 +258,7 @@ export class DirectoryStore implements ConditionalStore {
 
   async #makeFolder(folder: string, call: OperationCalls): Promise<void> {
     if (!this.#createsRoot) await this.#requireRoot("write", call);
+    // The topmost folder that had to be created, if any.
     const first = await call((file) => {
       const making = file("mkdir", folder, { recursive: this.#createsRoot, mode: 0o700 });
       return this.#createsRoot ? making : making.then(() => folder, unlessExists);

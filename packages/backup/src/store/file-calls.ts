@@ -33,6 +33,7 @@ type FileCalls = FolderCalls &
     unlink(path: string): void;
   }>;
 
+/** Calls the file system function `name` in another thread. */
 export type FileCall = <Name extends keyof FileCalls>(
   name: Name,
   ...args: Parameters<FileCalls[Name]>
@@ -40,7 +41,7 @@ export type FileCall = <Name extends keyof FileCalls>(
 
 type ThreadResponse = Readonly<{ result?: unknown; failure?: Readonly<{ message: string; code: string }> }>;
 
-/** It is text, so that it needs no file of its own in a bundle. */
+/** The code of a dedicated thread. It is a string, so that it needs no file of its own in a bundle. */
 const threadCode = `
 const fs = process.getBuiltinModule("node:fs");
 const { parentPort } = process.getBuiltinModule("node:worker_threads");
@@ -59,7 +60,10 @@ const slots = new CallSlots(poolCallsMax + threadsMax);
 const idleThreads = new Map<Worker, NodeJS.Timeout>();
 let poolCalls = 0;
 
-/** Calls that leave half of Node's thread pool free, whatever hangs. One that still waits for a thread ends with `signal`. */
+/**
+ * Returns a `FileCall` that leaves half of Node's thread pool free, even if calls hang. `signal` cancels a call that
+ * still waits for a thread.
+ */
 export function fileCalls(signal?: AbortSignal): FileCall {
   const call = (name: keyof FileCalls, ...args: unknown[]): Promise<unknown> =>
     slots.run(() => (name in fs && poolCalls < poolCallsMax ? inPool(name, args) : inThread(name, args)), signal);

@@ -19,6 +19,7 @@ export async function* readFolder(
   filter: NameFilter & Readonly<{ last: string }>,
   call: InSlot,
 ): AsyncGenerator<(readonly [name: string, entry: Entry])[]> {
+  // `above` is the last name read so far. Each pass reads the next names after it, separated by slashes.
   for (let above = ""; above < filter.last; ) {
     const { names, hasMore } = await call((file) => file("firstNames", path, { ...filter, above }));
     const text = Buffer.from(names.buffer, names.byteOffset, names.length);

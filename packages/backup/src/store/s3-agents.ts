@@ -55,7 +55,10 @@ export type SignedRequest = Readonly<{
   headers: Readonly<Record<string, string>>;
 }>;
 
-/** A proxy gets plain HTTP to forward, as from Go and the AWS CLI: many allow tunnels only to port 443. */
+/**
+ * Rewrites a plain HTTP request for a proxy to forward, as Go and the AWS CLI do, because many proxies allow tunnels
+ * only to port 443.
+ */
 export function addressedToProxy(request: SignedRequest): SignedRequest {
   const { protocol, hostname, port = 80, path, headers } = request;
   const socketAddress = { host: hostname.replace(/^\[(.*)\]$/, "$1"), port };

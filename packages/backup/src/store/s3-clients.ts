@@ -5,7 +5,7 @@ import { digestOf } from "./digest.js";
 import { addressedToProxy, type SignedRequest, s3Agents } from "./s3-agents.js";
 import { ListingPage } from "./s3-listing.js";
 
-/** What is absent comes from the SDK's variables and configuration files. */
+/** Options that are not set come from the AWS SDK's environment variables and configuration files. */
 export type S3Options = Readonly<{
   endpoint?: string | undefined;
   /** Default: the SDK's, or else us-east-1. */
@@ -105,6 +105,7 @@ async function connect(options: S3Options, agents: Agents): Promise<S3> {
   // The SDK does not know this variable of the AWS CLI.
   const profile = process.env.AWS_PROFILE ? "" : process.env.AWS_DEFAULT_PROFILE;
   const common = { logger, ...(profile ? { profile } : {}) };
+  // This client serves only to read the endpoint and region from the SDK's own settings.
   const configured = new S3(common).config;
   const isCustom = (endpoint ?? (await configured.serviceConfiguredEndpoint?.())) !== undefined;
   const s3 = new S3({

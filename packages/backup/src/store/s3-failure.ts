@@ -30,8 +30,8 @@ const asErrorName = (text: unknown): string | undefined =>
 const messageLengthMax = 300;
 
 /**
- * Describes an error of the SDK. Of its messages only a server's are kept, without what servers quote
- * of credentials and signatures: credential helpers quote their output.
+ * Describes an error of the AWS SDK. Only a server's message is included, after the credentials and signatures in it
+ * have been masked. Other messages are left out, because they may quote the output of a credential helper.
  */
 export async function describeS3Failure(
   error: unknown,

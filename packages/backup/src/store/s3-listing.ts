@@ -16,7 +16,7 @@ export class ListingPage {
   /** The document without its objects, for the SDK. */
   readonly rest: Buffer;
 
-  /** @throws unless the body is a whole listing. The SDK takes any response with the status 200 for one. */
+  /** @throws unless the body is a complete listing. The AWS SDK would accept any response with the status 200. */
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
     const head = bytes.toString("latin1", 0, 4096);
@@ -29,6 +29,7 @@ export class ListingPage {
     const tag = (name: string) =>
       [Buffer.from(`<${namespacePrefix}${name}>`), Buffer.from(`</${namespacePrefix}${name}>`)] as const;
     const [opening, closing] = [Buffer.from(`<${namespacePrefix}Contents`), tag("Contents")[1]];
+    // Each is a pair of an opening and a closing tag.
     const [key, size] = [tag("Key"), tag("Size")];
     const rest: Buffer[] = [];
     let at = 0;

@@ -181,6 +181,7 @@ export class S3Store implements ConditionalStore {
     // Servers that keep objects in folders differ in what they skip for a name in another folder. SeaweedFS also skips
     // the folder "a" after "a" or "a-", so the server gets a start that sorts before any such folder.
     const start = folder + (/^[0-~]*/.exec(after.slice(folder.length))?.[0] ?? "").slice(0, -1);
+    // Whether the server can be asked to begin at `start`. In either case, names up to `after` are filtered out below.
     const skips = start > prefix && after.startsWith(prefix) && !after.includes("/", folder.length);
     const query = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, MaxKeys: this.#options.pageSize };
     const StartAfter = skips ? this.#prefix + start : undefined;
@@ -226,7 +227,7 @@ export class S3Store implements ConditionalStore {
       for (let isFirst = true; current.hasMore && !current.isStuck; isFirst = false) {
         const query = { ...first, StartAfter: undefined, ContinuationToken: current.next };
         const ahead = isFirst ? undefined : fetchPage(query);
-        ahead?.catch(() => {}); // It is reported below, unless the caller stops before that page.
+        ahead?.catch(() => {}); // A failure is reported below, unless the caller stops before that page.
         await setImmediate(); // This sends the request.
         yield current;
         current = await (ahead ?? fetchPage(query));

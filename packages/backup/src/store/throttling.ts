@@ -20,6 +20,7 @@ export class Throttling {
   }
 
   async retryWhileThrottled<T>(request: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    // `idlePauses` counts the pauses since `#successCount` was last seen to change, to the value `served`.
     let [served, idlePauses] = [this.#successCount, 0];
     for (let pauses = 0; ; pauses++) {
       try {

@@ -53,6 +53,7 @@ export function decodeLenient(text: string): Uint8Array | undefined {
   const table = text.includes("-") || text.includes("_") ? urlTable : standardTable;
   const bytes = new Uint8Array((text.length * 3) >>> 2);
   let to = 0;
+  // `group` collects the bits of up to four characters, and `count` says how many characters it has.
   let group = 0;
   let count = 0;
   let at = 0;
@@ -71,7 +72,7 @@ export function decodeLenient(text: string): Uint8Array | undefined {
     group = 0;
     count = 0;
   }
-  // Whether padding is due is decided by the length with its line breaks, as Go does it.
+  // As in Go, the length including line breaks decides whether padding is required.
   const padding = text.length % 4 === 0 && count > 1 ? "=".repeat(4 - count) : "";
   if (count === 1 || text.slice(at).replace(/[\r\n]/g, "") !== padding) return undefined;
   if (count >= 2) bytes[to++] = count === 2 ? group >>> 4 : group >>> 10;

@@ -30,6 +30,7 @@ export class JsonCursor {
   pos = 0;
   /** The names of the enclosing fields, outermost first, for error messages. */
   readonly fieldPath: string[] = [];
+  /** How many entries of `fieldPath` are valid. */
   depth = 0;
   /** How many more messages may be read. */
   messagesLeft = 0;
@@ -135,6 +136,7 @@ export class JsonCursor {
 
   /** Skips any value. It is iterative, so that deep nesting cannot overflow the stack. */
   skip(): void {
+    // The closing bracket of each array or object that is still open.
     const closers: number[] = [];
     for (;;) {
       const code = this.next();

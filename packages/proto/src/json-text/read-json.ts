@@ -31,6 +31,7 @@ function readMessage(cursor: JsonCursor, plan: MessagePlan): object {
   const message = plan.codec.create() as Fields;
   if (cursor.takeIf(objectEnd)) return message;
   const level = cursor.depth++;
+  // The fields read so far, one bit for each.
   let seen = 0;
   let seenHigh = 0;
   do {

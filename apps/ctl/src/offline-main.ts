@@ -8,6 +8,7 @@ import { runProcess } from "./process/run-process.js";
 /** Runs `quorateutl`. */
 export function run(): void {
   const problem = findPlatformProblem();
+  // `tuneForArchive` adapts the runtime for commands that read a backup archive.
   if (problem === undefined) return runProcess(offlineProgram, "quorateutl", { tuneForArchive });
   process.stderr.write(`Error: ${problem}\n`);
   process.exitCode = ExitCode.Error;

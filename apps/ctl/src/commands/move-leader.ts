@@ -13,6 +13,7 @@ export const moveLeader = defineCommand({
     if (context.args.length !== 1) throw badArguments("move-leader command needs 1 argument");
     const target = parseMemberId(text, (reason) => reason);
     const session = await context.connect();
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { clock } = context.world;
     const deadlineMs = clock.nowMs() + context.timeoutMs;
     for (const endpoint of session.endpoints) {

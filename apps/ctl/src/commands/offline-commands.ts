@@ -59,8 +59,8 @@ The directory must be empty or absent; lost+found may be in it. Nothing is overw
 
 /**
  * Delegates a command to `quorateutl`, the tool for database files, because etcdctl had these commands itself up to
- * 3.5. Connection flags and
- * variables are not passed on.
+ * 3.5. Connection flags and variables are not passed on.
+ * @param context its `world` is the process's I/O interface, which runs the other tool.
  * @param commandPath the command's path in `quorateutl`.
  * @param flags the flags to pass on if they were given.
  * @throws CommandFailure if `quorateutl` is not installed.

@@ -37,6 +37,7 @@ $ cat file | put <key>`,
   flags: putFlags,
   async run(context) {
     const { timeoutMs } = context;
+    // `world` is the process's I/O interface.
     const request = await buildPutRequest(context.args, context.flags, context.world.stdin);
     const session = await context.connect();
     return putForms(await session.call(rpcs.put, request, { timeoutMs }));
@@ -44,8 +45,9 @@ $ cat file | put <key>`,
 });
 
 /**
- * Builds the Put request. @param stdin supplies the value if there is no argument for it. @throws CommandFailure, exit
- * code 128
+ * Builds the Put request.
+ * @param stdin supplies the value if there is no argument for it.
+ * @throws CommandFailure, exit code 128
  */
 export async function buildPutRequest(
   args: readonly string[],

@@ -22,6 +22,7 @@ export function corruptEndpoints(
   return withMetric(context, endpoints, /^quorate_(corruption|probable_bug)_detected 1$/m);
 }
 
+/** The endpoints whose metrics page has a matching line. `world`, the process's I/O interface, fetches the pages. */
 async function withMetric(
   context: CommandContext<FlagTable>,
   endpoints: readonly string[],

@@ -32,6 +32,7 @@ The command fails if a scrub cannot finish, or finds corruption that is not repa
   async run(context) {
     if (context.args.length > 0) throw badArguments("scrub command accepts no arguments");
     const session = await connectToSelectedEndpoints(context);
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { timeoutMs, world } = context;
     if (context.flags.status) return statusForms(await session.call(rpcs.integrityStatus, {}, { timeoutMs }));
     let failures = 0;
@@ -76,6 +77,7 @@ function outcomeOf(before: IntegrityCondition, now: IntegrityCondition): Outcome
   return { isGood: true, text: `${now.scrubbedRecords} records${unchecked}` };
 }
 
+/** Describes a member's integrity. A `silent` member is one that did not respond. */
 function stateOf({ silent, integrity }: MemberCondition): string {
   if (integrity === undefined) return silent ? "unreachable" : "not supported";
   const { repairState, corruption, walCorruption, scrubbing, scrubPercent, scrubError } = integrity;

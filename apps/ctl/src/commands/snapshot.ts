@@ -21,7 +21,7 @@ import { restoreSpec, runOffline, statusSpec } from "./offline-commands.js";
  */
 const digestBytes = 32;
 const pageBytes = 512;
-/** V8 would let 64 MiB of received buffers accumulate. */
+/** How often garbage is collected during a download, because V8 would let 64 MiB of received buffers accumulate. */
 const collectEveryBytes = 1024 * 1024;
 
 const snapshotSave = defineCommand({
@@ -44,6 +44,7 @@ etcd's tools can restore the snapshot. It is for etcd 3.7, or during a migration
     const { format } = context.flags;
     if (format !== "etcd" && format !== "sqlite")
       throw badArguments(`unknown format ${quoteText(format)}: etcd or sqlite`);
+    // `world` is the process's I/O interface: files, streams, clock and signals.
     if (!context.world.mayReplace(path)) {
       throw badArguments(`${path} is a directory, a device or a pipe: a snapshot needs the name of a file`);
     }
@@ -91,6 +92,7 @@ type DownloadOptions = {
   readonly signal: AbortSignal;
 };
 
+/** Logs a message at the info level. */
 type Info = (message: string, fields: Readonly<Record<string, string>>) => void;
 
 /** @returns the storage version that the member reported, or "" if it reported none. */
@@ -172,7 +174,9 @@ async function fetchInto(
 }
 
 /**
- * Runs a file operation. @param messagePrefix the error message up to the system's reason. @throws CommandFailure, exit code 5
+ * Runs a file operation.
+ * @param messagePrefix the error message up to the system's reason.
+ * @throws CommandFailure, exit code 5
  */
 function tryFileOperation<T>(run: () => T, messagePrefix: string): T {
   try {

@@ -76,6 +76,7 @@ const widthOf = (text: string): number => text.replaceAll(/[\u2e80-\ud7a3\uf900-
 function sectionsOf({ windowUs, members, clients, prefixes }: TopResponse): Section[] {
   const rate = (count: bigint): number => Number(count) / Math.max(1, Number(windowUs) / 1e6);
   const cellsOf = (load = Load.create({})): string[] => [
+    // `sharePpm` is the share of a member's time that this load took, in parts per million.
     `${(load.sharePpm / 10_000).toFixed(1)}%`,
     rate(load.requests).toFixed(rate(load.requests) < 10 ? 2 : 0),
     ...[load.receivedBytes, load.sentBytes].map((bytes) => formatGoBytes(Math.round(rate(bytes)))),
@@ -83,6 +84,7 @@ function sectionsOf({ windowUs, members, clients, prefixes }: TopResponse): Sect
     escaped(load.memberName),
   ];
   const memberRow = ({ memberName, notReporting, load, timelinePpm }: MemberLoad): string[] =>
+    // `notReporting` is the reason why a member gave no report.
     notReporting === ""
       ? [...cellsOf(load), sparkline(timelinePpm)]
       : [...metricColumns.map(() => "-"), escaped(memberName), `not reporting: ${escaped(notReporting)}`];

@@ -30,6 +30,7 @@ TIME is the share of a member's time, at the MEMBER where it is largest. The oth
     once: { kind: "bool", help: "print one report, also on a terminal" },
   },
   async run(context) {
+    // `world` is the process's I/O interface, which provides the terminal and the clock.
     const { flags, world } = context;
     const request = {
       windowSeconds: Math.floor(flags.window / 1000),

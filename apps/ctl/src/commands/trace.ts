@@ -37,7 +37,8 @@ To trace a request of your own: put --trace <key> <value>`,
     const [id] = args;
     const session = await context.connect();
     if (id !== undefined) {
-      // Machine-readable formats keep the span names of a verbose trace, for compatibility with earlier releases.
+      // `exportedNames` asks for the span names that are exported to OpenTelemetry. Machine-readable formats keep the
+      // original span names of a verbose trace, for compatibility with earlier releases.
       const exportedNames = context.globals["write-out"] === "simple";
       const response = await findTrace(session, { id, exportedNames }, timeoutMs);
       const silent = await unresponsiveMemberLines(session, response.silentMembers);

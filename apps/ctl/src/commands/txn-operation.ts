@@ -15,6 +15,7 @@ import { splitWords } from "./split-words.js";
 
 /**
  * Reads one line of a transaction: put, get or del with their arguments and flags.
+ * @param world the process's I/O interface, for the usage text and for the warning before a range is deleted.
  * @throws CommandFailure
  */
 export async function parseOperation(line: string, world: World): Promise<RequestOp> {
@@ -68,6 +69,7 @@ const delLine = defineCommand({
   flags: delFlags,
   run: noOp,
 });
+/** The root of a small command tree that only serves to parse a line. Its commands are never run. */
 const program: Command = { name: "txn", short: "", commands: [putLine, getLine, delLine] };
 
 async function noOp(): Promise<undefined> {}

@@ -57,6 +57,7 @@ put key2 "some extra key"
   },
 });
 
+/** The lines of standard input, and the process's I/O interface, through which errors are reported. */
 type Source = { readonly lines: AsyncIterator<string>; readonly world: World };
 
 /**
@@ -104,6 +105,7 @@ function readOperation(line: string, context: CommandContext<typeof txnFlags>): 
   return parseOperation(line, context.world);
 }
 
+/** Returns a printer of the response for each --write-out format. */
 function txnForms(response: TxnResponse): Forms {
   const forms = response.responses.map(operationForms);
   return {

@@ -26,7 +26,10 @@ export type WatchArguments = {
   readonly program: readonly string[];
 };
 
-/** Reads the key and the optional range end from the environment. @throws CommandFailure, exit code 128 */
+/**
+ * Reads the key and the optional range end from the environment variables of `world`, the process's I/O interface.
+ * @throws CommandFailure, exit code 128
+ */
 export function readWatchVariables(world: World): readonly string[] {
   const [keyVariable, endVariable] = watchVariables;
   const key = world.env[keyVariable] ?? "";

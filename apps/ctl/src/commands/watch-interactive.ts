@@ -21,6 +21,7 @@ type ActiveWatch = { readonly watch: Watch<Uint8Array, Uint8Array>; pendingProgr
 export async function watchInteractively(context: Context, envKeys: readonly string[]): Promise<never> {
   const session = await context.connect();
   const interactive = new InteractiveWatch(session, context, envKeys);
+  // `world` is the process's I/O interface.
   const lines = context.world.stdin.lines()[Symbol.asyncIterator]();
   for (;;) {
     const { value, done } = await Promise.race([lines.next(), interactive.failed]);
@@ -49,6 +50,7 @@ class InteractiveWatch {
     this.failed.catch(() => {}); // Avoids an unhandled rejection. Callers that await `failed` still get the error.
   }
 
+  /** Executes one line of input. */
   async read(line: string): Promise<void> {
     const split = this.#split(line);
     if (split === undefined) return;

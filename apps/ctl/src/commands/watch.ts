@@ -17,6 +17,7 @@ ETCD_WATCH_VALUE in its environment. The key can also come from ${watchVariables
   flags: watchFlags,
   environmentVariables: watchVariables,
   async run(context) {
+    // The key and range end from the environment, if they are set. `world` is the process's I/O interface.
     const envKeys = readWatchVariables(context.world);
     if (context.flags.interactive) return watchInteractively(context, envKeys);
     const watchArgs = parseWatchArguments(context, envKeys, context.flags.prefix);

@@ -118,6 +118,7 @@ async function readStatus(session: Session, timeoutMs: number): Promise<WitnessS
   return others.find(isServing) ?? first;
 }
 
+/** Describes a voter. It is "current" if the record names it, and `silent` if it did not respond. */
 function stateOf({ silent, memberId, witness }: MemberCondition, { record }: WitnessStatusResponse): string {
   if (silent) return "does not respond";
   if (witness === undefined) return "does not use the witness";
@@ -133,6 +134,7 @@ function stateOf({ silent, memberId, witness }: MemberCondition, { record }: Wit
   return `${state}, ${witness.problem === "" ? "reaches" : "cannot use"} the witness`;
 }
 
+/** Returns a printer of the status for each --write-out format. */
 function formsOf(response: WitnessStatusResponse): Forms {
   const { url, redundant, record, members, findings } = response;
   const time = new Date(Number(record?.timeUs ?? 0) / 1000).toISOString();

@@ -21,6 +21,7 @@ const pingEveryMsMin = 10_000;
 
 /**
  * Makes the client that the global flags describe. Nothing is connected yet.
+ * @param world the process's I/O interface: files, DNS, clock, transports and the password prompt.
  * @throws CommandFailure for settings that cannot be used.
  */
 export async function openSession(

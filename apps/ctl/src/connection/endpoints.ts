@@ -11,6 +11,7 @@ import { deadlineText } from "./go-error.js";
 /**
  * Returns the endpoints from --discovery-srv if it is given, or else from --endpoints. Invalid addresses are logged and
  * skipped.
+ * @param world the process's I/O interface, for DNS and the log.
  * @throws CommandFailure if no endpoint remains. For invalid addresses it has the timeout message of etcd's client, but
  * it is thrown without waiting.
  */

@@ -72,6 +72,7 @@ class Http2Transport implements Transport {
 
   bidi(path: string, settings: CallSettings, handlers: StreamHandlers): DuplexStream {
     const { requestBytesMax, guard, isLimitedByMemory } = this.#options;
+    // These handlers reject a response that does not fit into memory, and explain why.
     const guarded: StreamHandlers = {
       onMessage: (message) =>
         guard?.fits(path, message) === false ? call.failTooLarge() : handlers.onMessage(message),

@@ -20,6 +20,7 @@ export type CallTarget = Readonly<{ path: string; settings: CallSettings; reques
 export class MemberCall implements DuplexStream {
   readonly #handlers: StreamHandlers;
   readonly #requestBytesMax: number;
+  /** Removes this call from the transport's set of active calls. */
   readonly #unregister: () => void;
   readonly #signal: AbortSignal | undefined;
   readonly #timer: { cancel(): void } | undefined;

@@ -16,7 +16,10 @@ const encodedCopies = 3;
 /** Responses up to this size are accepted without an estimate. */
 const uncheckedBytesMax = 32 * 1024;
 
-/** @returns undefined unless this process shares a memory limit with a member. */
+/**
+ * @param world the process's I/O interface, which reports the available memory.
+ * @returns undefined unless this process shares a memory limit with a member.
+ */
 export function responseGuard(world: World): ResponseGuard | undefined {
   if (!Number.isFinite(availableMemoryBytes(world))) return undefined;
   return {

@@ -21,6 +21,7 @@ export class Session {
   readonly fallbackTimeoutMs: number;
   readonly credentials: Credentials | undefined;
   readonly #endpoints: readonly string[];
+  /** The process's I/O interface, for the clock and the log. */
   readonly #world: World;
   readonly #isTraced: boolean;
   readonly #traceIds: string[] = [];

@@ -8,7 +8,7 @@ import type { World } from "../world.js";
 import type { TlsSettings } from "./transport-options.js";
 
 /**
- * Reads the files that the TLS flags name.
+ * Reads the files that the TLS flags name, through `world`, the process's I/O interface.
  * @returns undefined if no flag enables TLS. Only https endpoints use TLS in that case.
  * @throws CommandFailure, exit code 128, for files that cannot be read or used.
  */

@@ -3,7 +3,7 @@ import type { World } from "../world.js";
 
 /**
  * Returns a logger that writes human-readable lines to standard error: time, level, message and JSON fields, separated
- * by tabs.
+ * by tabs. `world` is the process's I/O interface.
  */
 export function consoleLog(world: World): Logger & { panic: Logger["error"] } {
   const write =

@@ -14,6 +14,7 @@ const timedOut = Symbol("the time to wait is over");
 
 /** How a command waits for files that a member may have open. */
 export type LockOptions = Readonly<{
+  /** The process's I/O interface, for the clock and standard error. */
   world: World;
   /** If undefined, the command waits without a limit. */
   timeoutMs: number | undefined;
@@ -34,6 +35,7 @@ export async function withDatabaseLock<T>(
 ): Promise<T> {
   const { world, timeoutMs, isExclusive } = lockOptions;
   const limit = timeoutMs === undefined ? undefined : AbortSignal.timeout(timerDelayMs(timeoutMs));
+  // There are two locks: `lock` is on the member's directory, and `unlock` releases the one on the database file.
   let lock: DirectoryLock | undefined;
   let unlock: (() => void) | undefined;
   try {

@@ -27,6 +27,7 @@ export const defrag = defineCommand({
   flags: { "data-dir": { kind: "string", help: "data directory of the member (required)" } },
   async run(context) {
     requireFlags(context, "data-dir");
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { world } = context;
     const dataDir = context.flags["data-dir"];
     const { database } = memberPaths(dataDir);

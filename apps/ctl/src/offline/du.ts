@@ -29,6 +29,7 @@ Nothing is modified. Changes that are only in the WAL are not counted.`,
     },
   },
   async run(context) {
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { args, flags, world } = context;
     const [given = "", prefix = ""] = args;
     if (given === "" || args.length > 2) {

@@ -26,7 +26,8 @@ The file may be a snapshot, or the database of a stopped member (member/snap/db)
     const [path = ""] = context.args;
     checkOutputFormat(context.globals["write-out"]);
     const revision = context.flags.rev === 0n ? undefined : Number(context.flags.rev);
-    // On a lock timeout, `etcdPanic: "bare"` imitates the panic message of etcdutl, without log lines.
+    // On a lock timeout, `etcdPanic: "bare"` imitates the panic message of etcdutl, without log lines. `world` is the
+    // process's I/O interface.
     const result = await withFileFailures(() =>
       withDatabaseLock(path, { world: context.world, timeoutMs: lockTimeoutMs(context), etcdPanic: "bare" }, () =>
         readDatabase(path, (database) => hashKvOf(database, revision)),

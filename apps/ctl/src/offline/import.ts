@@ -26,6 +26,7 @@ be imported.`,
     requireArguments(context, 1);
     requireFlags(context, "data-dir");
     if (context.flags["data-dir"] === "") throw new CommandFailure(ExitCode.Error, "--data-dir names no directory");
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { flags, world } = context;
     const progress = new Progress(world);
     const orNone = (path: string): string | undefined => (path === "" ? undefined : path);

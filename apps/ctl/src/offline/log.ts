@@ -38,6 +38,7 @@ With --as-etcd the entries are written as WAL files in etcd's format, for tools 
   },
   async run(context) {
     requireFlags(context, "data-dir");
+    // `world` is the process's I/O interface, whose clock times the wait for the lock.
     const { flags, world } = context;
     const form = checkOutputFormat(offlineValues(context)["write-out"]);
     if (form !== "json" && form !== "simple") {
@@ -126,7 +127,7 @@ function decodeRequest(data: Uint8Array, decode: Decode): InternalRaftRequest {
   }
 }
 
-/** Names and values as etcd's messages have them. */
+/** The JSON form of an entry. Its content keeps the field names and values of etcd's messages. */
 function jsonOf({ content, ...rest }: EntrySummary): JsonValue {
   return content === undefined ? rest : { ...rest, content };
 }

@@ -37,7 +37,8 @@ An etcd data directory is not modified: migrate it with etcd's etcdutl. "import"
       throw badArguments(`target version ${JSON.stringify(target)} not supported. ${bound} "${limit}"`);
     }
     const { database } = memberPaths(context.flags["data-dir"]);
-    // On a lock timeout, `etcdPanic` imitates the log lines and the panic of etcdutl.
+    // On a lock timeout, `etcdPanic` imitates the log lines and the panic of etcdutl. `world` is the process's I/O
+    // interface.
     const lockOptions = { world: context.world, timeoutMs: lockTimeoutMs(context), etcdPanic: "logged" } as const;
     const log = consoleLog(context.world);
     const change = await withFileFailures(() =>
@@ -56,6 +57,7 @@ function setVersion(path: string, version: string, log: Logger): "none" | "chang
   );
   if (kind === "etcd") throw new CommandFailure(ExitCode.Error, `${path} is etcd's own: use the etcdutl of that etcd`);
   if (currentVersion === version) return "none";
+  // A SQLite write-ahead log that belongs to another database file must not be replayed into this one.
   setForeignLogAside(path, log);
   changeBuckets(path, [{ bucket: "meta", key: "storageVersion", value: Buffer.from(version) }]);
   return "changed";

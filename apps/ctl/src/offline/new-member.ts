@@ -56,10 +56,11 @@ export async function deriveIdentity(
   const { name } = flags;
   const missing = findMissingLocalError(cluster, name);
   if (missing !== undefined) throw new CommandFailure(ExitCode.Error, missing);
+  // This member's peer URLs in --initial-cluster, which must match the advertised ones.
   const listed = cluster.get(name) ?? [];
   const texts = (urls: typeof listed): string[] => urls.map(({ text }) => text);
   const difference = await describeUrlDifference(texts(advertised.urls), texts(listed), async (host) => {
-    if (host === "localhost") return host; // left as it is, as etcd does
+    if (host === "localhost") return host; // As in etcd, "localhost" is not resolved.
     const addresses = await lookUpAddresses(host);
     const url = [...advertised.urls, ...listed].find((one) => one.host === host)?.text;
     log.info("resolved URL Host", { url, host, "resolved-addr": addresses[0] });

@@ -20,6 +20,7 @@ stay the same. The original is only read, and nothing is overwritten.`,
   async run(context) {
     requireArguments(context, 1);
     requireFlags(context, "etcd-version", "output");
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { flags, world } = context;
     const [path = ""] = context.args;
     const etcdMinor = parseEtcdVersion(flags["etcd-version"]);
@@ -27,6 +28,7 @@ stay the same. The original is only read, and nothing is overwritten.`,
     await withFileFailures(() => {
       // Check the source first, because the copy gets a new digest that would hide corruption.
       checkIntegrity(path, path);
+      // The database to convert already exists, so `build` only returns its path.
       const work = { build: async () => path, throwIfInterrupted: async () => {}, etcdMinor };
       return writeSnapshotFile(flags.output, work, { world, clock: clockOf(world) });
     });

@@ -23,6 +23,7 @@ const status = defineCommand({
     const [path = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("snapshot status requires exactly one argument");
     checkOutputFormat(offlineValues(context)["write-out"]);
+    // `world` is the process's I/O interface, whose clock times the wait for the lock.
     const found = await withFileFailures(() => {
       checkFile(path);
       return withDatabaseLock(path, { world: context.world, timeoutMs: undefined }, () => read(path));

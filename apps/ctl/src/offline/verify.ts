@@ -18,6 +18,7 @@ The exit code is 1 when something is wrong.`,
   },
   async run(context) {
     requireFlags(context, "data-dir");
+    // `world` is the process's I/O interface, whose clock times the wait for the lock.
     const { flags, world } = context;
     const paths = memberPaths(flags["data-dir"], flags["wal-dir"] === "" ? undefined : flags["wal-dir"]);
     const lockOptions = { world, timeoutMs: lockTimeoutMs(context) };

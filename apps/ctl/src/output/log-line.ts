@@ -8,7 +8,7 @@ export type LogEntry = {
   readonly fields: Readonly<Record<string, string | number>>;
 };
 
-/** Formats an entry as one line of JSON, like the zap logger of etcd's tools. */
+/** Formats an entry as one line of JSON, like the zap logger of etcd's tools. `world` provides the current time. */
 export function logLine(world: World, entry: LogEntry): string {
   const { level, logger, message, fields } = entry;
   const ts = world.now().toISOString().replace("Z", "+0000");

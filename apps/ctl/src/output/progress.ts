@@ -7,6 +7,7 @@ const clearLine = "\r\x1b[K";
 
 /** A progress line on standard error that is updated in place. It is shown only on a terminal. */
 export class Progress {
+  /** The process's I/O interface, for standard error and the clock. */
   readonly #world: World;
   readonly #isShown: boolean;
   #lastMs = Number.NEGATIVE_INFINITY;

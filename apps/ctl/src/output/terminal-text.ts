@@ -13,7 +13,7 @@ export function isAnsiTerminal(stream: OutputStream, { env }: Pick<World, "env">
 
 const styles = { bold: "1", alarm: "1;31" } as const;
 
-/** Adds ANSI styling to text, unless the stream is not such a terminal or NO_COLOR is set. */
+/** Adds ANSI styling, unless the stream is not such a terminal or the environment (`world.env`) sets NO_COLOR. */
 export function styled(
   text: string,
   style: keyof typeof styles,

@@ -16,6 +16,7 @@ export async function waterfallsOf(session: Session): Promise<string> {
   const parts: string[] = [];
   for (const id of session.traceIds.slice(0, shownMax)) {
     try {
+      // `exportedNames` asks for the span names that are exported to OpenTelemetry.
       const response = await session.client.call(
         rpcs.trace,
         { id, exportedNames: true },

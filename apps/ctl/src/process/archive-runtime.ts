@@ -11,6 +11,7 @@ function setFlags(...flags: string[]): void {
   for (const flag of flags) setFlagsFromString(flag);
 }
 
+/** The flag for the growth factor of the young generation. `ifV8Has` omits a flag that this version of V8 lacks. */
 const youngGrowth = (factor: number): string[] => ifV8Has("young-growth", `--semi-space-growth-factor=${factor}`);
 
 /**

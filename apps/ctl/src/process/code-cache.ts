@@ -13,7 +13,8 @@ export type PrebuiltCodeCache = Readonly<{ node: string; checksum: number }>;
 /**
  * Loads a program, and has Node cache its compiled code. That cache depends on the files alone, and never on arguments or variables.
  * Where it cannot be written, as for a user who does not own the installation, the build's code is used.
- * @param file as `require` finds it.
+ * @param file the path of the program's bundle, as `require` resolves it.
+ * @param cache the directory for Node's compile cache.
  * @returns its exports.
  */
 export function loadProgram(file: string, require: NodeJS.Require, cache: string, built: PrebuiltCodeCache): unknown {

@@ -43,6 +43,7 @@ export function descendants(reap: (pid: number) => void): JobProcesses {
       // A scan of /proc can miss a new process, but not its ancestor among our children, which stays until it is
       // reaped.
       const found = list();
+      // Orphans that became children of this process, which has to reap them. Node reaps the command itself.
       const adopted = found.filter(
         ({ pid, parent }) => parent === process.pid && (command.hasEnded || pid !== command.pid),
       );

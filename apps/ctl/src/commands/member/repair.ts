@@ -23,15 +23,18 @@ export const memberRepair = defineCommand({
   long: `Replaces the database of a running member by a verified copy from another member, waits until it is back,
 and disarms its CORRUPT alarm. The member keeps its ID and its WAL, and is unavailable meanwhile.`,
   async run(context) {
+    // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { timeoutMs, world } = context;
     const memberId = readMemberId(context.args);
     const session = await context.connect();
     const before = await session.call(rpcs.repair, { memberId }, { timeoutMs });
+    // The member's count of repairs so far. A higher count shows that this repair is over.
     const repairs = integrityOf(before, memberId)?.repairs ?? 0n;
     const progress = new Progress(world);
     const after = await awaitRepair(session, { memberId, repairs }, { context, progress }).finally(() =>
       progress.end(),
     );
+    // The ID of the member that provided the copy, or 0n.
     const source = integrityOf(after, memberId)?.repairSource ?? 0n;
     if (source === 0n)
       throw new CommandFailure(ExitCode.Error, "no other member has provided a copy; see the member's log");

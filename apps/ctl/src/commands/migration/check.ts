@@ -22,6 +22,7 @@ The members' data is compared only with --compare, because etcd applies no write
 Without that comparison, the command does not call the migration safe.`,
   flags: compareFlag,
   async run(context) {
+    // The survey is the result of contacting each member. `runs` tells whether a member is etcd or Quorate.
     const survey = await surveyCluster(context, await connectWithoutArguments(context));
     if (context.flags.compare) context.warn(costOfComparison(survey));
     const authentication = await findAuthentication(survey);
@@ -71,6 +72,7 @@ function findUnverified({ reached }: ClusterSurvey, { compare }: Readonly<{ comp
   return sanitizeForTerminal(`${found} this command cannot compare the data of learners: ${learners.join(", ")}.`);
 }
 
+/** The newest etcd release that an unsafe finding asks for, which therefore resolves all such findings. */
 function requiredUpgrade(findings: readonly Finding[]): string | undefined {
   const upgrades = findings.flatMap(({ result, upgrade }) => (result === "unsafe" ? (upgrade ?? []) : []));
   return upgrades.sort((a, b) => a.localeCompare(b, "en", { numeric: true })).at(-1);

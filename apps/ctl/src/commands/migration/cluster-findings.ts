@@ -7,6 +7,7 @@ import { quotaFinding } from "./quota-finding.js";
 import { nameOf, type ReachedMember, type ClusterSurvey } from "./survey.js";
 import { v2Finding } from "./v2-finding.js";
 
+/** A finding without the name of its check. */
 type Verdict = readonly [result: Finding["result"], message: string];
 
 /** How clients authenticate. The token type is known only from a token. */
@@ -14,7 +15,7 @@ export type Authentication = Readonly<{ isEnabled: boolean; tokenType: "simple" 
 
 /**
  * Checks the members' state. Only the login and the user and role lists go through the Raft log. A "swap" in the
- * messages is the replacement of one etcd member by a Quorate member.
+ * messages is the replacement of one etcd member by a Quorate member. `survey` is the result of contacting each member.
  */
 export async function clusterFindings(
   survey: ClusterSurvey,

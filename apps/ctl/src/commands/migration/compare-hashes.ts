@@ -50,7 +50,8 @@ export async function compareHashes(survey: ClusterSurvey): Promise<Hashes> {
     revision ??= read.header?.revision ?? 0n;
   }
   if (revision === undefined || voters[0] === undefined) return { reason: "no voting member responds" };
-  // At the revision of a compaction, etcd 3.4 hashes only "the latest", and later releases can give a recorded hash instead.
+  // If the history is compacted at this revision, request revision 0, which means the latest. etcd 3.4 cannot hash the
+  // compaction revision by number, and later releases may return the hash that the compaction recorded.
   const requestsLatestRevision = await isCompactedAt(survey, voters[0], revision);
   const hashes = new Map<ReachedMember, number>();
   const revisionRanges = new Set<string>();

@@ -10,7 +10,7 @@ const verifyingFlag = /^--?(peer-(?:client-cert-auth|trusted-ca-file))(?:$|=(?!(
 
 const finding = (result: Finding["result"], message: string): Finding => ({ check: "peers", result, message });
 
-/** Whether Quorate members could reach each other at the peer URLs, with etcd's settings. */
+/** Checks that Quorate members with etcd's settings could reach each other. `survey` has the contacted members. */
 export async function peerFindings(survey: ClusterSurvey): Promise<Finding[]> {
   if (survey.reached.length + survey.unreached.length < 2) return [];
   const checks = survey.reached.flatMap((one) => [
@@ -53,6 +53,7 @@ async function generatedCertificateFinding(survey: ClusterSurvey, one: ReachedMe
   // `certificateFindings` reports a failed handshake.
   const [certificate] = await survey.certificatesAt(url).catch(() => []);
   if (certificate?.subject !== "O=etcd" || certificate.issuer !== "O=etcd") return undefined;
+  // Go's /debug/vars page shows the member's command line.
   const line = /^"cmdline": (.*)$/m.exec((await survey.fetchText(one, "/debug/vars")) ?? "")?.[1] ?? "";
   const words = [...line.matchAll(/"((?:[^"\\]|\\.)*)"/g)].map(([, word = ""]) => word);
   const flags = words.flatMap((word) => verifyingFlag.exec(word)?.[1] ?? []).map((name) => `--${name}`);

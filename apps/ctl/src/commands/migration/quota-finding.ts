@@ -23,7 +23,7 @@ export async function quotaFinding(survey: ClusterSurvey): Promise<Finding> {
   return verdict;
 }
 
-/** Negative for a member without a quota. The status has it only from 3.6 on. */
+/** The member's quota in bytes: negative if it has none, undefined if unknown. Status reports it only from etcd 3.6. */
 async function quotaOf(survey: ClusterSurvey, member: ReachedMember): Promise<number | undefined> {
   if (member.status.dbSizeQuota !== 0n) return Number(member.status.dbSizeQuota);
   const metric = /^etcd_server_quota_backend_bytes (\S+)$/m.exec((await survey.fetchText(member, "/metrics")) ?? "");

@@ -61,6 +61,7 @@ function behaviourFindings(difference: EtcdDifference, sorted: readonly string[]
   if (older.length < sorted.length) {
     return finding("unsafe", `The members differ in this: upgrade all to ${upgrade} or later.`);
   }
+  // "handled" means that Quorate accepts such requests, and applies them as the older release does.
   if (difference.effect === "handled") return finding("note", "Quorate allows for it.");
   return finding(
     "warning",

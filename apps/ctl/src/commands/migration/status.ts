@@ -45,6 +45,7 @@ nothing, with each other and with etcd 3.5.16 or later.`,
   async run(context) {
     const { compare } = context.flags;
     const session = await connectWithoutArguments(context);
+    // The survey is the result of contacting each member. `runs` tells whether a member is etcd or Quorate.
     const survey = await surveyCluster(context, session);
     const hint = compare ? undefined : `Add --compare to compare all data now. ${costOfComparison(survey)}`;
     if (compare) context.warn(costOfComparison(survey));
@@ -136,7 +137,10 @@ function timeText(seconds: bigint): string {
   return new Date(Number(seconds) * 1000).toISOString().replace(".000", "");
 }
 
-/** @param hint tells the user how to request a comparison. Undefined if one was requested. */
+/**
+ * Returns a printer of the status for each --write-out format.
+ * @param hint tells the user how to request a comparison. Undefined if one was requested.
+ */
 function formsOf(status: MigrationStatusResponse, phase: string, hint: string | undefined): Forms {
   const members = status.members.map(({ ID, name, kind, version, isLeader, isLearner, hash }) => ({
     id: ID.toString(16),

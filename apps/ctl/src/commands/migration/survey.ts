@@ -15,6 +15,7 @@ import type { HttpResponse } from "../../world.js";
 export type ReachedMember = Readonly<{
   member: Member;
   endpoint: string;
+  /** Which server the member is running. */
   runs: "etcd" | "quorate";
   status: StatusResponse;
 }>;
@@ -43,6 +44,7 @@ export function connectWithoutArguments(context: CommandContext<FlagTable>): Pro
 
 /** Reaches each member at one of the given endpoints, or else at the client URLs that it advertises. */
 export async function surveyCluster(context: CommandContext<FlagTable>, session: Session): Promise<ClusterSurvey> {
+  // `world` is the process's I/O interface, which makes the connections that are not gRPC.
   const { timeoutMs, world } = context;
   const { client } = session;
   const { members } = await session.call(rpcs.memberList, {}, { timeoutMs });

@@ -19,6 +19,7 @@ export async function v2Finding(survey: ClusterSurvey): Promise<Finding> {
     const root = await survey.fetch(v2Member, "/v2/keys/");
     const node = nodeOf(root?.body);
     if (node === undefined) continue;
+    // The index of the v2 store, which counts its writes.
     const writes = Number(root?.headers["x-etcd-index"] ?? 0);
     const keys = node.nodes?.map(({ key }) => key) ?? [];
     if (keys.length === 0) keys.push(...(await hiddenKeys(survey, v2Member, writes)));
@@ -59,7 +60,7 @@ async function hiddenKeys(survey: ClusterSurvey, v2Member: ReachedMember, writes
   return present;
 }
 
-/** The role root is always listed, and is not stored. */
+/** Whether the v2 API has users or roles. The root role is ignored, because etcd lists it without storing it. */
 async function hasAccounts(survey: ClusterSurvey, v2Member: ReachedMember): Promise<boolean> {
   const [users, roles] = [
     await survey.fetchText(v2Member, "/v2/auth/users"),

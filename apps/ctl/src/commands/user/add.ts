@@ -41,6 +41,7 @@ async function readUser(
   text: string,
   context: CommandContext<typeof addFlags>,
 ): Promise<Pick<AuthUserAddRequest, "name" | "password" | "options">> {
+  // `world` is the process's I/O interface, which prompts for the password.
   const { flags, world } = context;
   const options = { noPassword: flags["no-password"] };
   const given = flags["new-user-password"];

@@ -4,6 +4,7 @@ import { badArguments } from "../message-forms.js";
 
 /**
  * Reads a user's new password, by prompting twice or from one line of standard input.
+ * @param world the process's I/O interface.
  * @throws CommandFailure, exit code 128, if `checkedPassword` rejects it or the two inputs differ.
  */
 export async function readPassword(

@@ -26,6 +26,7 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
     withArchive(context, async ({ archive, catalog, timelineId }) => {
       const timelines = selectTimelines(catalog, timelineId);
       const latest = defaultTimeline(catalog);
+      // If a key was given, read one object with it, so that a wrong key is noticed.
       const sample = (latest ?? timelines.at(-1))?.ranges.at(-1)?.bases.at(-1);
       if (archive.key !== undefined && sample !== undefined) await readObjectMetadata(archive, sample.name);
       const lines = timelines.flatMap((timeline) => linesOf(timeline, timeline === latest));
@@ -34,6 +35,7 @@ Each history is a timeline of its own: a new cluster, a restored one, or one sta
           for (const line of lines) page.line(line);
         },
         json: () => ({
+          // The revision at which a restored cluster starts by default.
           restartRevision: restartRevision(catalog),
           timelines: timelines.map((timeline) => ({
             id: timeline.id,
@@ -82,6 +84,7 @@ function linesOf(timeline: Timeline, isLatest: boolean): string[] {
   if (copyOf !== undefined) lines.push(`  a copy, or set aside: timeline ${copyOf} takes precedence`);
   else if (!isLatest && isCandidate(timeline))
     lines.push('  one of several that may be the intended one: a restore needs --timeline, or "backup set-default"');
+  // `earlierPoints` are old daily bases that are kept without the log between them.
   for (const { from } of earlierPoints)
     lines.push(`  daily base at ${describeMark(from)}: --timeline=${id} --to-index=${from.index}`);
   ranges.forEach(({ from, to, bases, segmentCount }, n) => {

@@ -30,6 +30,7 @@ export type OpenArchive = Readonly<{
   archive: Archive;
   /** The archive's timelines, each of which is one continuous history of a cluster. */
   catalog: readonly Timeline[];
+  /** The value of --timeline, if it was given. */
   timelineId: string | undefined;
   /** Throws if a signal has arrived, also during synchronous work just before. */
   throwIfInterrupted(): Promise<void>;
@@ -38,7 +39,7 @@ export type OpenArchive = Readonly<{
 /** Garbage is collected once in this many progress reports. The archive's listing makes one every 256 names. */
 const collectEverySteps = 64;
 
-/** V8 would wait for 8 MiB of garbage, and as much again accumulates while it marks the heap in steps. */
+/** Forces regular garbage collections. V8 would wait for 8 MiB of garbage, and gather as much again while it marks. */
 function periodicGarbageCollector(): () => void {
   let steps = 0;
   return () => {
@@ -55,6 +56,7 @@ export async function withArchive<T>(
 ): Promise<T> {
   requireArguments(context, 1);
   checkOutputFormat(offlineValues(context)["write-out"]);
+  // `world` is the process's I/O interface: files, signals and runtime settings.
   const { flags, world, args } = context;
   const addressing = flags["s3-addressing"];
   if (!["auto", "path", "virtual"].includes(addressing))

@@ -16,8 +16,10 @@ const barOf = (fraction: number): string =>
  * replaying the log.
  */
 export class StepProgress {
+  /** The process's I/O interface, for standard error and the clock. */
   readonly #world: World;
   readonly #terminal: Progress;
+  /** The steps for which a line has been printed. `#lastMs` is the time of the last line. */
   readonly #steps = new Set<string>();
   #lastMs = 0;
 

@@ -75,13 +75,16 @@ async function restorePlan(
   plan: Plan,
   rule: RevisionRule,
 ): Promise<Forms> {
+  // `world` provides all I/O of the process, including its clock, so that tests can replace it.
   const { flags, world } = context;
   const progress = new StepProgress(world);
   const clock = clockOf(world);
   const writesDataDir = flags.output === "";
   const directories = targetDirectoriesOf(flags);
+  // The point that the restore reaches. `build` replaces this initial value.
   let reached = plan.range.to;
   const bumpRevision = () => rule.bumpFrom(reached.revision) || undefined;
+  // Restores the database into a scratch directory, and returns its path.
   const build = async (directory: string): Promise<string> => {
     const point = await restorePoint(
       archive,
@@ -145,6 +148,7 @@ async function restorePlan(
   }
 }
 
+/** Returns the printers of the result, with the flags that restore the same point again. */
 function report(
   plan: Plan,
   reached: Mark,

@@ -17,8 +17,10 @@ export async function writeSnapshotFile(
     /** Provides the database to convert, using the empty directory `scratch` if needed. @returns its path. */
     build(scratch: string): Promise<string>;
     throwIfInterrupted(): Promise<void>;
+    /** The etcd release that will restore the file, such as 5 for 3.5. */
     etcdMinor?: number | undefined;
   }>,
+  // `world` is the process's I/O interface, which renames the file durably.
   { world, clock }: Readonly<{ world: World; clock: Clock }>,
 ): Promise<void> {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)

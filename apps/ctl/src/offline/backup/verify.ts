@@ -31,6 +31,7 @@ The result is written to the archive, where the cluster reads it for "backup sta
   run: (context) =>
     withArchive(context, async ({ archive, catalog, timelineId }) => {
       const progress = new StepProgress(context.world);
+      // `openReplica` opens the database into which the log is replayed. `world` is the process's I/O interface.
       const ports = { openReplica: await loadReplicaOpener(context.world), onProgress: progress.onReplayProgress };
       const directory = mkdtempSync(join(context.flags["temp-dir"] || tmpdir(), "quorate-verify-"));
       const verifying = verifyArchive(archive, { catalog, timelineId, directory }, ports);
@@ -46,6 +47,7 @@ The result is written to the archive, where the cluster reads it for "backup sta
       for (const { message } of results.flatMap(({ spare }) => spare))
         context.warn(`No restore needs it, but ${message}.`);
       // The cluster's status must not show the result for a timeline that is not its own.
+      // `record` is the summary of the verification that is stored in the archive.
       const isDefaultTimeline = timelineId === undefined || timelineId === defaultTimeline(catalog)?.id;
       if (record !== undefined && isDefaultTimeline && !context.flags["no-record"]) {
         await writeVerification(archive, { ...record, timeMs: clockOf(context.world).wallMs() }).catch(

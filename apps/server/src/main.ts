@@ -40,6 +40,7 @@ export async function run(loader: Loader): Promise<void> {
   if (program !== undefined) {
     const restoreSignals = exitOnSignalsAsPid1(processContext.signals);
     const { runProgram } = await import("./proxy/run-program.js");
+    // `world` is the program's access to its process: arguments, environment, output and signals.
     await runProgram(program, { ...ports, world: processContext, hostname: hostname() });
     restoreSignals();
     return;
@@ -52,6 +53,7 @@ export async function run(loader: Loader): Promise<void> {
     // Starting the member sets V8's flags, which is safe only once the worker threads have finished starting.
     await threads;
     const member = await memberStarter(ports)(context);
+    // A result with a `kind` is a failure to start.
     if (!("kind" in member))
       void member.ready.then(() => ports.clock.after(saveCodeCacheAfterMs, () => void loader.saveCodeCache()));
     return member;

@@ -104,6 +104,7 @@ class ServingMember implements RunningMember {
   readonly #directories: Directories;
   readonly #files: MemberFiles;
   readonly #diskSpace: DiskSpaceMonitor;
+  /** Supplies the steps of the start with this process's files, locks and network. */
   readonly #host: DaemonHost;
   #preparedDirectory: LockedDirectories | undefined;
   #member: Member | undefined;
@@ -133,6 +134,7 @@ class ServingMember implements RunningMember {
     this.#listeners = new MemberListeners(context, ports, {
       member: () => this.#member,
       etcdPages: () => this.#mixedNetwork,
+      // What this member remembers of the others, from which a starting peer learns whether it has lost data.
       history: () => this.#host.history?.(),
     });
     this.#cpuLimit = watchCpuLimit(ports.clock);
@@ -177,6 +179,7 @@ class ServingMember implements RunningMember {
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = checkBlockFile(config) ?? (await this.#checkNewPeer());
     if (failure !== undefined) return failure;
+    // Counts keys and traffic for each of the configured key prefixes.
     const prefixes = new PrefixMetrics(config.metrics.prefixes, metrics);
     collectIntegrity(metrics, () => (this.#member?.core.integrity ?? this.#repair)?.condition());
     const member = await runStart(
@@ -288,6 +291,7 @@ class ServingMember implements RunningMember {
       ),
       passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),
       certificates: this.#listeners.certificates.list,
+      // Guards against a `--force-new-cluster` that was left in the configuration.
       confirmForce: this.#host.confirmForce,
       connect: (self, state) => this.#connect(self, state),
       openWitness: lazyWitnessStores(config.s3),
@@ -367,6 +371,7 @@ class ServingMember implements RunningMember {
   async #serve(member: Member, readiness: Readiness): Promise<void> {
     const { config, lifecycleLog } = this.#context;
     const isChecked = config.checksDataAtStart && !this.#isEnding;
+    // The peers whose data has a different hash than this member's.
     const differing = isChecked ? await member.core.corruptionCheck.findDifferences() : [];
     if (differing.length === 0 && !this.#isEnding) await this.#ports.beforeServing?.(member);
     if (this.#isEnding || this.#isReady) return;

@@ -41,6 +41,7 @@ const probePaths = /^\/(health|livez|readyz)\b/;
 export type ClientServerPorts = Readonly<{
   clock: Clock;
   random: Random;
+  /** Runs a callback in the next iteration of the event loop. */
   turn: Turn;
   logger: AppLogger;
   metrics: Metrics;
@@ -51,6 +52,7 @@ export type ClientServerPorts = Readonly<{
   connectionLimit: ConnectionRoom;
   /** The number of threads among which the OS spreads the connections of these ports. Default 1. */
   threads?: number;
+  /** Is notified of the certificates that clients present. */
   observeClient?: ClientObserver | undefined;
 }>;
 
@@ -60,12 +62,14 @@ export type ClientServerPorts = Readonly<{
  * fails the start early. The API layer is attached afterwards.
  */
 export class ClientServer {
+  /** The process's CPU quota. While the process is throttled, fewer slow calls are logged. */
   cpuLimit: CpuLimit | undefined;
   readonly #warnings = new WarningBudget();
   /** Counts calls. */
   readonly calls: CallMetrics;
   readonly #config: Config;
   readonly #ports: ClientServerPorts;
+  // With `borrowsMessages`, a handler receives a view into the connection's input buffer instead of a copy.
   readonly #services = new GrpcServices({ borrowsMessages: true });
   readonly #gateway: Gateway;
   readonly #connectionScheduler: ConnectionScheduler;
@@ -178,8 +182,9 @@ export class ClientServer {
     return {
       ...listenerOptions(this.#config, "client", plan, this.#ports),
       services: this.#services,
-      // `probes` answers health checks while clients are diverted, and refuses other calls. With API threads, each
-      // listener would refuse the same call once, and gRPC repeats it only once.
+      // `probes` answers health checks while clients are diverted, and refuses other calls. A gRPC client repeats a
+      // refused call only once. With API threads it could reach another thread's listener and be refused again, so
+      // `probes` is omitted.
       ...(this.#config.apiThreads ? {} : { probes: livenessOnly() }),
       scheduler: this.#connectionScheduler,
       http: this.#servePage,
@@ -187,6 +192,7 @@ export class ClientServer {
       startsPaused: true,
       // A call may start a trace even if its client has sent no trace context.
       tracesRoots: true,
+      // `gate` limits the connections by their memory, and `room` by their number.
       gate: this.#connectionBudget,
       room: this.#ports.connectionLimit,
       onHandled: this.#onHandled,
@@ -206,6 +212,7 @@ export class ClientServer {
     this.#api?.recorder.onCallEnded(call, code, startedMs, endedMs);
     this.calls.onCallEnd(call, code, tookMs / 1000);
     if (code !== 0 && this.#api?.isAbandonedProposal(call) === true) this.calls.proposalAbandoned();
+    // The client no longer waits, so the work that is still pending for this call can be dropped.
     if (code !== 0) this.#api?.abandon(call);
     const { limits, http } = this.#config;
     if (call.kind !== "unary" || (tookMs <= limits.slowRequestMs && !http.isDebug)) return;

@@ -28,6 +28,7 @@ const streamBytes = 4000;
 const streamsMax = 750_000;
 
 type Accepted = Parameters<ConnectionGate["admit"]>[0];
+/** A connection's record. `bytes` is its estimated memory, and `sinceMs` the start of its current handshake phase. */
 type Entry = { readonly connection: Accepted; client: string; bytes: number; sinceMs: number };
 
 type Ports = Readonly<{
@@ -90,6 +91,7 @@ export class ConnectionBudget implements ConnectionGate {
       ? Math.min(ports.heapBytes() / 2 / streamBytes, streamsMax)
       : streamsMax;
     if (total < share) return true;
+    // Streams that stay open, as opposed to requests that only wait in the queue.
     const held = total - ports.queuedRequests();
     // Streams opened before the memory pressure may exceed any reserve, so the limit per connection ignores the total.
     return (

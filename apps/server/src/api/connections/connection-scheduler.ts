@@ -5,6 +5,7 @@ import type { Scheduler } from "../../core/schedule/scheduler.js";
 import { connectionOf } from "../grpc/caller.js";
 import type { Turn } from "../../ports/turn.js";
 
+/** A thread's fair scheduler, and its table of flows. A flow has the requests of one user on one connection. */
 export type Scheduling = Readonly<{ scheduler: Scheduler; flows: Flows }>;
 
 /** Input up to this size is parsed immediately, so that lease renewals, probes and pings do not queue. */

@@ -76,6 +76,7 @@ export class JsonStream {
 
 /** Formats fields that share one number, as a continuation of their message's JSON. A list is left open. */
 function fieldsToJson(current: OpenMessage, number: number, fields: Uint8Array): string {
+  // A member of a JSON object: `"name":value`.
   const member = jsonCodecOf(current.type)
     .format(codecOf(current.type).decode(fields) as object)
     .slice(1, -1);

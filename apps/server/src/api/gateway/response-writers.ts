@@ -17,7 +17,7 @@ export function sendError(http: HttpCall, rejection: ErrorResponse, commonHeader
   http.answer(rejection.status, [...rejection.headers, ...commonHeaders], rejection.body);
 }
 
-/** Where an answer goes. */
+/** The HTTP call that a response is written to, and what its writer needs. */
 export type ResponseTarget = Readonly<{
   http: HttpCall;
   route: Route;
@@ -53,6 +53,7 @@ type JsonTarget = Readonly<{ http: Pick<HttpCall, "write">; route: Route }>;
 /** Writes the JSON of a protobuf message that arrives in chunks. */
 class IncrementalJsonWriter {
   readonly #target: JsonTarget;
+  /** The text that is written before and after the JSON of each message. */
   readonly #envelope: readonly [before: string, after: string];
   #stream: JsonStream | undefined;
 

@@ -61,9 +61,11 @@ const initialState: ApiState = {
   applyBacklog: 0,
   hasFreeSpace: true,
   hasMemoryPressure: false,
+  // True means that the disk is stalled, the member has stopped applying entries, or there is a CORRUPT alarm.
   isImpaired: false,
   // False means that the member is so close to its memory limit that it rejects writes.
   hasMemory: true,
+  // The service level: how well this member can serve clients, which decides whether they are sent elsewhere.
   service: fullService,
 };
 
@@ -227,6 +229,7 @@ export class ApiLayer {
     if (this.#chunkReaders.delete(serial)) this.link.send({ kind: "cancel", serial });
   }
 
+  /** @param client.reauthenticates the client logs in again and resumes its watches if the stream is ended. */
   openWatch(stream: number, client: { caller: Caller; reauthenticates: boolean }, reader: WatchReader): void {
     this.#watchReaders.set(stream, reader);
     this.link.send({ kind: "watch-open", stream, ...client });

@@ -3,6 +3,7 @@ import type { Clock, Timer } from "@quorate/common";
 /** Calls that arrive within this time share a deadline, which counts from the first of them. */
 const groupMs = 100;
 
+/** The request IDs of the calls that share a deadline, and the arrival time of the first. */
 type Group = { readonly sinceMs: number; serials: number[] };
 
 type Calls = Readonly<{

@@ -118,6 +118,7 @@ export class CallRecorder {
     const clientTraceId = /^[0-9a-f]{2}-([0-9a-f]{32})-/.exec(call.metadata.get("traceparent") ?? "")?.[1] ?? "";
     const traceId = ifSampled(call.span?.spanContext())?.traceId ?? "";
     const request = call.context as ToCore | undefined;
+    // Only a lock or election request has steps, which are the internal calls that it has made.
     const steps = this.#steps.get(call)?.list;
     return { path: call.path, request, steps, startMs, endMs, rejection, clientTraceId, traceId };
   }

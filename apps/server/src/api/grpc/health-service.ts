@@ -9,6 +9,7 @@ import { Code, type GrpcServices, type StreamCall } from "@quorate/transport";
 import { decodeRequest } from "./api-layer.js";
 
 export const healthPath = "/grpc.health.v1.Health/";
+/** The service names that a client can pass in a health check. */
 const names = { liveness: "", readiness: "readiness" } as const;
 
 /** Why a client port is open: the member has joined its cluster and caught up, or has stopped waiting for that. */

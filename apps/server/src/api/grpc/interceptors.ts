@@ -6,6 +6,7 @@ import { diagnosticsPath } from "./call-recorder.js";
 import type { ApiLayer } from "./api-layer.js";
 import { healthPath } from "./health-service.js";
 
+/** The methods that a learner serves, besides diagnostics and health checks. */
 const learnerPaths: ReadonlySet<string> = new Set([
   "/quoratepb.Migration/Status",
   "/etcdserverpb.Maintenance/Status",

@@ -11,6 +11,7 @@ import { decodeRequest, type ApiLayer } from "./api-layer.js";
  * The message is copied, because the transport reuses its memory while the request is queued.
  */
 export function registerRpcs(services: GrpcServices, api: ApiLayer, rpcs: readonly Rpc[]): void {
+  // `duration` says whether an RPC is a stream, a long call without the server's timeout, or an ordinary call.
   for (const { path, request: codec, duration, isAbandonable, metadataKey } of rpcs) {
     const send = (call: CallInfo, serial: number, request: unknown): void => {
       const metadata = metadataKey === undefined ? undefined : call.metadata.get(metadataKey);

@@ -29,7 +29,7 @@ export type EndedCall = Readonly<{
   endedWallMs: number;
 }>;
 
-/** The fields of the log line. Sizes are in bytes, and -1 means not counted. */
+/** The fields of the log line. Sizes are in bytes, and -1 means not counted. `content` describes the request. */
 type Stats = Readonly<{
   requests: number;
   requestBytes: number;
@@ -162,6 +162,7 @@ function varintAt(bytes: Uint8Array, from: number): number {
 
 /** Formats a transaction as etcd does, which has a special format in order to omit the values. */
 function describeTxn({ compare, success, failure }: TxnRequest, budget = { items: describedItemsMax }): string {
+  // `budget.items` counts the items that may still be described, across all nested transactions.
   const listed = <Item>(items: readonly Item[], describeItem: (item: Item) => string): string => {
     const texts: string[] = [];
     for (const item of items) if (budget.items-- > 0) texts.push(describeItem(item));
@@ -177,6 +178,7 @@ function describeTxn({ compare, success, failure }: TxnRequest, budget = { items
   return `compare:<${conditions}> success:<${listed(success, describeOperation)}> failure:<${listed(failure, describeOperation)}>`;
 }
 
+// The values of `SortOrder` and `SortTarget` in etcd's protobuf.
 const orders = { none: 0, ascend: 1, descend: 2 } as const;
 const targets = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const;
 

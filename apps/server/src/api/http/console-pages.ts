@@ -34,6 +34,7 @@ export class ConsolePages {
   readonly #mode: ConsoleMode;
   readonly #ports: ConsolePorts;
   readonly #bodies = new Map<string, Promise<Body>>();
+  /** The names of the files in the console's build, which are listed on the first request. */
   #names: Promise<ReadonlySet<string>> | undefined;
 
   constructor(mode: ConsoleMode, ports: ConsolePorts) {

@@ -14,6 +14,7 @@ type Options = Readonly<{ serverVersion: string; waitMs: number }>;
 export class DeferredMemberView implements MemberView {
   readonly #options: Options;
   readonly #clock: Clock;
+  /** One callback for each waiting request, which checks whether its wait is over. */
   readonly #waiting = new Set<() => void>();
   #view: MemberView | undefined;
   #phase: "starting" | "serving" | "stopping" = "starting";

@@ -5,7 +5,9 @@ import { etcdPeerRejectionMessage } from "./etcd-rejection.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import type { Member } from "../../lifecycle/member/member.js";
 
+/** The paths that the peer port always serves. */
 const paths: readonly string[] = ["/version", "/members", "/health"];
+/** The paths at which etcd members forward lease renewals and queries to their leader. */
 const leasePaths: readonly string[] = ["/leases", "/leases/internal"];
 
 /** Names the process that has answered `/version`, so that a joining member can tell whether a URL leads to itself. */
@@ -81,14 +83,15 @@ function reportEtcdCall(headers: Headers, member: Member | undefined): void {
     .map((text) => (/^[0-9a-f]{1,16}$/.test(text) ? (BigInt(`0x${text}`) as MemberId) : undefined));
   if (member === undefined || from === undefined || to === undefined) return;
   const isSameCluster = headers.get("x-etcd-cluster-id") === member.cluster.toString(16);
-  // The core checks whether its data and the caller's come from the same cluster. etcd sends no statement (`claim`) of
-  // that.
+  // The core checks whether its data and the caller's come from the same cluster. A Quorate peer would state the origin
+  // of its data in `claim`, but etcd does not.
   member.core.onOriginMismatch({ from, to, isSameCluster, claim: undefined });
 }
 
 function versionPage(ports: PeerPorts, migration: EtcdPages | undefined, member: Member | undefined): Response {
   const { server, cluster, storage } = ports.member.versions();
   const versions = { etcdserver: server, etcdcluster: cluster ?? "not_decided", storage: storage ?? "unknown" };
+  // During a migration the member reports an etcd version, so that etcd's members accept it.
   const claim = migration && { etcdserver: migration.advertisedEtcdVersion(), quorate: server, migrating: true };
   // The header tells a migrating member which protocol to speak with this one.
   const headers = new Headers({ "content-type": "application/json", "x-quorate-server": server });

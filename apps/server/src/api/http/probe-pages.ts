@@ -71,6 +71,7 @@ export async function probePage(
   }
   // Only the linearizable read implies that clients can be served, so only it also needs the client ports.
   const needsPorts = all.includes("linearizable_read") && !excluded.includes(portsCheck);
+  // The reason why the client ports are closed, if they are.
   const closed = isHealthy && needsPorts ? await ports.member.whyClientPortsClosed?.() : undefined;
   if (closed !== undefined) {
     isHealthy = false;

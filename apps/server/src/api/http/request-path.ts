@@ -1,4 +1,4 @@
-/** A parsed HTTP request target. */
+/** A parsed HTTP request target. `segments` are percent-decoded, and `escaped` is the path as it was sent. */
 export type RequestPath =
   | { kind: "path"; segments: readonly string[]; escaped: string; query: string }
   /** The target has a malformed percent-encoding. */

@@ -16,7 +16,7 @@ export type CertificateFiles = TlsPaths & Readonly<{ certFlag: string; caFlag: s
  * clients.
  */
 export class CertificateInventory {
-  /** For the listeners of this thread. */
+  /** Records the client certificates that the listeners of this thread accept. */
   readonly observeClient: ClientObserver;
   readonly #clients: RecentClients;
   readonly #readers: readonly (() => readonly CertificateExpiry[])[];

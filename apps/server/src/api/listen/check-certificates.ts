@@ -8,6 +8,7 @@ import type { Config, PeerTlsSettings } from "../../config/config.js";
 import { loadTlsFiles } from "../../config/tls-paths.js";
 import { discoveryFailed, type StartFailure, withAdvice } from "../../failure/start-failure.js";
 
+/** What a certificate file is used as: a server's certificate, a client's, or the trusted CAs. */
 type Use = Parameters<typeof findIncompatibilities>[1];
 
 /**
@@ -22,6 +23,7 @@ export async function checkCertificates(
   beginsMigration = config.migrateFromEtcd && findEtcdFiles(config) === "member",
 ): Promise<StartFailure | undefined> {
   const { tls, peerTls } = config;
+  // The settings whose certificates the operator has supplied, as opposed to generated ones.
   const given = [tls, peerTls].filter((one) => one !== undefined && one.selfSigned === undefined);
   const files = new Map<string, readonly [string | undefined, Use]>();
   const add = (path: string | undefined, use: Use): unknown => files.set(`${use} ${path}`, [path, use]);
@@ -32,6 +34,7 @@ export async function checkCertificates(
   for (const [file, use] of files.values()) {
     const certificates = readCertificates(file);
     const found = certificates.length === 0 ? [] : await findIncompatibilities(certificates, use);
+    // These findings always make a certificate unusable, whereas the others only may.
     const certain = found.filter(({ isCertain }) => isCertain);
     const hasNoUsableCa = use === "authorities" && certain.length === certificates.length;
     let rejection = beginsMigration || hasNoUsableCa ? certain[0]?.reason : undefined;

@@ -9,7 +9,7 @@ const descriptorsPerThread = 16;
 const nonClientConnectionsMax = 1000;
 const peersShare = 1 / 8;
 const metricsShare = 1 / 32;
-/** Several ports of one kind divide this part of its connections equally, and share the rest. */
+/** With several ports of one kind, this fraction of its connections is reserved for them in equal parts. */
 const reservedShare = 1 / 8;
 
 type Kind = "clients" | "peers" | "metrics";

@@ -15,6 +15,7 @@ export type ClientObserver = (socket: Pick<TLSSocket, "getPeerX509Certificate" |
 
 /** Reports the certificates of one thread's clients. Its timer ends with the last connection. */
 export function observeClients(report: (observation: ClientObservation) => void, clock: Clock): ClientObserver {
+  // The long-lived certificates of the open connections, by fingerprint.
   const open = new Map<string, { readonly certificate: CertificateExpiry; connections: number }>();
   let timer: Timer | undefined;
   const reportLater = (): Timer =>

@@ -3,7 +3,10 @@ import type { Logger } from "@quorate/common";
 import { loadRevocations } from "../../config/tls-paths.js";
 import { keepLastGood } from "./last-good.js";
 
-/** Gives the serial numbers that a file revokes. It is read again when it has changed; while it is bad, the last good one counts. */
+/**
+ * Returns a function that gives the serial numbers that a CRL file revokes. The file is read again when it has changed.
+ * While it is unusable, its last good contents apply.
+ */
 export function revocationReader(path: string, { logger }: { logger: Logger }): () => ReadonlySet<string> {
   const read = keepLastGood<{ version: string; serials: ReadonlySet<string> }>(
     (last) => {

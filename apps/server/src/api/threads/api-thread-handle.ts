@@ -16,7 +16,8 @@ const threadFile = new URL(
 );
 
 /**
- * The limit of a worker's young generation, which stays resident. It is at most the main thread's (see bin/quorate).
+ * The limit of a worker's young generation, which stays resident: a fraction of the process's memory limit, up to a
+ * maximum. It is at most the main thread's (see bin/quorate).
  */
 const youngGeneration = { mebibytesMax: 24, shareOfLimit: 1 / 48 };
 /** A state update that is not urgent waits up to this long, to be batched with other messages. */
@@ -82,6 +83,7 @@ export class ApiThreadHandle {
     this.#isFlushScheduled = false;
     this.#packPendingState();
     if (this.#responses.isEmpty || this.#isEnding) return;
+    // Takes the packed responses, and starts a new batch.
     const packed = this.#responses.onMessage();
     this.#worker.postMessage(packed, [packed]);
   }

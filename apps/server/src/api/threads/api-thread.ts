@@ -44,6 +44,7 @@ const waitingCalls = { max: 5000, limitBytesEach: 128 * 1024 };
  * exchanges batches of requests and responses with the core on the main thread.
  */
 class ApiThread {
+  /** What the main thread has passed to this worker at its start. */
   readonly #data: ApiThreadData;
   readonly #port: MessagePort;
   readonly #requests = new RequestPacker();
@@ -66,6 +67,7 @@ class ApiThread {
   #tracing: Tracing | undefined;
   #clientServer: ClientServer | undefined;
   #api: ApiLayer | undefined;
+  /** Serves range requests on this thread, from a read replica of the store. */
   #localReads: LocalReads | undefined;
   #isFlushScheduled = false;
   #services: ApiServices | undefined;
@@ -82,6 +84,7 @@ class ApiThread {
     // The scheduler counts the calls that wait in the core, also reads, toward the bound of its queue.
     this.#scheduler.writes = this.#pendingCalls;
     const outputs: LogOutput = {
+      // The main thread writes the log. `facts` is the line's metadata, such as its level.
       write: (line, metadata) => this.#post({ kind: "line", line, facts: metadata }),
       close: () => {},
     };
@@ -228,6 +231,7 @@ class ApiThread {
       kind: "counted",
       counts,
       load,
+      // `ownReads` counts the ranges that this thread has served itself.
       totals: { activeSeconds, ownReads: this.#localReads?.servedCount ?? 0 },
     });
   }

@@ -38,7 +38,9 @@ type Thread = {
   /** The HTTP pages (responses other than to RPCs) that are being built for the thread, by its request ID. */
   readonly pages: Map<number, AbortController>;
   load: ClientLoad;
+  /** The thread's cumulative counters, as it last reported them. */
   totals: ThreadTotals;
+  /** Called when the thread has bound its ports, or has failed to. */
   listening: (failure: StartFailure | undefined) => void;
   failed: (error: Error) => void;
   /** The callers that wait for the thread's metrics, in request order. */
@@ -105,6 +107,7 @@ export class ApiThreads {
     this.#member = member;
     this.onMemoryBudgetChanged(); // A thread misses a change while it starts.
     const { id, startMs } = member;
+    // Tells the threads where to open their read replicas of the store.
     const store = member.state.mvcc.replicaLocation;
     for (const { threadIndex, handle } of this.#threads) {
       handle.post({ kind: "join", member: id, startMs, store });
@@ -173,6 +176,7 @@ export class ApiThreads {
   }
 
   #start(threadIndex: number, plans: readonly ListenerPlan[]): Promise<StartFailure | undefined> {
+    // The slot keeps the thread's request IDs distinct from those of the other threads, including the main one.
     const threadSlot = { threadIndex, threadCount: 1 + this.#config.apiThreads };
     return new Promise((resolve, reject) => {
       const thread: Thread = {

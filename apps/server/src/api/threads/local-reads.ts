@@ -25,7 +25,9 @@ export type LocalReadsPorts = Readonly<{
   isTraced(serial: number): boolean;
   /** False while the thread's unsent responses fill its share of the memory. */
   hasMemory(): boolean;
+  /** Counts a range in the metrics. */
   rangeServed(seconds: number, succeeded: boolean): void;
+  /** Adds a range to the statistics of which clients and keys cause the load. */
   recordLoad(range: RangeRequest, sentBytes: number, ms: number): void;
 }>;
 
@@ -64,6 +66,7 @@ export class LocalReads {
   readonly #cacheBytes: number;
   readonly #replicaSource: MirrorPlace;
   readonly #ports: LocalReadsPorts;
+  /** Tracks the read rate, which decides whether the replica is open. */
   readonly #demand: ReadDemand;
   /** Two queues, so that serializable reads never wait for a leader behind linearizable ones. */
   readonly #queues: readonly ReadQueue[] = [true, false].map((isSerializable) => ({

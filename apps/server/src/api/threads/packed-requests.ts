@@ -80,6 +80,7 @@ export class RequestPacker {
         packer.byte(Kind.replicaUpdate);
         packer.float64(request.serial);
         packer.byte(request.serializable ? 1 : 0);
+        // `file` identifies the database file that the replica has open, and the row IDs are positions in its history.
         packer.float64(request.replicaState.file);
         packer.float64(request.replicaState.flushedRowId);
         return packer.float64(request.replicaState.lastRowId);
@@ -146,6 +147,7 @@ export class RequestPacker {
 /** Reads what `RequestPacker` has packed. */
 export class RequestUnpacker {
   readonly #strings = new StringTableDecoder();
+  /** Allocates the copies of small entries from larger shared buffers. */
   readonly #slab = new ByteSlab();
 
   /** Passes each request to `take`, in order. */

@@ -4,6 +4,7 @@ import type { FromCore, ApiState } from "../../core/contract/core-link.js";
 import { type ServiceCause, serviceCauses, type ServiceLevel } from "../../core/contract/service-level.js";
 import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 
+/** The type tag of a message. `other` is an error, which is encoded with `v8.serialize`. */
 const Kind = {
   other: 0,
   response: 1,

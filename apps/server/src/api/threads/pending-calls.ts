@@ -2,6 +2,7 @@ import { IdMap } from "@quorate/common";
 import type { FromCore, ToCore } from "../../core/contract/core-link.js";
 import type { Flow, Flows } from "../../core/schedule/flows.js";
 
+/** The number of pending calls of one flow. Each of those calls refers to this one object. */
 type Count = { calls: number };
 
 /**

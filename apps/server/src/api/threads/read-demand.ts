@@ -10,6 +10,7 @@ const quietMs = 10_000;
 export class ReadDemand {
   readonly #clock: Clock;
   readonly #onQuiet: () => void;
+  /** The keys that were read in the current period: one second while demand is low, and `quietMs` while it is high. */
   #keys = 0;
   #sinceMs = 0;
   #isHigh = false;

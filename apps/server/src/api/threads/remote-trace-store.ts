@@ -10,6 +10,7 @@ const noBytes = new Uint8Array(0);
  */
 export class RemoteTraceStore implements TraceStore {
   readonly #slowest = new RetainedRequests<EndedRequest>();
+  /** The callbacks of `getStages` that wait for the main thread, by the ID of their message. */
   readonly #waiting = new Map<number, (stages: RequestStages) => void>();
   readonly #sendCall: (call: EndedCall) => void;
   readonly #requestStages: (id: number, call: EndedCall) => void;

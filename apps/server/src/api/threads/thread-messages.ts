@@ -62,10 +62,12 @@ export type ToApiThread =
   /** Starts or stops turning clients away, so that they use other members. */
   | { kind: "divert"; isDiverted: boolean }
   | { kind: "collect-garbage"; scope: "all" | "all-and-shrink" }
+  /** The memory budget has changed. */
   | { kind: "resized"; memory: Config["memory"] }
   /** Asks for the thread's metrics, which it sends as "counted". */
   | { kind: "count" }
   | { kind: "page"; id: number; response: PageResponse }
+  /** How long each stage of a call took, in response to the thread's "stages" message with this `id`. */
   | { kind: "stages"; id: number; stages: RequestStages }
   | { kind: "end-streams" }
   | { kind: "stop"; graceMs: number };

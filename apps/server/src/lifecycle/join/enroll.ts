@@ -8,6 +8,7 @@ import { sleep, retryEndpoints } from "./retry-endpoints.js";
  */
 export type FormerCluster = Readonly<{ cluster?: ClusterId; members?: readonly MemberId[] }>;
 
+/** `urls` are the client URLs of --join, and `peerUrls` are this member's own advertised peer URLs. */
 type Addresses = Readonly<{ urls: readonly string[]; peerUrls: readonly string[] }>;
 type JoinRequest = Addresses & Readonly<{ learnersMax: number; former: FormerCluster }>;
 
@@ -48,6 +49,7 @@ async function addSelf(request: JoinRequest, endpoint: JoinEndpoint, ports: Join
   const view = await endpoint.list();
   checkCluster(view, request.former);
   const { members } = view;
+  // The listed members that have this member's peer URL, and that it therefore replaces.
   const former = members.filter(({ peerURLs }) => peerURLs.some((url) => peerUrls.includes(url)));
   const others = members.filter((member) => !former.includes(member));
   // Check the peers first, because etcd members cannot report whether a member is gone. If there are no others, the

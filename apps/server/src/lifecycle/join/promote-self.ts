@@ -7,6 +7,7 @@ const pollMs = 50;
 
 type Learner = Readonly<{
   id: MemberId;
+  /** The client URLs of the members that can be asked for the promotion. */
   urls: readonly string[];
   /** According to the entries that this member has applied. */
   isVoter(): boolean;

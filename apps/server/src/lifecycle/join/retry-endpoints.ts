@@ -8,7 +8,7 @@ const backoffMs = { first: 250, max: 4000 };
 const logRepeatMs = 30_000;
 
 type Retry = Readonly<{
-  /** Not empty. */
+  /** The client URLs to try. There is at least one. */
   urls: readonly string[];
   /** The message that is logged when an attempt fails. */
   logMessage: string;

@@ -9,6 +9,7 @@ type Receive = (message: FromCore) => void;
 export class ApiRouter {
   readonly #ids: RequestIds;
   readonly #receivers: (Receive | undefined)[] = [];
+  /** The latest state update, which a thread receives when it attaches. */
   #state: FromCore | undefined;
 
   constructor(ids: RequestIds) {

@@ -19,7 +19,8 @@ export function canServeLocally(parts: Parts, { cause }: ServiceStatus, recovere
   // leader's reports and looks the same, but in that case the first entries have arrived.
   const isCutOff = cause === "no-quorum" && log.lastIndex === recoveredIndex;
   if (raft.leader !== undefined && !isCutOff) return false;
-  // Restored or imported data is not served before it has been compared with that of a quorum.
+  // Restored or imported data is not served before its origin (the restore or import that it descends from) has been
+  // compared with that of a quorum.
   if (!isVerified(parts.origin.found)) return false;
   const hasServedBefore = (state.membership.get(state.member)?.name ?? "") !== "";
   const hasReplayed = state.mvcc.applied.index >= raft.status().commit;

@@ -91,6 +91,7 @@ export async function forceNewCluster(
   const vote = forcedTerm === term ? state?.vote : undefined;
   const hardState: HardState = { term: forcedTerm, vote, commit: (last.index + added.length) as LogIndex };
   const firstChanged = kept.findIndex((entry, at) => entry !== stored[at]);
+  // The number of leading entries that stay as they are. The rest is written again.
   const unchanged = firstChanged === -1 ? kept.length : firstChanged;
   const entries = [...kept.slice(unchanged), ...added].map((entry) => ({
     index: entry.index,

@@ -17,10 +17,12 @@ export async function loadOrigin(
   { log, snapshotRecord }: Readonly<{ log: Recovered; snapshotRecord: LogMark | undefined }>,
   ports: Ports & Readonly<{ fatal(error: Error): void }>,
 ): Promise<OriginRecord> {
+  // What the WAL contains, as far as the origin depends on it.
   const shape = { hasHardState: log.state !== undefined, snapshot: snapshotRecord, hasEntries: log.entries.length > 0 };
   await writeMarkers(staleMarkers(shape), ports);
   const { record, writes } = openDirectory(shape, directoryOf(ports.files, snapshotRecord));
   await writeMarkers(writes, ports);
+  // `abandon` ends the member if its data turns out not to belong to its cluster.
   return { found: record, abandon: (code, reason) => ports.fatal(new RecoverError({ code, reason })) };
 }
 

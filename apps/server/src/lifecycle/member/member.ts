@@ -128,6 +128,7 @@ export async function startMember(
     { ...ports, network, hasFreeSpace, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(interceptCorruptionError(message, state, ports)),
   );
+  // `access` has the features that code outside the core may call.
   const { features, access } = openFeatures(kernel, {
     origin: recovered.origin,
     openMigration,
@@ -177,6 +178,7 @@ async function recoverState(
   options: Readonly<{ readsWholeLog: boolean }>,
 ): Promise<{ recovered: RecoveredMember; state: MemberState }> {
   const migration = loadMigration(ports.files, ports);
+  // The store waits for `writeBarrier` before it writes, so that the state of a migration is saved first.
   const recovered = await recoverMember(settings, { ...ports, writeBarrier: migration?.saving }, options);
   try {
     return { recovered, state: stateOf(settings, { ...recovered, migration }, ports) };

@@ -19,7 +19,7 @@ const waitingBytes = 16_000;
 /** Why a wait is aborted: the client has cancelled, or the member is stopping. */
 export type AbortReason = "gone" | "stopped";
 
-/** Handles one call, and returns the encoded response or an error. `signal` aborts with a `AbortReason` as its reason. */
+/** Handles one call, and returns the encoded response or an error. The reason of `signal` is an `AbortReason`. */
 export type ConcurrencyHandler = (client: LocalClient, signal: AbortSignal) => Promise<Uint8Array | ErrorDetail>;
 
 /**
@@ -98,6 +98,7 @@ export class ConcurrencyCalls {
   ): void {
     const { remoteAddress, remotePort, commonName = "" } = call.peer;
     const holder = { client: `${remoteAddress} ${commonName}`, connection: { id: remotePort } };
+    // The part of the limit that this call occupies. It is undefined if the client may not start another call.
     const allotment = share.acquire(holder, waitingBytes);
     if (allotment === undefined) return this.#api.fail(call as UnaryCall, { code: "server/too-many-requests" });
     this.#waiting++;

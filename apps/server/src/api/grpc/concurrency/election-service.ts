@@ -101,6 +101,7 @@ function proclaimOp({ key, lease }: Pick<LeaderKey, "key" | "lease">, value: Uin
   return { kind: "requestPut", value: PutRequest.create({ key, value, lease, ignoreLease: lease === 0n }) };
 }
 
+/** An `Observe` call, and the name of the election that it observes. */
 type Observed = Readonly<{ call: StreamCall; name: Uint8Array }>;
 
 /** Streams the current leader and its value, and every change of either, until the call is cancelled. */
@@ -109,6 +110,7 @@ async function observe(client: LocalClient, { call, name }: Observed, signal: Ab
   try {
     while (!signal.aborted) {
       const { header, kv } = await findOwner(client, name);
+      // The watches start after the revision of this read, so that they miss no change.
       const after = header?.revision ?? 0n;
       if (kv === undefined) await untilPut(client, { name, after }, signal);
       else {

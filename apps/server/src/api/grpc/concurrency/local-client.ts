@@ -49,6 +49,7 @@ export interface LocalWatch {
 export class LocalClient {
   readonly #caller: LocalCaller;
   readonly #clientCall: CallInfo;
+  /** Records each internal call for the trace of the client's call. */
   readonly #steps: CallSteps;
   readonly #clock: Clock;
 

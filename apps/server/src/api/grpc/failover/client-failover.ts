@@ -22,6 +22,7 @@ export class ClientFailover {
     this.streams = new StreamFailover(this.#rejections, ports.clock);
   }
 
+  /** True while the member has no fault, so that no call is rejected. Compare `canServe`. */
   get isServing(): boolean {
     return this.#rejections.service.level === ServiceLevel.serving;
   }
@@ -87,6 +88,7 @@ export class ClientFailover {
       nowMs,
       isNewConnection,
     };
+    // The verdict "returned" accepts the request, because it has kept coming back to this member.
     const verdict = this.#requests.decide(attempt, outlook);
     connection.record(verdict, nowMs);
     return verdict === "refused" || verdict === "refused-again";

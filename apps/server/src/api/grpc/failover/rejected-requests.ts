@@ -31,6 +31,7 @@ export type Outlook = "degraded" | "late" | "none";
  */
 export type Verdict = "accepted" | "returned" | "refused" | "refused-again";
 
+/** The consecutive attempts of one request: when the first and the latest arrived, and how many there were. */
 type AttemptSeries = { readonly firstMs: number; lastMs: number; count: number };
 
 /**

@@ -45,6 +45,7 @@ export class RejectionHistory {
     this.#streamRejections -= 2;
   }
 
+  /** Decides whether a new stream of this connection is rejected, and counts it if so. */
   rejectsStream(nowMs: number): boolean {
     if (nowMs - this.#streamRejectedAtMs > memoryMs) this.#streamRejections = 0;
     if (this.isPinned(nowMs) || this.#streamRejections >= streamRejections) return false;

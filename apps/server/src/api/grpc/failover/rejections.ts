@@ -57,6 +57,7 @@ export class FailoverRejections {
     return blockingCauses.has(this.service.cause) ? "none" : "late";
   }
 
+  /** True if the call's connection has no rejection history in this outage. */
   isNewConnection({ peer }: RejectableCall): boolean {
     return !this.#connections.has(peer);
   }

@@ -22,9 +22,11 @@ const streamLevels: ReadonlyMap<string, ServiceLevel> = new Map([
  * log.
  */
 const renewalCauses: ReadonlySet<ServiceCause> = new Set(["no-quorum", "no-leader", "slow-link"]);
+/** The interval at which the open streams are checked, to end or move those that should not stay. */
 const sweepMs = 1000;
 /** Keep-alive streams are sent away for `durationMs`, which is two retries of the Go client, and at most once in `cooldownMs`. */
 const keepAliveMove = { durationMs: 1200, cooldownMs: 30_000 };
+/** The record of a move of keep-alive streams, with the values that mean that there has been none. */
 const noMove = { outageNumber: -1, atMs: Number.NEGATIVE_INFINITY };
 /** With more addresses to remember, the streams of further ones are accepted. */
 const addressesMax = 4096;
@@ -50,6 +52,7 @@ export class StreamFailover {
   readonly #rejections: FailoverRejections;
   readonly #clock: Clock;
   readonly #streams = new Set<Stream>();
+  /** The stream rejections in this outage, by client address. */
   readonly #addresses = new Map<string, RejectionHistory>();
   /** A stream that requires a leader was moved during this outage. */
   #hasMovedLeaderStream = false;
@@ -57,6 +60,7 @@ export class StreamFailover {
   /** When keep-alive streams were last moved: for each connection, and for the member as a whole. */
   readonly #keepAliveMoves = new WeakMap<PeerInfo, typeof noMove>();
   #keepAliveMove = noMove;
+  /** Identifies the current or next outage. It increases whenever the member serves normally again. */
   #outageNumber = 0;
   #timer: Timer | undefined;
 

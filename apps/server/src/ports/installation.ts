@@ -11,6 +11,7 @@ export type InstalledFiles = Pick<ReadonlyMap<string, Uint8Array>, "get" | "has"
  */
 type Source = Uint8Array | Readonly<{ descriptor: number; bytes: number }> | string;
 
+/** The key of the environment data through which worker threads inherit the files. */
 const key = "quorate/installed-files";
 /**
  * Files of this size are kept open instead of in memory. That applies to about fifteen, which have most of the bytes.

@@ -22,7 +22,7 @@ export async function loadOrigin(
   await writeMarkers(staleMarkers(shape), ports);
   const { record, writes } = openDirectory(shape, directoryOf(ports.files, snapshotRecord));
   await writeMarkers(writes, ports);
-  // `abandon` ends the member if its data turns out not to belong to its cluster.
+  // `abandon` stops the member if it later turns out to have lost its log, since it must not vote then.
   return { found: record, abandon: (code, reason) => ports.fatal(new RecoverError({ code, reason })) };
 }
 

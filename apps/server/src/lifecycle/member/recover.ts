@@ -69,6 +69,7 @@ export async function recoverMember(
     // Delete the leftovers of snapshots that were received from peers.
     purgeReceived(settings.databasePath, ports.logger);
     const origin = await loadOrigin({ log: recovered, snapshotRecord }, ports);
+    // The limit of the store's write buffer, which holds the changes that are not flushed to the database yet.
     const headBytesMax = settings.store.writeBufferBytesMax ?? settings.memory?.writeBufferBytes;
     const migration = migrationOf(ports.files);
     const isMigrating = migration !== undefined && migration.isFinished !== true;
@@ -76,6 +77,7 @@ export async function recoverMember(
       {
         path: settings.databasePath,
         lock: false, // The member holds the lock on its directory.
+        // The store does not validate the arguments of each call.
         checks: false,
         storeThread: settings.hasStoreThread,
         // During a migration from etcd, a new database has the format of one that was converted from etcd's.
@@ -176,6 +178,7 @@ function createRaftNode(
       readConfirmations: "few",
       // Early commit: the leader tells a follower in advance which entries are committed once the follower stores them.
       isCommitForetold: true,
+      // Until a follower has answered a probe, further probes carry no entries, which could fill a slow link.
       sendsProbeEntriesOnce: true,
       copiesInput: false,
       isTracingOn: false,

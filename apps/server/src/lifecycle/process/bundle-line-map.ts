@@ -22,6 +22,7 @@ export function originalPosition(lineMap: LineMap, line: number): { source: stri
   return source === undefined ? undefined : { source, line: (runs[run + 2] ?? 0) + line - (runs[run] ?? 0) };
 }
 
+/** Matches `file.js:line:column` in a stack frame. */
 const position = /^([^\s()/]+\.js):(\d+):(\d+)/;
 
 /**

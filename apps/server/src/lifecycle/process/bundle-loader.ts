@@ -67,7 +67,10 @@ function embeddedRequire(text: string): (id: string) => unknown {
   return run({}, process.getBuiltinModule);
 }
 
-/** `node:worker_threads` with a `Worker` that takes a file of the bundle from memory, so that packages need not know of this. */
+/**
+ * Returns `node:worker_threads` with a `Worker` that loads a file of the bundle from memory, so that packages need no
+ * special code for that.
+ */
 function threadsFromMemory(
   directory: string,
   read: (file: string) => string,
@@ -94,7 +97,10 @@ function threadsFromMemory(
   return { threads: { ...threads, Worker }, prestarted };
 }
 
-/** Makes the first read of `workerData` block until the thread is taken. By then the thread has loaded its modules. */
+/**
+ * In a prestarted thread, makes the first read of `workerData` block until the thread is put to use. By then it has
+ * loaded its modules.
+ */
 function deferData(threads: typeof WorkerThreads): void {
   const handover = threads.workerData as Handover;
   let data: unknown;

@@ -33,6 +33,7 @@ export class CodeCache {
   readonly #checksum: Checksum = (...input) =>
     (this.#requireExternal("@node-rs/crc32") as typeof Crc32).crc32c(...input);
   readonly #loaded = new Map<string, LoadedModule>();
+  /** The scripts that had no usable cached code, by file. `save` writes their code. */
   readonly #unsaved = new Map<string, Script>();
 
   /**

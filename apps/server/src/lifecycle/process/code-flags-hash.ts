@@ -6,6 +6,7 @@ import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
 /** Where the header of cached code has the hash. If V8 moved it, the code would only be rejected. */
 const flagsHashOffset = 12;
+/** The key of the environment data through which worker threads inherit the hash of the launch. */
 const key = "quorate/code-label";
 
 const currentFlagsHash = (): number => new Script("").createCachedData().readUInt32LE(flagsHashOffset);

@@ -159,11 +159,13 @@ export async function runConfigured(
         if (!isEnding()) processContext.restart?.(() => logger.close());
         crash(processContext, { logger, config }, cause);
       };
+      // Unless the restart is urgent, pending signals are handled first, so that a request to stop is not lost.
       if (options?.isUrgent === true || processContext.signals.afterPending === undefined) return restart();
       processContext.signals.afterPending(() => (isEnding() ? undefined : restart()));
     },
   };
   const member = await start(context).catch((error: unknown) => failureOfStart(error, config));
+  // A result with a `kind` is a `StartFailure`.
   if ("kind" in member) {
     restoreSignals();
     await Promise.all([tracing?.shutdown(), context.metricsExport?.shutdown()]);

@@ -1,6 +1,7 @@
 /** Addresses of an interface, as `os.networkInterfaces` gives them. */
 export type Addresses = readonly Readonly<{ address: string; family: string }>[];
 
+/** The flag RTF_UP of a route. */
 const routeUp = 1;
 
 /**

@@ -42,6 +42,7 @@ import { serveRepair } from "./serve-repair.js";
 export type ListenerDependencies = Readonly<{
   clock: Clock;
   random: Random;
+  /** Runs a callback in the next iteration of the event loop. */
   turn: Turn;
   wait: Wait;
   process: ProcessInfo;
@@ -58,6 +59,7 @@ type PeerPortSources = Readonly<{
 
 /** The peer, client and metrics listeners of a member. They are bound before its data directory is opened. */
 export class MemberListeners {
+  /** With `borrowsMessages`, a handler receives a view into the connection's read buffer instead of a copy. */
   readonly peerServices = new GrpcServices({ borrowsMessages: true });
   readonly clients: ClientServer;
   readonly threads: ApiThreads;
@@ -134,6 +136,7 @@ export class MemberListeners {
   ): Promise<RepairResult> {
     await this.stopClients({ graceMs: 0 });
     await this.stopPeerAndMetrics();
+    // A string is the result of the repair. Anything else is a failure to listen.
     const end = await serveRepair(repair, this.#context, {
       ...this.#ports,
       connectionLimit: this.#connectionLimits.clients,

@@ -13,7 +13,10 @@ import {
 /** What must be known when a thread starts. */
 export type ThreadOptions = Pick<WorkerOptions, "name" | "resourceLimits">;
 
-/** The `workerData` of a prestarted thread: the channel through which it later receives the real one. */
+/**
+ * The `workerData` of a prestarted thread. The real data arrives later through `port`, and the thread blocks on
+ * `signal` until then.
+ */
 export type Handover = Readonly<{ port: MessagePort; signal: Int32Array }>;
 
 type WaitingThread = Handover & Readonly<{ worker: Worker; options: ThreadOptions; removeListeners(): void }>;

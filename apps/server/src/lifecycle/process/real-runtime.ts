@@ -53,6 +53,7 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, onMemor
     usedBytes: anonymousBytes,
     availableBytes: container.availableBytes,
     bufferBytes: () => readMemoryUsage().arrayBuffers,
+    // True if the system does not report the process's anonymous memory, so that `usedBytes` is an estimate.
     isEstimated: reportedAnonymousBytes() === undefined,
     apply: flagWriter(),
     reclaim: free("all"),
@@ -67,6 +68,7 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, onMemor
   };
 }
 
+/** The incremental collection that is in progress. */
 let collecting: Promise<unknown> | undefined;
 let notifyPressure: (() => Promise<unknown>) | undefined;
 

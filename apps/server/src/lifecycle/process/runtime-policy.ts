@@ -62,11 +62,13 @@ type PolicyState = Readonly<{
   last: LoadSample;
   /** A leaky bucket for each rate of `lightLoad`: the work that has exceeded it. */
   excess: Readonly<Record<keyof typeof lightLoad, number>>;
+  /** The load counts as heavy until this time. */
   heavyUntilMs: number;
   /** Consecutive samples in which the main thread has waited for a CPU. */
   contendedSamples: number;
   /** Consecutive samples after a long pause that no CPU limit explains. */
   pausedSamples: number;
+  /** When the next full collection and the next release of memory are due, and until when releases are repeated. */
   collectAtMs: number;
   releaseAtMs: number;
   releaseUntilMs: number;
@@ -120,6 +122,7 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
     defersCompilers: next.pausedSamples % compileEveryWhenPaused !== 0,
     collectsInSteps: limits.millicores < 500,
   };
+  // Memory is given back only under a light load, and at intervals.
   const isDue = phase === "running" && !isHeavy && sample.atMs >= next.releaseAtMs;
   return { settings, ...(isDue ? decideRelease(next, sample) : { action: "none", state: next }) };
 }

@@ -14,6 +14,7 @@ export type RuntimeHost = Omit<GuardedMemory, "evict"> &
   Readonly<{
     limits(): RuntimeLimits;
     cpuMs(): number;
+    /** The total time for which the main thread has waited for a CPU. */
     cpuWaitMs(): number;
     isThrottled(): boolean;
     apply(settings: RuntimeSettings): void;

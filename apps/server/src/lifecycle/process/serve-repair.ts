@@ -31,6 +31,7 @@ type RepairDependencies = Readonly<{
   process: ProcessInfo;
   /** The limit on client connections. */
   connectionLimit: ConnectionRoom;
+  /** Creates the peer network. `onRemoved` is called if a peer reports that this member was removed. */
   connect(onRemoved: (by: MemberId) => void): GrpcPeerNetwork;
   peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions;
   metricsOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions;
@@ -65,6 +66,7 @@ export async function serveRepair(
   const clientOptions = (plan: ListenerPlan): ListenerOptions => ({
     ...listenerOptions(config, "client", plan, { logger }),
     ...(plan.accepts === "grpcOnly" ? {} : { http: pages }),
+    // `probes` answers gRPC health checks, although the port otherwise serves only HTTP/1.1.
     ...(plan.accepts === "httpOnly" ? {} : { probes: livenessOnly() }),
     accepts: "http1Only",
     room: dependencies.connectionLimit,

@@ -20,6 +20,7 @@ export interface SignalPort {
 }
 
 const signals: readonly StopSignal[] = ["SIGTERM", "SIGINT", "SIGHUP"];
+/** The names under which Go, and so etcd, logs these signals. */
 const goNames: Readonly<Record<StopSignal, string>> = {
   SIGTERM: "terminated",
   SIGINT: "interrupt",

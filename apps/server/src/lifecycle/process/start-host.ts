@@ -28,6 +28,7 @@ type Parts = Pick<StartHost, "lock" | "createLogDirectory" | "repair"> &
 
 /** The daemon's implementation of the start steps that depend on its settings or that call peers over HTTP. */
 export class DaemonHost implements StartHost {
+  /** Finds and converts a data directory that etcd has written. */
   readonly etcd: NonNullable<StartHost["etcd"]>;
   readonly join: StartHost["join"];
   /** Exchanges what members remember of each other, by which a starting member finds out that it has lost data. */

@@ -53,6 +53,7 @@ export async function askPeers(
   const ids = members.map(({ id }) => id.toString(16));
   const startMs = clock.monotonicMs();
   // Publish this member's own history, because a peer may be waiting in the same step.
+  // "empty" is the statement of a member without data, so this one claims no origin yet.
   const claim = { kind: "empty", isFresh } as const;
   histories.publish(() => ({
     cluster,
@@ -84,6 +85,7 @@ export async function askPeers(
 
 export function verdictOf(peer: PeerHistory | undefined, local: LocalEvidence, wallMs: number): PeerVerdict {
   if (peer === undefined) return "unknown";
+  // `claim.started` and `claim.unstarted` list the members that the peer knows to have run, and not to have run.
   const { claim, members = [], removed = [] } = peer;
   const hasPeerLostData = peer.cluster !== local.cluster || claim.isFresh === true;
   // The peer's real volume may only be unmounted, and have the entry that an older log lacks.

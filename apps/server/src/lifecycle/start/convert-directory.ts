@@ -26,6 +26,7 @@ export async function convertDirectory(
   logger.info("converting etcd's data directory", { "data-dir": dataDir });
   reportStatus("Converting etcd's data directory");
   try {
+    // `kept` lists where etcd's original files are kept.
     const { kept, tookMs } = await convertInThread(
       {
         kind: "directory",

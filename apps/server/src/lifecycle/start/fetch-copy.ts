@@ -11,6 +11,7 @@ import type { RepairLog } from "./repair-log.js";
 
 type Parts = Readonly<{
   log: RepairLog;
+  /** Runs the file operations that write the copy. */
   work: FileOperationQueue;
   files: MemberFiles;
   /** Called before a copy of this size is written. @throws when it does not fit. */

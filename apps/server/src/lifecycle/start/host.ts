@@ -40,6 +40,7 @@ export interface StartHost {
   readonly join?: Join | undefined;
   /** Absent: no peer can be asked. */
   readonly histories?: PeerHistories | undefined;
+  /** Asks the peers whether this member's peer URLs were updated while it was stopped. */
   readonly confirmMove?: ConfirmMove | undefined;
   readonly clusterState: "new" | "existing";
   /** Binds the listeners, then creates and locks the directories. */

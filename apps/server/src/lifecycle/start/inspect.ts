@@ -138,6 +138,7 @@ export function inspectLog({ walDirectory: directory }: Settings, ports: Inspect
     // Corruption in old segments is tolerated, because the member runs without them.
     if (!(error instanceof WalError) || error.fault.code !== "wal/corrupt") throw error;
   }
+  // "all" means that the log reaches back to the first entry, so that it can rebuild the database by itself.
   return { ...found, entries: isWhole ? "all" : "recent", firstKept: snapshotRecord.index + 1 };
 }
 

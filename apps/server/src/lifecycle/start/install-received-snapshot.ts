@@ -25,7 +25,8 @@ export async function installReceivedSnapshot(
         path,
         "snapshot-index": snapshotRecord.index,
       });
-      ports.logger.info("Recovering from snapshot backend", { "snapshot-index": snapshotRecord.index }); // etcd's line, which tools wait for
+      // etcd logs this line too, and tools wait for it.
+      ports.logger.info("Recovering from snapshot backend", { "snapshot-index": snapshotRecord.index });
       // The old database's corruption marker is removed, and the record of where the data came from is preserved.
       await ports.files.ensure("suspect", undefined);
       await writeMarkers(beforeInstall(directoryOf(ports.files)), ports);

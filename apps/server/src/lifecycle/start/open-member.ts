@@ -77,6 +77,7 @@ export async function openMember(options: MemberOptions, ports: OpenPorts): Prom
   // A WAL with a thread of its own writes to the real disk, whatever the port is.
   const givenDisk = hasLogThread ? undefined : ports.disk;
   const log = givenDisk === undefined || ports.stateDisk !== undefined ? walDirectory : undefined;
+  // The paths of the member's directories and of its database.
   const places = { member: dirname(database), snapshots: dirname(database), database, log };
   const files = new MemberFiles(places, ports.stateDisk ?? (hasStoreThread ? undefined : new RealDisk()));
   return runStart(

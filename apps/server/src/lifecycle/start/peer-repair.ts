@@ -41,6 +41,7 @@ export class PeerRepair {
   readonly #log: RepairLog;
   /** Why the repair is needed. `isRequested` in it means that an operator has asked for it. */
   readonly #cause: CorruptionMarker;
+  /** Whether the repair ends if no source provides a copy, instead of waiting for one. */
   readonly #givesUp: boolean;
   /** The file that records past repairs. */
   readonly #integrityFile: IntegrityFile;
@@ -106,6 +107,7 @@ export class PeerRepair {
       return "no-source";
     }
     const source = found.source.toString(16);
+    // The path to which the corrupt database was moved, if there was one.
     const aside = await this.#stageForInstall(found.copy);
     const { sizeBytes, message } = found.copy;
     span?.setAttributes({ "raft.peer": source, "raft.index": message.snapshot.index, "repair.bytes": sizeBytes });
@@ -245,6 +247,7 @@ export class PeerRepair {
     return {
       origins: {
         claim: () => encodeStatement(claim),
+        // Checks a peer's origin, and returns the reason to refuse its connection, if any.
         refusal: (from, text) => {
           const peerOrigin = decodeStatement(text);
           if (peerOrigin !== undefined && isConflict(claim, peerOrigin))
@@ -256,6 +259,7 @@ export class PeerRepair {
       message: addSource,
       linkLost: () => {},
       snapshot: (from, header, bytes) => (from === this.#fetch?.source ? this.#fetch.accept(header, bytes) : undefined),
+      // The only peer request that is served during a repair asks for this member's condition, for diagnosis.
       answer: async (_, request) => {
         if (request[0] !== PeerRequestKind.condition) throw new Error("it is being repaired");
         const names = { memberId: member, memberName: this.#settings.name, version: buildVersion() };

@@ -176,6 +176,7 @@ function planDirectory({ settings, directory, attempts }: PlanInput): Step | und
 function planIdentity({ settings, directory, attempts }: PlanInput): Step | undefined {
   const { join, forcesNewCluster } = settings;
   const mayJoin = join === "others" && !forcesNewCluster;
+  // Whether this start has already given the member a new, empty log.
   const isNew = lastOfKind(attempts, ...logCreatingSteps) !== undefined;
   if (attempts.at(-1)?.outcome === "log-lost") {
     const reason = "the log is corrupt or incomplete";

@@ -24,6 +24,7 @@ export class RepairLog {
   readonly #ports: StartPorts;
   readonly #state: HardState;
   #terms: Terms;
+  /** Whether `includeOlderSegments` has run. */
   #hasReadAll = false;
 
   /** @throws WalError. */

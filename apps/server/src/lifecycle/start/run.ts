@@ -57,7 +57,9 @@ class StartRunner {
   readonly #joinSteps: JoinSteps;
   readonly #attempts: CompletedStep[] = [];
   #settings: MemberSettings;
+  /** The latest step that has found the log or the database at fault. */
   #failure: Failure | undefined;
+  /** The result of the "read-log" step. */
   #log: InspectedLog | undefined;
   /** Whether the peers remember votes or entries of this member's ID that its WAL lacks. */
   #peerVerdict: PeerVerdict | undefined;
@@ -290,6 +292,7 @@ class StartRunner {
 }
 
 const databaseReplacingSteps: readonly Step["kind"][] = ["install", "rebuild", "repair", "replace"];
+/** The steps that read the log or the database, and whose errors can therefore show which of them is at fault. */
 const diagnosingSteps: readonly Step["kind"][] = ["ask", "install", "check", "read-log", "open", "force"];
 
 function startSettingsOf(

@@ -18,6 +18,7 @@ export async function checkMigrationOnJoin(
   httpGet: HttpGet,
 ): Promise<MigrationRecord | ExplainedError | undefined> {
   const etcds = versions.filter(({ isQuorate }) => !isQuorate);
+  // One member that shows that the cluster is etcd's or is migrating, to name in the messages.
   const example = etcds[0] ?? versions.find(({ isMigrating }) => isMigrating);
   if (example === undefined) return undefined;
   const found = `the member at ${example.url} ${example.isMigrating ? "is migrating from etcd" : `runs etcd ${example.server}`}`;

@@ -24,6 +24,7 @@ export async function probePeerPaths(
   config: Config,
   ports: ListenerPorts,
 ): Promise<readonly PeerPath[]> {
+  // A random value, by which this process recognizes its own response.
   const token = Buffer.from(ports.random.bytes(16)).toString("hex");
   const services = new GrpcServices();
   services.bidi(echoMethod, (call) => call.onMessage((message) => void call.send(message)));

@@ -30,6 +30,7 @@ export type InitialMember = Readonly<{ id: MemberId; name: string; advertised: r
 
 export type RegistryPorts = Readonly<{ registry: Registry; clock: Clock; logger: Logger }>;
 
+/** The configured cluster size, and the members that had registered at `revision`, in the order of registration. */
 type State = Readonly<{ size: number; members: readonly RegistryEntry[]; revision: bigint }>;
 
 /** With the backoff below, this many retries take a day. */

@@ -92,6 +92,7 @@ async function bootstrapIdentity(
   const hasRun = hasRunAccordingTo(remotes, identity.member);
   const lines: LogLine[] = [];
   const isListedWithDerivedId = self !== undefined && remote?.cluster === identity.cluster;
+  // The running cluster's entry for this member's peer URLs, if it has another ID than the derived one.
   const listedAs =
     isListedWithDerivedId || hasRun === "yes" ? undefined : await findInRunning(remote, listed, ports.resolve);
   if (listedAs?.name === "") {
@@ -109,6 +110,7 @@ async function joinIdentity(
   cluster: InitialCluster,
   ports: IdentityPorts,
 ): Promise<ClusterIdentity | StartFailure> {
+  // The error if two members share a peer URL.
   const shared = findDuplicateUrlError(cluster);
   if (shared !== undefined) return startFailure(shared, initialClusterAdvice(config));
   const lines: LogLine[] = [];

@@ -58,6 +58,7 @@ const dependentsMax = 4096;
 type WalWrite = Readonly<{
   request: PersistRequest;
   afterPersist: readonly Envelope[];
+  /** The timestamps of this write, which explain slow requests. */
   timing: LogWrite | undefined;
   /** Later requests that have nothing to write, and only wait for this one. */
   dependents: WalWrite[];
@@ -70,6 +71,7 @@ type DriverDependencies = Readonly<{
   wal: Wal;
   progress: ApplyProgress;
   spans: ProposalSpans;
+  /** Records when each request passes each stage, to explain slow ones. */
   stages: StageRecorder;
   readIndexQueue: ReadIndexQueue;
   leaderLease: LeaderLease;
@@ -79,7 +81,9 @@ type DriverDependencies = Readonly<{
   availability: Pick<Availability, "shouldDrop" | "stepped" | "handleRaftEvent">;
   /** Lets one of two voters become a quorum by itself, through a claim in an external store. */
   witness: Pick<ClaimKeeper, "shouldDrop" | "handleRaftEvent">;
+  /** Keeps the proposals that this member has sent to the leader, to repeat those that a leader change loses. */
   forwarded: ForwardedProposals;
+  /** Tells a leader whether users, roles or permissions have changed since a log index. */
   permissions: LeaderPermissions;
   /** Forwarded proposals that wait until the leader's log has capacity for them. */
   deferred: DeferredProposals;
@@ -181,6 +185,7 @@ export class Driver {
   /** Returns a forwarded proposal to its sender if that may have checked it against outdated permissions. */
   #returnIfCheckOutdated(input: RaftInput): boolean {
     if (input.kind !== "message" || input.message.kind !== "propose") return false;
+    // `checkedAt` is the index that the sender had applied when it checked the client's permissions.
     const { checkedAt } = input.message as ProposeMessage;
     if (checkedAt === undefined || this.#dependencies.permissions.isUnchangedSince(checkedAt)) return false;
     this.#dependencies.peers.returnProposal(input.from, input.message);

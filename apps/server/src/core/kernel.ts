@@ -72,8 +72,10 @@ export type Kernel = CoreParts &
   Readonly<{
     options: CoreOptions;
     ports: CorePorts;
+    /** Sends a message to the API layer, which serves client sockets. */
     emit: (message: FromCore) => void;
     inputQueue: InputQueue;
+    /** The commit and applied indexes. */
     progress: ApplyProgress;
     requests: PendingRequests;
     headers: ResponseHeaders;
@@ -95,11 +97,15 @@ export type Kernel = CoreParts &
     stall: DiskStall;
     heartbeats: HeartbeatMonitor;
     proposals: Proposals;
+    /** Keeps the proposals that this member has sent to the leader, to repeat those that a leader change loses. */
     forwarded: ForwardedProposals;
     peerRequests: PeerRequests;
     otherMembers: OtherMembers;
+    /** Which optional parts of the peer protocol the other members support. */
     capabilities: Capabilities;
+    /** Publishes this member's name and client URLs through the log, after its start. */
     publishMember: PublishMember;
+    /** Rejects deletions that would not fit on the disk. */
     deletionGuard: DeletionGuard;
     leaseExpiry: LeaseExpiry;
     leaseMemory: LeaseMemory;
@@ -195,6 +201,7 @@ export function openKernel(
     options,
     ports,
   );
+  // `claimed` is called when the witness has made this member a quorum by itself, and `releasing` before that ends.
   const claimed = (term: number): void => memberConditions.leaderHistory.claimed(term);
   const releasing = (): void => leaderLease.forgetConfirmation();
   const witness = new ClaimKeeper(

@@ -30,6 +30,7 @@ export class MemberCore implements CoreLink {
   /** Reports when this member has been removed from its cluster. */
   readonly removal: LeaveCluster;
   readonly #kernel: Kernel;
+  /** The components that serve client requests, and those that replicate and apply the log. */
   readonly #requestParts: RequestParts;
   readonly #replicationParts: ReplicationParts;
   readonly #features: FeatureSet;
@@ -375,6 +376,7 @@ export class MemberCore implements CoreLink {
 
   #moveLeader({ serial, to, trace }: Extract<ToCore, { kind: "move-leader" }>): void {
     const span = startChildSpan(this.#kernel.ports.tracer, "core.move-leader", trace);
+    // The request is recorded as the reason for the next leader change, unless the transfer fails.
     const withdraw = this.#kernel.memberConditions.leaderHistory.requested(to);
     this.#kernel.leadership.transfer(to, (errorDetail) => {
       if (errorDetail !== undefined) withdraw();
@@ -386,6 +388,7 @@ export class MemberCore implements CoreLink {
 
   #tick(): void {
     if (!this.#isTicking) return;
+    // Fault masking withholds a tick from Raft while a throttled leader is probably just paused.
     const isCounted = this.#replicationParts.hooks.ticked();
     const nextMs = this.#tickIntervalMs();
     this.#kernel.memberConditions.ticked(nextMs);

@@ -22,6 +22,7 @@ import type { ResponseDependencies } from "./respond/responses.js";
 import { WatchStreams } from "./watch/watch-streams.js";
 
 export type RequestParts = Readonly<{
+  /** The memory accounting and the scheduling that large responses share. */
   responses: ResponseDependencies;
   /** Checks the permissions of each request before it is routed. */
   admission: Admission;

@@ -17,6 +17,7 @@ type ReportDependencies = Readonly<{
    * it had no leader.
    */
   availability: Readonly<{ service: ServiceStatus; hidesLeader: boolean }>;
+  /** `cause` is set while this member's disk is stalled. */
   stall: Readonly<{ cause: StallCause | undefined }>;
   emit(message: FromCore): void;
 }>;

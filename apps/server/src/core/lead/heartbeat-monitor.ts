@@ -30,7 +30,7 @@ export class HeartbeatMonitor {
     this.#isLeading = isLeader;
   }
 
-  /** Messages are about to leave. */
+  /** These Raft messages are about to be sent. Only the heartbeats among them matter. */
   sending(envelopes: readonly Envelope[]): void {
     if (!this.#isLeading) return;
     for (const { to, message } of envelopes) if (message.kind === "heartbeat") this.#sending(to);

@@ -82,6 +82,7 @@ export class Leadership {
     const { member, raft } = this.#dependencies;
     const network = this.#network;
     const electionMs = electionTimeoutMs(this.#options.raft);
+    // The proposal was made shortly before this member was elected, so the previous leader had probably failed.
     const isAfterLoss = sinceMs > this.#electedAtMs - 2 * electionMs && sinceMs < this.#electedAtMs;
     if (isAfterLoss) return { code: "server/timed-out-leader-failed" };
     const { leader } = this.#softState;

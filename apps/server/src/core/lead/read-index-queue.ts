@@ -228,6 +228,7 @@ export class ReadIndexQueue {
     return removed.flatMap(({ reads }) => reads);
   }
 
+  /** Removes a batch's reads from the count and from the lookup table. */
   #release({ reads, isIndexed }: Batch): void {
     this.#size -= reads.length;
     if (isIndexed) for (const read of reads) this.#locations.delete(read.serial ?? read);

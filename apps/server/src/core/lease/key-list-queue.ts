@@ -27,8 +27,10 @@ export class KeyListQueue {
   #unsentBytes = 0;
   readonly #memory: ResponseMemory;
   readonly #clock: Clock;
+  /** The position in `#queue` of each waiting request, by its serial. */
   readonly #waiting = new Map<number, Ticket<Waiter>>();
   readonly #queue = new FairQueue<Waiter>(1);
+  /** How many more lists may be built at the same time. */
   #freeSlots: number;
   #timer: Timer | undefined;
 
@@ -93,6 +95,9 @@ export class KeyListQueue {
     }
   }
 
+  /**
+   * Starts the next tasks after `delayMs`, and waits up to `waitMsMax` longer while the memory for responses is full.
+   */
   #startAfter(delayMs: number, waitMsMax: number): void {
     this.#timer ??= this.#clock.after(delayMs, () => {
       this.#timer = undefined;

@@ -194,7 +194,7 @@ export class LeaseForwarding {
     const remainingMs = leaderRequest.deadlineMs - this.#clock.monotonicMs();
     const errorDetail = this.#dependencies.requests.recheckPermission(leaderRequest.serial);
     if (errorDetail !== undefined) return this.#end(leaderRequest, { errorDetail });
-    // A member that has started without a quorum first learns what has happened to users and roles.
+    // A member that has not reached a quorum since its start may have outdated users and roles, so the request waits.
     const leader = this.#dependencies.publishMember.isReady ? leadership.leader : undefined;
     if (remainingMs <= 0) return this.#end(leaderRequest, { errorDetail: this.timeoutError });
     this.#retryLater();

@@ -19,11 +19,13 @@ const keyCostBytes = 512;
  */
 export class LeaseKeyList {
   readonly lease: LeaseId;
+  /** The encoded size of the keys that have been read. */
   bytes = 0;
   readonly #mvcc: Pick<Mvcc, "revision" | "leasedKeys">;
   #pages: Page[] = [];
   /** The first key that has not been read; undefined at the end. */
   #next: Uint8Array | undefined;
+  /** The store's revision at which the pages are exact. */
   #revision = -1;
 
   constructor(mvcc: Pick<Mvcc, "revision" | "leasedKeys">, lease: LeaseId) {
@@ -62,6 +64,9 @@ export class LeaseKeyList {
     return next === undefined;
   }
 
+  /**
+   * Applies a commit to the pages that have been read. After a missed revision it does nothing, and `step` restarts.
+   */
   committed({ revision, changes }: Committed): void {
     if (changes[0]?.revision !== this.#revision + 1) return;
     this.#revision = revision;
@@ -92,6 +97,7 @@ export class LeaseKeyList {
     this.#pages.splice(index, 1, ...this.#encode(start, sorted));
   }
 
+  /** Whether the change attaches its key to this lease. */
   #attaches(change: Change): boolean {
     return change.kind === "put" && KeyValue.decode(change.record).lease === this.lease;
   }

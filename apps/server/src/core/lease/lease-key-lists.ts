@@ -30,8 +30,8 @@ export class LeaseKeyLists {
   }
 
   /**
-   * @param account the client to which the work is charged. @param done gets the encoded keys, as they are when it is
-   * called.
+   * @param account the client to which the work is charged.
+   * @param done gets the encoded keys, as they are when it is called.
    */
   read(lease: LeaseId, account: WorkAccount, done: (keys: Outcome<Uint8Array[]>) => void): void {
     runPaced(this.#dependencies.responses.pacer, account, this.#read(lease), done);
@@ -56,6 +56,7 @@ export class LeaseKeyLists {
     this.#lists.set(lease, shared);
     shared.referenceCount++;
     try {
+      // `isLong`: the list has taken more than one step, now or for an earlier request, so it is worth caching.
       for (let isLong = shared === this.#cached?.shared; ; isLong = true) {
         const isComplete = list.step(memory.bounds.chunkBytes);
         if (list.bytes > memory.bounds.leaseKeysBytes) return { errorDetail: tooManyKeys };

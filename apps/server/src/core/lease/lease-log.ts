@@ -26,6 +26,7 @@ type Dependencies = Readonly<{
   proposals: Proposals;
   spans: ProposalSpans;
   leaderLease: LeaderLease;
+  /** Selects the leases whose keys can be deleted with the free space on the disk. */
   deletions: Readonly<{ leasesThatFit(leases: readonly LeaseId[]): readonly LeaseId[] }>;
 }>;
 type Ports = Readonly<{ clock: Clock; turn: Turn; logger: Logger; observe: Pick<CoreObserver, "leasesExpired"> }>;
@@ -76,6 +77,7 @@ class RaftLeaseLog implements LeaseLog {
     return this.#dependencies.raft.furthestCommit;
   }
 
+  /** The end of the log, including all proposals so far. Undefined while some proposals are held back. */
   lastIndex(): LogIndex | undefined {
     const { proposals, raft } = this.#dependencies;
     proposals.flush();
@@ -90,6 +92,7 @@ class RaftLeaseLog implements LeaseLog {
     return this.#dependencies.leaderLease.isValid();
   }
 
+  /** Whether an entry that is not applied yet may grant or revoke this lease. */
   mayGrantOrRevoke(id: LeaseId): boolean {
     return this.#revocations.has(id);
   }

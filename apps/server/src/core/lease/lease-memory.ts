@@ -24,8 +24,10 @@ export class LeaseMemory {
   readonly #ports: Ports;
   readonly #rejections: RejectionLog;
   readonly #reserve = new Reserve();
+  /** The leases from the reserve: those whose grant is not applied yet, and all others. */
   readonly #proposed = new Set<Reserved>();
   readonly #granted = new Set<Reserved>();
+  /** The position in `#granted` at which the search for ended leases continues. */
   #unchecked: Iterator<Reserved, undefined> | undefined;
 
   constructor(lessor: MemberState["lessor"], limits: Limits, ports: Ports) {

@@ -102,6 +102,7 @@ export class LeaseRequests {
     const errorDetail = yield* this.#access.findLeasesRejection(caller, ids);
     if (errorDetail !== undefined) return { errorDetail };
     const parts: Uint8Array[] = [];
+    // Encodes the `LeaseStatus` message of each lease.
     const status = new MessageBuilder();
     for (const id of ids) {
       if (message.length >= stepBytes) {
@@ -181,6 +182,7 @@ function* keysIn(response: Uint8Array): Generator<Uint8Array> {
   const reader = new VarintReader(response);
   while (reader.at < response.length) {
     const [tag, value] = [reader.next(), reader.next()];
+    // A protobuf varint field is complete now. In any other field, `value` is the length. Field 5 is `keys`.
     if (tag % 8 === 0) continue;
     reader.at += value;
     if (tag >> 3 === 5) yield response.subarray(reader.at - value, reader.at);

@@ -23,6 +23,7 @@ export class UnappliedRevocations {
   readonly #dependencies: Dependencies;
   /** The index of the last revocation or grant of each lease, in ascending order. */
   readonly #lastIndexByLease = new Map<LeaseId, number>();
+  /** The last entry that has been examined, and the term in which that was done. */
   #examinedIndex = 0;
   #term = 0;
 

@@ -143,6 +143,7 @@ export class ChangeMembers implements RequestOwner {
   #changeOf(request: ChangeRequest): MemberChange {
     if (request.kind === "remove") return request;
     const { peerURLs } = request;
+    // A new member has no name and no client URLs until it starts and publishes them.
     const blank = { name: "", clientURLs: [], isLearner: false, peerURLs };
     if (request.kind === "update") return { kind: "update", record: { ...blank, id: request.id } };
     const seconds = Math.floor(this.#ports.clock.wallMs() / 1000);

@@ -132,6 +132,7 @@ export class ClusterVersion {
     }
   }
 
+  /** Proposes a new cluster version, if these versions of the members or a downgrade call for one. */
   #decide(versions: readonly (string | undefined)[]): void {
     const { clusterVersion, downgrade } = this.#dependencies.state.membership;
     const least = lowestVersionOf(versions);

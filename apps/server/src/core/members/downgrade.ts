@@ -118,6 +118,7 @@ export class Downgrade implements RequestOwner {
     this.#dependencies.readIndexQueue.wait(read);
   }
 
+  /** @returns false if the request was no longer waiting for its ReadIndex. */
   #endWait(serial: number): boolean {
     this.#dependencies.readSpans.endWait(serial);
     return this.#waiting.delete(serial);

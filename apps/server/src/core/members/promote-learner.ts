@@ -179,6 +179,7 @@ export class PromoteLearner implements RequestOwner {
   #checkPromotable(id: MemberId): ErrorDetail | undefined {
     const { raft, state } = this.#dependencies;
     const { progress } = raft.status();
+    // `progress` has each member's replication state, and is empty unless this member leads.
     const own = progress.find(({ member }) => member === state.member);
     if (own === undefined) return { code: "server/not-leader" };
     const learner = progress.find(({ member }) => member === id);

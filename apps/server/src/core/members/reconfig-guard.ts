@@ -74,7 +74,7 @@ function checkRemove(id: MemberId, health: ClusterHealth): ReconfigRejection | u
       },
     };
   }
-  // A member that is down does not count as healthy, so its removal takes nothing away.
+  // A member that is down contributes nothing to the quorum, so removing it cannot endanger the quorum.
   if (!isConnected(id)) return undefined;
   const healthy = voters.filter((voter) => isHealthy(voter.id)).length;
   if (healthy - 1 >= quorumSize(voters.length - 1)) return undefined;

@@ -17,8 +17,12 @@ type Dependencies = Readonly<{
   otherMembers: OtherMembers;
 }>;
 
-/** Sent as JSON. `token` is included only if the follower cannot resolve it to a user. */
+/**
+ * Sent as JSON. `applied` is the follower's applied index. `token` is included only if the follower cannot resolve it
+ * to a user.
+ */
 type AdminCheckRequest = Readonly<{ applied: number; user?: string | undefined; token?: string | undefined }>;
+/** `fault` is the error with which the leader rejects the caller, if it does. */
 type AdminCheckResponse = Readonly<{ fault?: ErrorDetail | undefined }>;
 
 const encode = (value: AdminCheckRequest | AdminCheckResponse): Uint8Array => Buffer.from(JSON.stringify(value));
@@ -50,6 +54,7 @@ export class AdminCheck {
     void otherMembers
       .requestAll<AdminCheckResponse>(PeerRequestKind.adminCheck, request, { decode }, { members: [leader], trace })
       .then(([found]) => {
+        // The request has ended meanwhile.
         if (!requests.hasPermissionCheck(serial)) return;
         const fault = found?.response.fault ?? requests.recheckPermission(serial);
         if (fault === undefined) serve();

@@ -12,6 +12,7 @@ export type DirectReceiver = Readonly<{
  * through the `PeerNetwork`.
  */
 export interface DirectRoute {
+  /** Whether messages to this member take this route. */
   carries(to: MemberId): boolean;
   /** @returns false when the message has certainly not been sent, so that a proposal may be tried again. */
   send(envelope: Envelope): boolean;

@@ -10,12 +10,14 @@ import type { WaitingRequest } from "../tracing/waiting-request.js";
 type Waiting = Readonly<{ waitingRequests: readonly WaitingRequest[] }>;
 type Dependencies = Readonly<{
   raft: Pick<RaftNode, "id" | "leader" | "term">;
+  /** `spans` and `readSpans` list the traced writes and reads that are waiting. */
   spans: Waiting & Readonly<{ raft: Pick<RaftSpans, "electionContext"> | undefined }>;
   readSpans: Waiting;
   /** Records the events that hold up requests, such as an election, to explain slow ones. */
   stages: Pick<StageRecorder, "interruptions">;
   peerRequests: PeerRequests;
   otherMembers: Pick<OtherMembers, "requestAll">;
+  /** The history of leader changes, which knows whether a change was a transfer, and why. */
   leaders: { transferReason(to: MemberId): string | undefined; wasTransferred(term: number): boolean };
 }>;
 

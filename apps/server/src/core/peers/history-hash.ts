@@ -8,7 +8,7 @@ import { PeerRequestKind } from "./peer-requests.js";
 /** A hash of the history up to one revision. `compacted` is -1 before the first compaction. */
 export type HistoryHash = Readonly<{ hash: number; compacted: number }>;
 
-/** `revision` is the one that was hashed. */
+/** `revision` is the one that was hashed, and `newestRevision` that member's current one. */
 export type PeerHash = HistoryHash & Readonly<{ member: MemberId; revision: number; newestRevision: number }>;
 
 /** @throws MvccError if the revision is compacted or not yet reached. */

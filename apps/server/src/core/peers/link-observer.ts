@@ -6,6 +6,7 @@ export type SendReport = (to: MemberId, report: Uint8Array, route: "behind-entri
 
 /** Measures the links to the peers, from the message batches and link reports that `PeerMessenger` carries. */
 export interface LinkObserver {
+  /** Gives the observer the function with which it sends its reports. */
   attach(send: SendReport): void;
   /** Whether urgent messages are to avoid the connection that carries entries to that peer. */
   needsBypass(peer: MemberId): boolean;

@@ -21,8 +21,10 @@ type Response = Extract<RaftMessage, { kind: "append-response" }>;
  * their events late. That delay grows with the commit latency, next to which it is hardly noticeable.
  */
 export class MessageCoalescer {
+  /** `#append` and `#response` are the messages that are being delayed. */
   #append: Append | undefined;
   #response: Response | undefined;
+  /** The last entry that was sent to the peer, and the last one that was acknowledged to it. */
   #sent: Readonly<{ term: Term; index: LogIndex }> | undefined;
   #acknowledged: Readonly<{ term: Term; index: LogIndex }> | undefined;
   #delayMs = delayMsMin;

@@ -60,6 +60,10 @@ export type MessengerDependencies = Readonly<{
   member: MemberId;
   network: RoutedNetwork;
   raft: Pick<RaftNode, "confState" | "term">;
+  /**
+   * Tracks the proposals that were sent to the leader. To bind one means to let only the current term's leader append
+   * it.
+   */
   forwarded?: Pick<ForwardedProposals, "bind" | "bindChecked" | "returned" | "batchesTo">;
   /** Measures the network path (link) to each peer, with small reports that travel in the batches. */
   links?: LinkObserver;
@@ -83,6 +87,7 @@ export type MessengerDependencies = Readonly<{
 /** The outgoing messages and the protocol state for one peer. */
 type PeerOutbox = {
   readonly to: MemberId;
+  /** The encoded parts of the next batch of each urgency. */
   readonly parts: Record<MessageUrgency, Uint8Array[]>;
   /** The proposals in the next batch, which are held for a retry if it cannot be sent. */
   proposals: HeldInput[];
@@ -94,6 +99,7 @@ type PeerOutbox = {
   mayHaveLostBatches: boolean;
   resentAtMs: number;
   readonly duplicateFilter: DuplicateFilter;
+  /** Delays messages that the next one is likely to supersede. */
   readonly coalescer: MessageCoalescer;
 };
 
@@ -237,6 +243,7 @@ export class PeerMessenger implements PeerReceiver {
     this.#nonEmpty = [];
   }
 
+  /** Receives a batch from the network. */
   message(from: MemberId, batch: Uint8Array): void {
     if (this.#isStopped) return;
     const bytes = this.#slab.take(batch.length);
@@ -293,6 +300,7 @@ export class PeerMessenger implements PeerReceiver {
     return this.#isStopped ? undefined : this.#dependencies.snapshotReceiver.begin(from, header, sizeBytes);
   }
 
+  /** Serves a request of another member, outside Raft. */
   answer(from: MemberId, request: Uint8Array): Promise<Uint8Array> {
     if (this.#isStopped) return Promise.reject(new Error("the member stops"));
     return this.#dependencies.peerRequests.handle(from, new Uint8Array(request));

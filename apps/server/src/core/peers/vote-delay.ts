@@ -34,6 +34,7 @@ export class VoteDelay {
   readonly #network: PeerNetwork | undefined;
   /** The lease that is assumed for a leader that has not reported its own. */
   readonly #longestLeaseMs: number;
+  /** A restarted member withholds its vote until then, because it may have confirmed a leader just before. */
   readonly #restartUntilMs: number;
   #confirmation: Confirmation | undefined;
   #delayed: RaftInput[] = [];

@@ -44,6 +44,7 @@ type Tracked = {
   term: Term | undefined;
   /** It can enter the log only in that term, and this member would see it there. */
   isBound: boolean;
+  /** The batch in which a bound proposal was sent, kept for a resend. */
   batch: SentBatch | undefined;
   /** The previous sweep for timed-out requests has already seen it, so the next one abandons it. */
   wasSeenBySweep: boolean;

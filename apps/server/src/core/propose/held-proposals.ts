@@ -21,6 +21,7 @@ type Held = Readonly<{ input: HeldInput; bytes: number; expiresAtMs: number }>;
 export class HeldProposals {
   readonly #clock: Clock;
   readonly #bytesMax: number;
+  /** How long a proposal may wait for a leader. */
   readonly #waitMs: number;
   /** Oldest first, keyed by the serial of the request where there is one. */
   readonly #held = new Map<number | symbol, Held>();

@@ -155,6 +155,7 @@ export class Logins implements RequestOwner {
     this.#dependencies.core.send({ kind: "propose", serial, caller, entry, trace });
   }
 
+  /** Runs a password operation, with a span if the trace of the `caller` is sampled. */
   #traced<T extends string | boolean>(
     caller: SpanContext | undefined,
     operation: "hash" | "compare",

@@ -26,6 +26,7 @@ type ProposalDependencies = Readonly<{
   requests: PendingRequests;
   leadership: Leadership;
   spans: ProposalSpans;
+  /** Tracks the proposals that a leader has been given, to find those that a leader change loses. */
   forwarded: ForwardedProposals;
   progress: Pick<ApplyProgress, "applied">;
 }>;
@@ -121,6 +122,7 @@ export class Proposals {
   appendAsLeader(raft: Pick<RaftNode, "isLeader" | "step">, encode: (ids: RequestIds) => readonly Uint8Array[]): void {
     if (!raft.isLeader) return;
     raft.step({ kind: "propose-batch", proposals: encode(this.#dependencies.ids).map((data) => ({ data })) });
+    // Raft was stepped directly, so this only schedules the processing of its `Ready`.
     this.#dependencies.inputQueue.pushAll([], "read");
   }
 
@@ -239,6 +241,7 @@ export class Proposals {
     return entries.length === 0 ? checked : [{ ...input, message: { ...input.message, entries } }, ...checked];
   }
 
+  /** Like `#fail`, and first cancels the request at the component that has registered it. */
   #reject(serial: number, errorDetail: ErrorDetail): void {
     this.#dependencies.requests.cancel(serial);
     this.#fail(serial, errorDetail);

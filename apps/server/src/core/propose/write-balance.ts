@@ -20,6 +20,7 @@ export class WriteBalance {
   /** The estimated CPU time of the writes that other members have proposed in this period. */
   #remoteMs = 0;
   #endMs = Number.NEGATIVE_INFINITY;
+  /** Until this time, a light writer that was seen is expected to write again. */
   #lightUntilMs = Number.NEGATIVE_INFINITY;
 
   /** @param busyMs the work in a period from which the member counts as busy. */

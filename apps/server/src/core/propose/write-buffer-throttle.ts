@@ -15,6 +15,7 @@ export class WriteBufferThrottle {
   readonly #store: Store;
   readonly #bufferBytes: number;
   readonly #onDrained: () => void;
+  /** When the current throttling began. */
   #sinceMs: number | undefined;
 
   constructor(store: Store, bufferBytes: number, onDrained: () => void) {

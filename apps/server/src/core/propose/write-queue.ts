@@ -25,6 +25,7 @@ export type QueuedWrite = {
   readonly request: WriteRequest;
   /** @see WriteQueue.add */
   readonly propose: (() => boolean) | undefined;
+  /** When it arrived. */
   readonly sinceMs: number;
   /** Its estimated cost, and that of the writes that were in flight before it. */
   costMs: number;
@@ -38,6 +39,7 @@ export type QueuedWrite = {
 
 type Dependencies = Readonly<{
   scheduler: Scheduler;
+  /** Records how long a write was queued. */
   waits: Pick<QueueWaits, "record">;
   requests: PendingRequests;
   /** `onHeadDrained` calls back when a flush has drained the store's buffer of unflushed changes. */
@@ -51,6 +53,7 @@ type Dependencies = Readonly<{
 
 /** The assumed cost of replicating and storing a write, excluding its apply. */
 const entryCostMs = 0.01;
+/** The assumed rate at which an entry's bytes are replicated and stored. */
 const bytesPerMs = 400_000;
 /** The assumed apply time for each key in a range. */
 const visitedKeyMs = 0.003;
@@ -113,6 +116,7 @@ export class WriteQueue implements RequestOwner {
   readonly #dependencies: Dependencies;
   readonly #clock: Clock;
   readonly #queue: FairQueue<QueuedWrite>;
+  /** The position in `#queue` of each waiting write, by its serial. */
   readonly #tickets = new IdMap<Ticket<QueuedWrite>>();
   /** The usual window, and the larger one for when all writers are equally heavy. */
   readonly #narrowWindow: WriteWindow;
@@ -120,16 +124,19 @@ export class WriteQueue implements RequestOwner {
   readonly #balance: WriteBalance;
   readonly #throttle: WriteBufferThrottle;
   readonly #windowMsMin: number;
+  /** Raft's limit on uncommitted bytes. The writes in flight stay within about half of it. */
   readonly #bytesMax: number;
   /** The queue may hold as much as the leader would otherwise have appended or deferred. */
   readonly #queuedBytesMax: number;
   readonly #lostAfterMs: number;
   readonly #heartbeatMs: number;
+  /** The two ends of the linked list of writes in flight. */
   #oldest: QueuedWrite | undefined;
   #newest: QueuedWrite | undefined;
   #inFlightMs = 0;
   #inFlightBytes = 0;
   #inFlightCount = 0;
+  /** The cost of the writes that have bypassed the queue since the last refill of the window. */
   #bypassedMs = 0;
   #queuedBytes = 0;
   #isFillScheduled = false;
@@ -381,6 +388,7 @@ export class WriteQueue implements RequestOwner {
     this.#dependencies.scheduler.enqueue("input", { flow, request: undefined, run });
   }
 
+  /** Stops counting the writes that were proposed up to this time as in flight, and refills the window. */
   #releaseUntil(proposedMs: number): void {
     while (this.#oldest !== undefined && this.#oldest.proposedMs <= proposedMs) this.#releaseOldest();
     this.#fillWindow();

@@ -26,6 +26,7 @@ export class WriteWindow {
   #baseLatencyMs = 0;
   #baseUntilMs = Number.NEGATIVE_INFINITY;
   #isMeasuringBase = false;
+  /** When the size was last adjusted. Writes that were proposed earlier say nothing about the new size. */
   #adjustedMs = Number.NEGATIVE_INFINITY;
 
   /** @param unitMs the minimum window. @param units the smallest size of this one, in minimum windows. */
@@ -61,6 +62,7 @@ export class WriteWindow {
       // Flooded members would otherwise take each other's queues for the base, and all windows would grow.
       const entriesMax = (baseEntries * this.#minMs) / this.#unitMs;
       const measuredMs = isBase ? latencyMs * Math.min(1, entriesMax / entries) : latencyMs;
+      // While the window limits writes, queueing may have inflated the measurement.
       const isSuspect = isLimiting && nowMs < this.#baseUntilMs + baseAgeMsMin;
       this.#baseLatencyMs = isSuspect ? Math.min(measuredMs, baseRiseMax * this.#baseLatencyMs) : measuredMs;
       this.#baseUntilMs = nowMs + Math.max(baseAgeMsMin, baseRounds * latencyMs);

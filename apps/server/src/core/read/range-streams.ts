@@ -37,8 +37,12 @@ const noTotals: RangeTotals = { count: 0, more: false };
  * chunk doubles while chunks are small, and only the last one has the header and the counts.
  */
 export class RangeStream implements PacedJob, RequestOwner {
+  /** The pacer may abort this job when memory is short, because a read can be repeated. */
   readonly isRejectable = true;
-  /** A sort holds megabytes between the steps of the read, so it needs one of the pacer's few slots. */
+  /**
+   * A sort holds megabytes between the steps of the read, so it needs one of the few slots of the pacer, which
+   * schedules all large responses.
+   */
   readonly isCostly: boolean;
   readonly #dependencies: ResponseDependencies;
   readonly #call: StreamedRange;
@@ -70,6 +74,7 @@ export class RangeStream implements PacedJob, RequestOwner {
   start(): void {
     const { requests, memory, pacer } = this.#dependencies;
     requests.register(this.#call.serial, this);
+    // With `sends`, the step produces bytes for the client, and so waits until there is memory for them.
     if (memory.isFull || !pacer.acquireSlot(this)) pacer.schedule(this, { sends: true });
     else pacer.run(this);
   }

@@ -33,6 +33,7 @@ export class ReadTxnBody extends RetainedTxn implements DeferredResponse {
 
   *write(out: ResponseWriter): Steps<ErrorDetail | undefined> {
     const { snapshot } = this;
+    // The plan holds the branch that each transaction takes. It is kept from the first encoding for the second.
     const plan = this.plan ?? (yield* this.chooseBranches());
     const errorDetail = findPlanError(this.#state, snapshot, plan);
     if (errorDetail === undefined && !this.#isCounted) countTxn(this.#state.operations, plan, "read");

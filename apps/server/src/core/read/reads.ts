@@ -218,6 +218,7 @@ export class Reads {
         serial,
         account: { flow, request },
         body: { snapshot, write },
+        // Unlike an applied write, a read has changed nothing, so it may still be rejected.
         isApplied: false,
         onFirstPassEnd,
       });

@@ -21,6 +21,7 @@ export function actAlone(raft: RaftState, term: Term): void {
   if (leader.kind !== "leader") return;
   leader.soloQuorum = { voters: [raft.id], votersOutgoing: [] };
   if (advanceCommit(raft, leader, undefined)) broadcastCommit(raft, leader);
+  // The newest read that still waits for a quorum. Confirming it also confirms all earlier ones.
   const waiting = leader.reads.newestUnconfirmed;
   if (waiting !== undefined) confirmReads(raft, leader, raft.id, waiting);
 }

@@ -12,6 +12,7 @@ import type { Leader } from "./role.js";
  * @see Raft paper, section 5.4.2 and figure 8.
  */
 export function advanceCommit(raft: RaftState, leader: Leader, by: MemberId | undefined): boolean {
+  // The highest index that a majority has stored, in both halves if the configuration is joint.
   const index = jointCommitted(quorumVoters(raft, leader), leader.matchOf) as LogIndex;
   if (index <= raft.log.committed || raft.log.term(index) !== raft.term) return false;
   raft.log.commitTo(index);

@@ -23,6 +23,7 @@ export function commitIndexFor(raft: RaftState, leader: Leader, member: MemberId
   const sent = (progress.next - 1) as LogIndex;
   // The leader rejects a conf change until it has applied the previous one, so a conf change is never committed early.
   const last = leader.pendingConfIndex > committed ? Math.min(sent, leader.pendingConfIndex - 1) : sent;
+  // Each voter's match index as it will be once `member` has persisted what was sent to it.
   const reachedBy = (voter: MemberId): LogIndex => (voter === member ? sent : leader.matchOf(voter));
   return Math.max(Math.min(jointCommitted(raft.confState, reachedBy), last), committed) as LogIndex;
 }

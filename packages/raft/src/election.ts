@@ -31,6 +31,7 @@ export function startElection(
 ): void {
   if (raft.role.kind === "leader") return;
   const { term, outbox } = raft;
+  // `stalledOn` says whether this member has stopped making progress in persisting or in applying entries.
   const isTooStalled = raft.stalledOn === "persist" || (raft.stalledOn === "apply" && !isLastResort);
   if (!isPromotable(raft)) {
     outbox.events.push({ kind: "campaign-skipped", term, reason: "not-promotable" });

@@ -11,6 +11,7 @@ const freedSlotsMin = 1024;
  */
 export class EntryWindow {
   #slots: (Entry | undefined)[] = [];
+  /** The position of the first entry in `#slots`. */
   #head = 0;
   #first: number;
 

@@ -29,6 +29,8 @@ export {
   type RaftFault,
 } from "./raft-error.js";
 export type { RaftEvent } from "./raft-event.js";
+// `Persisted` is the input that reports a completed write. An `OwnPromise` is this member's own vote or append
+// acknowledgement, which counts only after that write.
 export type { OwnPromise, Persisted, RaftInput } from "./raft-input.js";
 export { RaftNode } from "./raft-node.js";
 export type { RaftOptions, RaftPorts, RaftStart } from "./raft-options.js";

@@ -40,6 +40,7 @@ function handleAppendRejection(
   const { member, progress, rejected, hintTerm } = response;
   const before = progress.state;
   const hint =
+    // `raft.compacted` supplies the terms of entries that are no longer in memory.
     hintTerm === undefined ? response.hint : raft.log.findConflict(response.hint, hintTerm, raft.compacted).index;
   if (!progress.maybeDecrementTo(rejected, hint)) return;
   raft.outbox.events.push({ kind: "append-rejected", term: raft.term, peer: member, rejected, hint });

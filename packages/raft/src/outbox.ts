@@ -50,6 +50,7 @@ export class Outbox {
     this.sendAfterPersist.push({ from, to, message });
   }
 
+  /** Lists a rejected input in the next `Ready`. @returns its argument. */
   reject(errorDetail: RaftFault): RaftFault {
     this.refused.push(errorDetail);
     return errorDetail;

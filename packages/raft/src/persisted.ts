@@ -49,6 +49,7 @@ function handleSelfAck(raft: RaftState, selfAck: OwnPromise): void {
 export function handleApplied(raft: RaftState, index: LogIndex): void {
   const { log, role } = raft;
   const applied = Math.max(index, log.applied) as LogIndex;
+  // The size of the data that has now been applied, which no longer counts against the limit on uncommitted bytes.
   const payload = log.confirmApplied(applied);
   if (role.kind !== "leader") return;
   role.uncommittedBytes = Math.max(0, role.uncommittedBytes - payload);

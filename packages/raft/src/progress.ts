@@ -22,6 +22,7 @@ export class Progress {
   #next: LogIndex;
   #isPaused = false;
   #isProbeInFlight = false;
+  /** The index of the snapshot that is being sent to the member. */
   #pendingSnapshot: LogIndex | undefined;
   #sentCommit = 0 as LogIndex;
 

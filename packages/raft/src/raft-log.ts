@@ -30,6 +30,7 @@ export class RaftLog {
   readonly #source: RaftLogSource;
   readonly #options: RaftLogOptions;
   #committed: LogIndex;
+  /** The last index that was returned in a `Ready` to be applied. */
   #applying: LogIndex;
   #applied: LogIndex;
   #applyingBatches: ApplyingBatch[] = [];

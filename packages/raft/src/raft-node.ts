@@ -273,6 +273,7 @@ export class RaftNode {
       refused: contents.refused,
       events: contents.events,
     };
+    // Mark the entries of this `Ready` as being persisted or applied, so that the next one does not repeat them.
     log.unstable.accept();
     log.acceptApplying(committed);
     this.#spans?.ready(ready);

@@ -18,7 +18,9 @@ export class ReadQueue {
   /** Requests that came before the leader had committed anything in its term. */
   #waiting: ReadRequest[] = [];
   #unconfirmed: UnconfirmedRead[] = [];
+  /** For each member, the number of the newest read that it has confirmed. */
   readonly #acknowledged = new Map<MemberId, number>();
+  /** The number of the newest read. */
   #newest = 0;
   /** The members whose last response arrived after a quorum had already confirmed the read. */
   readonly #late = new Set<MemberId>();

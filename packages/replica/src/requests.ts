@@ -6,6 +6,7 @@ import { ReplicaError, type ReplicaErrorCode } from "./replica-error.js";
 export type Request = {
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
+  /** What the request counts against `pendingBytesMax`: its payload and a fixed overhead. */
   readonly bytes: number;
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
@@ -89,12 +90,14 @@ export class Requests {
     for (const request of this.#open) this.#abandon(request, reason.code, reason.message);
   }
 
+  /** Rejects a request with an error that says whether its command may still be applied. */
   #abandon(request: Request, code: ReplicaErrorCode, message: string, cause?: unknown): void {
     const outcome = request.isSent ? "unknown" : "not-applied";
     const text = request.isSent ? `${message} (the command may or may not be applied)` : message;
     this.reject(request, new ReplicaError(code, text, { outcome, cause }));
   }
 
+  /** Listens for the signal's abort. @returns the set of the requests that share the signal. */
   #watch(signal: AbortSignal): Set<Request> {
     let requests = this.#bySignal.get(signal);
     if (requests === undefined) {
@@ -112,6 +115,7 @@ export class Requests {
     }
   };
 
+  /** Releases what the request holds. @returns false if it had already ended. */
   #end(request: Request): boolean {
     if (!this.#open.delete(request)) return false;
     this.#bytes -= request.bytes;

@@ -36,6 +36,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
   readonly #monitor: Monitor;
   /** The latest event of each kind, until the caller of `openReplica` has had a chance to listen. */
   #heldEvents: Map<string, () => void> | undefined = new Map();
+  /** The promise of `start`, until the log has been replayed. */
   #starting: PromiseWithResolvers<void> | undefined;
   #ticker: Timer | undefined;
   #closing: Promise<void> | undefined;
@@ -69,6 +70,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
       this.#starting = undefined;
       this.#divergenceDetector.report();
       starting.resolve();
+      // `turn` waits for the next event loop iteration, by which time the caller has added its listeners.
       this.#context.ports.turn(() => this.#releaseEvents());
     });
     this.#tick();
@@ -170,6 +172,7 @@ export class RunningReplica<Command, Result> extends EventEmitter<ReplicaEvents>
     return this.#closing;
   }
 
+  /** Rejects all requests after this member's removal, and closes it once the others no longer need its vote. */
   #removed(mayStop: boolean): void {
     const reason = new ReplicaError("replica/removed", `"${this.name}" was removed from the cluster`);
     if (mayStop) void this.#close(reason);

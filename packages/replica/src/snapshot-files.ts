@@ -70,6 +70,7 @@ export class SnapshotWriter {
     this.#file = ports.disk.open(`${directory}/${name}`, "create");
   }
 
+  /** Like `write`, but prefixes the record with its length. */
   writeRecord(record: Uint8Array): Promise<void> | undefined {
     const length = Buffer.allocUnsafe(4);
     length.writeUInt32BE(record.length);
@@ -78,6 +79,7 @@ export class SnapshotWriter {
     return this.write(record);
   }
 
+  /** Buffers the bytes. After writing a full chunk, it returns a promise that yields to the event loop. */
   write(bytes: Uint8Array): Promise<void> | undefined {
     this.#parts.push(bytes);
     this.#partsBytes += bytes.length;

@@ -62,6 +62,7 @@ export class SnapshotMutex {
     const isFirst = contenders.every(({ name, last }) => (own.last === last ? ownName < name : own.last < last));
     this.request = { last: own.last, isClaimed: isFirst };
     if (!isFirst || contenders.some(({ isClaimed }) => isClaimed)) return;
+    // The flag was clear during this poll, so another poll must confirm that no other member has set its own.
     if (!own.isClaimed) return this.#poll();
     this.#isGranted = true;
     this.#granted();

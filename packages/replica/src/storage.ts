@@ -47,6 +47,7 @@ export type StoredSnapshot = SnapshotHeader &
     difference?: Divergence | undefined;
   }>;
 
+/** The WAL's metadata: the format of the directory, and the name and Raft ID of the member that owns it. */
 type Identity = Readonly<{ format: string; name: string; id: string }>;
 
 const format = "quorate-replica-1";
@@ -77,6 +78,7 @@ export class Storage {
   /** The latest known divergence between members. It may have been resolved. */
   difference: Divergence | undefined;
   readonly #wal: Wal;
+  /** Resolves each pending call of `sync`. */
   readonly #syncs = new Set<() => void>();
   #isClosed = false;
 
@@ -132,6 +134,7 @@ export class Storage {
     this.difference = differenceIn(snapshot, digest);
   }
 
+  /** Writes what Raft needs persisted. `links` are the spans of the traced commands among the entries. */
   persist(request: Omit<PersistRequest, "done">, links: readonly SpanContext[], done: () => void): void {
     const { snapshot, entries, hardState, mustSync } = request;
     const deleteOldSnapshot = snapshot && this.#replaceSnapshot(decodeSnapshot(snapshot));
@@ -209,6 +212,7 @@ export class Storage {
   }
 }
 
+/** The divergence that a snapshot records. Version 0.3 recorded only the flag `isDiverged`. */
 function differenceIn(snapshot: StoredSnapshot, digest?: RecordedDigest): Divergence | undefined {
   const { index } = digest ?? snapshot;
   const isMarked = (digest ?? snapshot.outcomes)?.isDiverged === true;

@@ -46,6 +46,7 @@ export async function listen(
 ): Promise<{ network: GrpcPeerNetwork; stop(): Promise<void> }> {
   const ports = { clock, random, logger, meter };
   const network = createPeerNetwork({ self: peerIdOf(name), ...protocol, tls: tls && { context: tls } }, ports);
+  // With `borrowsMessages`, a received message is a view into a reused buffer, so a handler must copy what it keeps.
   const services = new GrpcServices({ borrowsMessages: true });
   network.register(services);
   const listener = createListener(

@@ -2,11 +2,13 @@ export { type ClockUnderTest, clockConformance, randomConformance } from "./cloc
 export { type DiskUnderTest, diskConformance } from "./disk-conformance.js";
 export { type PeerNetworksUnderTest, peerNetworkConformance } from "./peer-network-conformance.js";
 export { checkHistory } from "./linearizability/check-history.js";
+// A `History` records the clients' operations, and a `HistoryFault` is a violation that `checkHistory` found in it.
 export type { History, HistoryFault } from "./linearizability/history.js";
 export { runReadmeExample } from "./run-readme-example.js";
 export { runScripts, type ScriptRunner } from "./run-scripts.js";
 export { SimulatedClock } from "./simulated-clock.js";
 export {
+  // The simulated ports, such as the clock, the disk and the network, that a member's process is given.
   type MemberWorld,
   SimulatedCluster,
   type SimulatedClusterOptions,

@@ -1,5 +1,6 @@
 // Exports for the other packages of this repository. They can change in any release.
 export type {
+  // A comparison in a transaction (etcd's `Compare`).
   Guard,
   HistoryRevision,
   KeyEvent,
@@ -13,6 +14,7 @@ export type {
 export { KeySpace } from "./linearizability/key-space.js";
 export { runReadmeExamples } from "./run-readme-example.js";
 export { executeScript } from "./run-scripts.js";
+// `settled` resolves once the pending promise callbacks have run.
 export { settled } from "./simulated-clock.js";
 export { PowerLoss, systemError } from "./simulated-disk.js";
 export { SimulatedIncarnation, accurateClock } from "./simulated-incarnation.js";

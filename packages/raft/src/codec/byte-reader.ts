@@ -41,6 +41,7 @@ export class ByteReader {
     return this.fail("a number is too long", start);
   }
 
+  /** Reads a member ID: eight bytes, unsigned and little endian. */
   id(): bigint {
     if (this.remaining < 8) this.fail("ends too early");
     const bytes = this.#bytes;

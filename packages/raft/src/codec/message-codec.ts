@@ -54,7 +54,9 @@ function writeMessage(writer: ByteWriter, message: RaftMessage): ByteWriter {
  * next index, so the encoding of the most recent array is cached.
  */
 export class MessageEncoder {
+  /** One large buffer from which the encodings are cut, to avoid an allocation for each. */
   readonly #slab = new ByteSlab();
+  /** The most recently encoded array of entries. `#bytes` is its encoding. */
   #entries: readonly Entry[] | undefined;
   #bytes: Uint8Array = new Uint8Array(0);
 

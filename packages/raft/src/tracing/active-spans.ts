@@ -20,6 +20,7 @@ export class ActiveSpans {
   readonly #spans: RaftSpans<Uint8Array>;
   /** From the data of a log entry to that of its proposal, which is the key of its spans. */
   readonly #keys = new WeakMap<Uint8Array, Uint8Array>();
+  /** The data of the traced proposals that have not reached the local log yet. */
   #pending: Uint8Array[] = [];
 
   constructor(id: MemberId) {

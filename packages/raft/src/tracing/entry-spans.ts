@@ -32,6 +32,7 @@ export class EntrySpans {
     return (this.#replications.get(peer) ?? (this.#isForwardSpan ? this.#currentSpan : undefined))?.spanContext();
   }
 
+  /** Records that the proposal was forwarded. With `hasForwardSpan`, one span covers it until it is committed. */
   forwarded(leader: MemberId, options: { hasForwardSpan: boolean }): void {
     if (this.#index !== undefined) return;
     this.#currentSpan?.setAttribute("raft.leader", leader.toString(16));
@@ -63,16 +64,19 @@ export class EntrySpans {
     this.#replications.set(peer, undefined);
   }
 
+  /** Ends the span if the entry is committed. `by` is the member whose acknowledgement completed the quorum. */
   committed(upTo: LogIndex, by: MemberId | undefined): void {
     if (!this.#isWithin(upTo)) return;
     this.#currentSpan?.setAttributes({ "raft.quorum.member": by?.toString(16) }).end();
     this.#currentSpan = undefined;
   }
 
+  /** Ends the spans with an error if the entry is among those overwritten from index `from` on. */
   replaced(from: LogIndex): void {
     if (this.#index !== undefined && this.#index >= from) this.abandon("raft/entry-replaced");
   }
 
+  /** Ends all open spans with an error, because the entry is no longer followed. */
   abandon(errorType: string): void {
     for (const span of [this.#currentSpan, ...this.#replications.values()])
       span?.setAttribute("error.type", errorType).end();

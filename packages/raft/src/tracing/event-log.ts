@@ -6,6 +6,7 @@ const windowMs = 10_000;
 /** Lines for one kind of event in a window: enough for both rounds of votes of seven members. */
 const linesMax = 16;
 
+/** The rate limit of one kind of event: when its window ends, and how many lines were written and left out. */
 type Window = { endMs: number; written: number; suppressed: number };
 
 /**

@@ -150,6 +150,7 @@ export class RaftSpans<Key = string> {
     return this.#entries.size === 0 ? undefined : this.#entries.get(this.#keyOf(entry));
   }
 
+  /** Visits the spans of every traced proposal, and forgets the proposals whose spans have all ended. */
   #each(visit: (spans: EntrySpans) => void): void {
     for (const [key, spans] of this.#entries) {
       visit(spans);

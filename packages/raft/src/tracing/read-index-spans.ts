@@ -37,12 +37,14 @@ export class ReadIndexSpans {
     this.#end(context.join(), attributes);
   }
 
+  /** Counts one tick, and ends the spans of the requests that have waited for more than `ticksMax` ticks. */
   ticked(ticksMax: number): void {
     for (const [key, waiting] of this.#waiting) {
       if (++waiting.age > ticksMax) this.#end(key, { "error.type": "raft/no-response" });
     }
   }
 
+  /** Ends all open spans with an error. */
   abandon(errorType: string): void {
     for (const key of this.#waiting.keys()) this.#end(key, { "error.type": errorType });
   }

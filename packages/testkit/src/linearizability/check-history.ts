@@ -38,6 +38,7 @@ class HistoryCheck {
   readonly #writers = new Map<number, CompletedOperation[]>();
   /** When each revision was first seen. */
   readonly #seenAt: number[];
+  /** The model of the store, as of the revision that is being checked. */
   readonly #space = new KeySpace();
 
   constructor(history: History) {
@@ -121,6 +122,7 @@ class HistoryCheck {
    */
   #checkUnacknowledged(recorded: HistoryRevision): void {
     const { revision } = recorded;
+    // A request that matches the revision, but began only after the revision had been observed.
     let early: Operation | undefined;
     for (const [at, operation] of this.#unknown.entries()) {
       const { events } = this.#space.evaluate(operation.request, revision);
@@ -143,6 +145,7 @@ class HistoryCheck {
     const [first] = events;
     const lease = first === undefined ? 0n : (this.#space.get(first.key)?.lease ?? 0n);
     if (lease === 0n) return false;
+    // The events that the expiry of that lease would cause.
     const ends = this.#space.attached(lease).map(({ key }): KeyEvent => ({ kind: "delete", key }));
     return isSameList(events, ends, isSameEvent);
   }

@@ -9,8 +9,7 @@ const checkpointsPerSecond = 200;
 /**
  * How much a lease may age after its last renewal or checkpoint before it gets a checkpoint, a log entry that records
  * its remaining TTL. A renewal after a checkpoint costs another entry, so the first checkpoint is delayed by the
- * longest
- * gap between renewals so far.
+ * longest gap between renewals so far.
  */
 export function checkpointIntervalMs(lease: Lease, leaseCount: number, options: LessorOptions): number {
   const { checkpointIntervalSeconds: maxSeconds, checkpointIntervalMinSeconds: minSeconds = maxSeconds } = options;

@@ -32,6 +32,7 @@ type LeasesPorts = Readonly<{
   logger?: Logger;
   tracer?: Tracer;
 }>;
+/** `ended` controls the handle's `signal`, which is aborted when the lease ends. */
 type LiveLease = Readonly<{ handle: LeaseHandle; ended: AbortController; grantSpan: SpanContext | undefined }>;
 type SavedLease = Readonly<{ id: string; ttlSeconds: number; keys: readonly string[] }>;
 
@@ -68,6 +69,7 @@ class LocalLeases implements Leases {
     this.#ports = { clock, random, logger };
     this.#spans = new OperationSpans("@quorate/lease", ports.tracer);
     this.#onEnd = onEnd;
+    // Only a primary lessor tracks deadlines. The 0 means that existing leases get no extra time.
     this.#lessor.promote(this.#nowMs(), 0);
     this.#restore(saved);
     this.#schedule();

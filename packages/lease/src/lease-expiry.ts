@@ -65,6 +65,7 @@ export class LeaseExpiry {
   readonly #defer: (run: () => void) => void;
   readonly #electionTimeoutMs: number;
   readonly #requestTimeoutMs: number;
+  /** The expiries and checkpoints that this leader has proposed and not yet applied. */
   readonly #inFlight = new ProposalsInFlight();
   readonly #waiting = new Map<LeaseId, WaitingRenewals>();
   /** The term in which this member leads. */
@@ -211,6 +212,7 @@ export class LeaseExpiry {
     this.#confirm((isConfirmed) => (isConfirmed ? this.#waitForApply(done) : done(false)));
   }
 
+  /** Confirms that this member still leads in the same term, and can serve. */
   #confirm(done: (isConfirmed: boolean) => void): void {
     if (!this.canServe) return done(false);
     const term = this.#term;
@@ -285,6 +287,7 @@ export class LeaseExpiry {
   }
 
   #scheduleScan(): void {
+    // A "coarse" timer may fire late, which is harmless for a scan.
     this.#timer = this.#clock.after(scanIntervalMs, () => this.#scan(), "coarse");
   }
 
@@ -327,6 +330,7 @@ export class LeaseExpiry {
     this.#passBarrier();
   }
 
+  /** Once the barrier's index is applied, proposes again to clear the checkpoints that renewals still wait for. */
   #passBarrier(): void {
     const barrier = this.#barrier;
     if (barrier === undefined || this.#log.applied().index < barrier.index) return;

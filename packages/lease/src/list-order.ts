@@ -14,6 +14,7 @@ export function* listInOrder(leases: ReadonlyMap<unknown, Lease>, stepMoves: num
     deadlines[one] === deadlines[other]
       ? (ids[one] as LeaseId) < (ids[other] as LeaseId)
       : (deadlines[one] as number) < (deadlines[other] as number);
+  // Each pass merges runs of positions in `ids` from this array into `to`, and then the two swap roles.
   let from = new Uint32Array(count).map((_, index) => index);
   let to = new Uint32Array(count);
   let moves = 0;

@@ -5,6 +5,7 @@
 export class PausableClock {
   #gapMaxMs: number;
   #lastCallMs = Number.POSITIVE_INFINITY;
+  /** The total time of all pauses and suspensions so far. */
   #skippedMs = 0;
   #isSuspended = false;
 

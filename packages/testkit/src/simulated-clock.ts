@@ -9,9 +9,11 @@ type PendingTimer = { dueMs: number; order: number; run: () => void; isCancelled
 export class SimulatedClock implements Clock {
   #nowMs = 0;
   #wallMs: number;
+  /** The sequence number of the next timer, which breaks ties between equal due times. */
   #order = 0;
   /** A binary min-heap. A cancelled timer is removed only when it reaches the top. */
   readonly #timers: PendingTimer[] = [];
+  /** The number of cancelled timers that are still in the heap. */
   #cancelled = 0;
 
   /** @param options `wallMs` is what the wall clock shows at first; default 2026-01-01. */

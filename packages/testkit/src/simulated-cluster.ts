@@ -188,6 +188,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     const machine = this.machine(member);
     const process = this.#processes.get(member);
     this.#end(machine, kind);
+    // Give the next process its own copy of the database files, as this kind of crash would leave them.
     machine.loseDatabase(kind, process?.databaseMark());
     machine.crashDisk(kind);
     this.#abandon(machine, process);
@@ -205,6 +206,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     if (progress !== undefined) this.machine(member).note(progress);
   }
 
+  /** Pauses the member's process, like SIGSTOP, until `wake`. */
   pause(member: MemberId): void {
     this.machine(member).life?.pause();
   }
@@ -309,6 +311,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     });
   }
 
+  /** Lets a crashed process close its real files, and then deletes those that the machine no longer uses. */
   #abandon(machine: SimulatedMachine, process: Process | undefined): void {
     machine.databaseDisk.abandon();
     process?.abandon().then(
@@ -317,6 +320,7 @@ export class SimulatedCluster<Process extends SimulatedProcess> {
     );
   }
 
+  /** Ends the machine's process and disconnects it. Connections to it are refused, unless it has lost power. */
   #end(machine: SimulatedMachine, by: "process" | "power" = "process"): void {
     machine.life?.end();
     machine.life = undefined;

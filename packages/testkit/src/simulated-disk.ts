@@ -39,6 +39,7 @@ export class SimulatedDisk implements Disk {
   readonly #options: SimulatedDiskOptions;
   readonly #clock: Clock;
   readonly #random: SimulatedRandom;
+  /** The tree of directories and files. */
   readonly #names = new DirectoryTree();
   #operations = 0;
   #writtenBytes = 0;
@@ -240,6 +241,7 @@ export class SimulatedDisk implements Disk {
       if (error instanceof PowerLoss) return;
       failure = error instanceof Error ? error : withCode("testkit/io-failed", new Error(String(error)));
     }
+    // The sync covers only the changes that were made before it began.
     const covered = node.changes;
     const { failedSyncs } = node;
     const complete = (): void => {
@@ -277,6 +279,7 @@ export class SimulatedDisk implements Disk {
     if (this.#isPoweredOff) throw new PowerLoss("no power");
   }
 
+  /** Throws ENOSPC if growing the file to `end` bytes would exceed the disk's capacity. */
   #reserve(node: FileNode, end: number, path: string): void {
     const { capacityBytes } = this.#options;
     if (capacityBytes === undefined || end <= node.size) return;

@@ -20,6 +20,7 @@ export class SimulatedIncarnation {
   onUncaught: (error: unknown) => boolean = () => false;
   readonly #base: Clock;
   #faults: ClockFaults;
+  /** The functions that were queued during a pause. Undefined while the process is not paused. */
   #waiting: (() => void)[] | undefined;
   #hasEnded = false;
 

@@ -25,6 +25,7 @@ const connectionTimeoutMs = 7000;
 const packetBytes = 1500;
 const backlogBytes = 256 * 1024;
 
+/** `dueMs` is the arrival time without losses, and `stallMs` the time that lost transmissions add to it. */
 type Frame = Readonly<{ bytes: number; dueMs: number; stallMs: number; arrive: () => void }>;
 type Channel = { frames: Frame[]; bytes: number; timer: Timer | undefined };
 type Ports = Readonly<{ clock: Clock; random: SimulatedRandom; timedOut: () => void }>;
@@ -40,6 +41,7 @@ export class SimulatedLink {
     urgent: { frames: [], bytes: 0, timer: undefined },
   };
   #fault: LinkFault = {};
+  /** When the current fault was set. */
   #sinceMs = 0;
   #hasTimedOut = false;
 
@@ -58,6 +60,7 @@ export class SimulatedLink {
     this.#sinceMs = this.#ports.clock.monotonicMs();
   }
 
+  /** Whether the current fault keeps a frame of this size from passing. */
   blocks(bytes: number): boolean {
     const { isCut = false, frameBytesMax = Number.POSITIVE_INFINITY } = this.#current();
     return isCut || bytes > frameBytesMax;
@@ -70,6 +73,7 @@ export class SimulatedLink {
     );
   }
 
+  /** The connection that a frame takes. A "separate" frame always takes the second, urgent one. */
   channelOf(urgency: MessageUrgency | "separate"): MessageUrgency {
     if (urgency === "separate") return "urgent";
     return this.#fault.hasUrgentLane === true || this.#channels.ordered.bytes > backlogBytes ? urgency : "ordered";
@@ -95,6 +99,7 @@ export class SimulatedLink {
     }
   }
 
+  /** The fault that applies now, which is none during the healthy periods of a flapping link. */
   #current(): LinkFault {
     const { flap } = this.#fault;
     if (flap === undefined) return this.#fault;
@@ -124,6 +129,7 @@ export class SimulatedLink {
     channel.timer = clock.after(first.dueMs - clock.monotonicMs(), () => this.#attempt(channel, first, 0));
   }
 
+  /** Delivers or retransmits the channel's first frame, which has been held up for `stalledMs` so far. */
   #attempt(channel: Channel, frame: Frame, stalledMs: number): void {
     const { clock } = this.#ports;
     const nextMs = Math.min(2 * stalledMs + retransmitMs, connectionTimeoutMs);

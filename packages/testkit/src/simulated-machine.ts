@@ -32,9 +32,11 @@ export class SimulatedMachine {
   readonly #root: string;
   readonly #onPowerLoss: () => void;
   readonly #ports: { clock: Clock };
+  /** Counts the directories created so far, to give each a new name. */
   #directories = 0;
   #abandonedDirectories: string[] = [];
   #copies: DatabaseCopy[] = [];
+  /** The highest log index that the database has reported as durable. */
   #durable = 0;
 
   constructor(

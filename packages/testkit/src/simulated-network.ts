@@ -54,7 +54,9 @@ export class SimulatedNetwork {
   readonly #clock: Clock;
   readonly #random: SimulatedRandom;
   readonly #endpoints = new Map<MemberId, Endpoint>();
+  /** The side of the current partition that each member is on. Unlisted members are in group 0. */
   readonly #groups = new Map<MemberId, number>();
+  /** The directions that are cut, each as "from>to". */
   readonly #cut = new Set<string>();
   readonly #closedPorts = new Set<MemberId>();
   readonly #links = new Map<MemberId, Map<MemberId, SimulatedLink>>();

@@ -8,16 +8,20 @@ export interface SnapshotRoute {
   breaks(): boolean;
   /** Runs a function after the network delay of a chunk of this size. */
   afterTransit(run: () => void, bytes?: number): void;
+  /** Runs a function in the sending process. */
   atSender(run: () => void): void;
   /** The process that listens at the other end now, or undefined when there is none. */
   receiver(): SnapshotRecipient | undefined;
+  /** Counts a completed transfer. */
   delivered(): void;
 }
 
 /** One run of the receiving process. Chunks that were sent to it never reach the process after a restart. */
 export interface SnapshotRecipient {
   isGone(): boolean;
+  /** Runs a function in the receiving process. */
   run(run: () => void): void;
+  /** Offers the snapshot to the receiver. @returns undefined if it declines. */
   begin(header: Uint8Array, sizeBytes: number): SnapshotSink | undefined;
 }
 

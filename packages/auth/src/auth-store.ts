@@ -358,6 +358,7 @@ export class AuthStore {
     return [...records, this.#status()];
   }
 
+  /** The record that says whether auth is enabled, and holds the auth revision. */
   #status(): AuthRecord {
     return { kind: "status", isEnabled: this.#isEnabled, revision: this.#revision };
   }

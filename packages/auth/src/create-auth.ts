@@ -63,6 +63,7 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
     if (!isMatch || isAmbiguous || store.user(user)?.passwordHash !== compared)
       throw new AuthError({ code: "auth/login-failed" });
     const nonce = makeNonce(random) + makeNonce(random);
+    // `index` is the log index that a simple token ends with. There is no log here, so it is 0.
     return store.login({ user, revision: store.revision, nonce, index: 0 as LogIndex });
   }
 

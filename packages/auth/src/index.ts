@@ -3,6 +3,7 @@ export { AuthError, type AuthFault } from "./auth-error.js";
 export { AuthSpans } from "./auth-spans.js";
 export { AuthStore } from "./auth-store.js";
 export { createAuth } from "./create-auth.js";
+// The result of a permission check: allowed, or refused with the reason.
 export type { Decision } from "./decision.js";
 export type { JwtKeyFiles } from "./jwt-keys.js";
 export { JwtTokens, type JwtTokensOptions } from "./jwt-tokens.js";

@@ -12,8 +12,7 @@ export type JwtTokensOptions = Readonly<{
   ttlMs?: number;
   /**
    * The size of the cache of verified tokens. Verifying a signature takes about a hundred times the CPU time that a
-   * whole
-   * request should. Default 10_000.
+   * whole request should. Default 10_000.
    */
   rememberedMax?: number;
 }>;
@@ -27,6 +26,7 @@ type Verified = Readonly<{ identity: Identity; expiresAtSeconds: number }>;
  * them.
  */
 export class JwtTokens implements TokenProvider {
+  /** Other members need not apply a login, because they can verify its token by themselves. */
   readonly isReplicated = false;
   readonly #options: Required<JwtTokensOptions>;
   readonly #clock: Pick<Clock, "wallMs">;

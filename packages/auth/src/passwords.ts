@@ -99,6 +99,9 @@ export class Passwords {
     }
   }
 
+  /**
+   * Dequeues the next operation, and moves its client to the end of the round. @returns the function that starts it.
+   */
   #takeNext(): (() => void) | undefined {
     const [first] = this.#waiting;
     if (first === undefined) return undefined;

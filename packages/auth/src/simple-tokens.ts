@@ -25,6 +25,7 @@ type Token = { identity: Identity; expiresAtMs: number };
  * revision.
  */
 export class SimpleTokens implements TokenProvider {
+  /** Every member must apply each login, because it recognizes only the tokens in its own memory. */
   readonly isReplicated = true;
   readonly #options: SimpleTokensOptions;
   /** The caller's own object, from which `tokensMax` is read at each login, so that the caller can change it. */

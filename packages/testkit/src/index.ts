@@ -7,8 +7,8 @@ export type { History, HistoryFault } from "./linearizability/history.js";
 export { runReadmeExample } from "./run-readme-example.js";
 export { runScripts, type ScriptRunner } from "./run-scripts.js";
 export { SimulatedClock } from "./simulated-clock.js";
+// A `MemberWorld` holds the simulated ports, such as the clock, disk and network, of one member's process.
 export {
-  // The simulated ports, such as the clock, the disk and the network, that a member's process is given.
   type MemberWorld,
   SimulatedCluster,
   type SimulatedClusterOptions,
@@ -18,5 +18,6 @@ export { type DiskOperation, SimulatedDisk, type SimulatedDiskOptions } from "./
 export type { ClockFaults } from "./simulated-incarnation.js";
 export type { LinkFault } from "./simulated-link.js";
 export { SimulatedMachine } from "./simulated-machine.js";
+// An `ArrivalGate` delivers an event to a member, or queues it while the member is paused.
 export { type ArrivalGate, type NetworkFaults, SimulatedNetwork } from "./simulated-network.js";
 export { SimulatedRandom } from "./simulated-random.js";

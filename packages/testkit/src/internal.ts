@@ -1,6 +1,7 @@
 // Exports for the other packages of this repository. They can change in any release.
+
+// A `Guard` is a comparison in a transaction (etcd's `Compare`).
 export type {
-  // A comparison in a transaction (etcd's `Compare`).
   Guard,
   HistoryRevision,
   KeyEvent,

@@ -67,6 +67,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   #snapshots: SnapshotTranslator | undefined;
   #receiver: PeerReceiver | undefined;
   #peers: readonly PeerAddress[] = [];
+  /** The member has caught up and is ready to serve clients. */
   #isReady = false;
 
   constructor(dependencies: MixedNetworkDependencies, RafthttpClass: typeof Rafthttp, ports: PeerNetworkPorts) {
@@ -115,8 +116,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   /**
    * The version that this member advertises to etcd. A version above the cluster's would let etcd raise the cluster
    * version, and a lower one makes etcd 3.5 lower it. A member that replays its log passes through former versions, so
-   * it
-   * follows its peers.
+   * it follows its peers.
    */
   advertisedEtcdVersion(): string {
     const { state, options } = this.#dependencies;
@@ -199,6 +199,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
     this.#nativeNetwork.suspect(member);
   }
 
+  /** Whether a silent Quorate peer responds to a few bytes on a new connection. */
   async passesSmallPackets(member: MemberId, timeoutMs: number): Promise<boolean> {
     return this.#nativeNetwork.passesSmallPackets(member, timeoutMs);
   }

@@ -25,6 +25,7 @@ export class RaftExchange implements DirectRoute {
   readonly #dependencies: Dependencies;
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
   readonly #contexts: ReadContexts;
+  /** The part of the member that runs Raft and receives the messages. Undefined while the member starts. */
   #core: DirectReceiver | undefined;
   #lastErrorLogMs = Number.NEGATIVE_INFINITY;
 
@@ -52,6 +53,8 @@ export class RaftExchange implements DirectRoute {
       this.#logWithheldMessage(envelope.to, error);
       return true; // Report it as sent, since another attempt would fail in the same way.
     }
+    // With `needsLink`, a proposal is refused unless the peer is known to be reachable, so that it is kept and not
+    // lost.
     return this.#dependencies.rafthttp.send(envelope.to, bytes, { needsLink: envelope.message.kind === "propose" });
   }
 

@@ -36,6 +36,7 @@ export class ReadContexts implements ReadContextMapper {
     return this.#heartbeatCount;
   }
 
+  /** The context for the response to a heartbeat. `read` is the number that `remember` has returned. */
   echo(read: number): Uint8Array | undefined {
     return this.#remembered.get(read);
   }

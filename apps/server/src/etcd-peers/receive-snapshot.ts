@@ -15,9 +15,8 @@ const checkEveryBytes = 8_388_608;
 
 /**
  * Converts a snapshot from an etcd leader into Quorate's database format, and gives it to the core (which runs Raft)
- * like
- * one from a Quorate leader. etcd keeps its log until it has the response, so the response waits for the conversion.
- * The transport admits one upload at a time.
+ * like one from a Quorate leader. etcd keeps its log until it has the response, so the response waits for the
+ * conversion. The transport admits one upload at a time.
  */
 export async function receiveSnapshot(
   peers: EtcdPeers,

@@ -104,6 +104,7 @@ async function promote(body: Uint8Array, token: string | undefined, send: Send):
       throw new Error(`${promotionRejectedPrefix}server/promote-at-leader`);
     }
   }
+  // IDs have 64 bits, which `JSON.parse` would round unless they are strings.
   const quoted = requireOk(response).text.replace(/([{,]"id":)(\d+)/g, '$1"$2"');
   const listed: readonly (Partial<Member> & { id: string })[] = JSON.parse(quoted);
   const members = listed.map(({ id, name, peerURLs, clientURLs, isLearner }) =>

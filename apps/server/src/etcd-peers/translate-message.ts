@@ -61,6 +61,7 @@ export function messageToEtcd({ from, to, message }: Envelope, contexts: ReadCon
     case "pre-vote-response":
       return { ...common, type: Type.MsgPreVoteResp, reject: !message.isGranted };
     case "heartbeat": {
+      // `read` is the number by which a leader matches heartbeat responses to ReadIndex requests.
       const context = message.read === undefined ? undefined : readToEtcd(message.read);
       return { ...common, type: Type.MsgHeartbeat, commit: BigInt(message.commit), context };
     }

@@ -73,7 +73,8 @@ export function openFeatures(
   const { originCheck, corruptionCheck } = maintenance;
   kernel.memberConditions.include(() => {
     // The generation, a hash of the cluster's first request, tells apart clusters with the same IDs. It is not reported
-    // for a cluster that has had a member which records none, such as etcd (`isMixed`).
+    // for a cluster that has had a member which records none, such as etcd (`isMixed`). `claim` is this member's
+    // statement of where its data came from.
     const { generation = "", isMixed } = originCheck.history().claim;
     return { store: { generation: isMixed === true ? "" : generation } };
   });

@@ -61,6 +61,7 @@ export class CallMetrics {
   onCallStart(call: CallInfo): void {
     const type = call.kind === "unary" ? "unary" : "stream";
     const clientVersion = call.metadata.get("client-api-version") ?? "unknown";
+    // A cell is the series of a metric for one combination of label values.
     let cell = this.#calls[type].get(clientVersion);
     if (cell === undefined) {
       const hasOwnLabel = this.#calls.unary.size + this.#calls.stream.size < versionsMax;

@@ -36,6 +36,7 @@ export const isBeforeElection = (term: number): boolean => term <= 1;
 
 // Before the member runs.
 
+/** What a start has found in the WAL. */
 export type LogShape = Readonly<{
   hasHardState: boolean;
   /** The snapshot record of the log, if it has one. */
@@ -204,6 +205,7 @@ export function initialState(
   };
 }
 
+/** Returns the state after an event, and the marker files that the caller must write. */
 export function step(state: OriginState, event: OriginEvent): Transition {
   switch (event.kind) {
     case "applied":
@@ -263,6 +265,7 @@ function findGeneration(state: OriginState, position: LogPosition): Transition {
   if (!lacksGeneration(state) || state.isStopped) return { state, writes: [] };
   const { log, applied } = position;
   const dropped = (log.firstIndex - 1) as LogIndex;
+  // A member that has joined a restored cluster has the record from a peer, and has not seen the log's beginning.
   const isInherited = state.record !== undefined && state.record.restoredIndex === undefined;
   const hasFirstRequest =
     !isInherited && (dropped <= state.searchedIndex || isBeforeElection(log.term(dropped) ?? Infinity));

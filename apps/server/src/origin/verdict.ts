@@ -92,6 +92,7 @@ function isSecondStore(own: Callee, { to, isSameCluster, claim: theirs }: Call):
  * applied all removals that this one has.
  */
 function isOtherBranch(own: Callee, { from, claim: theirs }: Call): boolean {
+  // `started` lists the members that the caller knows to have run, and `known` all its current and removed members.
   const started = theirs?.started ?? [];
   if (started.includes(from.toString(16)) && own.removed.some((id) => started.includes(id))) return true;
   if (own.isFromEtcd && !own.isRecovered) return false;
@@ -106,6 +107,7 @@ function isOtherBranch(own: Callee, { from, claim: theirs }: Call): boolean {
  * not believed.
  */
 export function believesRemoval(self: bigint, own: OriginStatement, peer: bigint): boolean {
+  // `unstarted` lists the members that have not run yet. It is absent while this member replays its log.
   if (own.unstarted === undefined) return false; // The peer will report it again after this member's replay.
   return own.unstarted.includes(self.toString(16)) || !own.unstarted.includes(peer.toString(16));
 }

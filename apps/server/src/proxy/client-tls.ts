@@ -25,6 +25,7 @@ export function memberTls(flags: Flags, clock: Clock): MemberTls | undefined {
   const insecureSkipVerify = flags["insecure-skip-tls-verify"];
   if (cert === "" && key === "" && cacert === "" && !insecureSkipVerify) return undefined;
   if ((cert === "") !== (key === "")) throw new StartupError("--cert and --key are needed together");
+  // `reload` reads the files again for later connections, so that renewed certificates need no restart.
   const reload = reloading(
     () => readMemberFiles(flags),
     () => clock.monotonicMs(),

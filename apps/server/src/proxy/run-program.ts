@@ -59,6 +59,7 @@ function exitWithError(message: string, { world }: ProgramPorts): void {
   world.exit(1);
 }
 
+/** Tells the init system that the program is ready, and stops the program on a signal. */
 function supervise(program: RunningProgram, { world, clock }: ProgramPorts): void {
   const { logger } = program;
   let isStopping = false;

@@ -10,6 +10,7 @@ export type ProgramPorts = Readonly<{
   world: ProcessContext;
   clock: Clock;
   random: Random;
+  /** Sleeps for the duration of a profile that `--enable-pprof` serves. */
   wait: Wait;
   process: ProcessInfo;
   hostname: string;

@@ -35,6 +35,7 @@ export async function startGateway(flags: Flags, ports: ProgramPorts): Promise<R
   await rejectSelfAsEndpoint(routes, listen, ports);
   if ((flags.cert === "") !== (flags.key === "")) throw new StartupError("--cert and --key are needed together");
   const files = { certFile: flags.cert, keyFile: flags.key, trustedCaFile: "" };
+  // The client certificate for health probes. Its files are read again later, so that a renewal needs no restart.
   const certificate = reloading(
     () => orStartupError(() => readTlsFiles(loadTlsFiles(files, readRereadable))),
     () => ports.clock.monotonicMs(),

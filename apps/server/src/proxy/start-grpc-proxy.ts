@@ -76,6 +76,7 @@ class GrpcProxy implements RunningProgram {
   readonly #tls: MemberTls | undefined;
   readonly #ports: ProgramPorts;
   readonly #metrics: Metrics;
+  /** With `borrowsMessages`, a request is a view of a shared read buffer, which a handler must copy to keep it. */
   readonly #services = new GrpcServices({ borrowsMessages: true });
   readonly #registry: ProxyRegistry;
   readonly #certificates: CertificateInventory;
@@ -174,6 +175,7 @@ class GrpcProxy implements RunningProgram {
 
   #registerMetrics(ranges: RangeCalls, watches: WatchService): void {
     const { etcd } = this.#metrics;
+    // `count` updates the metrics of gRPC calls. `events` is the number of coalesced events at the previous scrape.
     const count = countCalls(this.#metrics, this.#services);
     let events = 0;
     this.#metrics.onCollect(() => {

@@ -63,6 +63,7 @@ export class ClientSnapshot {
     this.#digest.update(value);
     this.#remaining -= value.length;
     this.#bytesSinceYield += value.length;
+    // `giveAway` lets the chunk's buffer be freed as soon as it has been sent.
     return { message: this.#encode(giveAway(value)), isLast: false };
   }
 

@@ -30,6 +30,7 @@ export class OrphanedAlarms {
   readonly #ports: Readonly<{ clock: Clock; logger: Logger }>;
   /** IDs that alarms in restored or imported data name. Undefined until the log has been applied. */
   #inherited: Set<bigint> | undefined;
+  /** The alarms whose disarming was last proposed, as one string, and when that was. */
   #proposed = { alarms: "", atMs: 0 };
 
   constructor(dependencies: OrphanedAlarmsDependencies, ports: Readonly<{ clock: Clock; logger: Logger }>) {

@@ -36,7 +36,10 @@ export class SnapshotCopies {
     return this.#pendingFiles > waitingMax;
   }
 
-  /** @throws the signal's reason, and what the store throws. */
+  /**
+   * Opens a copy of the database. `client` describes the caller for reports on slow clients. @throws the signal's
+   * reason, and what the store throws.
+   */
   async open(format: SnapshotFormat, signal: AbortSignal, client?: string): Promise<StoreCopy> {
     if (format === "etcd" && this.#freeStreams > 0) return this.#stream(signal, client);
     const { mvcc } = this.#dependencies.state;

@@ -127,6 +127,7 @@ export class ActiveMigration implements MigrationWork {
     this.#dependencies.proposals.proposeInternal(EntryField.alarm, AlarmRequest.encode({ action: AlarmAction.GET }));
   }
 
+  /** Serves `migration status`. `serial` identifies the request at this member. */
   status(serial: number, comparesHashes: boolean): void {
     this.#run(this.#status(serial, comparesHashes));
   }
@@ -147,6 +148,7 @@ export class ActiveMigration implements MigrationWork {
       }
       case "propose": {
         if (fieldOf(message.entry) === EntryField.authStatus) return this.#run(this.#authStatus(message.serial));
+        // The result is either the entry to propose, possibly rewritten, or the error with which to reject the request.
         const screened = screenEntry(state, message.entry, this.#entryExaminer.alarmOrder);
         if ("entry" in screened) return { ...message, entry: screened.entry };
         requests.fail(message.serial, screened.errorDetail);

@@ -9,6 +9,7 @@ export type AlarmOrder = Readonly<{
   isCorruptOverridden: boolean;
 }>;
 
+/** `isFull` stands for the NOSPACE alarm, and `isCorrupt` for CORRUPT. */
 type ActiveAlarms = Readonly<{ isFull: boolean; isCorrupt: boolean }>;
 
 /**

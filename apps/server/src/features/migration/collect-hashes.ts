@@ -8,6 +8,7 @@ import { type HistoryHash, ownHash, type PeerHash, peerHashes } from "../../core
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 
+/** This member's and its peers' hashes of the history up to `revision`. */
 export type Hashes = Readonly<{
   revision: Revision;
   own: HistoryHash;

@@ -35,6 +35,7 @@ export class DivergenceCheck {
   #compacted: Revision | undefined;
   #isComparingRecorded = false;
   #isAskingLeader = false;
+  /** The running `compareAll`, which concurrent callers share. */
   #scanning: Promise<Comparison> | undefined;
   /** For each caller of the running `compareAll`, a function that says whether it still waits. */
   readonly #callers = new Set<() => boolean>();

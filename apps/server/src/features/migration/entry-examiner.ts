@@ -22,9 +22,8 @@ const v2KeysMax = 100_000;
 /**
  * etcd releases apply a few entries differently, and the members of a cluster that migrates from etcd must all agree.
  * This class examines each committed entry before it is applied, and returns overrides (a ruling) that make apply
- * behave
- * as the etcd members' release does. If the release is unknown, or the members' releases disagree, the entry is applied
- * as by 3.7.1, and the comparison of hashes shows whether any data differs.
+ * behave as the etcd members' release does. If the release is unknown, or the members' releases disagree, the entry is
+ * applied as by 3.7.1, and the comparison of hashes shows whether any data differs.
  *
  * Such an entry is recorded as unreplayable: a member that joins later must get a snapshot instead of it.
  */
@@ -78,6 +77,7 @@ export class EntryExaminer {
     const read = readEntry(data);
     if (read === undefined) return this.#skip(index);
     const ruling = this.#examineRequest(read.request, index);
+    // `normalized` is set if the entry had to be rewritten into a form that this member can apply.
     if (read.normalized === undefined) return ruling;
     // A member that is not migrating could not apply the entry.
     this.#state.compatibility.recordUnreplayable(index);
@@ -100,6 +100,7 @@ export class EntryExaminer {
       !(checksPermissions && difference === etcdDifference.noSpacePermission);
     if (found.difference === etcdDifference.rootRevoke && usesOlderBehavior(found.difference))
       return { rejection: found.errorDetail };
+    // `waived` lists the checks that the older release does not make, and that apply must therefore skip.
     return { waived: findWaivedChecks(state, request, { ...alarmOrder, usesOlderBehavior }) };
   }
 

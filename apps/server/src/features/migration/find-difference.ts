@@ -129,6 +129,7 @@ function findTxnDifference(context: RequestContext, txn: TxnRequest): FoundDiffe
   if (!context.usesOlderBehavior(etcdDifference.txnRevision)) return undefined;
   if (findRangeRevisionError(state, [...txn.success, ...txn.failure]) === undefined) return undefined;
   const plan = planOf(state, txn);
+  // The error of a range in the branch that the transaction takes, if that branch also writes.
   const taken = hasWrite(plan) ? findRangeRevisionError(state, plan.succeeded ? txn.success : txn.failure) : undefined;
   return differenceIfOlder(context, etcdDifference.txnRevision, taken);
 }
@@ -195,6 +196,7 @@ export function findRangeRevisionError(
   return undefined;
 }
 
+/** The difference if a request is denied during an alarm, in which the older releases check no permissions. */
 function uncheckedDuringAlarm(
   context: RequestContext,
   errorDetail: ErrorDetail | undefined,
@@ -204,6 +206,7 @@ function uncheckedDuringAlarm(
     : undefined;
 }
 
+/** The difference if one of two alarms has been cleared, after which the older releases ignore the other too. */
 function afterClearedAlarm(context: RequestContext, errorDetail: ErrorDetail): FoundDifference | undefined {
   return context.isAlarmHalfCleared ? differenceIfOlder(context, etcdDifference.clearedAlarm, errorDetail) : undefined;
 }
@@ -222,6 +225,7 @@ const hasAlarm = (state: MemberState): boolean => hasNoSpaceAlarm(state) || stat
 
 const hasOnlyNestedPuts = (txn: TxnRequest): boolean => txnCost(mapOperations(txn, withoutNested)) === 0;
 
+/** The branches and operations that the transaction would execute in the present state. */
 function planOf({ mvcc }: MemberState, txn: TxnRequest): TxnPlan {
   const snapshot = mvcc.openSnapshot();
   try {

@@ -11,6 +11,7 @@ type Dependencies = Pick<MigrationDependencies, "state" | "requests" | "headers"
     /** Waits until every entry that is committed now is applied. @returns the error if the ReadIndex fails. */
     catchUp(): Promise<ErrorDetail | undefined>;
     describeMembers(comparison: Comparison): Promise<readonly MigrationMember[]>;
+    /** Compares the hashes of all members' data. */
     compareAll(isCallerWaiting: () => boolean): Promise<Comparison>;
   }>;
 

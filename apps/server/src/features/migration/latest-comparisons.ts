@@ -18,6 +18,7 @@ export class LatestComparisons {
   readonly #otherMembers: Readonly<{ ids: readonly MemberId[] }>;
   readonly #startedMs: number;
 
+  /** @param startedMs this member's start, on the wall clock. */
   constructor(otherMembers: Readonly<{ ids: readonly MemberId[] }>, startedMs: number) {
     this.#otherMembers = otherMembers;
     this.#startedMs = startedMs;

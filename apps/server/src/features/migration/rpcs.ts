@@ -4,7 +4,8 @@ import type { Rpcs } from "../../core/contract/rpc.js";
 const service = "/quoratepb.Migration/";
 
 export const migrationRpcs = {
-  // Hashing a large database takes longer than the request timeout.
+  // Hashing a large database takes longer than the request timeout. With `isAbandonable`, the handler learns when the
+  // caller has gone.
   status: {
     path: `${service}Status`,
     request: MigrationStatusRequest,

@@ -42,6 +42,7 @@ export function screenEntry(
   if (errorDetail !== undefined) return { errorDetail };
   const { header } = request;
   const isCurrent = header !== undefined && header.authRevision >= auth.revision;
+  // An auth revision that is never outdated makes all releases apply the entry alike, even after an auth change.
   const ignoresAuthRevision = isCurrent && dependsOnAuthRevision(state, request);
   const adjusted = ignoresAuthRevision
     ? { ...request, header: { ...header, authRevision: BigInt(neverOutdatedAuthRevision) } }

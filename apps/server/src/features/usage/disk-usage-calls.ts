@@ -26,6 +26,7 @@ export class DiskUsageCalls implements RequestOwner {
     this.#kernel = kernel;
   }
 
+  /** Starts a call. `serial` identifies the request at this member. */
   open(serial: number, request: DiskUsageRequest, trace?: SpanContext): void {
     const { requests } = this.#kernel;
     const { prefix, depth, limit, largestKeys } = request;

@@ -7,8 +7,9 @@ export type DominantClient = Readonly<{
   key: string;
   /** The client's totals for the last minute. */
   counts: LoadCounts;
-  /** Its share of all client work between its first and last busy second. The next two fields are their ages. */
+  /** Its share of all client work between its first and last busy second. */
   share: number;
+  /** How long ago its first busy second was. `agoSeconds` is the same for its last one. */
   firstAgoSeconds: number;
   agoSeconds: number;
   /** The key prefix that took most of its time, if there is one. */
@@ -36,6 +37,7 @@ export function findDominantClients(seconds: readonly Second[]): DominantClient[
   const busy = seconds.filter(({ period }) => workMsOf(period.total) >= busyMs);
   if (busy.length === 0) return [];
   const { clients } = sumOfPeriods(seconds.map(({ period }) => period));
+  // Maps the key of a client that had not yet identified itself to the key that it had afterwards.
   const owners = resolvePartialIdentities(clients);
   const activeSeconds = busy.flatMap((second) =>
     [...mergeByResolvedIdentity(second.period.clients, owners)]

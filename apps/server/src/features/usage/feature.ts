@@ -38,6 +38,7 @@ export function openUsage(kernel: Kernel): Feature<keyof typeof usageRpcs> & Usa
   // A flow is the requests of one user on one connection. The meter attributes load to clients through their flows.
   const meter = new LoadMeter(kernel.flows);
   const history = new LoadHistory(kernel.ports.clock, () => meter.take());
+  // Serves `Top`, the report on the heaviest clients and key prefixes.
   const top = new TopReports(kernel, history);
   const load = new LoadFindings(kernel, history);
   kernel.flows.observer = meter;

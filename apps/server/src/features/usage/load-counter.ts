@@ -38,6 +38,7 @@ export class LoadCounter {
   #timeMs = 1;
   #random = 1;
 
+  /** The row of the flow's client in the current period. A row of an earlier period is closed, and is replaced. */
   clientOf(flow: Flow): Row {
     const row = flow.usage as Row | undefined;
     return row !== undefined && !row.isClosed ? row : this.#openClient(flow, row);

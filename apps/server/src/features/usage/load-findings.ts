@@ -29,6 +29,7 @@ export class LoadFindings {
     );
   }
 
+  /** The findings of this member and of each peer that has responded to the diagnosis with its status (condition). */
   async find(conditions: readonly MemberCondition[]): Promise<Finding[]> {
     const { state, otherMembers } = this.#kernel;
     const members = conditions

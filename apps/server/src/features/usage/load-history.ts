@@ -13,6 +13,7 @@ export class LoadHistory {
   readonly #startMs: number;
   /** The periods, keyed by their first second. Idle periods are left out. */
   readonly #periods = new Map<number, LoadPeriod>();
+  /** The current second. */
   #second = 0;
   /** Periods before this second have been merged into steps. */
   #mergedUntil = 0;
@@ -39,7 +40,7 @@ export class LoadHistory {
     if (period.clients.size > 0) this.#merge(this.#second, period);
   }
 
-  /** The load in at least the given window, and the time that this covers. */
+  /** The load in at least the `seconds` that ended `agoSeconds` ago, and the time that this covers. */
   window(
     { seconds, agoSeconds }: { seconds: number; agoSeconds: number },
     prefixesMax: number,

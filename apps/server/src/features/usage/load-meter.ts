@@ -11,17 +11,18 @@ import { getOrCreateCounts, LoadTable, type Row } from "./load-table.js";
 
 /**
  * The most time that a client is charged for one uninterrupted piece of work. Only a write over a key range
- * legitimately
- * takes longer. Any other long piece means that the process or its disk stalled, which is not the client's fault.
+ * legitimately takes longer. Any other long piece means that the process or its disk stalled, which is not the client's
+ * fault.
  */
 const stepMsMax = 80;
 const uncountedWatchersMax = 4096;
 
 type Call = ToCore & Readonly<{ caller: Caller; serial: number }>;
+/** The open watchers, counted by client and by prefix. `uncounted` lists those whose sent bytes are not counted yet. */
 type OpenWatchers = {
   readonly clients: LoadTable;
   readonly prefixes: LoadTable;
-  count: number /** Those with events that have not been counted yet. */;
+  count: number;
   readonly uncounted: CountedWatcher[];
 };
 
@@ -104,6 +105,7 @@ export class LoadMeter implements FlowObserver {
     this.#counter.add(this.#flows.of(call.caller), call, 0, 0, bytes, 0);
   }
 
+  /** Charges a piece of scheduled work, which took `ms`, to its client. */
   readonly onWork = ({ flow, request }: WorkAccount, ms: number): void => {
     if (flow === this.#flows.internal) return;
     const isWrite = request?.kind === "propose";
@@ -181,6 +183,7 @@ class CountedWatcher implements WatcherObserver {
     if (!isListed && this.#open.uncounted.push(this) >= uncountedWatchersMax) flushWatcherBytes(this.#open);
   }
 
+  /** Adds the bytes that were sent since the last call to the load of the watcher's client and prefix. */
   count(): void {
     this.#counter.add(this.#flow, this.#prefix.key, 0, 0, this.#sentBytes, 0);
     this.#sentBytes = 0;

@@ -99,6 +99,7 @@ export class LoadTable {
   readonly #rows = new Map<string, Row>();
   readonly #rowsMax: number;
   readonly #parentOf: ParentOf | undefined;
+  /** The sum of the dropped rows that no parent has taken over. */
   #dropped = zeroCounts();
   #errorBound = 0;
 

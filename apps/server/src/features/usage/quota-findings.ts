@@ -63,6 +63,7 @@ export class QuotaFindings {
     this.#stopped.abort();
   }
 
+  /** The last scan, unless the size of the data has changed too much since. */
   #reusable(): ScanResult | undefined {
     const before = this.#last?.dataBytes ?? 0;
     return Math.abs(this.#kernel.state.mvcc.uncompressedBytes() - before) <= driftMax * before ? this.#last : undefined;

@@ -22,6 +22,7 @@ export class ThreadLoad {
     this.#report = report;
   }
 
+  /** Counts a range that this thread has served in `ms` milliseconds. */
   readonly served = (range: Extract<ToCore, { kind: "range" }>, sentBytes: number, ms: number): void => {
     const { connection } = range.caller;
     if (connection === undefined) return;

@@ -118,6 +118,7 @@ function findUnverified(voter: MemberCondition): Finding[] {
 /** Why the cluster depends on one voter. The finding names the other voter, whose failure is usually the cause. */
 function findSinglePointOfFailure(voters: Members, record: WitnessRecord | undefined): Finding[] {
   const isNamed = ({ memberId }: MemberCondition): boolean => record?.memberIds.includes(memberId) !== false;
+  // The voter on which the cluster most depends comes first. `isNamed` says whether the newest record lists a voter.
   const rank = (one: MemberCondition): number => (one.witness?.alone ? 3 : !isNamed(one) ? 0 : isAbsent(one) ? 1 : 2);
   const [first, other] = voters.toSorted((a, b) => rank(b) - rank(a));
   if (first === undefined) return [];
@@ -154,6 +155,7 @@ function findBlockedVoter(voters: Members, record: WitnessRecord | undefined): F
   if (voter.integrity?.halted === true) return [];
   const { problem, obstacle, lastIndex, checkedAgeUs } = voter.witness;
   const name = `member ${peer.memberName}`;
+  // `loss` says what forcing the voter to continue would lose, and `alternative` is another way to end the wait.
   const wait = (reason: string, loss: string, alternative = ""): Finding[] =>
     findingAbout(
       voter,

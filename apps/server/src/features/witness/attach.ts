@@ -17,7 +17,10 @@ const callTimeoutMs = 5000;
 const probeTimeoutMs = 5 * callTimeoutMs;
 /** A healthy voter applies an entry within this time. */
 const applyGraceMs = 500;
-/** How long the response to an addition waits for the first check, and the pause before it repeats a failed one. */
+/**
+ * How long the response to an addition waits for the first check that the witness is usable, and the pause before it
+ * repeats a failed one.
+ */
 const firstCheck = { waitMs: 1500, pauseMs: 50 };
 const urlLengthMax = 1024;
 
@@ -76,6 +79,7 @@ export class WitnessMembership {
     });
   }
 
+  /** Proposes the change that `planning` yields. Once it is applied, `respond` produces the response's payload. */
   #change({ serial, trace }: RpcCall<unknown>, planning: Promise<Plan>, respond: () => Promise<Uint8Array>): void {
     const { requests, headers, changeMembers } = this.#kernel;
     let isWanted = true;

@@ -13,6 +13,7 @@ export function openWitnessFeature(
   kernel: AttachKernel & StatusKernel,
 ): Feature<keyof typeof witnessRpcs> & Readonly<{ status: WitnessStatus }> {
   const status = new WitnessStatus(kernel);
+  // Adds and removes the witness.
   const attach = new WitnessMembership(kernel, status);
   return {
     status,

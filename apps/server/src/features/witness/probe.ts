@@ -10,7 +10,9 @@ export type ProbeResult = Readonly<
   { outcomes: readonly Readonly<{ created: readonly string[]; content: string }>[] } | { error: string }
 >;
 
-/** It never rejects. @param author differs between the members. */
+/**
+ * Makes this member's attempts to create the objects. It never rejects. @param author text that identifies this member.
+ */
 export async function probe(client: WitnessClient, author: string): Promise<ProbeResult> {
   const race = async (name: string) => {
     const path = `${client.address.id}/${name}`;

@@ -55,6 +55,7 @@ export class WitnessStatus {
     return this.#assess([memberConditions.own(), ...checked]);
   }
 
+  /** The problems with the witness, judged from the members' status reports (conditions) alone. */
   findings(members: readonly MemberCondition[]): Finding[] {
     return this.#assess(members).findings;
   }

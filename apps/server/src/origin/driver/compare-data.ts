@@ -40,6 +40,7 @@ export async function compareData(peer: MemberId, dependencies: Dependencies): P
   const next = (revision + 1) as Revision;
   const theirs = await fetchPeerHash(peer, next, dependencies);
   if (theirs === "future") return "equal";
+  // The peer's applied index, by which it had reached revision `next`.
   const reached = theirs === "unknown" ? undefined : await fetchAppliedIndex(peer, dependencies);
   if (reached === undefined) return "unknown";
   if (!(await new Promise<boolean>((resolve) => progress.whenApplied(reached, catchUpTimeoutMs, resolve))))

@@ -92,6 +92,7 @@ export class OriginCheck implements OriginChecker {
   readonly #dependencies: OriginCheckDependencies;
   readonly #name: string;
   readonly #ports: OriginPorts;
+  /** Settles the promise of `whenVerified`. */
   readonly #outcome = Promise.withResolvers<void>();
   /** Members whose data differs, each with a sentence that says how. */
   readonly #differing = new Map<MemberId, string>();
@@ -185,6 +186,7 @@ export class OriginCheck implements OriginChecker {
     void this.#step({ kind: "applied", position: this.#position() });
   }
 
+  /** Whether the log may get a snapshot record at this entry without losing what shows the origin of the data. */
   mayRecordSnapshot(at: LogPosition["applied"]): boolean {
     this.applied();
     return mayRecordSnapshot(this.#state, at);
@@ -254,7 +256,10 @@ export class OriginCheck implements OriginChecker {
     return { log: this.#dependencies.log, applied: this.#dependencies.state.mvcc.applied };
   }
 
-  /** @returns a promise, if there are files to write. It resolves when that has ended, and never rejects. */
+  /**
+   * Passes an event to the state machine. @returns a promise, if there are files to write. It resolves when that has
+   * ended, and never rejects.
+   */
   #step(event: OriginEvent): Promise<void> | undefined {
     const { state, writes } = step(this.#state, event);
     this.#state = state;
@@ -275,6 +280,7 @@ export class OriginCheck implements OriginChecker {
     void this.#step({ kind: "saved" });
   }
 
+  /** Compares the data with each unverified peer, and schedules another round while any remains. */
   async #compareRound(): Promise<void> {
     const isStarting = !isVerified(this.#state.record);
     if (!this.#hasQuorum() || !isStarting) await Promise.all(this.#unverified().map((peer) => this.#compare(peer)));

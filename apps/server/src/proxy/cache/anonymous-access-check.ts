@@ -8,6 +8,7 @@ export type AnonymousRead = () => Promise<bigint | undefined>;
  */
 export class AnonymousAccessCheck {
   readonly #read: AnonymousRead;
+  /** The read in flight, and the one that follows it, which the callers that arrive meanwhile share. */
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<bigint | undefined> | undefined;
 

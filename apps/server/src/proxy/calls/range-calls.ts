@@ -82,6 +82,7 @@ export class RangeCalls {
 
   /** With `isOrdered`, retries until a response has the newest revision seen so far, at most twice for each member. */
   async #forwardOrdered(call: UnaryCall, request: Uint8Array): Promise<Uint8Array> {
+    // `latestHeader` tracks the newest revision in the response headers of all members.
     const { latestHeader, client } = this.#members;
     const minRevision = this.#isOrdered ? latestHeader.revision : 0n;
     for (let attemptsLeft = 2 * client.endpoints().length; ; attemptsLeft -= 1) {

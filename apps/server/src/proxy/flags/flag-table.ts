@@ -89,6 +89,7 @@ export function commandIndex(args: readonly string[], table: FlagTable): number 
   return -1;
 }
 
+/** @param before the value from an earlier occurrence of the flag, to which a list appends. */
 function parse(flag: Flag, text: string, before: Value | undefined): GoParsed<Value> {
   switch (flag.kind) {
     case "bool":

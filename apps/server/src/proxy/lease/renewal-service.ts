@@ -10,6 +10,7 @@ const path = "/etcdserverpb.Lease/LeaseKeepAlive";
 /** The most renewals of one client that wait for a response. At this limit, reading from the client pauses. */
 const waitingMax = 1_000;
 
+/** The clients with the same credentials: their shared stream to a member, and the number of their own streams. */
 type CallerGroup = { readonly renewals: SharedRenewals; streams: number };
 
 /** Serves clients' `LeaseKeepAlive` streams. Clients with the same credentials share one stream to a member. */
@@ -51,6 +52,7 @@ class RenewalStream implements RenewingClient {
   readonly #call: StreamCall;
   readonly #renewals: SharedRenewals;
   readonly #onClose: () => void;
+  /** The number of this client's renewals that have no response yet. */
   #waiting = 0;
   #isHalfClosed = false;
   #isClosed = false;

@@ -36,6 +36,7 @@ export class SharedRenewals {
   #brokenSinceMs: number | undefined;
   #timer: Timer | undefined;
 
+  /** @param ports `open` creates the stream to a member, which reports its events to `hooks`. */
   constructor(ports: { clock: Clock; open: (hooks: PersistentStreamHooks) => Stream }) {
     this.#clock = ports.clock;
     this.#stream = ports.open({

@@ -55,6 +55,7 @@ export class MemberTransport implements Transport {
     const { isTls } = endpoint;
     const socketAddress = socketAddressOf(endpoint);
     const authority = authorityOf(socketAddress);
+    // `tls` returns the settings for a new connection, and picks up renewed certificate files.
     const tls = reloading(
       () => (isTls ? createClientTls(serverNameOf(socketAddress), currentTls(options.tls)) : undefined),
       () => ports.clock.monotonicMs(),

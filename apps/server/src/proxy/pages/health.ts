@@ -39,6 +39,7 @@ async function checkWatch({ client }: MemberPool): Promise<string | undefined> {
   const timeout = AbortSignal.timeout(watchTimeoutMs);
   const watch = client.text.watch(probeKey, { signal: timeout });
   try {
+    // Resolves once a member has created the watcher.
     await watch.ready;
     return undefined;
   } catch (error) {

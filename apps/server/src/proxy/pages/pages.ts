@@ -21,6 +21,7 @@ export type PagesPorts = Readonly<{
   /** The scheme for members whose addresses have none. */
   defaultScheme: "http" | "https";
   process: ProcessInfo;
+  /** Sleeps for the duration of a profile. */
   wait: Wait;
 }>;
 

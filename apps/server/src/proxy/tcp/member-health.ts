@@ -44,6 +44,7 @@ export class MemberHealth {
     for (const probe of this.#probes.values()) probe.close();
   }
 
+  /** The healthiest members, apart from the `excluded` ones. */
   preferred(excluded: readonly Route[]): Route[] {
     return this.#policy.preferred(excluded);
   }

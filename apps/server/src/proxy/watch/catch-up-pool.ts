@@ -6,12 +6,12 @@ const busyStreamsMax = 32;
 
 /**
  * The proxy serves clients that watch the same keys from one shared watcher at a member. This pool catches up the
- * client
- * watchers that are behind their shared watcher, on separate streams. Watchers at the same position share one.
+ * client watchers that are behind their shared watcher, on separate streams. Watchers at the same position share one.
  */
 export class CatchUpPool {
   readonly #ports: CatchUpPorts;
   readonly #running = new Set<CatchUpStream>();
+  /** The running streams that count against `busyStreamsMax`, because they have not become idle yet. */
   readonly #busy = new Set<CatchUpStream>();
   readonly #waiting = new Set<ClientWatcher>();
 

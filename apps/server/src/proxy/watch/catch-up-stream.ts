@@ -18,6 +18,7 @@ export type CatchUpPorts = Readonly<{
   clock: Clock;
   open: OpenWatchStream;
   decode: DecodeResponse;
+  /** Whether the sender of a progress response sends one only when its watchers have caught up. */
   trustsProgress: TrustsProgress;
   /** Counts the events that sharing a watcher has saved the members from sending. */
   coalescingStats: CoalescingStats;
@@ -46,6 +47,7 @@ export interface CatchUpListener {
  * A slow client applies backpressure to the member.
  */
 export class CatchUpStream {
+  /** The stream's watcher at the member, with the client watchers that it serves. */
   readonly #upstream: UpstreamWatcher;
   readonly #ports: CatchUpPorts;
   readonly #stream: WatchStream;

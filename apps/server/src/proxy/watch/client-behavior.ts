@@ -25,8 +25,8 @@ function failoverModeOf(call: CallInfo): ClientBehavior["failover"] {
   // A client can declare in its metadata that it has another endpoint ("moves") or that it has none ("stays").
   const habit = retryBehaviorOf(call);
   if (habit === "stays") return "never";
-  // Quorate's client fails over by itself. It does not send the metadata that asks for a failover, because a member
-  // would then reject it without a bound, so it is recognized by its other headers.
+  // Quorate's client fails over by itself, and is recognized by its other headers. It does not send the metadata that
+  // asks for a failover, because members would then go on rejecting it without a time limit.
   const isQuorateClient =
     metadata.get("client-api-version") !== undefined && metadata.get("user-agent")?.includes("grpc-node-js/");
   if (habit === "moves" || isQuorateClient === true) return "always";

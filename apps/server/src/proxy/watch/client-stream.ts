@@ -26,6 +26,9 @@ export interface WatchGroup {
   removeClient(client: WatchClient): void;
 }
 
+/**
+ * A request that waits for its response: a creation, with the ID that the client has asked for, or any later request.
+ */
 type PendingRequest =
   | { readonly kind: "create"; readonly wantedId: bigint; readonly watcher: ClientWatcher }
   | { readonly kind: "other"; run(): void };

@@ -27,6 +27,7 @@ export interface WatchClient {
 
 /** A watcher at a member, whose events are fanned out to several client watchers. */
 export interface SharedWatcher {
+  /** The keys and options that it watches. */
   readonly spec: WatchSpec;
   readonly watchers: Set<ClientWatcher>;
   /** It has not delivered any event of this or a later revision yet. */

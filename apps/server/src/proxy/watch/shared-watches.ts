@@ -43,6 +43,7 @@ export type SharedWatchesPorts = Readonly<{
   clock: Clock;
   open: OpenWatchStream;
   decode: DecodeResponse;
+  /** Whether the sender of a progress response sends one only when its watchers have caught up. */
   trustsProgress: TrustsProgress;
   catchUpPool: CatchUpPool;
   coalescingStats: CoalescingStats;
@@ -62,6 +63,7 @@ export class SharedWatches {
   readonly #ports: SharedWatchesPorts;
   readonly #stream: WatchStream;
   readonly #clients = new Set<WatchClient>();
+  /** The watchers at the member, by their watch IDs there. */
   readonly #upstreams = new Map<bigint, UpstreamWatcher>();
   readonly #idsBySpec = new Map<string, bigint>();
   #creations: Creation[] = [];

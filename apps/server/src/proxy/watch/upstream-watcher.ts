@@ -9,6 +9,7 @@ export type CoalescingStats = { events: number };
 
 /** A watcher at a member, and the client watchers to which its events are delivered. */
 export class UpstreamWatcher implements SharedWatcher {
+  /** The keys and options that it watches. */
   readonly spec: WatchSpec;
   readonly watchers = new Set<ClientWatcher>();
   /** The first revision that has not been delivered. After a reconnect the watcher resumes here. */

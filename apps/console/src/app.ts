@@ -26,10 +26,14 @@ export class App {
   readonly session: Session;
   readonly isReadOnly: Signal<boolean>;
   readonly user: string | undefined;
+  /** The latest status of the members, which is polled. */
   readonly health: Health;
   readonly diagnostics: DiagnosticsClient;
+  /** Reads and writes keys within the user's permissions. */
   readonly store: Store;
+  /** The watch of the Watch screen, which keeps running while other screens are shown. */
   readonly watch: CurrentWatch;
+  /** The edits that the user has not saved yet. */
   readonly drafts = new Drafts(sessionStorage);
   /** The confirmation of the last action, which is shown briefly and announced to screen readers. */
   readonly notice = signal<string | undefined>(undefined);

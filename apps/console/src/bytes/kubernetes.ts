@@ -24,6 +24,7 @@ const empty = "" as ByteString;
  */
 export function readKubernetes(value: ByteString): KubernetesObject | undefined {
   if (!value.startsWith(magic)) return undefined;
+  // `unknown` holds the fields of the envelope, runtime.Unknown: 1 is the type, and 2 is the encoded object.
   const unknown = readFields(value.slice(magic.length) as ByteString);
   const type = readFields(bytesOf(unknown ?? [], 1) ?? empty);
   const raw = bytesOf(unknown ?? [], 2);

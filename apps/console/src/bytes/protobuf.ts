@@ -21,6 +21,7 @@ export function readFields(bytes: ByteString): readonly Field[] | undefined {
     const tag = varint();
     if (tag === undefined || tag >> 3n === 0n || tag >> 3n > 536_870_911n) return undefined;
     const number = Number(tag >> 3n);
+    // The wire type: 0 is a varint, 1 is 64 bits, 2 has a length prefix, and 5 is 32 bits.
     const kind = Number(tag & 7n);
     if (kind === 0) {
       const value = varint();

@@ -27,6 +27,7 @@ export function isJson(text: string): boolean {
   }
 }
 
+/** Matches one JSON token: a string, a punctuation character, or any other literal. */
 const tokens = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 
 /**

@@ -14,6 +14,7 @@ export type Command = Readonly<{
   keepsReading?: boolean;
   /** Set if the command connects to every member. `quoratectl` would then prompt for the password once for each. */
   visitsMembers?: boolean;
+  /** Further environment variables for the command. */
   variables?: Readonly<Record<string, ByteString>>;
   endpoint?: string;
 }>;
@@ -53,7 +54,7 @@ export function plainCommand(...words: readonly string[]): Command {
   return { words: words.map(fromText) };
 }
 
-/** A command line without the program: `fixed` holds the subcommands and flags, which `operands` follow. */
+/** A command line without the program name. `fixed` holds the subcommands and flags, and `operands` follow them. */
 type Call = Readonly<{ fixed: readonly string[]; operands: readonly ByteString[] }>;
 
 /** Operands that begin with a dash are taken for flags, unless two dashes come first. */

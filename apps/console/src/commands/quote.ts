@@ -29,6 +29,7 @@ export function quoteGo(bytes: ByteString): string {
   return `"${[...charactersOf(bytes)].map((one) => escapeIn(one, '"')).join("")}"`;
 }
 
+/** Escapes a character for a string that is delimited by `quote`. A number is a byte that is not valid UTF-8. */
 function escapeIn(one: string | number, quote: string): string {
   if (typeof one === "number") return `\\x${byteHex(one)}`;
   if (one === "\n") return "\\n";

@@ -11,6 +11,7 @@ const shownCharactersMax = 8000;
 
 /** Shows the equivalent `quoratectl` command, with a copy button. */
 export function CommandLine({ command }: { command: Command }) {
+  // `commandSetting` holds the endpoint and the user that the command names.
   const text = commandText(command, useApp().commandSetting);
   if (text === undefined)
     return <p class="faint">{translate("There is no equivalent command, because a shell cannot pass a zero byte.")}</p>;

@@ -5,6 +5,7 @@ import { translate, formatDuration } from "../language/translate.js";
 /** Shows a banner after a failover to another member, or while no member responds. */
 export function ConnectionBanner() {
   const { connection } = useApp();
+  // The state is "moved" after a failover, and "lost" while no member responds.
   const state = connection.state.value;
   const [, forceRender] = useState(0);
   useEffect(() => {

@@ -42,7 +42,7 @@ export function DiffView({ before, after }: { before: ByteString; after: ByteStr
 
 const linesAround = 3;
 
-/** Shortens a long unchanged section to the context lines next to the changes. */
+/** Shortens a long unchanged section, which is part `at` of `chunks` in the diff, to the lines next to the changes. */
 function nearChanges(value: string, at: number, chunks: number): string {
   const lines = value.split("\n");
   if (lines.length <= 2 * linesAround + 2) return value;

@@ -3,6 +3,7 @@
  * over. This moves it to the nearest region around that element instead: a dialog, or an element with a `tabindex`.
  */
 export function keepFocusIn(root: HTMLElement): void {
+  // The element that last had the focus, followed by its ancestors at that time.
   let path: readonly HTMLElement[] = [];
   root.addEventListener("focusin", (event) => {
     path = event.composedPath().filter((target) => target instanceof HTMLElement);

@@ -30,6 +30,7 @@ export function usePolled<T>(
   const { token, needsLogin, needsCertificate } = useApp().connection;
   const [result, setResult] = useState<Result<T>>({ about });
   const [refetchCount, setRefetchCount] = useState(0);
+  // The newest `load` function. A ref keeps a new closure from restarting the polling.
   const latest = useRef(load);
   latest.current = load;
   useEffect(() => {

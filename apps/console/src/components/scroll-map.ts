@@ -24,6 +24,7 @@ export function positionAfterScroll(
   before: Position,
   { scrollTop, height, view }: { scrollTop: number; height: number; view: number },
 ): Position {
+  // The height of the scrolled element, which is less than that of the list if the list is scaled.
   const shown = elementHeight(height);
   if (shown === height) return { top: scrollTop, shift: 0 };
   const ratio = (height - view) / (shown - view);
@@ -41,6 +42,7 @@ export function positionAfterScroll(
  * both ends.
  */
 function proportionalScrollTop(top: number, { height, view }: { height: number; view: number }): number {
+  // `last` is the largest `scrollTop`, and `left` is the distance from `top` to the largest offset in the list.
   const last = elementHeight(height) - view;
   const left = height - view - top;
   if (top <= view) return top;

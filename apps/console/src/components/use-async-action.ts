@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 export type AsyncAction = Readonly<{
   isBusy: boolean;
   error: unknown;
+  /** Runs the action, and stores a failure in `error` instead of throwing it. */
   attempt: (act: () => Promise<void>) => Promise<void>;
 }>;
 

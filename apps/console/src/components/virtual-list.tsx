@@ -2,6 +2,7 @@ import type { ComponentChildren, HTMLAttributes } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Position, positionAfterScroll, scrolledTo, elementHeight } from "./scroll-map.js";
 
+/** The number of rows that are rendered beyond each edge of the viewport. */
 const overscanRows = 8;
 
 type VirtualListProps = Readonly<{
@@ -29,6 +30,8 @@ export function VirtualList({
   const element = useRef<HTMLDivElement>(null);
   const [viewportHeight, setView] = useState(600);
   const [position, setPosition] = useState<Position>({ top: 0, shift: 0 });
+  // The latest position, for event handlers that run before the next render. `top` is the offset in the full list, and
+  // `shift` is how far that exceeds the element's `scrollTop`, because a very tall list is scaled.
   const current = useRef(position);
   const height = count * rowHeight;
 

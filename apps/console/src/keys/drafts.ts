@@ -27,6 +27,7 @@ export class Drafts {
     this.all = signal(JSON.parse(storage.getItem(storageName) ?? "[]") as readonly Draft[]);
   }
 
+  /** The draft for a key, if there is one. */
   of(key: ByteString): Draft | undefined {
     return this.all.value.find((draft) => draft.key === key);
   }

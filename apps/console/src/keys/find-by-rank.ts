@@ -73,9 +73,11 @@ export function alphabetOf(keys: readonly ByteString[]): Alphabet {
 /** The number of bytes after the common prefix that are interpolated. More would exceed the precision of a double. */
 const digitCount = 7;
 
+/** Builds a key at about `fraction` of the way from `low` to `high`, from the bytes of the alphabet. */
 function between(low: ByteString, high: ByteString, fraction: number, alphabet: Alphabet): ByteString {
   const common = commonLength(low, high);
   const [from, to] = [positionOf(low, common, alphabet), positionOf(high, common, alphabet)];
+  // The part of the position that has not been converted to digits yet.
   let left = from + (to - from) * Math.min(0.98, Math.max(0.02, fraction));
   let text = low.slice(0, common);
   for (let digitIndex = 0; digitIndex < digitCount; digitIndex += 1) {

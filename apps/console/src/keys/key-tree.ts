@@ -23,7 +23,7 @@ type LoadedSegment = {
 type Gap = { readonly kind: "gap"; readonly range: KeyRange; readonly keys: number | undefined; readonly rows: number };
 type Segment = LoadedSegment | Gap;
 
-/** A row on the screen. */
+/** A row on the screen. An "unread" row is a placeholder in a gap, and `level` is the nesting depth. */
 export type Row =
   | Readonly<{ kind: "item"; item: Item; level: number; prefix: ByteString; isOpen: boolean }>
   | Readonly<{ kind: "unread"; level: number }>;
@@ -193,7 +193,7 @@ function gapOf(range: KeyRange, keys: number | undefined): Gap {
   return { kind: "gap", range, keys, rows: isEmptyRange(range) ? 0 : (keys ?? 1) };
 }
 
-/** Splits a range into the segment that was loaded at its start and the gap after it. */
+/** Splits a range into the page that was loaded at its start and the gap from `next` on, which has `left` keys. */
 function segmentsOf({ items, next, left }: ListingPage, { from, to }: KeyRange): Segment[] {
   const isFlat = items.every(({ kind }) => kind === "key");
   return [
@@ -222,6 +222,7 @@ function mergeGaps(segments: readonly Segment[]): Segment[] {
   return merged;
 }
 
+/** Recomputes the `rows` of a listing and of everything in it. @returns the listing's rows. */
 function recount(listing: Listing): number {
   listing.rows = 0;
   for (const segment of listing.pieces) {
@@ -270,6 +271,7 @@ function collectItems(
   }
 }
 
+/** Finds the first gap in the rows from `first` to `end`. `at` is the row at which the listing begins. */
 function gapIn(listing: Listing, first: number, end: number, at: number): GapToLoad | undefined {
   let row = at;
   for (const segment of listing.pieces) {
@@ -277,6 +279,7 @@ function gapIn(listing: Listing, first: number, end: number, at: number): GapToL
     if (row + segment.rows > first) {
       if (segment.kind === "gap") return { listing, gap: segment, offset: Math.max(0, first - row) };
       let inside = row;
+      // `inside` is the row after the first `last` items of the segment and their expanded subfolders.
       let last = 0;
       for (const [index, inner] of [...segment.open].sort(([one], [other]) => one - other)) {
         inside += index + 1 - last;

@@ -65,6 +65,7 @@ async function readGenerations(
     for await (const response of watch(from, stop.signal)) {
       if (response.canceled === true) {
         oldest = Number(response.compact_revision ?? 0);
+        // The watch was canceled for another reason than a compaction. 11 is gRPC's OutOfRange.
         if (oldest <= from) throw new RejectionError(11, response.cancel_reason ?? "");
         stop.abort();
       }

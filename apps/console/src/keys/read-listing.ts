@@ -18,12 +18,14 @@ export type ListingPage = Readonly<{
 
 /** One page takes at most this many range requests, even if it then has fewer items than were wanted. */
 const readsMax = 200;
+/** The limit of a read that will probably land in a large subfolder. */
 const fewKeys = 16;
 
 /**
  * Lists the entries directly under a prefix, within a range. A subfolder costs one read regardless of its size, because
  * the next read skips past it.
  * @param separator if it is empty, there are no folders and every key is an item.
+ * @param wanted the number of items at which the page is complete.
  */
 export async function readListing(
   read: ReadKeys,

@@ -55,6 +55,7 @@ const ownOrigin = "";
  */
 export class Connection {
   readonly state = signal<ConnectionState>({ kind: "connected" });
+  /** The origin of the current member, to which requests go first. */
   readonly origin = signal(ownOrigin);
   readonly members = signal<readonly Member[]>([]);
   /** The ID of the member that served the page. Its advertised URL may differ from the page's origin. */
@@ -185,6 +186,7 @@ export class Connection {
     return member === undefined || member.name === "" ? origin || location.host : member.name;
   }
 
+  /** The origins in failover order: the current one, the page's own, and then those of the other voters. */
   #origins(): readonly string[] {
     const others = this.members.value
       .filter(({ isLearner }) => !isLearner)

@@ -24,10 +24,12 @@ export type TraceSpan = Readonly<{
   member_name?: string;
   offset_us?: string;
   duration_us?: string;
+  /** Set if the span had not ended yet. */
   open?: boolean;
   attributes?: readonly Readonly<{ name?: string; value?: string }>[];
 }>;
 
+/** A request's trace. `silent_members` are the IDs of the members that did not respond to the query for it. */
 export type Trace = Readonly<{
   trace?: TraceSummary;
   spans?: readonly TraceSpan[];
@@ -62,6 +64,7 @@ export type RevisionMetadata = Readonly<{
 
 export type TraceQuery = Readonly<{ limit: number; order: "SLOWEST" | "NEWEST"; failed?: boolean }>;
 
+/** A member during a migration from etcd to Quorate. `hash` is the result of the last comparison of its data. */
 export type MigrationMember = Readonly<{
   ID: string;
   name?: string;
@@ -148,6 +151,7 @@ export type LeaderChange = Readonly<{
 type Diagnosis = Readonly<{
   header?: Readonly<{ cluster_id?: string }>;
   findings?: readonly Finding[];
+  /** `risk` says in one sentence what one more failure would cost. */
   analysis?: Readonly<{ causes?: readonly Cause[]; risk?: string }>;
   members?: readonly MemberCondition[];
   network?: Readonly<{ links?: readonly ClusterLink[]; leader_changes?: readonly LeaderChange[] }>;
@@ -183,6 +187,7 @@ export class DiagnosticsClient {
   }
 
   trace(id: string, stop: AbortSignal): Promise<Trace> {
+    // `exported_names` asks for the span names that are exported to OpenTelemetry.
     return this.#connection.call("/quorate/v1/trace", { id, exported_names: true }, { signal: stop });
   }
 
@@ -218,6 +223,7 @@ export class DiagnosticsClient {
     const connection = this.#connection;
     const first = await connection.call<Diagnosis>(diagnosisPath, {}, { signal: stop, timeoutMs: diagnosisTimeoutMs });
     const own = { origin: connection.origin.value, diagnosis: first, responding: respondingMembersOf(first) };
+    // Asks one member for a diagnosis. The result is a list of one view, or empty if the response is unusable.
     const viewAt = async (origin: string, request: unknown) => {
       const options = { signal: stop, timeoutMs: peerViewTimeoutMs, isPoll: true };
       const diagnosis = await connection

@@ -25,6 +25,7 @@ export class UnknownOutcomeError extends Error {
   override readonly name = "MaybeDone";
 }
 
+// gRPC status codes.
 export const unavailable = 14;
 const unauthenticated = 16;
 export const permissionDenied = 7;

@@ -21,8 +21,7 @@ export type MemberHealth = Readonly<{
   version: string | undefined;
   /**
    * Whether a two-voter cluster with a witness (an external tiebreaker) would survive the loss of either member.
-   * Undefined without a witness. The value
-   * comes from the metrics, because only root may request a diagnosis.
+   * Undefined without a witness. The value comes from the metrics, because only root may request a diagnosis.
    */
   isRedundant: boolean | undefined;
   authRevision: number | undefined;
@@ -125,6 +124,7 @@ export class Health {
     const means = new Map<string, number>();
     for (const [to, now] of totals) {
       const last = before?.get(to);
+      // Without further round trips since the last poll, or after a restart, use the totals instead of their increase.
       const isNew = last === undefined || now.count <= last.count;
       const [sum, count] = isNew ? [now.sum, now.count] : [now.sum - last.sum, now.count - last.count];
       if (count > 0) means.set(BigInt(`0x${to}`).toString(), (1000 * sum) / count);

@@ -26,6 +26,7 @@ export type StatusResponse = Readonly<{
   isLearner?: boolean;
 }>;
 
+/** etcd's `KeyValue`. */
 export type WireKey = Readonly<{
   key?: string;
   value?: string;

@@ -38,6 +38,7 @@ export function grantsFor(
     .filter((one) => (action === "read" ? one.reads : one.writes))
     .sort((one, other) => (one.range.from < other.range.from ? -1 : 1));
   const used: Permission[] = [];
+  // The permissions in `used` cover the wanted range up to this key, without a hole.
   let covered = wanted.from;
   for (const one of matching) {
     if (one.range.from > covered || !reachesPast(one.range.to, covered)) continue;

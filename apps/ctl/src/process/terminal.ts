@@ -21,6 +21,7 @@ export async function prompt(
 }
 
 const lineEndKeys = new Set(["\r", "\n"]);
+// In raw mode, Ctrl-D, Ctrl-C, Backspace and Ctrl-U arrive as these characters.
 const endOfInput = "\u0004";
 const interrupt = "\u0003";
 const backspaceKeys = new Set(["\u007f", "\b"]);

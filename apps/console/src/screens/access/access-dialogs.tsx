@@ -133,6 +133,7 @@ type RequestDialogProps = Readonly<{
 /** A dialog that sends one request. */
 function RequestDialog({ path, request, ...dialog }: RequestDialogProps) {
   const { connection } = useApp();
+  // `repeat: "once"` forbids a retry if the outcome is unknown. The result is the confirmation for the user.
   const act = async (): Promise<string> => {
     await connection.call(path, request, { repeat: "once" });
     return translate("Done.");

@@ -19,6 +19,7 @@ export function AccessScreen() {
   const { value, error, refetch } = usePolled(() => readAccess(connection.call.bind(connection), session.user.value), {
     refetchOn: [session.rights.value, health.authRevision.value],
   });
+  // `isComplete` is false if the user may see only their own account.
   const mayChange = !isReadOnly.value && session.rights.value.isRoot && value?.isComplete === true;
   return (
     <>

@@ -9,6 +9,7 @@ import { CopyButton } from "../../components/command-line.js";
 import { ActionDialog, Dialog } from "../../components/dialog.js";
 import { majorityOf, quorumOf } from "./quorum.js";
 
+/** The response of MemberAdd: the new member, and the whole member list. */
 type Added = Readonly<{ member: WireMember; members: readonly WireMember[] }>;
 
 /** Adds a member, then shows the command that starts it. */
@@ -21,6 +22,7 @@ export function AddMember({ onClose }: { onClose: () => void }) {
   const quorum = quorumOf(health.members.value);
   const voters = quorum.voters + 1;
   const isComplete = name.trim() !== "" && /^https?:\/\/[^/\s]+:\d+$/.test(url);
+  // Runs on confirmation. `repeat: "once"` forbids a retry, and returning no message keeps the dialog open.
   const act = async (): Promise<undefined> => {
     const request = { peerURLs: [url], isLearner };
     setAdded(await connection.call<Added>("cluster/member/add", request, { repeat: "once" }));

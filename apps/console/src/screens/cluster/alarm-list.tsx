@@ -24,6 +24,7 @@ export function AlarmList({ mayChange }: { mayChange: boolean }) {
       );
       return response.alarms ?? [];
     },
+    // A change of `about` discards the loaded alarms, whereas a change of `refetchOn` only reloads them.
     { about: [isRaised], refetchOn: [errors] },
   );
   const nameOf = (id: string | undefined): string =>

@@ -35,6 +35,7 @@ export function BackupPanel({ members }: { members: readonly MemberCondition[] }
   );
 }
 
+/** The backup problems of one member. A `silent` member did not respond, so nothing is known about it. */
 function errorsOf({ member_name: name = "", silent, backup }: MemberCondition): string[] {
   if (backup?.error !== undefined)
     return [translate("The backup fails at {name}: {error}", { name, error: backup.error })];

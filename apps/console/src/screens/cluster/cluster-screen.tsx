@@ -42,7 +42,8 @@ export function ClusterScreen() {
   const [hasSilent, setSilent] = useState(false);
   const { value: diagnosis } = usePolled(async (stop) => (mayDiagnose ? diagnostics.diagnosis(stop) : undefined), {
     everyMs: hasSilent ? unresponsivePollEveryMs : diagnosisEveryMs,
-    // A diagnosis from before a member has gone or returned would contradict the member's card.
+    // A change of `about` discards the result. A diagnosis from before a member has gone or returned would contradict
+    // the member's card.
     about: [mayDiagnose, members.map(({ isResponding }) => isResponding).join()],
     refetchOn: [leader],
   });
@@ -122,6 +123,8 @@ type ClusterSummaryProps = Readonly<{
  * is an external tiebreaker that lets one of two voters continue alone.
  */
 function ClusterSummary({ members, hasProblem, risk }: ClusterSummaryProps) {
+  // `spare` is the number of further failures that the cluster tolerates. It is negative if this browser reaches no
+  // quorum.
   const { voters, responding: answering, majority, leader, hasStatus, hasWitness, spare } = quorumOf(members);
   const name = members.find(({ member }) => member.id === leader)?.member.name ?? "";
   // A leader steps down without a quorum, so having one proves a quorum, however few members this browser reaches.

@@ -35,7 +35,7 @@ export function LatencyChart({ samples }: { samples: readonly Sample[] }) {
   );
 }
 
-/** On a logarithmic scale: 1 ms and 1 s differ by a lot, 800 ms and 1 s do not. */
+/** The height is logarithmic, because latencies range from under a millisecond to a second. */
 function barHeight(tookMs: number): number {
   const share = Math.log10(1 + tookMs) / Math.log10(1 + fullBarMs);
   return Math.max(3, Math.min(1, share) * (height - 2));

@@ -20,6 +20,8 @@ const defragmentTimeoutMs = 60_000;
  */
 export function MemberActionDialog(props: { action: MemberAction; health: MemberHealth; onClose: () => void }) {
   const { action, health, onClose } = props;
+  // `health` describes this member, and `all` polls every member. Each `act` below runs on confirmation, and returns
+  // the message to show. Its `repeat: "once"` forbids a retry if the outcome is unknown.
   const { connection, health: all } = useApp();
   const { member, origin } = health;
   const quorum = quorumOf(all.members.value);

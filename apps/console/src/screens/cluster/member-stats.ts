@@ -2,6 +2,9 @@ import { translate, formatBytes, formatNumber } from "../../language/translate.j
 import type { MemberHealth } from "../../member/health.js";
 import { percentOf } from "./percent.js";
 
+/**
+ * Formatted statistics. `lag` counts the entries that are not applied yet, and `position` is the Raft term and index.
+ */
 export type MemberStats = Readonly<Record<"lag" | "size" | "inUse" | "quota" | "position", string>>;
 
 /** The statistics on a member's card. Undefined if the member did not respond or rejected the token. */

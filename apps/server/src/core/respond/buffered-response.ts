@@ -9,6 +9,7 @@ import type { ResponseDependencies } from "./responses.js";
  * The API layer calls `pull` for each chunk, and the pacer then schedules a `step`, which sends it.
  */
 export class BufferedResponse implements PacedJob, RequestOwner {
+  /** It reads nothing from the store, so it delays no compaction. */
   readonly oldestRevision = undefined;
   readonly isRejectable = false;
   readonly account: WorkAccount;
@@ -41,6 +42,7 @@ export class BufferedResponse implements PacedJob, RequestOwner {
   }
 
   pull(): void {
+    // With `sends`, the step waits until there is memory for more unsent bytes.
     this.#dependencies.pacer.schedule(this, { sends: true });
   }
 

@@ -231,6 +231,10 @@ export class ResponsePacer {
     });
   }
 
+  /**
+   * Whether a job may send another chunk now. If memory stays critical, it closes a stalled connection or rejects
+   * reads.
+   */
   #maySend(): boolean {
     if (!this.#memory.isFull) {
       this.#fullSinceMs = undefined;
@@ -246,6 +250,7 @@ export class ResponsePacer {
     return false;
   }
 
+  /** Suspends the jobs whose clients have stopped reading, if other jobs need their slots or their memory. */
   #freeIdleSlots(): void {
     const { clock } = this.#ports;
     const pools = [this.#costlySlots, this.#transactionSlots];
@@ -288,6 +293,7 @@ export class ResponsePacer {
     const revision = job.oldestRevision;
     if (revision === undefined || this.#revisionHolds.has(job)) return;
     const client = describeClient(job.account.flow);
+    // "spill" asks the job to move its remaining bytes to a file. "end" means that the compaction waits no longer.
     const onPressure = (pressure: "spill" | "end"): void => {
       if (this.#decoupleFromClients(job) || pressure === "spill") return;
       job.abort({ code: "mvcc/compacted", requested: revision, compacted: this.#store.compactedRevision ?? revision });

@@ -93,6 +93,7 @@ export class ResponseMemory {
     return this.#gauge?.dropStalled?.(stalledMs) === true;
   }
 
+  /** @see MemoryGauge.allocated */
   allocated(bytes: number): void {
     this.#gauge?.allocated(bytes);
   }

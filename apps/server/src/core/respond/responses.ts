@@ -89,6 +89,8 @@ class ResponseJob implements PacedJob, RequestOwner {
   }
 
   step(): void {
+    // `wait` is set if the last step ended because it needs data from a reading thread. The pacer makes a step that
+    // `sends` wait for memory too.
     const { wait } = this.#writer;
     this.#writer.wait = undefined;
     if (wait !== undefined)
@@ -145,6 +147,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#dependencies.requests.fail(serial, reported);
   }
 
+  /** Runs one step of the first pass. */
   #measure(): void {
     const { requests, memory, pacer } = this.#dependencies;
     const { serial } = this.#response;
@@ -180,6 +183,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#send([]); // This announces the length. The API layer pulls the first chunk when the connection can take it.
   }
 
+  /** Whether the first pass may keep buffering what it has encoded. */
   #mayKeep(isComplete: boolean): boolean {
     const { memory } = this.#dependencies;
     const { length, expectedLength, wait } = this.#writer;
@@ -217,6 +221,7 @@ class ResponseJob implements PacedJob, RequestOwner {
     this.#send(chunk);
   }
 
+  /** Runs one step of the second pass, and sends its bytes or appends them to the spill file. */
   #sendNext(): void {
     const step = this.#next();
     const chunk = this.#withoutRepeated(this.#writer.take());

@@ -49,7 +49,7 @@ export class SpillFile {
     if (isLast) this.#store.owner.written(this.#spaceReservation);
   }
 
-  /** Reads and verifies what the next call of `append` has written. */
+  /** Reads and verifies the next chunk. Each chunk is what one call of `append` has written. */
   async read(): Promise<Uint8Array> {
     const { position = 0, length = 0, checksum } = this.#chunks[this.#readChunks++] ?? {};
     const bytes = Buffer.allocUnsafeSlow(length);

@@ -26,6 +26,7 @@ class QueueNode<Item> {
   /** The children form a ring, in which the one after `lastChild` is served. */
   lastChild: QueueNode<Item> | undefined = undefined;
   sibling: QueueNode<Item> = this;
+  /** The two ends of its linked list of tickets. */
   first: Ticket<Item> | undefined = undefined;
   last: Ticket<Item> | undefined = undefined;
 

@@ -11,6 +11,7 @@ const spansMax = 64;
 
 /** Records in a request's traces how long it has waited in the scheduler or the write queue. */
 export class QueueWaits {
+  /** Keeps the timestamps of all requests, to explain slow ones. */
   readonly #stages: StageRecorder;
   readonly #ports: { clock: Clock; tracer?: Tracer | undefined };
   readonly #spanCounts = new WeakMap<object, number>();

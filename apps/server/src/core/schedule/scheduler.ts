@@ -74,7 +74,9 @@ export class Scheduler {
   #current: WorkAccount | undefined;
   #sinceMs = 0;
   #isIterationEndScheduled = false;
+  /** The time charged since the last task was taken from the queue. */
   #chargedMs = 0;
+  /** A connection was accepted in this iteration. Queued tasks then do not run before `#acceptUntilMs`. */
   #hasAccepted = false;
   #acceptUntilMs = 0;
 
@@ -149,7 +151,10 @@ export class Scheduler {
     else this.enqueue("input", task);
   }
 
-  /** Node accepts one connection per iteration. While more arrive, queued tasks leave them every other budget. */
+  /**
+   * Node accepts only one connection per iteration. So while more arrive, queued tasks pause for one budget after each
+   * run, which keeps the iterations short.
+   */
   connectionAccepted(): void {
     this.#hasAccepted = true;
   }

@@ -20,6 +20,7 @@ const reportedMs = 60_000;
 
 /** Remembers when the latest fault of each kind began, so that a diagnosis does not blame it for earlier events. */
 export class FaultOnsets {
+  /** The latest fault of each kind, by peer. This member's own faults have the key undefined. */
   readonly #episodes = new Map<MemberId | undefined, Map<OnsetKind, Episode>>();
 
   /** Notes whether a fault was present during a period. */

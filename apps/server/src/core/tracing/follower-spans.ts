@@ -16,6 +16,7 @@ type TrackedEntry = { readonly entry: Entry; readonly parent: Context; span: Spa
  */
 export class FollowerSpans {
   readonly #tracer: VerboseTracer;
+  /** By log index: the entries that are not on disk yet, and the parent spans of those that wait for apply. */
   readonly #tracked = new Map<number, TrackedEntry>();
   readonly #toApply = new Map<number, Context>();
   #acknowledging: Span[] = [];

@@ -51,6 +51,7 @@ export class Interruptions {
   /** Oldest first. Each change makes a new array. */
   leaders: readonly KnownLeader[] = [];
   readonly #recent: Interruption[];
+  /** The times of the last two ticks. */
   #tick: { startMs: number; endMs: number };
 
   constructor(startMs: number) {

@@ -235,6 +235,7 @@ export class ProposalSpans {
    */
   applying(index: LogIndex, serial: number | undefined): ApplySpan | undefined {
     if (this.#tracer === undefined || this.isIdle) return undefined;
+    // The parent span of an entry that belongs to another member's trace.
     const followed = this.#follower?.applying(index);
     const traced = serial === undefined ? undefined : this.#take(serial);
     const parent = traced?.parent ?? followed;

@@ -28,6 +28,7 @@ export class ReadSpans {
   readonly #tracer: Tracer | undefined;
   readonly #verbose: VerboseTracer;
   readonly #clock: Pick<Clock, "wallMs">;
+  /** By the serial of their request. */
   readonly #waiting = new Map<number, Waiting>();
   /** The waiting reads for which no ReadIndex request has been sent yet. */
   readonly #unrequested = new Map<number, SpanContext>();

@@ -5,6 +5,7 @@ import { type Interruption, Interruptions } from "./interruptions.js";
 
 /** The timestamps of one batch of entries that was written to the WAL, in monotonic milliseconds. */
 export type LogWrite = {
+  /** The indexes of its first and its last entry. */
   readonly first: LogIndex;
   readonly last: LogIndex;
   /** This member led when it wrote them. */
@@ -67,6 +68,7 @@ export class StageRecorder {
   readonly interruptions: Interruptions;
   readonly onsets = new FaultOnsets();
   readonly #clock: Clock;
+  /** Ring buffers: the first three by log index, and the others by the serial of a request. */
   readonly #appliedMs = new Float64Array(entriesKept);
   readonly #applyTookMs = new Float32Array(entriesKept);
   readonly #watchMs = new Float32Array(entriesKept);
@@ -86,6 +88,7 @@ export class StageRecorder {
   readonly #slowest = Array.from({ length: intervalCount }, () => ({ interval: -1, ms: 0, syncs: 0 }));
   #lastApplied = 0;
   #iterationStartMs = 0;
+  /** When the last write was reported as durable. */
   #writtenMs = 0;
   #syncStartMs = Number.NEGATIVE_INFINITY;
 

@@ -24,6 +24,7 @@ export interface LargeDeliverySink {
  * `step` for each chunk, and other work runs in between.
  */
 export class LargeDelivery implements PacedJob {
+  /** The pacer must not reject this job to free memory, because the stream would have to end. */
   readonly isRejectable = false;
   /**
    * The oldest revision that this job reads, for the previous values. The pacer uses it to coordinate with compactions.

@@ -13,6 +13,7 @@ type ReadIndexMessage = Extract<RaftMessage, { kind: "read-index" | "read-index-
  * know this extension treats it as part of the context, and returns it unchanged.
  */
 export function encodeRequestTerm(message: Extract<ReadIndexMessage, { kind: "read-index" }>): RaftMessage {
+  // `askedIn` is the requester's term.
   const { context, askedIn } = message;
   if (askedIn === undefined || context.length !== readContextBytes) return message;
   const bytes = new Uint8Array(readContextBytes + termBytes);

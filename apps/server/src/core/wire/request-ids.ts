@@ -20,6 +20,7 @@ export class RequestIds {
   /** The low 16 bits of this member's id: the same in all its request ids. */
   readonly proposer: number;
   readonly #slot: ApiThreadSlot;
+  /** The serial at which this run of the process began. */
   readonly #first: number;
   #serial: number;
 

@@ -54,6 +54,7 @@ export type WitnessReport = Readonly<{
   obstacle: ClaimObstacle | StoreObstacle | undefined;
   /** Why the other voter has not recently read back what this one has stored. */
   unverified: string | undefined;
+  /** The end of this member's log. */
   lastIndex: number;
 }>;
 
@@ -65,6 +66,7 @@ type Dependencies = FactDependencies &
     inputQueue: Pick<InputQueue, "push" | "stepNow">;
     /** The decisions and observations of `AvailabilityMachine` at its last tick. */
     machine: Readonly<{ claimIntent: ClaimIntent; peers: readonly Readonly<{ id: MemberId; grade: string }>[] }>;
+    /** Called when a claim has made this member a quorum by itself. */
     claimed(term: number): void;
     /** Called before a release, after which the peer may claim without having confirmed this leader's lease. */
     releasing(): void;
@@ -257,6 +259,7 @@ export class ClaimKeeper {
     return members?.length === 1 && members[0] === member;
   }
 
+  /** Takes the next step of the protocol, or starts a read or a check of the witness if one is due. */
   #advance(): void {
     const { raft, machine } = this.#dependencies;
     const link = this.#link;
@@ -277,12 +280,14 @@ export class ClaimKeeper {
     else if (goal !== undefined && latest !== undefined) this.#step({ kind: goal, latest });
     if ("record" in this.#state) return;
     const peer = this.#peer;
+    // A change of this label, which is empty while all is well, makes the link read the witness more often.
     const trouble = goal ?? (intent === "watch" || (peer !== undefined && this.#namesOnly(peer)) ? "watch" : "");
     // A check begins with a read and a test of a write, for which a claim would have to wait.
     if ((goal !== "claim" && intent !== "watch") || this.#storeObstacle !== undefined) this.#check?.runIfDue();
     if (!link.isBusy && link.isReadDue(trouble, raft.term)) void this.#read({ testsWrite: false });
   }
 
+  /** The kind of record that this member should create now, if any. */
   #goal(link: WitnessLink, intent: ClaimIntent): "claim" | "release" | undefined {
     const { raft, progress } = this.#dependencies;
     const isStopping = this.#stopping !== undefined;

@@ -12,6 +12,7 @@ export type Position = Readonly<{ term: number; index: number }>;
 
 /** Records are numbered and immutable. Only one creation of each number succeeds. */
 export type WitnessRecord = Readonly<{
+  /** The ID of the witness. */
   witness: string;
   number: number;
   term: number;

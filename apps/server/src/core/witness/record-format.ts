@@ -4,6 +4,7 @@ import type { ClusterId, MemberId } from "@quorate/common";
 import type { WitnessRecord } from "./claims.js";
 
 export type StoredRecord = WitnessRecord & Readonly<{ timeMs: number }>;
+/** The member that creates a record, and its cluster. */
 export type Writer = Readonly<{ cluster: ClusterId; member: MemberId }>;
 
 /** Each witness that is added to a cluster gets its own ID and folder, so clusters can share a prefix. */

@@ -63,6 +63,7 @@ export class StoreCheck {
   #passedAtMs = Number.NEGATIVE_INFINITY;
   #dueAtMs = Number.NEGATIVE_INFINITY;
   #retryMs = retryMs.min;
+  /** The object that this member overwrites in each check. */
   #object: Readonly<{ name: string; createdAtMs: number }> | undefined;
 
   constructor(
@@ -227,6 +228,7 @@ export class StoreCheck {
     const readBackRequest: ReadBackRequest = { ...object, record: this.#link.client.latest?.number ?? 0 };
     const codec = { decode: fromJson<ReadBackResponse> };
     const options = { members: [peer], timeoutMs: responseTimeoutMs };
+    // The peer's response, if one has arrived in time.
     const respond = (
       await otherMembers.requestAll(PeerRequestKind.witnessReadBack, toJson(readBackRequest), codec, options)
     )[0]?.response;

@@ -94,6 +94,7 @@ export class WitnessClient {
     this.#store?.close();
   }
 
+  /** Finds the last record by an exponential search that starts at the number `known`. */
   async #search(known: number): Promise<StoredRecord> {
     let [found, next] = await Promise.all([this.#readRecord(known), this.#readRecord(known + 1)]);
     if (found === undefined) throw this.#missing(known);

@@ -33,6 +33,7 @@ export class WitnessLink {
   #needsRead = true;
   /** Successful reads do not show that a store which has rejected a write works again. */
   #hasWriteFailed = false;
+  /** The term and trouble that `isReadDue` was last given, and since when they have been the same. */
   #situation = { name: "", sinceMs: 0 };
 
   constructor(

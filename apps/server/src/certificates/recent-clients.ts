@@ -15,6 +15,7 @@ export type ClientObservation = Readonly<{
   certificate: CertificateExpiry;
 }>;
 
+/** A certificate, and the time until which it stays listed. */
 type Entry = Readonly<{ certificate: CertificateExpiry; untilMs: number }>;
 
 /**

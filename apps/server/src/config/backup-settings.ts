@@ -18,7 +18,7 @@ export type BackupSettings = Readonly<{
   lagMaxMs: number;
   /** The time between base snapshots, the full copies from which the backed-up log continues. */
   baseEveryMs: number;
-  /** 0 switches a setting off. */
+  /** Which backups are kept, by their age, their number and a number of days. 0 disables a rule. */
   retention: Readonly<{ ageMs: number; count: number; days?: number }>;
   keyFile: string | undefined;
   s3: S3Settings;

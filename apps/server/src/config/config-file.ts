@@ -75,6 +75,7 @@ function withSourceText(document: Document): unknown {
   return copy.toJS();
 }
 
+/** @param writtenRoot the same document with each scalar as its original text, for values of an unexpected type. */
 function readSettings(root: Readonly<Record<string, unknown>>, writtenRoot: unknown): ParsedFile {
   const given = new Map<AcceptedName, unknown>();
   const urlErrors: string[] = [];
@@ -122,6 +123,7 @@ function unknownKeys(object: Readonly<Record<string, unknown>>, parent: string):
   });
 }
 
+/** The result of looking up a nested key. "wrong" means that the value at `key`, one of its parents, is no object. */
 type Found = { kind: "absent" } | { kind: "found"; json: unknown } | { kind: "wrong"; json: unknown; key: string };
 
 /** Looks up a nested key, case-insensitively as in etcd. An empty value means the default. */

@@ -178,6 +178,7 @@ export type Config = Readonly<{
   s3: S3Settings;
   /** Compare the data with that of the other members before clients are served. */
   checksDataAtStart: boolean;
+  /** The state of each feature gate. */
   gates: readonly GateState[];
   /** The settings as the log line about the start shows them. */
   startLogFields: LogFields;

@@ -126,6 +126,7 @@ export function listenerSettings(
 
 function tlsConfig(settings: Settings): TlsSettings | undefined {
   const given = { certFile: settings["cert-file"], keyFile: settings["key-file"] };
+  // The certificate that the member generates, if it does.
   const own = settings["auto-tls"] && !isAnyGiven(given) ? selfSigned(settings, "client") : undefined;
   const files = own === undefined ? given : selfSignedFiles(own.directory);
   if (!isAnyGiven(files)) return undefined;
@@ -213,6 +214,7 @@ function planListeners(
 ): readonly ListenerPlan[] {
   const plans = new Map<string, ListenerPlan>();
   for (const url of settings[name]) {
+    // The URL whose socket serves this one too, such as 127.0.0.1 for localhost.
     const served = settings[name].find((other) => alsoServes(other, url)) ?? url;
     const address = addressOf(served, { sharesPort: settings["socket-reuse-port"] });
     const key = "path" in address ? address.path : `${address.host} ${address.port}`;

@@ -22,6 +22,7 @@ export type ParsedLogSettings =
   | { kind: "panic"; text: string };
 
 const rotationError = "--log-outputs requires a single file path when --log-rotate-config-json is defined";
+/** The values of `--log-outputs` that are not files. */
 const streams: readonly string[] = ["default", "stderr", "stdout", "systemd/journal"];
 
 /** Checks the log settings, in the order of etcd. */

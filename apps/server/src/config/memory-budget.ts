@@ -21,10 +21,12 @@ export type MemoryBudget = ReturnType<typeof divideMemory>;
  * under overload have high ones. The queues are rarely full together; `MemoryGuard` handles the case that they are.
  */
 export function divideMemory(limitBytes: number, { apiThreads }: { apiThreads: number }) {
+  // The part of the limit that is divided, after each API thread has got its own.
   const shared = Math.max(limitBytes - apiThreads * apiThreadBytes, limitBytesMin);
   const share = (divisor: number, capMebibytes: number): number =>
     Math.floor(Math.min(shared / divisor, capMebibytes * mebibyte));
-  // Near the minimum, the runtime takes most of the limit. What fills in normal operation shrinks to half its share there.
+  // Near the minimum limit, the runtime takes most of the memory. There, the caches and buffers that fill in normal
+  // operation get only half of their share.
   const cacheShare = (divisor: number, capMebibytes: number): number =>
     Math.floor(share(divisor, capMebibytes) * Math.min(1, shared / limitBytesMin - 0.5));
   const responseShare = (divisor: number, name: keyof typeof responseBoundsMax): number =>
@@ -90,6 +92,7 @@ export function divideMemory(limitBytes: number, { apiThreads }: { apiThreads: n
     leaseKeysBytes: responseShare(16, "leaseKeysBytes"),
     /** Applied entries that wait for the backup target. Beyond this they are read from the WAL. */
     backupBytes: share(32, 16),
+    /** Watch events that wait for their clients. */
     watchBytes: responseShare(32, "watchBytes"),
     /** The events of one revision. A larger revision is read from the history for each watcher, in chunks. */
     watchRevisionBytes: responseShare(64, "watchRevisionBytes"),

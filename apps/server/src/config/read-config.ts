@@ -45,6 +45,7 @@ export type ConfigExit = Readonly<{
 /** A member is to run; the lines are to be logged first. */
 export type ConfigRun = Readonly<{ kind: "run"; config: Config; lines: readonly LogLine[] }>;
 
+/** The settings that were given, where each came from (a flag, a variable or the file), and the lines to log. */
 type Sources = {
   given: GivenSettings;
   isFromFile: boolean;
@@ -185,6 +186,7 @@ function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
     ...(parsedLog.kind === "invalid" ? [parsedLog.error] : []),
     ...validate(settings, (name) => !isFromFile && isGiven(name)),
   ];
+  // These checks come after the validation in etcd, and fail with another log line.
   const start = checkStart(settings, input.readFile);
   const [error, ...others] = [...validationErrors, ...start.errors];
   const log = parsedLog.kind === "log" ? parsedLog.log : defaultLogSettings;

@@ -262,6 +262,7 @@ function quoteAll(texts: readonly string[]): string {
 
 function checkAuthToken(settings: Settings, readFile: ReadFile): StartCheck {
   const text = settings["auth-token"];
+  // The parsed `--auth-token`, or its problem.
   const plan = parseTokenConfig(text, settings["auth-token-ttl"]);
   const provider = warn("failed to create token provider", { error: authOptionsError });
   if ("problem" in plan) return failed(authOptionsError, [lineOf(plan.problem), provider]);

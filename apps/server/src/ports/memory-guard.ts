@@ -80,10 +80,12 @@ export class MemoryGuard {
   #timer: Timer | undefined;
   /** The result of the last reclaiming, and when it is repeated under pressure. */
   #reclaimed = { repeatAtMs: 0, usedBytes: 0 };
+  /** The earliest time at which the next blocking shrink may run. */
   #shrinkFromMs = Number.NEGATIVE_INFINITY;
   /** The buffer bytes that were still in use after the last blocking collection. */
   #neededBufferBytes = 0;
   #allocatedBytes = 0;
+  /** The time of the last check, and the value of `activeMs` then. */
   #checked = { atMs: 0, activeMs: 0 };
   /** The value of `activeMs` from which `afterWork` checks the memory. */
   #dueActiveMs: number | undefined;
@@ -155,7 +157,8 @@ export class MemoryGuard {
       this.reclaims++;
       const isCritical = used >= thresholds.critical && !this.#memory.isEstimated;
       this.pressure = isCritical ? "critical" : used >= thresholds.high ? "high" : "none";
-      // Memory that has survived an eviction is in use, as by connections. "high" rejects nothing, so wait longer.
+      // If the pressure stays "high" after an eviction, the memory is really in use, for example by connections.
+      // Another attempt would free little, and "high" rejects no requests, so the guard waits longer.
       const waitMs = before === "high" && this.pressure === "high" ? 5 * repeatMs : repeatMs;
       this.#reclaimed = { repeatAtMs: clock.monotonicMs() + waitMs, usedBytes: used };
       if (this.pressure === "critical") this.#warn(used);

@@ -3,6 +3,7 @@ import { readMemoryUsage } from "@quorate/telemetry/internal";
 import { pollText } from "./poll-text.js";
 import { loadSystemCalls } from "./system-calls.js";
 
+/** The bindings of `malloc_trim`: "call" runs it on this thread, and "callAside" on another. */
 const trims: Partial<Record<"call" | "callAside", (keptBytes: number) => unknown>> = {};
 
 /** What the runtime, its other threads and SQLite are assumed to take beside the main thread's heap and buffers. */

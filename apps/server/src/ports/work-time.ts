@@ -18,6 +18,7 @@ const uninterruptedMs = 1;
 export function measureWorkTime(readUsage: () => Usage = realUsage): WorkTime {
   let last = readUsage();
   let lastMs = Number.NEGATIVE_INFINITY;
+  // The work that was counted in full since the usage was last read.
   let countedMs = 0;
   return (elapsedMs, nowMs) => {
     if (countedMs + elapsedMs < readAfter.workMs && nowMs - lastMs < readAfter.elapsedMs) {

@@ -41,7 +41,7 @@ const probePaths = /^\/(health|livez|readyz)\b/;
 export type ClientServerPorts = Readonly<{
   clock: Clock;
   random: Random;
-  /** Runs a callback in the next iteration of the event loop. */
+  /** Runs a callback at the end of the current event loop iteration. */
   turn: Turn;
   logger: AppLogger;
   metrics: Metrics;

@@ -42,7 +42,7 @@ import { serveRepair } from "./serve-repair.js";
 export type ListenerDependencies = Readonly<{
   clock: Clock;
   random: Random;
-  /** Runs a callback in the next iteration of the event loop. */
+  /** Runs a callback at the end of the current event loop iteration. */
   turn: Turn;
   wait: Wait;
   process: ProcessInfo;

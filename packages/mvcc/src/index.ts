@@ -16,7 +16,7 @@ export { type DatabaseFacts, checkDatabase, inspectDatabase, replaceDatabase } f
 export type { KeyRange } from "./record/key-range.js";
 // A usage report adds up the space that keys and their history take, by key prefix.
 export type { UsageQuery, UsageReport } from "./record/usage-tally.js";
-// `DatabaseBuilder` writes a new database file from records. `BuiltState` is the store's state in that file.
+// `DatabaseBuilder` writes a new database file from records. `BuiltState` has its revisions and applied entry.
 export { type BuiltState, DatabaseBuilder } from "./offline/database-builder.js";
 export { DatabaseReader } from "./offline/database-reader.js";
 export type { StoredRecord } from "./offline/stored-record.js";
@@ -73,7 +73,7 @@ export { isInconsistent, isProbableBug } from "./backend/verify/corruption.js";
 // A read replica, which serves ranges in another thread.
 export { Mirror } from "./read-replica/mirror.js";
 export { MvccError, type MvccFault } from "./mvcc-error.js";
-// `MvccSafeguards` are the extra options of `openMvcc` that protect the store.
+// `MvccSafeguards` switch the file lock and the argument checks of `openMvcc`.
 export { type MvccSafeguards, openMvcc } from "./open/open-mvcc.js";
 export { openKeyValueStore } from "./key-value/key-value-store.js";
 export type {

@@ -37,6 +37,7 @@ type Outcome = Omit<BackendResult, "size" | "workMs">;
  * from the main thread, such as a flush of buffered changes or a slice of a compaction: see `BackendJob`.
  */
 export class BackendExecutor {
+  /** The inodes of the open files, by which each job detects that one was removed or replaced. */
   files: FileIdentities;
   readonly #settings: WriterSettings;
   readonly #path: string;
@@ -234,6 +235,7 @@ export class BackendExecutor {
     const wanted = { path: this.#path, rows: slice.rows, pageBytes: this.#writer.size().pageBytes };
     const { rows, isShortOfSpace } = fitSlice(wanted, this.#freeBytes);
     return this.#writer.inTransaction(() => {
+      // Called for rows that the compaction removes, whose checksums in the hash summary become stale.
       const found = (rowId: number): void => this.#summary?.onRowsRemoved(rowId, slice.to);
       const file = { rewriteBytesMin: slice.rewriteBytesMin, found };
       const { savings, bytes, ...outcome } = this.#compactor.advance({ ...slice, rows }, this.#writer.end(), file);
@@ -263,6 +265,7 @@ export class BackendExecutor {
     return next;
   }
 
+  /** Continues the scan of space by key prefix that `id` names. @returns its report, or else its progress. */
   #advanceUsage(id: number, query: UsageQuery | undefined): UsageReport | number {
     const scan = query === undefined ? this.#usageScans.get(id) : new UsageScan(this.#db, query);
     assert(scan !== undefined, "a usage scan begins with its query");

@@ -20,6 +20,8 @@ export type FailureKind = "no-space" | "locked" | "damaged" | "other";
  */
 export type FailurePolicy = "again" | "refuse" | "stop";
 
+// The policies for jobs that must succeed eventually, for jobs that can be given up, and for those whose failure never
+// stops the store.
 const requiredWrite = { "no-space": "again", locked: "again", damaged: "stop", other: "stop" } as const;
 const optionalWrite = { "no-space": "refuse", locked: "refuse", damaged: "stop", other: "stop" } as const;
 const nonFatal = { "no-space": "refuse", locked: "refuse", damaged: "refuse", other: "refuse" } as const;

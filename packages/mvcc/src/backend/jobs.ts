@@ -108,15 +108,20 @@ export type BackendJob =
    * If at least `rewriteBytesMin` are obsolete, it first returns a `removal`, so that the caller can choose a rewrite.
    */
   | { kind: "compact"; from: number; to: number; afterRowId: number; rows: number; rewriteBytesMin?: number }
+  /** Records that the rows of the compaction to revision `to` have been removed. */
   | { kind: "finish-compaction"; to: number }
+  /** Returns up to `pages` free pages to the file system. */
   | { kind: "vacuum"; pages: number }
   /** Reinserts history rows in place, so that they fill fewer pages. */
   | { kind: "pack"; afterRowId: number; lastRowId: number }
   /** A checkpoint that also truncates SQLite's log, if no reader is using it. */
   | { kind: "trim" }
-  /** A slice of a measurement of the unused space in the file. */
+  /** A slice of a measurement of the unused space in the file. `begins` starts a new measurement. */
   | { kind: "survey"; begins: boolean }
-  /** With `compactedTo`, the new file leaves out the `removal` of that compaction. */
+  /**
+   * A slice of a rewrite. Only the first has `begins`. With `compactedTo`, the new file leaves out the rows that this
+   * compaction removes.
+   */
   | { kind: "rewrite"; begins?: Readonly<{ compactedTo: number | undefined }> }
   /**
    * Continues the rewrite. If the result is "complete", the new file has replaced the old one. `guard` is a

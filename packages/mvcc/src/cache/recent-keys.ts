@@ -94,6 +94,7 @@ export class RecentKeys {
   readonly #keys: Uint8Array;
   /** For each hash bucket, the offset of its first entry + 1, or 0 if it is empty. */
   readonly #buckets: Uint32Array;
+  /** The index of the oldest entry in the ring. `#keysEnd` is where the next key is written in `#keys`. */
   #oldest = 0;
   #count = 0;
   #keysEnd = 0;
@@ -259,6 +260,7 @@ export class RecentKeys {
     return at;
   }
 
+  /** Evicts the last entry of a full hash chain, so that one more fits. */
   #boundChain(bucket: number): void {
     const entries = this.#entries;
     let at = (this.#buckets[bucket] as number) - 1;

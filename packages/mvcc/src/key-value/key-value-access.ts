@@ -7,6 +7,7 @@ import type { Mvcc, WriteTransaction } from "../mvcc.js";
 import { prefixRange } from "./prefix-range.js";
 import type { KeyRange } from "../record/key-range.js";
 
+/** Converts values to and from stored bytes. `name` is what an error message calls the argument. */
 export type Codec<Value> = Readonly<{
   encode(value: Value, name: string): Uint8Array;
   decode(bytes: Uint8Array): Value;

@@ -17,6 +17,7 @@ type Watch<Value> = {
   next: Revision;
   buffered: KeyValueEvent<Value>[];
   bufferedBytes: number;
+  /** Resumes the consumer if it is waiting for a change. */
   wake: (() => void) | undefined;
   readonly stop: () => void;
 };

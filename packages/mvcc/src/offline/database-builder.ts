@@ -36,6 +36,7 @@ export class DatabaseBuilder {
   readonly #writer: BackendWriter;
   readonly #latest: Statement;
   readonly #bucketChanges: BucketChange[] = [];
+  /** Reuses the buffers into which batches are encoded. */
   readonly #memory = new FlushBatchPool();
   #batch: StoredRecord[] = [];
   #batchBytes = 0;

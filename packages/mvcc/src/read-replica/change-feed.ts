@@ -47,6 +47,7 @@ export class ChangeFeed {
     this.#flushes = [];
   }
 
+  /** Encodes the update that takes a replica from the position `seen` towards the store's `state`. */
   updateSince(seen: MirrorState, state: StoreState): Uint8Array[] {
     this.#hasReplicas = true;
     const { file, revision, compacted, averageRecordBytes, flushedRowId } = state;

@@ -16,6 +16,7 @@ export class Mirror {
   readonly #clock: Clock;
   #file: ReplicaFile | undefined;
   #fileGeneration = -1;
+  /** True while `#closeWhenReplaced` is running. */
   #isWatching = false;
 
   /** @param options `cacheBytes` is the memory for the replica's caches. */
@@ -65,6 +66,7 @@ export class Mirror {
     this.#file = undefined;
   }
 
+  /** The open file, which a read requires. */
   get #ready(): ReplicaFile {
     assert(this.#file !== undefined, "a mirror is read after it has taken news");
     return this.#file;

@@ -163,6 +163,7 @@ export class ReplicaFile {
     this.#writeBuffer.beginMemtable();
   }
 
+  /** Buffers the changes of an update that are new. A memtable is sealed after each row ID in `ends`. */
   #append({ batch, firstRowId }: ReplicaUpdate, ends: ReadonlySet<number>): void {
     const changes = new FlushBatchCursor([new Uint8Array(batch)]); // Copied, so that the rest of the message can be freed.
     for (let index = this.#lastRowId + 1 - firstRowId; index < changes.length; index++) {

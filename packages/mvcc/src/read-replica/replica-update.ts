@@ -35,6 +35,7 @@ export type ReplicaUpdate = Readonly<{
   batch: Uint8Array;
 }>;
 
+/** The fields of variable length. They are usually empty, and are then left out of the encoding. */
 type Details = Pick<ReplicaUpdate, "memtableEnds" | "flushes">;
 
 const numbersCount = 7;

@@ -113,6 +113,7 @@ export class Block {
       const index = this.lowerBound(key);
       indexes.push(index);
       if (!this.#hasAt(index, key)) continue;
+      // A complemented index means that the record replaces the one there, instead of being inserted before it.
       indexes[i] = ~index;
       size -= this.#sizeAt(index);
       replaced++;
@@ -135,6 +136,7 @@ export class Block {
   /** The index of the first record whose key is not below `key` (latin1). */
   lowerBound(key: string): number {
     if (this.length === 0) return 0;
+    // `below` and `above` are the results of `#compare` for the records at the two bounds.
     let below = this.#compare(0, key, 0);
     if (below >= 0) return 0;
     let low = 1;

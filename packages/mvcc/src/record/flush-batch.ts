@@ -133,6 +133,7 @@ export class FlushBatchCursor {
   /** The offset of each change's record in its batch. */
   readonly #starts: number[] = [];
   #view = new DataView(this.batch.buffer);
+  /** The current batch has the changes with indexes in [`#from`, `#to`). */
   #from = 0;
   #to = 0;
 

@@ -10,6 +10,7 @@ export type OverlayPart<Put> = Readonly<{ span: Latin1Span; put: Put | undefined
 /**
  * The writes of one transaction, as an overlay on the state before it. A deletion is one range tombstone however many
  * keys it deletes, so the size depends only on the number of operations.
+ * `Put` is what the caller records about each put.
  */
 export class Overlay<Put> {
   /** Disjoint, in key order. */
@@ -49,6 +50,7 @@ export class Overlay<Put> {
     if (!isEmptySpan(rest)) yield { span: rest, put: undefined };
   }
 
+  /** Inserts a segment, which replaces whatever it overlaps. */
   #cover(added: Segment<Put>): void {
     const segments = this.#segments;
     const from = this.#firstEndingAfter(added.start);

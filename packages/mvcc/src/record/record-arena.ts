@@ -15,6 +15,7 @@ export class RecordArena {
   view = new DataView(this.bytes.buffer);
   #chunk = this.bytes;
   #chunkView = this.view;
+  /** The bytes taken in the shared `#chunk`. It starts out full, so that the first reservation allocates one. */
   #used = chunkBytes;
 
   /**

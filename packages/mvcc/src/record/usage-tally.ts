@@ -6,8 +6,9 @@ export type UsageQuery = Readonly<{
   prefix: Uint8Array;
   /** Levels to list below the prefix. A level ends with a slash that is not its first byte, or with the key. */
   depth: number;
-  /** How many prefixes and keys to list. */
+  /** How many prefixes to list. */
   limit: number;
+  /** How many of the largest live keys to list. */
   largestKeys: number;
 }>;
 
@@ -16,6 +17,7 @@ type Sums = { keys: number; liveBytes: number; historyBytes: number; storedBytes
 
 export type PrefixUsage = Readonly<Sums & { prefix: Uint8Array }>;
 
+/** One of the largest keys. `truncated` means that `key` is only the beginning of a longer one. */
 export type KeyUsage = Readonly<{ key: Uint8Array; truncated: boolean; liveBytes: number }>;
 
 export type UsageReport = Readonly<{

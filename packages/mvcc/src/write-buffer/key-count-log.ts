@@ -11,6 +11,7 @@ const keyBytesMax = 4 * 1024 * 1024;
  * undoes these changes. For a revision that this log no longer covers, they are read from the file instead.
  */
 export class KeyCountLog {
+  /** Three parallel arrays, oldest first. A change is 1 for a creation and -1 for a deletion. */
   #keys: string[] = [];
   #revisions: number[] = [];
   #changes: number[] = [];

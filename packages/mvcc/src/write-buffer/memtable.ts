@@ -138,6 +138,7 @@ export class MemtableKey implements OrderedKey {
 export type CompactionRequest = Readonly<{
   to: Revision;
   previous: Revision | undefined;
+  /** The tracing span of the request for the compaction. */
   parent?: SpanContext | undefined;
 }>;
 
@@ -214,7 +215,10 @@ export class Memtable {
     return version;
   }
 
-  /** Links beyond the limit are dropped, because nobody could read a span with more. */
+  /**
+   * Records a traced request, to which the span of the flush will link. Those beyond `linksMax` are dropped, because
+   * nobody could read a span with more.
+   */
   link(context: SpanContext): void {
     if (this.links.length < linksMax) this.links.push(context);
   }

@@ -38,6 +38,7 @@ export class CopyOutput {
   readonly #chunks: Buffer;
   readonly #pace: ThreadThrottle;
   #restBytes: number;
+  /** The number of completed chunks. `#filledBytes` is the length of the current one. */
   #sent = 0;
   #filledBytes = 0;
   #overflow: WritableFile | undefined;
@@ -86,6 +87,7 @@ export class CopyOutput {
   }
 
   #awaitFreeSlot(): void {
+    // The ring is full as long as the reader has consumed only this many chunks.
     const full = this.#sent - ring.chunks;
     while (this.#overflow === undefined && Atomics.load(this.#header, ring.takenAt) === full) {
       if (Atomics.load(this.#header, ring.maySpillAt) === 1) this.#overflow = new WritableFile(this.#request.to, "w");

@@ -96,6 +96,7 @@ export class SharedFile {
     opening.catch(ignore); // Each use reports it.
   }
 
+  /** Runs an operation once the file is open. `close` waits for it. */
   async use<Result>(operation: (files: FileCalls, file: number) => Promise<Result>): Promise<Result> {
     if (this.#closing !== undefined)
       throw withCode("mvcc/copy-closed", new Error("the file was closed while it was in use"));

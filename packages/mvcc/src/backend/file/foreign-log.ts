@@ -39,6 +39,7 @@ export function hasForeignLog(path: string): boolean {
     const [database, log] = files as [number, number];
     const header = readAt(database, 0, 100);
     const pageBytes = header.readUInt16BE(16);
+    // The state that the database file records by itself, without its log.
     const own = rootPages.map((page) => stateIn(readAt(database, (page - 1) * pageBytes, pageBytes))).find(Boolean);
     if (own === undefined) return false; // The log completes a new file, or repairs a torn page.
     if (header.readUInt16BE(journalModeAt) === 0x0101) return true;
@@ -71,6 +72,7 @@ function* committedStates(log: number): Generator<BackendState> {
   const header = readAt(log, 0, logHeaderBytes);
   const frameBytes = frameHeaderBytes + header.readUInt32BE(8);
   if (header.readUInt32BE(0) !== littleEndianLog || frameBytes > frameHeaderBytes + 65_536) return;
+  // The two halves of the log's running checksum. The first frame that fails it ends the log.
   let [first, second] = [header.readInt32BE(24), header.readInt32BE(28)];
   let state: BackendState | undefined;
   for (let position = logHeaderBytes; ; position += frameBytes) {

@@ -105,6 +105,7 @@ export function* walkBuckets(db: Connection): Generator<BackendContents["buckets
   const rows = db.prepare(`SELECT name, key, value, ${checksumSql(format)} FROM bucket ORDER BY name, key`).raw();
   const meta = readMeta(db);
   const { bucketRows, appliedIndex } = stateOf(meta);
+  // The digest is the sum of the rows' checksums. Unlike those, it reveals a write that was lost completely.
   let [missing, digest] = [bucketRows, 0];
   for (const row of rows.iterate()) {
     missing--;

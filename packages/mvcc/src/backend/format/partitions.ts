@@ -32,6 +32,7 @@ export type PartitionEdits = Readonly<{
 export class Partitions {
   readonly #keys: string[];
   readonly #counts: number[];
+  /** The prefix sums of `#counts`, which are computed on demand. */
   #sums: Float64Array | undefined;
 
   constructor(rows: readonly Readonly<{ key: string; count: number }>[]) {

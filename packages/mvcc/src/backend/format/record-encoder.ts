@@ -42,10 +42,11 @@ export class RecordEncoder {
   /** The original length of the last record if it was compressed, otherwise 0. */
   originalBytes = 0;
   #savings = noSavings;
+  /** Scratch space for `#looksRandom`: a flag for each byte value. */
   readonly #seen = new Uint8Array(256);
   readonly #beforeOverwrite: () => void;
 
-  /** @param reusing is called before earlier records are overwritten. */
+  /** @param beforeOverwrite is called before earlier records are overwritten. */
   constructor(beforeOverwrite: () => void = () => {}) {
     this.#beforeOverwrite = beforeOverwrite;
   }

@@ -45,6 +45,7 @@ export class ChunkReader {
   readonly #db: Connection;
   readonly #decoder: RecordDecoder;
   readonly #record: Query;
+  /** Reads the records of a list of row IDs as one concatenation. `#index` and `#latest` only warm the page cache. */
   readonly #joined: Query;
   readonly #index: Query;
   readonly #latest: Query;

@@ -46,6 +46,9 @@ export class HashSummary {
   /** The rows that later compactions have removed without computing a hash. */
   #removed = new RowIdSet();
   readonly #bounds: SummaryBounds;
+  /**
+   * The queue, packed into arrays of `chunksPerSegment` chunks. `#spare` is an emptied array that is kept for reuse.
+   */
   readonly #segments: Uint32Array[] = [];
   #spare: Uint32Array | undefined;
   /** Positions in the first and in the last segment. */
@@ -55,6 +58,7 @@ export class HashSummary {
   /** The chunks of the previous hash that are still in the queue. */
   #oldCount = 0;
   #chunkBytes = chunkBytesMin;
+  /** The newest chunk. It can still grow, and `#close` moves it into the queue. */
   readonly #openChunk: HashChunk = { endRowId: 0, crc: 0, bytes: 0, isOutdated: false, isOneRow: false };
   /**
    * The progress of the rotating verification. Each round has a fixed end, so that it does not chase a growing history.

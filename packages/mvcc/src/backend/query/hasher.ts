@@ -56,10 +56,11 @@ export class Hasher {
   /** The last row ID at or below the compaction revision. 0 means that all rows are hashed. */
   readonly #compactedRowId: number;
   readonly #endRowId: number;
+  /** The first pass ends before this row ID. `#firstPassRowId` and `#hashRowId` are the next rows of the two passes. */
   readonly #keepSetEndRowId: number;
   #firstPassRowId: number;
   #hashRowId = 1;
-  /** Rows are read up to just before this row ID. `#unchanged` follows them. */
+  /** Rows are read up to just before this row ID. `#unchanged` is the chunk after them, whose CRC can be reused. */
   #readEndRowId = 1;
   #unchanged: HashChunk | undefined;
   /** An iterator over the superseded rows. `next` is the first one after the chunks taken so far. */

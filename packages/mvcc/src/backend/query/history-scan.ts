@@ -54,6 +54,7 @@ export class HistoryScan {
   /** The next rows from `fromRowId` on and before `endRowId`: at most `limit`, and one at least if there is any. */
   *slice(fromRowId: number, endRowId: number, limit: number, bytesMax = sliceBytesMax): Generator<ScannedRow> {
     let rows = Math.min(limit, Math.ceil(bytesMax / this.#averageBytes));
+    // Even at the largest record size, so few rows cannot exceed `bytesMax`.
     const isShort = (endRowId - fromRowId) * joinedRecordBytesMax <= bytesMax;
     // Earlier records may have been much smaller, and a slice is in memory twice.
     while (!isShort && rows > 1 && Number(this.#bytes.get(fromRowId, endRowId, rows)) > 1.5 * bytesMax) rows >>= 1;

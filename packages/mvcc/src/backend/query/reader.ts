@@ -142,6 +142,7 @@ export class BackendReader {
     this.#db.close();
   }
 
+  /** The latest metadata of a key, without its value. Undefined if the key does not exist. */
   meta(key: Uint8Array): KeyState | undefined {
     this.lookups++;
     if (this.#isInGap(key)) return undefined;
@@ -315,6 +316,7 @@ export class BackendReader {
     return undefined;
   }
 
+  /** True if the key lies between the two index entries of `#gap`, and is therefore absent. */
   #isInGap(key: Uint8Array): boolean {
     if (this.#gap === undefined) return false;
     const { before, after } = this.#gap;

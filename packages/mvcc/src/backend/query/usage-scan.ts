@@ -33,6 +33,7 @@ export class UsageScan {
   /** The last of the rows written since the start whose predecessor has been added to `#superseded`. */
   #followedRowId: number;
   #nextRowId = 0;
+  /** The rows counted in the current pass. */
   #rows = 0;
 
   constructor(db: Connection, query: UsageQuery) {

@@ -8,6 +8,7 @@ export const changedShareMax = 0.05;
  * and without remnants of removed data. A defragmentation can then be skipped.
  */
 export class FreshFile {
+  /** The file's size right after that compaction. Undefined once the file no longer counts as fresh. */
   #written: BackendSize | undefined;
 
   rewritten(size: BackendSize): void {

@@ -37,7 +37,7 @@ export class LeaseIndexCopy {
     this.#add = copy.prepare(`INSERT OR FAIL INTO main.leased SELECT lease, key ${ofKey}`);
   }
 
-  /** A key with a lease has been copied, before `copySlices`. */
+  /** Call it for each key with a lease that is copied before `copySlices` runs. */
   countLeasedKey(): void {
     this.#missing++;
   }
@@ -57,7 +57,8 @@ export class LeaseIndexCopy {
       `INSERT OR FAIL INTO main.leased SELECT lease, key FROM (SELECT lease, key FROM source.latest ${indexed} ${next}) e
        WHERE EXISTS (SELECT 1 FROM main.latest l WHERE l.key = e.key AND l.lease = e.lease)`,
     );
-    // The plus sign makes the lease come from the table.
+    // Finds an index entry that matches no key. The plus sign makes SQLite read the lease from the table instead of the
+    // index.
     const findStray = this.#source.prepare(
       `SELECT 1 FROM (SELECT lease, key FROM latest ${indexed} ${next}) e
        WHERE NOT EXISTS (SELECT 1 FROM latest l WHERE l.key = e.key AND +l.lease = e.lease)`,

@@ -52,6 +52,7 @@ export class Rewrite {
   readonly path: string;
   readonly #source: Connection;
   readonly #copy: Connection;
+  /** The source's counters when the rewrite began. */
   readonly #start: BackendState;
   readonly #scan: HistoryScan;
   readonly #sql: ReturnType<typeof prepareStatements>;

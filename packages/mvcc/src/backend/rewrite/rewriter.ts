@@ -66,7 +66,7 @@ export class Rewriter {
     return rewrite.copiedRows(pageBytes);
   }
 
-  /** Frees the space of an unfinished file, or of the replaced one's log. A further slice reports a lack of space. */
+  /** Frees the space of an unfinished new file, or of the replaced file's log. A later `advance` returns "no-space". */
   end(): void {
     const [running, closeOldFiles] = [this.#running, this.#closeOldFiles];
     this.#running = this.#closeOldFiles = undefined;
@@ -88,6 +88,7 @@ export class Rewriter {
     }
   }
 
+  /** Removes the new file, and describes the failure. Without an `error`, the cause is a lack of space. */
   #giveUp(size: BackendSize, error?: unknown): RewriteState {
     const [bytes, cause] = [inUseBytesOf(size), withSystemCause(this.#path, error)];
     this.end();

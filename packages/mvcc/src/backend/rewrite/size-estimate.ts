@@ -25,6 +25,7 @@ export type ContentCounters = Readonly<{
  * also fill their pages equally well, because a few more bytes can leave space for one row per page instead of two.
  */
 export class SizeEstimate {
+  /** The pages that a rewrite needed at the first measurement, when the file had `#content`. */
   readonly #neededPages: number;
   readonly #content: ContentCounters;
   readonly #pagesPerByte: number;

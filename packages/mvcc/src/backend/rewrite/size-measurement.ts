@@ -40,7 +40,9 @@ export class SizeMeasurement {
   readonly #pageBytes: number;
   readonly #usedPages: number;
   readonly #slices: Generator<void>;
-  /** The first page, and half an empty page for each table. */
+  /**
+   * The pages counted so far. The initial value covers the file's first page, and half an empty page for each table.
+   */
   #pages = 6;
 
   /** @param afterRowId limits it to the later rows of the history. Only `rows` has a meaning then. */
@@ -128,7 +130,10 @@ export class SizeMeasurement {
     }
   }
 
-  /** Counts the overflow pages of a row. @returns the bytes that it takes in its own page. */
+  /**
+   * Counts the overflow pages of a row, of which at most `localMax` bytes fit into its own page. @returns the bytes
+   * that it takes there.
+   */
   #cellBytes(rowBytes: number, localMax: number): number {
     const headerBytes = 2 + varintLength(rowBytes);
     if (rowBytes <= localMax) return headerBytes + rowBytes;

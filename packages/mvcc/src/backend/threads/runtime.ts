@@ -11,7 +11,10 @@ import { LocalBackend } from "./local-backend.js";
 import { localReadThread, type ReadThread, startReadThread } from "./read-thread.js";
 import { openThreadBackend, replaceInThread } from "./thread-backend.js";
 
-/** Controls a job. After `signal` aborts, the job rejects with its reason once it has stopped. */
+/**
+ * Controls a job. After `signal` aborts, the job rejects with its reason once it has stopped. `receive` gets the job's
+ * messages, such as its progress.
+ */
 type Control<Message> = Readonly<{ signal: AbortSignal; receive?: ((message: Message) => void) | undefined }>;
 
 /** The port through which the store starts its workers and its file operations. */
@@ -27,6 +30,7 @@ export interface Runtime {
   readonly replaceBackend?: (by: string) => Promise<Backend>;
   /** Starts a thread that fetches the records of long ranges. `guard` is a `FileGuard`'s memory. */
   startReader(reader: BackendReader, guard: SharedArrayBuffer): ReadThread;
+  /** Runs one of the `fileJobs`: a copy or a verification of the whole database file. */
   run<Name extends JobName>(name: Name, request: RequestOf<Name>, control: Control<number>): Promise<ResultOf<Name>>;
   /** Runs the caller's code that writes a copy of the database in a format of its own. */
   runProgram<Message>(program: CopyProgram, request: CopyRequest, control: Control<Message>): Promise<void>;

@@ -87,6 +87,9 @@ export function replaceInThread(
   });
 }
 
+/**
+ * `noSpace` and `replaced` receive the `FromThread` messages of those kinds, while the thread replaces the database.
+ */
 type ThreadListener = ThreadPorts &
   Readonly<{ noSpace?(error: Error): void; replaced?(opened: BackendContents): void }>;
 

@@ -11,6 +11,7 @@ export class ThreadThrottle {
   readonly #pacing: SharedArrayBuffer | undefined;
   readonly #neverNotified = new Int32Array(new SharedArrayBuffer(4));
   #sliceFromMs = performance.now();
+  /** The pause that the pacing has asked for and that has not been taken yet. */
   #owedMs = 0;
 
   /** @param pacing the `memory` of a `Pacing`. Without one there are no pauses. */

@@ -11,6 +11,7 @@ export class TransactionCount {
     this.#count = new Int32Array(memory);
   }
 
+  /** Runs a transaction, and counts it as open meanwhile. */
   around<T>(transaction: () => T): T {
     Atomics.add(this.#count, 0, 1);
     try {

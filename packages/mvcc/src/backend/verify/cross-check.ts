@@ -70,7 +70,11 @@ function verifyAgainstHistory(db: Connection, rowsPerStatement: number): void {
   if (keys !== live || keySum !== liveSum) throw inconsistency(db.name, "the index of keys differs from the history");
 }
 
-/** Counts all rows, and sums up those from `first` on. A thread can be stopped only between two statements. */
+/**
+ * Counts all history rows. Of those from row ID `first` on, `kept` is the number, `live` counts the puts that no row
+ * supersedes, and `liveSum` adds up the row IDs of those puts. It uses many short statements, because a thread can be
+ * stopped only between two.
+ */
 function tallyHistory(db: Connection, first: number, rowsPerStatement: number) {
   const isPut = `kind <> ${rowKind.deletion} AND NOT ${isBlankSql}`;
   const next = db.prepare("SELECT min(seq) FROM history WHERE seq >= ?").pluck();

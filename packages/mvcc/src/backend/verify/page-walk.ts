@@ -99,6 +99,7 @@ class PageWalk {
   readonly #levels: Buffer[] = [];
   /** The number of the pointer map page that `#map` holds. */
   #mapNumber = 0;
+  /** The number of pages visited so far. */
   #count = 0;
 
   constructor(
@@ -204,6 +205,7 @@ class PageWalk {
     check(number === 0);
   }
 
+  /** Marks a page as reached for the first time, and checks its role and parent against the pointer map. */
   #reach(number: number, expectedRole: number, parent: number): void {
     check(number >= 1 && number <= this.#pages && !hasBit(this.#reached, number));
     setBit(this.#reached, number);
@@ -275,7 +277,10 @@ function checkRow(cursor: Cursor, bytes: number, columns: readonly Column[]): vo
 
 type Extent = readonly [from: number, to: number];
 
-/** Cells and free blocks must not overlap, and the page's header counts the bytes between them. */
+/**
+ * Cells and free blocks must not overlap, and the page's header counts the bytes between them. `used` has the extents
+ * of the cells.
+ */
 function checkSpace(page: Buffer, [start, pointersEnd]: Extent, used: Extent[]): void {
   for (let [from, least] = [page.readUInt16BE(start + 1), 0]; from !== 0; from = page.readUInt16BE(from)) {
     const to = from + page.readUInt16BE(from + 2);

@@ -35,6 +35,7 @@ export class BulkInsert {
   readonly #statement: Statement;
   readonly #words: Uint32Array;
   readonly #digits: Uint8Array;
+  /** The write position in `#words`, of which `#digits` is a view as bytes. */
   #word = 0;
   #rows = 0;
   #column = 0;
@@ -50,6 +51,7 @@ export class BulkInsert {
   #length = 0;
   #stride = 0;
   #isEvenlySpaced = true;
+  /** The buffer that holds the blobs of the buffered rows, from `#start` to `#end`. */
   #source: Uint8Array | undefined;
   #start = 0;
   #end = 0;
@@ -210,6 +212,7 @@ function numberSql(
   layout: { word: number; rowWords: number; bit: number },
 ): string {
   const value = extractSql(layout, wordsOf[column]);
+  // `@used` is `#explicitColumns`: a set bit means that each row has its own digits for this column.
   const isUsed = `@used & ${layout.bit}`;
   if (column === "identity") return `CASE WHEN ${isUsed} THEN nullif(${value}, 0) END`;
   const number = `CASE WHEN ${isUsed} THEN ${value} ELSE ${extrapolate(layout, wordsOf[column])} END`;

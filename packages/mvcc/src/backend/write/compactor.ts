@@ -37,7 +37,7 @@ const foundBytesDefault = 4 * 1024 * 1024;
 
 /**
  * Aggregates over the scanned rows: their number, last row ID and bytes, the rows that they supersede, whether all
- * match their checksums, and the rows with sparse index entries. Lists are comma-separated.
+ * match their checksums (`isSound`), and the rows with sparse index entries (`posts`). Lists are comma-separated.
  */
 type ScanTotals = [
   count: number,

@@ -11,6 +11,7 @@ import { type Connection, rowKind } from "../format/schema.js";
 /** What one slice converts at most. */
 const sliceBytesMax = 2 * 1024 * 1024;
 
+/** A row of the history. `isNew` is 1 if it already has format 2. */
 type Row = [seq: number, main: number, sub: number, kind: number, previous: number, record: Uint8Array, isNew: number];
 
 /**

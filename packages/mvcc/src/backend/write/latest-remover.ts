@@ -33,6 +33,7 @@ export class LatestRemover {
     for (let first = 0; first < positions.length; first += rangeKeysMax) {
       const count = Math.min(rangeKeysMax, positions.length - first);
       const [firstKey, lastKey] = [keyAt(first), keyAt(first + count - 1)];
+      // A range deletion is safe only if no other key lies between the first and the last.
       const hasNoOthers = count >= rangeKeysMin && this.#isNth.get(lastKey, firstKey, count - 1) === 1;
       let removed = 0;
       if (hasNoOthers) removed = this.#range.run(firstKey, lastKey).changes;

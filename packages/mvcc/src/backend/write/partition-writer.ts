@@ -27,6 +27,7 @@ export class PartitionWriter {
   readonly #nth: Statement;
   /** This flush's net change in keys, by partition index. Keys arrive in ascending order, so the indexes do too. */
   #changes = new Map<number, number>();
+  /** The indexes of all partitions that this flush has written into, whether or not their counts changed. */
   #touched: number[] = [];
   #partitionIndex = 0;
   /** The start key of the partition after the current one. */

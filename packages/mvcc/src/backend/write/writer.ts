@@ -94,7 +94,10 @@ export class BackendWriter {
     return { ...this.#end, keyCount: this.#partitions.partitions.total };
   }
 
-  /** Writes consecutive flush batches, with their side table changes and the new state, in one transaction. */
+  /**
+   * Writes consecutive flush batches, with their side table changes and the new state, in one transaction.
+   * @param step is called at intervals, so that the caller can send earlier pages to the disk meanwhile.
+   */
   flush(job: FlushedChanges, step?: () => void): PartitionEdits {
     const { bucketChanges, state } = job;
     const changes = new FlushBatchCursor(job.batches);

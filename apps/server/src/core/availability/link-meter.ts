@@ -157,8 +157,8 @@ export class LinkMeter {
     this.#acknowledged = { number: acknowledged, sentBytes: sent?.sentBytes ?? this.sentBytes, receivedBytes };
     this.#silentMs = 0;
     if (sent?.number !== acknowledged) return true;
-    // After a long hold, the drift between the two clocks would hide anything but a long delay.
     // `heldMs` is the time for which the peer kept the report before it sent the acknowledgement.
+    // After a long hold, the drift between the two clocks would hide anything but a long delay.
     const roundTripMs = Math.max(0, nowMs - sent.atMs - heldMs);
     if (heldMs <= 2 * this.#timing.heartbeatMs || roundTripMs > heldMs)
       this.#recordRoundTrip(roundTripMs, sent, isBusy);

@@ -12,6 +12,7 @@ export class EmbeddedCluster implements Cluster {
   readonly members: readonly EmbeddedMember[];
   readonly endpoints: string[];
   readonly #isolated = new Set<EmbeddedMember>();
+  /** Set by the first `stop`, and resolves when all members have stopped. */
   #stopped: Promise<void> | undefined;
 
   constructor(members: readonly EmbeddedMember[]) {

@@ -23,6 +23,7 @@ export class EmbeddedMember implements ClusterMember {
   #unreachable: readonly string[] = [];
   /** The current or last run of the member, from a start to a stop or kill. */
   #incarnation: MemberIncarnation | undefined;
+  /** The restart that is under way, which concurrent callers share. */
   #restarted: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
   /** Counts calls of `kill` and `stop`, which cancel a restart that is under way. */
@@ -85,6 +86,7 @@ export class EmbeddedMember implements ClusterMember {
     return this.stop();
   }
 
+  /** The leader and the voters as this member sees them; undefined if it is not serving. */
   async raftView(): Promise<RaftView | undefined> {
     return this.#incarnation?.request({ kind: "view" });
   }

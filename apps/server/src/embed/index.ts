@@ -32,6 +32,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   if (!Number.isInteger(size) || size < 1)
     throw withCode("argument/out-of-range", new RangeError(`size must be a positive integer, not ${size}`));
   const root = common.dataDir ? String(common.dataDir) : undefined;
+  // The members' peer URLs from an earlier run in this directory.
   const known = root === undefined ? undefined : await readPeerUrls(root);
   if (known !== undefined && known.length !== size) {
     throw withCode(

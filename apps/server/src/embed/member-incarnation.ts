@@ -23,6 +23,7 @@ export class MemberIncarnation {
   readonly ended: Promise<MemberError | undefined> = this.#ended.promise;
   readonly #name: string;
   readonly #startTimer: ReturnType<typeof setTimeout>;
+  /** The callers of `request`, in order. The thread responds to each with its view of the leader and the voters. */
   readonly #waitingForView: ((view: RaftView | undefined) => void)[] = [];
   #data: ThreadData;
   #worker: Worker;

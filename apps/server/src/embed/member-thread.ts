@@ -15,10 +15,12 @@ import type { FromThread, RaftView, ThreadData, ThreadFailure, ToThread } from "
 import { Partition } from "./partition.js";
 import { flagsOf } from "./setting-options.js";
 
+/** The port to the application's thread, which has started this one. */
 const host = parentPort as MessagePort;
 const { settings, rootPassword, unreachable } = workerData as ThreadData;
 /** Simulates a network partition, by keeping the member from connecting to these peers. */
 const partition = new Partition(unreachable);
+/** The daemon's injected dependencies. `turn` runs a callback in a later event loop iteration, and `wait` sleeps. */
 const ports = { clock: new RealClock(), random: new RealRandom(), turn: realTurn, wait: realWait };
 let member: Member | undefined;
 let failure: ThreadFailure | undefined;
@@ -119,6 +121,7 @@ export function runMember(writeCodeCache: () => Promise<void>): void {
     sendToHost({ kind: "view", view: member && viewOf(member) });
   });
   const flags = flagsOf(settings);
+  // The emulated process, through which the daemon gets its arguments and signals, and exits.
   const world = createThreadEnvironment(typeof flags === "string" ? end({ reason: flags }) : flags);
   const result = readConfig(world);
   if (result.kind === "exit") end(failureOf(result.lines, result.stderr));

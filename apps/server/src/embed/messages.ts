@@ -8,7 +8,7 @@ export type ThreadData = Readonly<{
   unreachable: readonly string[];
 }>;
 
-/** A member's view of its cluster. */
+/** A member's view of its cluster: the ID of the leader that it knows, and the number of voters. */
 export type RaftView = Readonly<{ leader: bigint | undefined; voters: number }>;
 
 /** Messages from the application's thread. Each one except `stop` gets one `view` in response, in order. */

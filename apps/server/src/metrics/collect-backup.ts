@@ -3,6 +3,7 @@ import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
 import type { MemberBackup } from "../features/backup/backup-port.js";
 
+/** Reads a metric's value from the member's backup status (condition) or from its counters. */
 type Read = (condition: BackupCondition, totals: MemberBackup["totals"]) => number | bigint | boolean;
 
 const families: Readonly<Record<string, readonly [help: string, read: Read]>> = {

@@ -2,6 +2,7 @@ import type { IntegrityCondition } from "@quorate/proto/internal";
 import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
 
+/** Reads a metric's value from the member's report on scrubs and repairs. */
 type Read = (condition: IntegrityCondition) => number | bigint | boolean;
 
 const families: Readonly<Record<string, readonly [help: string, read: Read]>> = {

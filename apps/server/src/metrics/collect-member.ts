@@ -52,6 +52,7 @@ function collectStore(etcd: EtcdMetrics, mvcc: Mvcc): void {
  */
 function clusterCollector(etcd: EtcdMetrics, { state }: Member): () => void {
   const self = state.member.toString(16);
+  // The label values of the previous scrape.
   const exported = { version: "", peers: new Set<string>() };
   return () => {
     const version = state.membership.clusterVersion?.split(".").slice(0, 2).join(".") ?? "";

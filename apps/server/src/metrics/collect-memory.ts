@@ -11,6 +11,7 @@ type MemorySources = Readonly<{
   member: Member;
   /** Monitors the memory use of the process against the budget. */
   guard: MemoryGuard | undefined;
+  /** The bytes that client connections hold in requests, and in responses that are not sent yet. */
   transport(): Readonly<{ requestBytes: number; unsentBytes: number }>;
 }>;
 

@@ -4,6 +4,7 @@ import type { WitnessReport } from "../core/witness/claim-keeper.js";
 import type { Member } from "../lifecycle/member/member.js";
 
 type Core = Pick<Member["core"], "witness" | "witnessStatus">;
+/** Reads a metric's value from the member's current report on the witness and from its counters. */
 type Read = (now: WitnessReport & Core["witness"]["totals"] & Readonly<{ isRedundant: boolean }>) => number | boolean;
 
 /**

@@ -92,6 +92,7 @@ export function observeCore(metrics: Metrics, prefixes?: PrefixMetrics): CoreObs
     proposalFailed: () => etcd.etcd_server_proposals_failed_total.add(),
     proposedAgain: () => proposedAgain.add(),
     rejected: (cause) => refused.with(cause).add(),
+    // `isNew` is set if the change is to a new leader, and not merely the loss of one.
     leaderChanged: ({ isLeader, hasLeader, isNew }) => {
       etcd.etcd_server_is_leader.set(isLeader ? 1 : 0);
       etcd.etcd_server_has_leader.set(hasLeader ? 1 : 0);

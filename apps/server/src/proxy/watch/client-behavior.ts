@@ -26,7 +26,7 @@ function failoverModeOf(call: CallInfo): ClientBehavior["failover"] {
   const habit = retryBehaviorOf(call);
   if (habit === "stays") return "never";
   // Quorate's client fails over by itself, and is recognized by its other headers. It does not send the metadata that
-  // asks for a failover, because members would then go on rejecting it without a time limit.
+  // asks for a failover, because members would then go on rejecting it without a bound.
   const isQuorateClient =
     metadata.get("client-api-version") !== undefined && metadata.get("user-agent")?.includes("grpc-node-js/");
   if (habit === "moves" || isQuorateClient === true) return "always";

@@ -59,6 +59,7 @@ export class BoltWriter {
   /**
    * Adds an entry to the bucket that is open. Key and value must not change before the bucket has
    * ended.
+   * @param value the bytes, or a `DeferredValue`, which writes them straight into the page when that is built.
    * @throws BoltError "bolt/bad-entry" for one that the format cannot hold, or that does not come
    * behind the last one.
    */

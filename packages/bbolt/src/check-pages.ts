@@ -16,6 +16,7 @@ export function checkPages(source: BoltSource): BoltCheck {
 
 class PageCheck {
   readonly #pages: Pages;
+  /** A bitmap of the pages that have been found in a tree or in the freelist. */
   readonly #used: Uint8Array;
   #usedPages = 0;
   #buckets = 0;

@@ -11,6 +11,7 @@ export class PageOutput {
   readonly pageBytes: number;
   readonly #sink: BoltSink;
   readonly #isLayoutOnly: boolean;
+  /** Gathers consecutive pages for one write. Its first `#blockUsed` bytes have been handed out. */
   readonly #block = Buffer.alloc(blockBytes);
   #blockUsed = 0;
   /** Holds an allocation that is too large for `#block`. */

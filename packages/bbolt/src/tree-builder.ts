@@ -81,6 +81,7 @@ export class TreeBuilder {
   #endsLeaf(size: number): boolean {
     const { bytes, elements } = this.#leaf;
     const { pageBytes } = this.#output;
+    /** The capacity in bytes of the pages that the leaf already occupies. */
     const buffer = Math.ceil(bytes / pageBytes) * pageBytes;
     if (bytes + size <= buffer) return elements.length === elementsMax;
     // Like bbolt, it keeps leaves of many small entries to one page: etcd rewrites a whole leaf for each change in it.

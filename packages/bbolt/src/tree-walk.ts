@@ -5,6 +5,7 @@ const depthMax = 32;
 
 /** The keys allowed in a subtree: from `low`, inclusive, to `high`, exclusive. */
 type KeyBounds = Readonly<{ low: Buffer | undefined; high: Buffer | undefined }>;
+/** A page on the path from the root. `next` is the index of its next element to visit. */
 type PathFrame = Readonly<{ page: number; tree: TreePage; bounds: KeyBounds }> & { next: number };
 
 /** An element and the number of its page, which is 0 in an inline bucket. */

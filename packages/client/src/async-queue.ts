@@ -8,6 +8,7 @@ export class AsyncQueue<T> implements AsyncIterable<T> {
   // The wrapper makes each item count as one, because `pushable` counts an array of bytes by its length.
   readonly #items = pushable<{ item: T }>({ objectMode: true });
   readonly #reader: AsyncGenerator<T>;
+  /** Set by `finish`. Its `error` is undefined after a normal end. */
   #end: { readonly error: unknown } | undefined;
 
   /** @param hooks.onReturn is called when the reader leaves its loop before the end. */

@@ -44,6 +44,7 @@ export type CallerPorts = {
 /** The state of one call across its attempts. */
 type CallState = {
   readonly path: string;
+  /** Whether the method only reads or may write, which decides when it can be retried. */
   readonly effect: Effect;
   readonly options: InternalCallOptions;
   readonly deadlineMs: number;
@@ -217,6 +218,7 @@ export class Caller {
   async #runAttempts(callState: CallState, encode: () => Uint8Array, withToken: boolean): Promise<Uint8Array> {
     let message = encode();
     const { endpoints, tokens } = this.ports;
+    /** How often a rejected token has been replaced. */
     let renewals = 0;
     let oldRevisionRetries = 0;
     const unsupportedEndpoints: Connection[] = [];
@@ -248,6 +250,7 @@ export class Caller {
         continue;
       }
       endpoints.failed(connection, error);
+      /** How many endpoints the call may use, including the one that has just failed. */
       const others = callState.options.endpoint === undefined ? endpoints.size : 1;
       if (error.code === "etcd/unimplemented") unsupportedEndpoints.push(connection);
       if (mayBeImplementedElsewhere(error, unsupportedEndpoints.length, others) && !callState.mayHaveRun) continue;
@@ -329,6 +332,7 @@ export class Caller {
     const { endpoints } = this.ports;
     const { options } = callState;
     const request = { message, metadata: this.metadata(options, callState.headers, token) };
+    /** Whether the call may go to another endpoint. */
     const hasChoice = options.endpoint === undefined && endpoints.size > 1;
     const mayRetry = callState.effect === "read" || (options.retryWrites ?? this.#options.retryWrites) !== "never";
     // This header asks a member that cannot serve to reject the call at once, so that another endpoint can be tried.
@@ -467,6 +471,7 @@ export function decodeResponse<Request, Response>(
   }
 }
 
+/** The fields of an error, from which a changed copy can be made. */
 function partsOf(error: ClientError) {
   const { code, message, status, mayHaveRun, method, endpoint, compactRevision, cause } = error;
   return { code, message, status, mayHaveRun, method, endpoint, compactRevision, cause };

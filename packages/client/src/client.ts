@@ -60,7 +60,7 @@ export type ClientOptions = {
 export type ClientPorts = {
   readonly tracer?: Tracer | undefined;
   readonly clock?: Clock | undefined;
-  /** From 0 to 1. */
+  /** Returns a random number from 0 to 1, which varies the waits between attempts. */
   readonly random?: (() => number) | undefined;
   /** Makes the transport of an endpoint. Default: gRPC. */
   readonly transport?: ((endpoint: Endpoint) => Transport) | undefined;
@@ -89,7 +89,7 @@ export class Client implements AsyncDisposable {
   #auth: Auth | undefined;
   readonly #endpoints: EndpointSet;
   readonly #tls: TlsOptions | undefined;
-  /** Watches with the same stream options share one stream. */
+  /** The watch streams, keyed by their options. Watches with the same options share one, which a `WatchHub` manages. */
   readonly #hubs = new Map<string, WatchHub>();
 
   /** @internal */
@@ -156,7 +156,7 @@ export class Client implements AsyncDisposable {
     return this.#auth;
   }
 
-  /** The store seen through codecs. */
+  /** A view of the store whose keys and values are encoded and decoded by these codecs. */
   keyspace<K, V>(codecs: Codecs<K, V>): Keyspace<K, V> {
     checked("client/bad-option", () => {
       checkType(codecs?.key?.encode, "codecs.key.encode", "function");
@@ -246,14 +246,14 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Replaces the endpoints. Calls and streams on a removed one are interrupted, and continue on another. @throws
-   * ClientError
+   * Replaces the endpoints. Calls and streams on a removed one are interrupted, and continue on another.
+   * @throws ClientError
    */
   setEndpoints(endpoints: string | readonly string[]): void {
     if (!this.#caller.isClosed) this.#endpoints.replace(this.#parse(endpoints));
   }
 
-  /** Uses all members that have published where they listen. @throws ClientError */
+  /** Replaces the endpoints with the client URLs that the voting members have published. @throws ClientError */
   async syncEndpoints(options: CallOptions = {}): Promise<void> {
     const { members } = await this.cluster.members(options);
     const urls = members.filter((member) => !member.isLearner).flatMap((member) => member.clientUrls);

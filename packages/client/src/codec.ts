@@ -23,7 +23,10 @@ export function toBytes(value: Bytes): Uint8Array {
   return typeof value === "string" ? encodeText(value) : checkedBytes(value, "a name or value that is not a string");
 }
 
-/** Operations, watches and paged reads keep their bytes, while the caller or the codec may reuse its buffer. */
+/**
+ * Encodes into a buffer of its own, because operations, watches and paged reads keep the bytes, while the caller or the
+ * codec may reuse its buffer.
+ */
 export function encodeCopy<T>(codec: Codec<T>, value: T): Uint8Array {
   const encoded = checkedBytes(codec.encode(value), "the result of a codec");
   return codec.encode === encodeText ? encoded : new Uint8Array(encoded);

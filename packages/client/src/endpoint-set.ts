@@ -19,6 +19,7 @@ export type EndpointState = {
 /** An endpoint in use. */
 export type Connection = { readonly endpoint: Endpoint; readonly transport: Transport };
 
+/** `token` returns the current auth token, which probes send. */
 type Ports = Readonly<{ open: (endpoint: Endpoint) => Transport; clock: Clock; token: () => string | undefined }>;
 
 /** The endpoints of a client, each with its own connection, and the policy that chooses among them. */

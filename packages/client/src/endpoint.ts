@@ -7,7 +7,7 @@ export type Endpoint = {
   /** The URL as it was given, with its user name and password redacted. Errors show it. */
   readonly url: string;
   readonly isTls: boolean;
-  /** Form of gRPC's name syntax: "dns:host:port", "unix:path". */
+  /** The address in gRPC's name syntax: "dns:host:port" or "unix:path". */
   readonly target: string;
   /** Host or path, for certificates and traces. */
   readonly host: string;

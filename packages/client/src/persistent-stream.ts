@@ -97,7 +97,7 @@ export class PersistentStream {
     const link = linkToCaller();
     if (link === undefined) return;
     this.#links.set(user, link);
-    // Spans have `addLink` from version 1.9 of the API.
+    // Spans have `addLink` from version 1.9 of OpenTelemetry's API.
     this.#active?.span.addLink?.(link);
   }
 
@@ -211,6 +211,7 @@ export class PersistentStream {
     if (active !== undefined) endpoints.failed(active.connection, error);
     if (active !== undefined && error.code === "etcd/unimplemented") this.#unsupportedEndpoints.push(active.connection);
     this.#closeActive(error);
+    /** How many endpoints the stream may use. */
     const size = this.#options.endpoint === undefined ? endpoints.size : 1;
     let isFinal =
       this.#caller.isClosed ||

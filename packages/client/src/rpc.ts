@@ -7,6 +7,7 @@ export type Rpc<Request, Response> = {
   readonly path: string;
   readonly request: proto.MessageCodec<Request>;
   readonly answer: proto.MessageCodec<Response>;
+  /** Whether the method only reads or may write, which decides when it can be retried. */
   readonly effect: Effect;
 };
 

@@ -38,6 +38,7 @@ export async function* readStream(
   checkCallOptions(options);
   const { clock, endpoints, random, tokens } = caller.ports;
   const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
+  /** How often a rejected auth token has been replaced. */
   let renewals = 0;
   let notServingRetries = 0;
   let reason = "first";
@@ -75,6 +76,7 @@ export async function* readStream(
         await caller.pause(Math.min(waitMs, deadlineMs - clock.nowMs()), options.signal);
         continue;
       }
+      /** How many endpoints the stream may use. */
       const size = options.endpoint === undefined ? endpoints.size : 1;
       if (attempt - renewals - notServingRetries >= Math.max(attemptsMax, size)) throw error;
       if (mayBeImplementedElsewhere(error, attempt, size)) continue;
@@ -87,6 +89,7 @@ export async function* readStream(
   }
 }
 
+/** `reason` says for the trace why the attempt is made: "first", or the code of the last error. */
 type Attempt = Readonly<{ connection: Connection; attempt: number; reason: string; deadlineMs: number }>;
 
 /** One attempt. */

@@ -21,6 +21,7 @@ export class TokenSource {
   readonly #credentials: Credentials | undefined;
   readonly #authenticate: Authenticate;
   #token: string | undefined;
+  /** Whether `#token` holds the result of a login. That is undefined while authentication is off. */
   #isKnown = false;
   #fetching: Promise<void> | undefined;
 
@@ -44,7 +45,7 @@ export class TokenSource {
     return this.#credentials !== undefined && "token" in this.#credentials ? this.#credentials.token : this.#token;
   }
 
-  /** Fetches the token unless it is there. @throws ClientError what Authenticate answered. */
+  /** Logs in, unless `current` can be used. @throws the ClientError of a failed login. */
   async fetch(): Promise<void> {
     const credentials = this.#credentials;
     if (this.isReady || credentials === undefined || !("user" in credentials)) return;

@@ -65,6 +65,7 @@ export function detached<T>(work: () => T): T {
   return context.with(ROOT_CONTEXT, work);
 }
 
+/** A link to the active span, or undefined if there is none. */
 export function linkToCaller(): Link | undefined {
   const caller = trace.getSpanContext(context.active());
   return caller !== undefined && isSpanContextValid(caller) ? { context: caller } : undefined;
@@ -87,8 +88,8 @@ export function startCall(tracer: Tracer, path: string, links: Link[] = []): Tra
 }
 
 /**
- * W3C headers of the context. The program's propagator writes what it was set up to write, baggage for instance; trace context
- * is passed on without one, too.
+ * The W3C trace headers of a context. The application's propagator writes whatever it was configured to, such as
+ * baggage. The trace context is passed on even without a propagator.
  */
 function headersOf(active: Context): ReadonlyMap<string, string> {
   const headers = new Map<string, string>();

@@ -15,7 +15,10 @@ export type MigrationRecord = Readonly<{
   unreplayableIndex?: number | undefined;
   /** By hexadecimal ID, the entry from which older etcd releases list a learner as a voter. */
   mislistedLearners?: Readonly<Record<string, number>> | undefined;
-  /** The same for learners that were updated in the log of the converted member. It holds only for older releases. */
+  /**
+   * Like `mislistedLearners`, for learners whose peer URLs were updated in the converted member's log. They count as
+   * mislisted only if the etcd members turn out to run older releases.
+   */
   updatedLearners?: Readonly<Record<string, number>> | undefined;
   /** By the low 16 bits of a member's ID, the entry that shows its first start since the active alarms last changed. */
   restartsDuringAlarm?: Readonly<Record<number, number>> | undefined;

@@ -20,6 +20,7 @@ export const storageVersion = "3.7.0";
  * Presents a Quorate database in etcd's layout. It reads one consistent state, so others may keep writing to the file.
  */
 export class QuorateDatabase implements EtcdDatabase {
+  /** The names of the buckets. */
   readonly names = bucketNames;
   readonly #reader: DatabaseReader;
 

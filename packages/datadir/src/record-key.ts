@@ -5,7 +5,7 @@ const keyTag = 0x0a;
 /** The key of an encoded mvccpb.KeyValue, as latin1 text. */
 export function keyTextOf(record: Uint8Array): string {
   const length = record[1];
-  // Nearly all keys are short and come first; only these are read by hand.
+  // Fast path: in nearly all records, the key is the first field and its length fits into one byte.
   if (record[0] === keyTag && length !== undefined && length < 0x80) {
     return Buffer.from(record.buffer, record.byteOffset + 2, length).toString("latin1");
   }

@@ -21,7 +21,7 @@ export type RestoreOptions = Readonly<{
   members: readonly MemberRecord[];
   /** Checks the file's structure instead of its digest, for a file that was copied from a data directory. */
   skipsDigest: boolean;
-  /** Raises the revision by so much, and compacts there. */
+  /** Raises the revision by this much, and compacts at the new revision. */
   bumpRevision: number | undefined;
   /** Called periodically with the number of records copied. */
   onProgress?: ((changes: number) => void) | undefined;
@@ -45,6 +45,7 @@ export async function restoreSnapshot(options: RestoreOptions, ports: Ports): Pr
     if (!options.skipsDigest) checkDigest(snapshot);
     unlock = lockSource(snapshot);
     const mayBeStale = lacksSqliteWal(snapshot);
+    // A foreign log is a SQLite `-wal` file that belongs to another state of the database.
     if (hasForeignLog(snapshot)) {
       const fields = { path: `${snapshot}-wal`, advice: mismatchedWalAdvice };
       ports.logger.warn("ignored a SQLite log that belongs to another state of the database", fields);

@@ -32,6 +32,7 @@ const sideTables = {
 } as const satisfies Record<string, SideTablePolicy>;
 
 export type SideTable = keyof typeof sideTables;
+/** A name under which a scrub compares side tables between members. */
 export type ComparedPart = (typeof sideTables)[SideTable]["comparedAs"][number];
 
 /** @returns their names in byte order. */

@@ -40,6 +40,7 @@ export class StoppedEtcd {
   readonly #modificationTimes: string;
   readonly #log: EtcdLog;
   readonly #applied: EntryId;
+  /** The translated log entries that the database has not applied. */
   readonly #entries: readonly Entry[];
   readonly #members: EtcdMembers;
   /** etcd's `--max-learners` is not on disk, so an unapplied entry that adds a learner may have been rejected. */
@@ -231,7 +232,7 @@ function entriesAfter(
   }
   const commit = log.hardState?.commit ?? 0;
   if (commit > applied.index + later.length) {
-    // It was stopped while it installed a snapshot from its leader.
+    // etcd was stopped while it installed a snapshot from its leader.
     const reason = `entry ${commit} is committed, but neither has it; ${catchUpAdvice}`;
     throw new DatadirError({ code: "datadir/log-mismatch", path, reason });
   }

@@ -15,7 +15,7 @@ export function writeEtcdFile(database: EtcdDatabase, path: string): void {
 }
 
 /**
- * Gives a new writer all buckets, and finishes it.
+ * Writes all buckets of the database with a new `writer`, and finishes the file.
  * @param records replaces the database's own entries of the bucket `key`.
  */
 export function writeBuckets(

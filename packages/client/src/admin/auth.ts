@@ -45,8 +45,8 @@ export class Auth {
   }
 
   /**
-   * @param password if undefined, the user can authenticate only by certificate. @throws ClientError
-   * "etcd/user-exists", "client/bad-option"
+   * @param password if undefined, the user can authenticate only by certificate.
+   * @throws ClientError "etcd/user-exists", "client/bad-option"
    */
   async addUser(name: string, password: string | undefined, options: CallOptions = {}): Promise<void> {
     if (password !== undefined) checkPassword(password);
@@ -127,6 +127,7 @@ export class Auth {
   }
 }
 
+/** The key and range end of a permission. `target` is a single key, or a `Span`, which is a range of keys. */
 function permissionRange(target: Bytes | Span<Bytes>) {
   return wireRange(target instanceof Span ? target : toBytes(target), { encode: toBytes, decode: bytes.decode });
 }

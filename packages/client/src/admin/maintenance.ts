@@ -124,7 +124,7 @@ export class Maintenance {
       .call(rpcs.healthCheck, { service: "readiness" }, options)
       .catch((error: unknown) => {
         if (!(error instanceof ClientError) || error.status !== StatusCode.NotFound) throw error;
-        // etcd knows only the empty name.
+        // etcd's health service knows only the empty service name.
         return this.#caller.call(rpcs.healthCheck, {}, options);
       });
     return response.status === HealthCheckResponse_ServingStatus.SERVING;

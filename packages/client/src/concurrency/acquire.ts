@@ -19,6 +19,7 @@ type AcquireRequest = Readonly<{
   enter(acquisition: Acquisition, signal: AbortSignal): Promise<QueueKey>;
 }>;
 
+/** The caller's key at the head of the queue. `ownership` watches for the loss of the lock or the leadership. */
 type Acquired = Readonly<{ queueKey: QueueKey; ownership: Ownership; release(): Promise<void> }>;
 
 /** Waits to be first in the queue of a lock or an election. A failure releases whatever the call has created. */

@@ -36,6 +36,7 @@ export class Acquisition {
   #revision: bigint | undefined;
   /** The number of requests that may have created the key unseen, or may still do so. */
   #uncertainCreates = 0;
+  /** Until when one of those requests is expected to be able to create the key. */
   #uncertainUntilMs = 0;
   #removing: Promise<bigint> | undefined;
   /** The call has released the key or given up, and only its cleanup remains. */

@@ -85,6 +85,7 @@ export class Election {
 
   /** Yields the leader, and again whenever the leader or its value changes. A slow consumer may miss changes. */
   observe(options: CallOptions = {}): AsyncGenerator<Entry<string, Uint8Array>, void, undefined> {
+    /** Aborted when the consumer leaves its loop, which ends the wait for the next change. */
     const returned = new AbortController();
     return interruptible(this.#observe(options, returned.signal), () => returned.abort());
   }

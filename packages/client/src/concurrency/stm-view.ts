@@ -26,7 +26,7 @@ const compare = new Comparisons({ key: bytes, value: bytes });
 /** One run of a transaction. It keeps bytes, because keyspaces with different codecs can name the same key. */
 export class View implements StmView {
   readonly #writes = new Map<string, Operation<unknown>>();
-  /** A missing key has a record with a `modRevision` of 0. */
+  /** The records that this run has read, by key. A missing key has a record with a `modRevision` of 0. */
   readonly #reads = new Map<string, KeyValue>();
   readonly #caller: Caller;
   readonly #options: () => CallOptions;

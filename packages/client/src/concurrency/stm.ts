@@ -27,8 +27,9 @@ const byteKeys = { key: bytes, value: bytes };
 const keys = { op: new Operations(byteKeys), compare: new Comparisons(byteKeys) };
 
 /**
- * Runs `block` against a snapshot and commits what it has written if nothing that it has read was changed meanwhile; otherwise
- * runs it again. Serializable, and optimistic: the block must do no harm when it is run several times.
+ * Software transactional memory (STM): runs `block` against a snapshot, and commits its writes if nothing that it has
+ * read was changed meanwhile. Otherwise it runs the block again. This is serializable and optimistic, so the block must
+ * do no harm when it runs several times.
  * @returns what the run that was committed returned.
  * @throws ClientError "client/conflict", "client/lock-lost", "client/not-awaited"; whatever `block` throws, and then nothing is written.
  */

@@ -35,6 +35,7 @@ export class WaitQueue {
 
   /**
    * Waits until every older key is gone.
+   * @param beforeWaiting is called whenever an older key is found. It can throw to give up.
    * @returns a revision at which the key existed and was the first.
    * @throws ClientError "client/lock-lost" if the key itself is deleted first.
    */

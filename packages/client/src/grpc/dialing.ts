@@ -11,8 +11,9 @@ import { type HostPort, joinHostPort, openTunnel, tcpKeepAliveMs } from "@quorat
 import { HostResolver } from "./host-resolver.js";
 import type { SocketSignals } from "./socket-signals.js";
 
-// grpc-js opens its sockets itself. This file adds what Go's dialer has and that one lacks: TCP keepalives, Go's rules for
-// proxies, IPv6 zones, abstract sockets and Go's verification of certificates. It uses grpc-js's experimental interfaces, so the dependency's version is exact.
+// grpc-js opens its sockets itself. This file adds what Go's dialer has and grpc-js lacks: TCP keepalives, Go's rules
+// for proxies, IPv6 zones, abstract sockets and Go's verification of certificates. It uses grpc-js's experimental
+// interfaces, so the dependency's version is pinned.
 
 /** A proxy that has not opened a tunnel in this time is asked again; gRPC's usual limit for a connection. */
 const tunnelTimeoutMs = 20_000;
@@ -34,6 +35,7 @@ function innerTarget(socketAddress: SocketPlace): string {
 
 /** Credentials that prepare each socket, open a tunnel on it where it leads to a proxy, and make the TLS handshake. */
 export class DialingCredentials extends ChannelCredentials {
+  /** The server's address and the current TLS settings. Undefined without TLS. */
   readonly #secure: { socketAddress: SocketPlace; tls: () => ClientTls } | undefined;
   readonly #tunnel: { proxy: HttpProxy; server: HostPort } | undefined;
 
@@ -101,6 +103,7 @@ class AbortableResolver implements experimental.Resolver {
   readonly #inner: experimental.Resolver;
 
   constructor(target: experimental.GrpcUri, listener: experimental.ResolverListener, options: ChannelOptions) {
+    /** Creates an abort signal for each socket. All of them are aborted when the channel closes. */
     const sockets: SocketSignals = options[socketSignalsOption];
     const withSignal = ({ addresses }: experimental.Endpoint) => ({
       addresses: addresses.map((one) => ({

@@ -62,6 +62,7 @@ export function createGrpcTransport(
     return current;
   };
   const secure = endpoint.isTls ? { socketAddress, tls: forHandshake } : undefined;
+  /** Lets `close` destroy the channel's sockets, including those that are still connecting. */
   const sockets = new SocketSignals();
   const client = new Client(dialTarget(proxy ?? socketAddress), new DialingCredentials(secure, tunnel), {
     ...channelOptions(endpoint, options.tls, options.pings),
@@ -75,8 +76,9 @@ class GrpcTransport implements Transport {
   readonly #sockets: SocketSignals;
   readonly #target: string;
   readonly #connectTimeoutMs: number;
+  /** Returns the client certificate of the latest handshake, to explain a failed connection. */
   readonly #certificate: () => string | undefined;
-  /** Open calls and streams: closing a channel leaves them running. */
+  /** The open calls and streams. `close` cancels them, because closing the channel would leave them running. */
   readonly #openCalls = new Set<{ cancel(): void }>();
   #isClosed = false;
 

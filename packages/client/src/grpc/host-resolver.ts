@@ -1,7 +1,7 @@
 import { experimental, status } from "@grpc/grpc-js";
 import { canonicalAddress, lookUpAddresses, splitHostPort } from "@quorate/common/internal";
 
-/** grpc-js asks again after each failed connection. */
+/** The minimum time between lookups, because grpc-js asks for one after each failed connection. */
 const lookupGapMs = 1_000;
 
 /**

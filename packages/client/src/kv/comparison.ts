@@ -47,22 +47,22 @@ export class Comparisons<K, V> {
     });
   }
 
-  /** 0n for a key that is not there. */
+  /** Compares the key's version, which is 0n for a missing key. */
   version(target: K | Span<K>, relation: Relation, version: bigint): Comparison {
     return this.#make(target, relation, Compare_CompareTarget.VERSION, { kind: "version", value: version });
   }
 
-  /** 0n for a key that is not there. */
+  /** Compares the key's create revision, which is 0n for a missing key. */
   createRevision(target: K | Span<K>, relation: Relation, revision: bigint): Comparison {
     return this.#make(target, relation, Compare_CompareTarget.CREATE, { kind: "createRevision", value: revision });
   }
 
-  /** 0n for a key that is not there. */
+  /** Compares the key's mod revision, which is 0n for a missing key. */
   modRevision(target: K | Span<K>, relation: Relation, revision: bigint): Comparison {
     return this.#make(target, relation, Compare_CompareTarget.MOD, { kind: "modRevision", value: revision });
   }
 
-  /** 0n for a key that is not there or has no lease. */
+  /** Compares the ID of the key's lease, which is 0n for a key that is missing or has no lease. */
   lease(target: K | Span<K>, relation: Relation, lease: bigint): Comparison {
     return this.#make(target, relation, Compare_CompareTarget.LEASE, { kind: "lease", value: lease });
   }

@@ -110,8 +110,8 @@ export class Keyspace<K, V> {
   }
 
   /**
-   * Like `entries`, but the member streams the range in response to a single request. @throws ClientError
-   * "etcd/compacted"
+   * Like `entries`, but the member streams the range in response to a single request.
+   * @throws ClientError "etcd/compacted"
    */
   stream(target: K | Span<K>, options: PageOptions = {}): AsyncGenerator<Entry<K, V>, void, undefined> {
     return streamEntries(this.#ports.caller, target, options, this.#codecs);

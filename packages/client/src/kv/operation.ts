@@ -79,7 +79,7 @@ export type DeleteResult<K, V> = {
 export type Operation<Result> = {
   /** @internal */
   readonly request: RequestOp;
-  /** @internal */
+  /** @internal Decodes the operation's result from its response. */
   readonly read: (response: ResponseOp) => Result;
   /** Whether it changes nothing. */
   readonly isRead: boolean;
@@ -200,7 +200,7 @@ export class Operations<K, V> {
     return this.#put(putRequest(key, value, options, this.#codecs));
   }
 
-  /** Puts the value that is there already: gives the key a new version, and another lease. */
+  /** Puts the key again with its current value, which gives it a new version, and can change its lease. */
   touch(key: K, options: PutOptions = {}): Operation<PutResult<K, V>> {
     return this.#put(touchRequest(key, options, this.#codecs));
   }

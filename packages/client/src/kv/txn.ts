@@ -59,7 +59,7 @@ export function nested<
 
 type AnyTxn = Txn<readonly Operation<unknown>[], readonly Operation<unknown>[]>;
 
-/** The caller may reuse its lists before the response arrives. */
+/** Validates a transaction and copies its lists, because the caller may change them before the response arrives. */
 function checkedCopy<Given extends AnyTxn>(txn: Given): Given {
   checkTxn(txn);
   return { ...txn, success: txn.success?.slice(), failure: txn.failure?.slice() };

@@ -24,7 +24,7 @@ export type HeldLeaseActions = {
  */
 export class HeldLease implements AsyncDisposable {
   readonly id: bigint;
-  /** As it was granted. */
+  /** The TTL that was granted. */
   readonly ttlSeconds: number;
   /** @internal The keys that calls of `lock` and `campaign` are using, each with its queue of calls. */
   readonly ownerKeys: Map<string, Set<unknown>>;
@@ -98,7 +98,11 @@ export class HeldLease implements AsyncDisposable {
     this.#actions.stopRenewing();
   }
 
-  /** @internal `mayExist`: the server may still have the lease, so `release` still revokes it. */
+  /**
+   * @internal Reports that the lease is lost.
+   * @param mayExist the server may still have the lease, so `release` still revokes it.
+   * @param errorForLocks the error with which the locks and elections that use the lease end.
+   */
   lose(error: ClientError, mayExist = false, errorForLocks = error): void {
     if (this.#isEnded) return;
     this.#actions.stopRenewing();

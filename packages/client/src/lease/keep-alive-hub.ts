@@ -7,17 +7,19 @@ import { PersistentStream } from "../persistent-stream.js";
 import { streamPaths } from "../rpc.js";
 import { StatusCode } from "../status-code.js";
 
-/** A lease that is kept alive. Times are the client's clock's. */
+/** A lease that is kept alive. All times are on the client's clock. */
 type RenewedLease = {
   readonly id: bigint;
   ttlMs: number;
   /** The lease certainly exists until this time: one TTL after its last confirmed renewal was sent. */
   aliveUntilMs: number;
+  /** Fires for the next renewal, or when `aliveUntilMs` has passed. */
   timer: { cancel(): void } | undefined;
   /** A timeout for the response to a renewal. When it fires, the stream is replaced. */
   silence: { cancel(): void } | undefined;
   /** One for each `HeldLease` with this ID. */
   readonly listeners: Set<LeaseListener>;
+  /** Aborted when the client stops renewing the lease. */
   readonly ended: AbortController;
 };
 

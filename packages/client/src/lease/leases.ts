@@ -26,7 +26,7 @@ export type LeaseState = {
 
 /** The options of a grant. */
 export type GrantOptions = CallOptions & {
-  /** Default: a random one. */
+  /** The ID of the lease. Default: a random one. */
   readonly id?: bigint | undefined;
 };
 
@@ -75,6 +75,7 @@ function tooSlowError(id: bigint, cause?: unknown): ClientError {
 /** Grants, renews and revokes leases. */
 export class Leases {
   readonly #caller: Caller;
+  /** Renews all held leases on one stream. */
   readonly #hub: KeepAliveHub;
   /** The keys that locks and elections use, each with its queue of calls. All held leases share this map. */
   readonly #ownerKeys = new Map<string, Set<unknown>>();
@@ -237,7 +238,7 @@ export class Leases {
     } catch (error) {
       if (!(error instanceof ClientError) || error.code !== "etcd/lease-not-found") throw error;
     }
-    // The ID may be granted again, so their `release` must not revoke it.
+    // The ID may be granted again, so a `release` by the lease's other holders must not revoke it.
     for (const other of others) other.revoked();
   }
 }

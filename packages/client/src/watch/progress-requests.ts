@@ -33,7 +33,10 @@ export class ProgressRequests {
   #responsesForApplication = 0;
   #timer: { cancel(): void } | undefined;
 
-  /** @param options name the endpoint of the stream. */
+  /**
+   * @param options name the endpoint of the stream.
+   * @param send sends one progress request on the stream.
+   */
   constructor(caller: Caller, options: StreamOptions, send: () => void) {
     this.#caller = caller;
     this.#options = options;
@@ -59,7 +62,10 @@ export class ProgressRequests {
     return true;
   }
 
-  /** Whether the member is known to respond only after it has sent all events. Finds out if that is unknown. */
+  /**
+   * Whether the member is known to report progress only after it has sent all events. Starts a probe if that is
+   * unknown.
+   */
   isReliable(memberId: bigint): boolean {
     if (!this.#reliable.has(memberId)) void this.#probe(memberId);
     return this.#reliable.get(memberId) === true;

@@ -74,7 +74,7 @@ export class WatchHub {
     if (this.#stream.isOpen) this.#progress?.requestForApplication();
   }
 
-  /** @param error what the readers get. */
+  /** @param error the error with which every watch fails. */
   close(error: ClientError): void {
     const watchers = [...this.#watchers];
     this.#watchers.clear();
@@ -101,7 +101,8 @@ export class WatchHub {
 
   #create(watcher: Watcher): void {
     watcher.forgetFragments();
-    // The response to that earlier request may arrive ahead of this watcher's events, and must not advance it.
+    // The response to an outstanding progress request may arrive ahead of this watcher's events, and must not advance
+    // it.
     watcher.followsProgressRequest = this.#progress?.isOutstanding === true;
     this.#creating.push(watcher);
     const value = watcher.createRequest();

@@ -72,6 +72,7 @@ export type WatchPorts = { readonly hub: WatchHub; readonly clock: Clock; readon
 export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDisposable {
   /** The store's revision when the watch began. Rejects when it never did. */
   readonly ready: Promise<bigint>;
+  /** Settles `ready`. */
   readonly #started = { resolve: (_revision: bigint): void => {}, reject: (_error: ClientError): void => {} };
   readonly #codecs: Codecs<K, V>;
   readonly #ports: WatchPorts;

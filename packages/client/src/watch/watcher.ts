@@ -43,6 +43,7 @@ export class Watcher {
   readonly #sink: WatcherSink;
   readonly #timeouts: WatchTimeouts;
   #nextRevision: bigint;
+  /** The store's revision when a member last created this watch. */
   #createdRevision = 0n;
   #isStarted = false;
   #isConnected = false;

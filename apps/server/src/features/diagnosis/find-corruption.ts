@@ -13,7 +13,7 @@ const restore = 'If no other member has intact data, restore a backup with "quor
 export function findCorruption(members: readonly MemberCondition[], nowMs: number): Finding[] {
   return members.flatMap(({ integrity, memberId, memberName: member }) => {
     if (integrity === undefined) return [];
-    // `repairs` counts the member's completed repairs. `repairState` describes the one under way, and is otherwise empty.
+    // `repairs` counts completed repairs. `repairState` describes the one under way, and is otherwise empty.
     const { corruption, walCorruption, repairState, repairs, repairReason } = integrity;
     const found = (severity: number, kind: FindingKind, sentence: string, advice: string): Finding[] => [
       finding({ severity, kind, sentence, advice, about: [memberId] }, { member, repairs }),

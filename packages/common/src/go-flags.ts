@@ -5,8 +5,8 @@ export type GoFlagSyntax = Readonly<Record<string, Readonly<{ kind: string; shor
 export type GoFlagItem =
   | Readonly<{ kind: "argument"; arg: string }>
   /** `--`: only arguments follow. */
-  /** A known flag. `text` is its value, not yet parsed. */
   | Readonly<{ kind: "end"; arg: string }>
+  /** A known flag. `text` is its value, not yet parsed. */
   | Readonly<{ kind: "flag"; name: string; text: string }>
   | Readonly<{ kind: "unknown" | "no-value"; arg: string; name: string; short: string | undefined }>;
 

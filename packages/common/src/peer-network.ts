@@ -94,9 +94,9 @@ export interface OriginChecker {
   refusal(from: MemberId, originStatement: string | undefined): string | undefined;
   /**
    * Reports a call that is rejected because it is for another cluster or member, or comes from a removed member.
+   * @param call its `claim` is the caller's origin statement.
    * @returns a rejection of the caller's origin, if that should be sent as the reason instead.
    */
-  // `claim` is the caller's origin statement.
   mismatch?(
     call: Readonly<{ from: MemberId; to: MemberId; isSameCluster: boolean; claim: string | undefined }>,
   ): string | undefined;

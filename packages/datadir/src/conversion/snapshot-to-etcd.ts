@@ -75,8 +75,8 @@ function keepsLastDeletion(release: string): boolean {
 /** @param keepsDeletion whether the receiver's compaction keeps a deletion at the compacted revision itself. */
 function viewFor(database: EtcdDatabase, minor: number, keepsDeletion: boolean): EtcdDatabase {
   const { scheduledCompaction, finishedCompaction } = readMeta(database);
-  // An unfinished compaction may have left records that the deletion hides. etcd completes it itself.
-  /** The revision whose deletions are left out of the view, if any. */
+  // `dropped` is the revision whose deletions are left out of the view. They stay after an unfinished compaction, which
+  // may have left records that they hide. etcd completes that compaction itself.
   const dropped = !keepsDeletion && scheduledCompaction === finishedCompaction ? finishedCompaction : undefined;
   const view = viewForEtcd(database, minor);
   return {

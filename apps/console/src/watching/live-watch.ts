@@ -28,6 +28,7 @@ const previewCharacters = 268;
 const publishEveryMs = 200;
 const retryAfterMs = 1000;
 const probeEveryMs = 3000;
+/** The gRPC status code OutOfRange. */
 const outOfRange = 11;
 
 /**

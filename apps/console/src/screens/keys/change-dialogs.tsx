@@ -11,6 +11,7 @@ import { ActionDialog } from "../../components/dialog.js";
 import { DiffView } from "../../components/diff-view.js";
 import { EscapedBytes } from "../../components/escaped-bytes.js";
 
+/** `onDone` is called after a successful write, and `onClose` whenever the dialog ends. */
 type Callbacks = Readonly<{ onClose: () => void; onDone: () => void }>;
 
 /** Throws if a compare-and-swap was "overtaken", which means that another client modified the key first. */

@@ -14,6 +14,7 @@ type FoundKeysProps = Readonly<{
   substring: ByteString;
   /** The search is repeated when one of these changes. */
   refetchOn: readonly unknown[];
+  /** The key whose details are open. `choose` opens another one. */
   chosen: ByteString | undefined;
   choose: (key: ByteString) => void;
 }>;

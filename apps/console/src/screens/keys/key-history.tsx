@@ -36,6 +36,7 @@ export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
   const [compared, setCompared] = useState<string>();
   /** Caches the key's version at each revision, which never changes. */
   const known = useRef(new Map<number, Entry>()).current;
+  // `past` holds the versions since the key was last created, and `before` those from before that creation.
   const past = usePolled(
     async (signal) => {
       if (entry === undefined) return undefined;
@@ -54,6 +55,7 @@ export function KeyHistory({ name, entry, restore }: KeyHistoryProps) {
       const watch = (from: number, stop: AbortSignal) => store.watch(name, from, AbortSignal.any([stop, signal]));
       return showsEarlierGenerations ? readBeforeCreation(watch, entry?.createRevision) : undefined;
     },
+    // A change of `about` discards the result and loads again.
     { about: [showsEarlierGenerations] },
   );
   const all: readonly PastEntry[] = [...(past.value?.entries ?? (entry ? [entry] : [])), ...(before.value ?? [])];

@@ -30,6 +30,7 @@ type KeyPaneProps = Readonly<{
 /** Shows one key's value, metadata and history, with actions to edit, delete and restore it. */
 export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
   const { store, drafts, isReadOnly } = useApp();
+  // The unsaved edit of this key, if any. Its `seen` is the key's `modRevision` when the edit began.
   const draft = drafts.of(name);
   const [deleting, setDeleting] = useState<Entry>();
   const [restoring, setRestoring] = useState<Restoring>();
@@ -38,6 +39,7 @@ export function KeyPane({ name, mayWrite, onChanged, onClose }: KeyPaneProps) {
     async (signal) => ({ entry: await store.read(name, undefined, { signal, isPoll: true }) }),
     {
       everyMs: pollEveryMs,
+      // A change of `about` discards the result and loads again.
       about: [name],
     },
   );

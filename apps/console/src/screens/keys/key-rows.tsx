@@ -16,6 +16,7 @@ type KeyRowsProps = Readonly<{
   separator: ByteString;
   /** The keys are read again when one of these changes. */
   refetchOn: readonly unknown[];
+  /** The key whose details are open. `choose` opens another one. */
   chosen: ByteString | undefined;
   choose: (key: ByteString) => void;
 }>;
@@ -34,8 +35,10 @@ export function KeyRows({ range, prefix, separator, refetchOn, chosen, choose }:
   );
   const [, forceRender] = useState(0);
   const [error, setError] = useState<unknown>();
+  // The index of the row that has the keyboard cursor.
   const [active, setActive] = useState(0);
   const counts = useFolderCounts(range);
+  // The rendered rows, and the state of their loading. `isStale` asks for the loaded rows to be read again.
   const viewport = useRef({ first: 0, count: 0, isBusy: false, hasChanged: false, isStale: false });
   const height = matchMedia("(pointer: coarse)").matches ? touchRowHeight : rowHeight;
 

@@ -24,6 +24,7 @@ export function KeysScreen() {
   const app = useApp();
   const key = bytesInRoute(route.value, "key");
   const prefix = bytesInRoute(route.value, "prefix") ?? noBytes;
+  // The parameter "part" is the text of a "contains" search.
   const substring = bytesInRoute(route.value, "part");
   const [separator, setSeparator] = useState(() => localStorage.getItem(separatorStorage) ?? "/");
   const [isAdding, setAdding] = useState(false);

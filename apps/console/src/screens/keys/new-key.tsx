@@ -37,6 +37,7 @@ export function NewKey({
     if (value === undefined) return undefined;
     if (isWriteOnly) await store.overwrite(key, value);
     else {
+      // Revision "0" requires the key to be absent. "overtaken" means that this comparison failed.
       const change = await store.put({ key, value }, "0");
       if (change.kind === "overtaken") throw new Error(translate("This key already exists. Open it to edit it."));
       onAdded(key);

@@ -32,6 +32,7 @@ function CompressedView({ value }: { value: ByteString }) {
 /** Shows a value in its most informative format, with buttons for the others. */
 function FormattedValue({ value }: { value: ByteString }) {
   const formats = formatsOf(value);
+  // The format that the user has selected, and whether the user has asked to see the whole value.
   const [wanted, setWanted] = useState<ValueFormat>();
   const [isComplete, setComplete] = useState(false);
   const format = wanted !== undefined && formats.includes(wanted) ? wanted : (formats[0] ?? "text");

@@ -25,6 +25,7 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
     (signal) => readLease(connection, id, { signal, isPoll: true }),
     {
       everyMs: pollEveryMs,
+      // A change of `about` discards the result and loads again.
       about: [id],
     },
   );

@@ -29,10 +29,12 @@ export function RequestsScreen() {
         { limit, order: choice === "slowest" ? "SLOWEST" : "NEWEST", ...(choice === "failed" ? { failed: true } : {}) },
         stop,
       ),
+    // A change of `about` discards the listed traces, whereas a change of `refetchOn` only reloads them.
     { everyMs: pollEveryMs, about: [choice], refetchOn: [limit] },
   );
   if (id !== null) return <Waterfall id={id} />;
   const traces = value?.traces ?? [];
+  // The names of the members that did not respond to the query.
   const silent = (value?.silent_members ?? []).map(
     (silentId) => health.members.value.find(({ member }) => member.id === silentId)?.member.name || silentId,
   );

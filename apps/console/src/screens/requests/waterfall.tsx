@@ -16,6 +16,7 @@ const colours = 5;
 /** A waterfall chart of one request's spans on all members. */
 export function Waterfall({ id }: { id: string }) {
   const { diagnostics } = useApp();
+  // A change of `about` discards the result and loads again. `silent` lists the members that did not respond.
   const { value, error } = usePolled((stop) => diagnostics.trace(id, stop), { about: [id] });
   const { trace, spans = [], silent_members: silent = [] } = value ?? {};
   const depths = depthsOf(spans);

@@ -37,6 +37,7 @@ export async function countKeys(store: Store, prefix: ByteString, stop: AbortSig
   const options = { signal: stop };
   const range = rangeOfPrefix(prefix);
   const read = (readRange: KeyRange, limit: number) => store.keys(readRange, limit, options);
+  // `left` is the number of keys beyond the listed items, if it is known.
   const { items, left } = await readListing(read, { prefix, separator, range, wanted: entriesMax });
   const ranges = items.map(({ kind, key }) => (kind === "folder" ? rangeOfPrefix(key) : rangeOfKey(key)));
   const [all = 0, ...counts] = await store.counts([range, ...ranges], options);

@@ -23,6 +23,8 @@ export function StorageScreen() {
   const prefix = bytesInRoute(route.value, "prefix") ?? noBytes;
   const readable = readableParts(permissionSet, rangeOfPrefix(prefix));
   const [percent, onProgress] = useState(0);
+  // `repeats` counts requests for the same prefix. Like any change of `about`, each discards the result and loads
+  // again.
   const [repeats, setRepeats] = useState(0);
   const { value, error } = usePolled(
     async (stop) =>
@@ -55,6 +57,7 @@ export function StorageScreen() {
   );
 }
 
+/** `rest` is the usage that is not listed. The weight of an entry is its size, or its key count if that is unknown. */
 function UsageList({ total: { keys, bytes }, entries, rest }: UsageBreakdown) {
   const maxWeight = Math.max(1, ...entries.map(weightOf), rest === undefined ? 0 : weightOf(rest));
   return (

@@ -4,6 +4,7 @@ import type { MemberLoad } from "../../member/usage.js";
 const historySeconds = 900;
 const windowSeconds = 60;
 export const agoSecondsMax = historySeconds - windowSeconds;
+/** The possible maxima of the vertical axis. The smallest one that fits the peak is used. */
 const scalesPercent = [1, 2, 5, 10, 20, 50];
 const colors = ["var(--accent)", "var(--careful)", "var(--bad)", "var(--text)", "var(--good)"];
 const dashes = ["none", "7 3", "2 3"];

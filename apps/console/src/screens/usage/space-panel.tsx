@@ -19,6 +19,7 @@ const size = (bytes = "0"): string => formatBytes(Number(bytes));
 /** Shows the disk usage under a prefix. A scan reads the whole database, so it starts only on request. */
 export function SpacePanel() {
   const prefix = bytesInRoute(route.value, "prefix");
+  // Counts the requests for the same prefix. It is part of the `key` of `Scan`, so each one starts a new scan.
   const [repeats, setRepeats] = useState(0);
   const scan = (next: ByteString): void => {
     if (next === prefix) setRepeats(repeats + 1);

@@ -27,7 +27,7 @@ export function UsageTable({ label, header, rows }: { label: string; header: Row
   );
 }
 
-/** A figure above a bar. */
+/** A formatted number above a bar, whose length is `share`, from 0 to 1. */
 export function WithBar({ text, share }: { text: string; share: number }) {
   return (
     <>

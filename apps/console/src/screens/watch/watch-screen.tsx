@@ -24,7 +24,9 @@ export function WatchScreen() {
   const mayWatch = isPermitted(permissionSet, "read", rangeOfPrefix(prefix));
   const [, forceRender] = useState(0);
   if (!mayWatch) current.end();
+  // `current` holds the login's only watch. `of` returns it, or replaces it if it has another prefix.
   const watch = mayWatch ? current.of(prefix) : undefined;
+  // `paused` is the state that was frozen when the user paused the display, while `live` keeps changing.
   const paused = watch?.paused.value;
   const live = watch?.state.value;
   const togglePause = (): void => {

@@ -67,6 +67,7 @@ export class BestEffortWriter {
   /** Flushes the queue, waiting up to a second for a slow reader. */
   close(): void {
     const endMs = performance.now() + flushMsMax;
+    // Nothing notifies this cell, so `Atomics.wait` on it is a synchronous sleep.
     const pause = new Int32Array(new SharedArrayBuffer(4));
     if (this.#isWriting) {
       Atomics.wait(pause, 0, 0, deferredWriteMs);
@@ -88,6 +89,7 @@ export class BestEffortWriter {
     await new Promise((resolve) => close(this.#descriptor, resolve));
   }
 
+  /** Writes the queued lines. With `isLast`, the process may end next, so the write is not deferred. */
   #flush({ isLast } = { isLast: false }): void {
     if (this.#isWriting) return;
     if (!isLast && this.#waiting.length > 0 && this.#isDeferred?.() === true) return this.#writeDeferred();

@@ -17,7 +17,8 @@ export function prepareCollectorUrl(address: string, environment: Record<string,
   const { place: target, isTls } = parsed;
   if ("path" in target) return `unix://${resolve(target.path)}`;
   const proxy = proxyFor(target, "https", environment);
-  // The library matches the end of a host with each entry. ".invalid" matches none, and keeps it from reading `no_proxy`.
+  // The library bypasses the proxy for hosts that end with an entry of this list. ".invalid" matches no host, but keeps
+  // the library from falling back to `no_proxy`.
   const direct = environment.no_grpc_proxy || ".invalid";
   environment.no_grpc_proxy = proxy === undefined ? `${direct},${target.host}` : direct;
   if (proxy !== undefined) {

@@ -7,6 +7,7 @@ type AnyFamily = Family<CounterCell | GaugeCell | HistogramCell>;
 export type MetricIncrements = readonly Readonly<{
   family: string;
   labelValues: readonly string[];
+  /** A counter's increment, or a histogram's new observations. */
   counted: number | HistogramData;
 }>[];
 

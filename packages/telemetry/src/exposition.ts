@@ -27,7 +27,10 @@ export function familyText(family: AnyFamily): string {
   );
 }
 
-/** Formats a family's samples. @param afterBucket returns a suffix for a bucket's line, such as an exemplar. */
+/**
+ * Formats a family's samples.
+ * @param afterBucket returns a suffix, such as an exemplar, for the line of the bucket with the bounds (above, upTo].
+ */
 export function samplesText(
   family: AnyFamily,
   afterBucket?: (labelValues: readonly string[], above: number, upTo: number) => string,

@@ -4,6 +4,7 @@ import type { CounterCell, GaugeCell, HistogramCell } from "./cells.js";
 import { Family } from "./family.js";
 import { type RuntimeStats, readRuntimeStats } from "./runtime-stats.js";
 
+/** The definition of one emulated metric, and how its value is computed. */
 type Entry = Readonly<{ type: "counter" | "gauge"; help: string; value: (stats: RuntimeStats) => number }>;
 
 const gauge = (help: string, value: Entry["value"]): Entry => ({ type: "gauge", help, value });

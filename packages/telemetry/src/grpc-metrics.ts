@@ -18,7 +18,7 @@ export type GrpcMethodMetrics = Readonly<{
   received: CounterCell;
   sent: CounterCell;
   handled: readonly CounterCell[];
-  /** Latency in seconds; undefined when the metrics are not extensive. */
+  /** Latency in seconds. It is recorded only with `isExtensive`, which is `--metrics=extensive`. */
   handling: HistogramCell | undefined;
 }>;
 
@@ -33,6 +33,7 @@ const handlingBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10
 export class GrpcMetrics {
   readonly families: readonly Family<CounterCell | HistogramCell>[];
   readonly #methods = new Map<string, GrpcMethodMetrics>();
+  /** Creates the series of each `isLazy` method, by path. */
   readonly #lazy = new Map<string, () => GrpcMethodMetrics>();
 
   constructor(methods: readonly GrpcMethod[], options: { isExtensive: boolean }) {

@@ -13,6 +13,7 @@ export interface JournalSocket {
 }
 
 type StandardError = Pick<BestEffortWriter, "write" | "takeLostLines" | "close">;
+/** A queued journal entry, with its plain line in case it has to go to stderr. */
 type Waiting = Readonly<{ line: string; entry: Uint8Array }>;
 
 /** Bytes that may wait for a journal that does not keep up. */
@@ -60,6 +61,7 @@ export class JournalWriter {
   /** Waits up to a second for the journal, and writes the remaining lines to stderr. */
   close(): void {
     const endMs = performance.now() + flushMsMax;
+    // Nothing notifies this cell, so `Atomics.wait` on it is a synchronous sleep.
     const pause = new Int32Array(new SharedArrayBuffer(4));
     while (this.#waiting.length > 0 && performance.now() < endMs) {
       Atomics.wait(pause, 0, 0, retryMs);

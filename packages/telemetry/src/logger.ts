@@ -56,12 +56,14 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
   const clock = ports.clock ?? realClock;
   const { outputs } = options;
   const output = "write" in outputs ? outputs : openLogOutputs(outputs, options.rotation, { ...ports, clock });
+  // Whether this logger has opened the output, and so has to close it.
   const isOwn = !("write" in outputs);
   /** The metadata of the line being written. pino calls `stream.write` synchronously, so one variable suffices. */
   let metadata: LineFacts | undefined;
   const formatLine = options.format === "console" ? consoleLine : (line: string) => line;
   const stream = { write: (line: string) => output.write(formatLine(hideUrlPasswords(line)), metadata) };
   const values = Object.fromEntries(logLevels.map((level, index) => [level, (index + 1) * 10]));
+  // pino serializes each record as a line of JSON, and writes it to `stream`.
   const lines = pino(
     {
       level: options.level,

@@ -79,6 +79,7 @@ export function createMeter(metrics: Metrics, names: Readonly<Record<string, Etc
     histogram: (definition): Histogram => {
       const cell = cellFor(definition, "histogram");
       const factor = factorOf(known[definition.name], definition);
+      // Further histograms that record the same value.
       const others =
         definition.name === "mvcc.checkpoint.duration" ? checkpointFamilies.map((name) => metrics.etcd[name]) : [];
       return {

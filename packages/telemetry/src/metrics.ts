@@ -151,7 +151,9 @@ export function createMetrics(options: MetricsOptions): Metrics {
       scrapes.count(async () => {
         await collectAll();
         const isOpenMetrics = wanted?.isOpenMetrics === true;
+        // The families that this package formats itself, as opposed to those that prom-client has made.
         const ours = [...standard.keys(), ...own.keys()];
+        // OpenMetrics drops `_total` from the name of a counter, so it needs all family names to avoid a collision.
         const names = isOpenMetrics
           ? new Set([...ours, ...registry.getMetricsAsArray().map(({ name }) => name)])
           : undefined;

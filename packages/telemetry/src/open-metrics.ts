@@ -22,6 +22,7 @@ export const openMetricsContentType = "application/openmetrics-text; version=1.0
 /**
  * One family in OpenMetrics, or "" while it has no series. Each bucket gets the newest exemplar that lies in it. Names of samples are as in the
  * text format of Prometheus, so that the same rules work for both.
+ * @param names the names of all exposed families, for `openMetricsHeader`.
  * @see OpenMetrics 1.0.0
  */
 export function openMetricsText(family: AnyFamily, exemplars: readonly Exemplar[], names: ReadonlySet<string>): string {

@@ -36,6 +36,7 @@ export class RotatingFile {
   readonly #isDeferred: (() => boolean) | undefined;
   #isRotating = false;
   #writer: BestEffortWriter;
+  /** The size of the current file, including lines that are still queued. */
   #bytes: number;
   #cleanup: Promise<void> = Promise.resolve();
 

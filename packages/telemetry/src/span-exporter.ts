@@ -12,8 +12,9 @@ const variable = (name: string): string | undefined =>
   (getStringFromEnv(`OTEL_EXPORTER_OTLP_TRACES_${name}`) ?? getStringFromEnv(`OTEL_EXPORTER_OTLP_${name}`))?.trim();
 
 /**
- * The SDK's exporter for `OTEL_EXPORTER_OTLP_PROTOCOL`, which reads the other `OTEL_EXPORTER_OTLP_*` variables itself.
- * Failures are logged at most every ten seconds: the SDK tells only its global error handler, which is the application's.
+ * Opens the OpenTelemetry exporter for `OTEL_EXPORTER_OTLP_PROTOCOL`, which reads the other `OTEL_EXPORTER_OTLP_*`
+ * variables itself. Failures are logged here, at most every ten seconds, because OpenTelemetry reports them only to its
+ * global error handler, which belongs to the application.
  */
 export async function openSpanExporter(address: string | undefined, logger: Logger): Promise<SpanExporter> {
   const exporter = await exporterFor(address, logger);

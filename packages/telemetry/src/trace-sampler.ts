@@ -23,8 +23,8 @@ const sampledRootContext = ROOT_CONTEXT.setValue(sampledRootKey, true);
 const always = new AlwaysOnSampler();
 
 /**
- * Samples by the rate, or as `OTEL_TRACES_SAMPLER` says. The SDK reads that variable only in `sdk-node`, which registers
- * global providers, so its names are mapped to the SDK's samplers here.
+ * Samples by the configured rate, or as `OTEL_TRACES_SAMPLER` says. OpenTelemetry's SDK reads that variable only in
+ * `sdk-node`, which registers global providers, so its values are mapped to the SDK's samplers here.
  *
  * A request is decided once, at its server span: inner spans follow their parent, on other members too.
  */
@@ -35,6 +35,7 @@ export class TraceSampler implements Sampler {
   readonly #byParent: Sampler;
 
   constructor(perMillion: number, logger: Logger) {
+    // The settings that follow from the configured rate. The environment is read only if that rate is not positive.
     const given = { ratio: Math.min(Math.max(perMillion, 0), million) / million, isParentBased: true };
     const { ratio, isParentBased } = (perMillion > 0 ? undefined : readEnvironment(logger)) ?? given;
     this.#ratio = ratio;

@@ -13,6 +13,7 @@ const batchMax = 512;
 const batchDelayMs = 1000;
 const exportTimeoutMs = 5000;
 
+/** Returns the value of a request header by its name. */
 type HeaderSource = (name: string) => string | undefined;
 
 const headers: TextMapGetter<HeaderSource> = { get: (source, name) => source(name), keys: () => [] };

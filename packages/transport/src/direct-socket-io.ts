@@ -5,6 +5,7 @@ import type { Duplex } from "node:stream";
 // call. Both rely on undocumented internals of `net.Socket`, and fall back to the stream if those are missing
 // (docs/decisions/0002-own-http2-engine.md).
 
+/** The native object behind a `net.Socket`. */
 type Handle = { readonly fd?: number; useUserBuffer?: (buffer: Uint8Array) => void };
 type NodeSocket = Duplex & { readonly _handle?: Handle | null; readonly encrypted?: boolean };
 
@@ -38,7 +39,8 @@ export function readDirectly(socket: NodeSocket, receive: (chunk: Buffer) => voi
     const chunk = length === readBufferBytes ? readBuffer : Buffer.allocUnsafe(length);
     if (chunk !== readBuffer) chunk.set(new Uint8Array(memory, 0, length));
     receive(chunk);
-    return !socket.isPaused(); // False stops the reads, which a paused stream may have started to fill itself.
+    // Returning false stops the reads. A paused stream may have restarted them to fill its own buffer.
+    return !socket.isPaused();
   };
   Object.assign(socket, { [buffer]: readBuffer, [callback]: onRead });
   handle.useUserBuffer(readBuffer);

@@ -147,6 +147,7 @@ class Channel implements CallChannel {
     return new Promise((resolve, reject) => {
       const connectAbort = new AbortController();
       let connection: CallConnection | undefined;
+      // Abandons this connection attempt.
       const end = (reason: string): void => {
         timer.cancel();
         this.#abortConnect = undefined;

@@ -83,6 +83,7 @@ export class CallConnection {
   #needsTableSizeUpdate = false;
   /** DATA bytes received since the connection's last WINDOW_UPDATE. */
   #unacknowledgedBytes = 0;
+  /** The header block being received, until a frame with END_HEADERS completes it. */
   #headerBlock: { id: number; flags: number; parts: Buffer[]; length: number } | undefined;
   #pingTimer: Timer | undefined;
   #lastReceivedMs: number;
@@ -267,6 +268,7 @@ export class CallConnection {
     for (const chunk of chunks) length += chunk.length;
     if (length <= joinedBytesMax) {
       const bytes = joined(chunks, length);
+      // `taken` is the number of bytes that the direct write has sent. The rest goes through the socket's stream.
       // Only streaming calls write directly: a failed direct write swallows the socket's first error, which unary calls
       // report.
       const taken = waiting.length > 0 ? this.#directWriter.write(bytes, length) : 0;
@@ -348,6 +350,7 @@ export class CallConnection {
     if ((flags & Flag.END_HEADERS) !== 0) this.#endBlock(this.#headerBlock);
   }
 
+  /** Decodes a complete header block. `first` holds the flags of its HEADERS frame. */
   #endBlock({ id, flags: first, parts }: { id: number; flags: number; parts: readonly Buffer[] }): void {
     this.#headerBlock = undefined;
     const bytes = parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);

@@ -3,7 +3,7 @@ import { ConnectionError, defaultFrameBytes, ErrorCode, frameHeaderBytes } from 
 /** Receives each frame. `payload` is a view of the read buffer. */
 export type FrameHandler = (type: number, flags: number, id: number, payload: Buffer) => void;
 
-/** The response to HTTP/2's preface is an HTTP/1 status line, which reads as the header of a huge frame. */
+/** The server has answered HTTP/2's preface with an HTTP/1 status line, which reads as the header of a huge frame. */
 export class Http1Response extends ConnectionError {}
 
 const emptyBuffer = Buffer.alloc(0);

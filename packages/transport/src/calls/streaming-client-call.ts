@@ -55,6 +55,7 @@ export class StreamingClientCall implements OpenCall, CallStream {
   #transport: StreamTransport | undefined;
   /** The callbacks of `write`, each with the stream offset at which its message ends. */
   #writeCallbacks: { readonly end: number; readonly taken: () => void }[] = [];
+  /** The total bytes queued by `write`, including message prefixes. */
   #written = 0;
   #chunks: Buffer[] = [];
   /** The preallocated buffer of a long message, filled up to `#length`. Joining chunks would take twice the memory. */

@@ -71,6 +71,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   private isCountedAsCancelledWork = false;
   /** The request message of a unary or server-streaming call, held until the client half-closes. */
   private message: Uint8Array | undefined = undefined;
+  /** True once the handler has been called. */
   private isDispatched = false;
   /**
    * The size of this call's request if it is large. Until the call ends, it counts in the listener's total
@@ -86,6 +87,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   /** The bytes that remain to be sent of a message that is sent in chunks. */
   private restBytes = 0;
   private isPaused = false;
+  /** True while `feed` delivers messages. A callback that resumes reading meanwhile must not reenter it. */
   private isFeeding = false;
   private isInputEnded = false;
   /** Request bytes that arrived while the handler was not reading. */
@@ -203,7 +205,10 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     return !this.isOver;
   }
 
-  /** @param view part of a buffer that the next read overwrites. */
+  /**
+   * Copies a message, unless the handler has agreed to use it only during its call (`borrowsMessages`).
+   * @param view part of a buffer that the next read overwrites.
+   */
   private forHandler(view: Uint8Array): Uint8Array {
     return this.route.borrowsMessages ? view : copyBytes(view);
   }
@@ -452,6 +457,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
     deadlines.add(this);
   }
 
+  /** Stops counting a cancelled call against the stream limit. */
   private stopCounting(): void {
     if (!this.isCountedAsCancelledWork) return;
     this.isCountedAsCancelledWork = false;

@@ -15,7 +15,7 @@ export function reportFailure(error: unknown, path: string, logger: Logger): Sta
   return { code: Code.Internal, message: "internal error" };
 }
 
-/** The types of the callbacks also accept async functions. */
+/** Detects a handler that is an async function, which the callback types allow although they return `void`. */
 export function isPromise(result: unknown): result is PromiseLike<unknown> {
   return typeof (result as PromiseLike<unknown> | undefined)?.then === "function";
 }

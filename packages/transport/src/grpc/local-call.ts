@@ -130,6 +130,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
   #isPaused = false;
   /** Requests that arrived while the handler was not reading. At most one, unless the caller ignores backpressure. */
   #unreadMessages: Uint8Array[] = [];
+  /** The chunks of an unfinished response, collected for a caller that has no `piece` callback. */
   #chunks: Uint8Array[] = [];
   #onMessage: ((message: Uint8Array) => void) | undefined;
   #onHalfClose: (() => void) | undefined;
@@ -212,6 +213,7 @@ class LocalExchange implements UnaryCall, StreamCall, LocalCall {
     return !this.#isPaused && this.#unreadMessages.length === 0;
   }
 
+  /** Copies a message, unless the handler has agreed to use it only during its call (`borrowsMessages`). */
   #forHandler(message: Uint8Array): Uint8Array {
     return this.route.borrowsMessages ? message : copyBytes(message);
   }

@@ -15,7 +15,10 @@ export interface MessageSink {
 }
 
 const prefixBytes = 5;
-/** Kept free on either side of a message that is put together, so that a handler can wrap it without copying it. */
+/**
+ * The spare bytes on each side of a message assembled from several chunks, so that a handler can wrap it without a
+ * copy.
+ */
 const paddingBytes = 32;
 const firstChunkBytes = 64 * 1024;
 /**
@@ -114,6 +117,7 @@ export class MessageReader {
     return this.failure === undefined;
   }
 
+  /** Appends to the unfinished message. @returns false if the connection's memory limit forbids that. */
   private collect(bytes: Buffer, start: number, end: number): boolean {
     const length = this.payloadFilled + end - start;
     const capacity = this.payload?.length ?? 0;

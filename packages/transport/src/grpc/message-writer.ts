@@ -35,6 +35,7 @@ function fits(stream: Stream, length: number): boolean {
   );
 }
 
+/** Writes a message as one DATA frame at the reserved offset `start` of the output. @returns the offset after it. */
 function writeFrame(stream: Stream, start: number, length: number, parts: readonly Uint8Array[]): number {
   const { output } = stream.connection;
   let at = output.frameHeader(start, length + prefixBytes, FrameType.DATA, 0, stream.id);

@@ -8,6 +8,7 @@ export type {
   UnaryCall,
   UnaryHandler,
 } from "./grpc/call.js";
+// Calls to gRPC methods from inside the process. `LocalOrigin` is the caller's identity, metadata and timeout.
 export {
   type LocalCall,
   LocalCaller,
@@ -17,13 +18,16 @@ export {
   type LocalReplies,
 } from "./grpc/local-call.js";
 export { Metadata, type MetadataValue } from "./grpc/metadata.js";
+// A `Route` is a registered method with its counters.
 export { GrpcServices, type Route } from "./grpc/registry.js";
 export { Code, type Status } from "./grpc/status.js";
 export type { HttpHandler } from "./http/http-handler.js";
 export type { PeerInfo } from "./http2/engine.js";
 export type { Limits } from "./limits.js";
 export type { ListenAddress } from "./listener/bind.js";
+// A gate lets the embedding program refuse connections for which it has no memory.
 export type { ConnectionGate, ConnectionPermit } from "./listener/connection-gate.js";
+// A limit on open connections that several listeners can share, and its settings.
 export { ConnectionRoom, type RoomSize } from "./listener/connection-room.js";
 export { createListener, type Listener, type ListenerOptions, type ListenerPorts } from "./listener/listener.js";
 export { systemPorts } from "./listener/system-ports.js";
@@ -36,6 +40,7 @@ export {
   type PeerNetworkOptions,
   type PeerNetworkPorts,
 } from "./peers/peer-network.js";
+// rafthttp is etcd's peer protocol. `RafthttpOwner` is the interface of the member that uses it.
 export type { RafthttpOwner } from "./rafthttp/link-host.js";
 export { loadRafthttp } from "./rafthttp/load-rafthttp.js";
 export type { Rafthttp } from "./rafthttp/rafthttp.js";

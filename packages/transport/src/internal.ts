@@ -12,5 +12,6 @@ export { bindHost, boundAddress, listenOn } from "./listener/bind.js";
 export type { ListenerScheduler } from "./listener/scheduled-input.js";
 export { peerTarget } from "./peers/peer-client.js";
 export type { PeerNetworkStats } from "./peers/peer-network.js";
+// These types belong to rafthttp, etcd's peer protocol.
 export type { AppendFrame } from "./rafthttp/append-frames.js";
 export type { MessageSource } from "./rafthttp/link-host.js";

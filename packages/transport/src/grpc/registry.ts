@@ -14,7 +14,7 @@ export interface Route {
   started: number;
   /** Calls ended, by status code; codes above 16 count as Unknown. */
   readonly handled: Float64Array;
-  /** Messages, and bytes of messages without their prefixes. */
+  /** The number of messages received. `receivedBytes` and `sentBytes` count messages without their prefixes. */
   received: number;
   /** The number of request streams that have ended, by a half-close or with their call. */
   requestsEnded: number;

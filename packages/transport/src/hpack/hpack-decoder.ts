@@ -20,6 +20,7 @@ export type DecodedBlock = { fields: readonly HeaderField[]; isTooLarge: boolean
  */
 export class HpackDecoder {
   version = 0;
+  /** The announced limit. The peer's size updates set `tableBytesMax` to at most this. */
   private readonly tableBytesCeiling: number;
   private readonly listBytesMax: number;
   private tableBytesMax: number;
@@ -28,6 +29,7 @@ export class HpackDecoder {
   private ring: (HeaderField | undefined)[] = new Array(16).fill(undefined);
   private head = 0;
   private count = 0;
+  /** The read offset in the block being decoded. */
   private at = 0;
   private scratch = Buffer.allocUnsafeSlow(256);
 

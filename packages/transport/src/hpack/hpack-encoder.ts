@@ -1,11 +1,12 @@
 import { huffmanEncode, huffmanLength } from "./huffman.js";
 import { staticEntries, staticNameIndex } from "./static-table.js";
 
+/** The index of each static table entry, by its name and value. */
 const staticPairs = new Map(staticEntries.map(([name, value], i) => [`${name}\0${value}`, i + 1] as const).reverse());
 
 /**
- * Encodes fields without the dynamic table: static entries by index, all else as literals that no table keeps, Huffman coded where that
- * is shorter. Blocks made so can be kept and sent on any connection, at any time.
+ * Encodes fields without the dynamic table, so a block can be cached and sent on any connection at any time. Static
+ * entries are sent by index, and other fields as literals without indexing, Huffman coded where that is shorter.
  * @param fields names in lower case, values latin1.
  */
 export function encodeHeaders(fields: readonly (readonly [string, string])[]): Buffer {

@@ -90,6 +90,7 @@ function makeTransition(at: number): number {
 export function huffmanDecode(source: Uint8Array, start: number, end: number, target: Uint8Array): number {
   let state = 0;
   let written = 0;
+  // The latest entry of `transitions`.
   let last = mayEnd;
   for (let at = start; at < end; at++) {
     const byte = source[at] as number;

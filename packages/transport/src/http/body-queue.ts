@@ -15,6 +15,7 @@ export class BodyQueue {
   private readonly source: BodySource;
   private readonly chunks: Uint8Array[] = [];
   private controller: ReadableStreamDefaultController<Uint8Array> | undefined;
+  /** True while the reader waits for a chunk. */
   private isWanted = false;
   private isEnded = false;
   private isCancelled = false;

@@ -16,6 +16,7 @@ const keptCharsMax = 256;
  */
 export class HeadNormalizer {
   #state: "requestLine" | "headers" | "chunkSize" | "trailers" = "requestLine";
+  /** The bytes of the current body or chunk that remain to be passed through. */
   #bodyBytes = 0;
   #contentLength = 0;
   #isChunked = false;
@@ -27,6 +28,7 @@ export class HeadNormalizer {
   normalize(input: Buffer): Buffer[] {
     const chunks: Buffer[] = [];
     const parts: Buffer[] = [];
+    // The input before `copied` is already in `chunks`, or in `parts`, which make up the next chunk.
     let copied = 0;
     for (let at = 0; at < input.length; ) {
       if (this.#offersUpgrade && this.#state === "requestLine" && this.#bodyBytes === 0) {
@@ -96,7 +98,7 @@ export function normalizeInput(socket: Socket, normalizer: HeadNormalizer): () =
     for (const chunk of input === null ? [null] : normalizer.normalize(input)) canPushMore = push.call(socket, chunk);
     return canPushMore;
   };
-  // Node's parser reads directly from the system unless somebody else listens for data.
+  // Node's parser reads directly from the system, bypassing `push`, unless a "data" listener has ever been added.
   const ignore = (): void => {};
   socket.on("data", ignore).off("data", ignore);
   return () => {

@@ -20,7 +20,10 @@ export interface HttpCall {
   readonly info: HttpInfo;
   /** Names in any case, in the order sent. */
   readonly headers: HeaderPairs;
-  /** True while an earlier response of an HTTP/1.1 pipeline has the socket. What is written meanwhile counts against no limit. */
+  /**
+   * True while an earlier response of an HTTP/1.1 pipeline occupies the socket. Output is then buffered without a
+   * limit.
+   */
   readonly isQueued?: boolean;
   /**
    * Starts reading the body, and sends `100 Continue` if the client expects it. A body that is never read is discarded.

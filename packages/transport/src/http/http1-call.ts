@@ -11,6 +11,7 @@ export class Http1Call implements HttpCall {
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
   readonly #backlog: SocketBacklog;
+  /** The client has sent `Expect: 100-continue`, and has not been told to continue yet. */
   #awaitsContinue: boolean;
   #reader: BodyReader | undefined;
   #onDisconnect: (() => void) | undefined;

@@ -11,8 +11,11 @@ export class Http1Exchange implements BodySource, ResponseSink {
   private readonly response: ServerResponse;
   private readonly abortController = new AbortController();
   private readonly body: BodyQueue | undefined;
+  /** The client has sent `Expect: 100-continue`, and has not been told to continue yet. */
   private awaitsContinue: boolean;
+  /** True once the handler has begun to read the body. */
   private isStarted = false;
+  /** Body bytes that have arrived and that the handler has not read yet. */
   private waitingBytes = 0;
 
   constructor(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean) {

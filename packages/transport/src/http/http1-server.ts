@@ -45,6 +45,7 @@ export class Http1Server {
   private server: Server | undefined;
   private readonly peers = new WeakMap<Socket, PeerInfo>();
   private readonly pipelines = new WeakMap<Socket, PipelineLimiter>();
+  /** For each socket, a function that stops the repair of bare line feeds in its request heads. */
   private readonly stopNormalizing = new WeakMap<Socket, () => void>();
   /** The original method of a connection's first request, if `substituteMethod` has replaced it. */
   private readonly methods = new WeakMap<Socket, string>();

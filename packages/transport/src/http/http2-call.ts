@@ -49,6 +49,7 @@ export class Http2Call implements HttpCall, StreamConsumer {
     this.resumeBody();
   }
 
+  /** Decides whether the body is treated as one message (`#isMessage`), and if so announces its size to the stream. */
   #expectBody(): void {
     const stream = this.#stream;
     const bytesMax = jsonSizeFactor * stream.connection.engine.limits.maxReceiveBytes;

@@ -28,7 +28,7 @@ export class SocketBacklog {
         socket.off("drain", remove).off("close", remove);
         this.remove(socket);
       };
-      // Before the handler's own listener, which writes again.
+      // This must run before the handler's own "drain" listener, which writes again.
       socket.prependListener("drain", remove).on("close", remove);
     }
     // Text is held twice: as a string, and encoded.

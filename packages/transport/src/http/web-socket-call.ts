@@ -94,6 +94,9 @@ class WebSocketCall implements HttpCall {
     return !this.#isFull;
   }
 
+  /**
+   * Called when a message has been written. Signals a drain once the backlog has fallen to half the high-water mark.
+   */
   #sent(): void {
     if (!this.#isFull || this.#socket.bufferedAmount > highWaterBytes / 2) return;
     this.#isFull = false;

@@ -24,11 +24,13 @@ type Grant = {
   isReceived: boolean;
   /** True while the message arrives quickly or is with its handler. It then counts in `#activeBytes`. */
   isActive: boolean;
+  /** When the message was admitted or, with `isReceived`, when it was complete. */
   sinceMs: number;
 };
 
 /** The large requests of one connection. */
 type ConnectionAccount = {
+  /** The messages that wait for admission, with their sizes. */
   readonly waiting: Map<AdmissionCandidate, number>;
   readonly grants: Map<AdmissionCandidate, Grant>;
   grantedBytes: number;

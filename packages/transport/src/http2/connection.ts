@@ -24,8 +24,8 @@ import { type Stream, type StreamHost, throttledWindowBytes } from "./stream.js"
 /** How long a connection that has ended waits for the peer to take the last bytes. */
 const lingerMs = 5000;
 /**
- * A throttled connection (see `throttleIfBusy`) is reviewed only at this interval, because each change of the window
- * affects all streams.
+ * How often a throttled connection (see `throttleIfBusy`) checks whether memory is still short. It is not done more
+ * often, because each change of the window affects all streams.
  */
 const throttleMs = 1000;
 /** A slow upload gets a window update this often, so that its client does not take the silence for a dead server. */
@@ -51,8 +51,10 @@ export class Connection implements WheelEntry, StreamHost {
   readonly wire: Wire;
   readonly peer: PeerInfo;
   readonly output: Output;
+  /** The pre-encoded headers and trailers of successful gRPC responses. */
   readonly responseBlocks: ResponseHeaderBlocks = new ResponseHeaderBlocks();
   readonly decoder: HpackDecoder;
+  /** Recent request header blocks with their decoded form. */
   readonly cache: HeaderBlockCache = new HeaderBlockCache();
   readonly streams: IdMap<Stream> = new IdMap();
   readonly guard: AbuseGuard;
@@ -72,6 +74,7 @@ export class Connection implements WheelEntry, StreamHost {
   /** DATA bytes received since the connection's last WINDOW_UPDATE. */
   private unacknowledged = 0;
   private acknowledgedMs: number;
+  /** DATA bytes received since the connection opened. */
   dataBytes = 0;
   /** The receive window of a new stream, as our last SETTINGS have announced it. */
   initialWindow: number;
@@ -100,9 +103,11 @@ export class Connection implements WheelEntry, StreamHost {
   onPumped: (() => void) | undefined;
   /** A read is being parsed: output leaves at its end. */
   isReading = false;
+  /** True while reading is paused because the peer does not read its responses. */
   private isPaused = false;
   /** The part of `output.total` that has been added to the listener's counters. */
   private countedBytesOut = 0;
+  /** Streams whose data waits for the connection's window or for the socket. */
   private blockedStreams: Stream[] = [];
 
   constructor(engine: Engine, application: Application, wire: Wire, peer: PeerInfo) {
@@ -357,6 +362,7 @@ export class Connection implements WheelEntry, StreamHost {
     this.scheduleTimer();
   }
 
+  /** Restores the full initial window if memory use has fallen to half the limit, or else extends the throttling. */
   private reviewThrottle(): void {
     const { counts, limits } = this.engine;
     const isBusy = (counts.heldBytes + counts.handledBytes) * 2 > limits.admittedBytes;

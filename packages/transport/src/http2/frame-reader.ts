@@ -18,6 +18,7 @@ const emptyBuffer = Buffer.alloc(0);
  */
 export class FrameReader {
   private readonly connection: Connection;
+  /** How many bytes of the client's connection preface have arrived. */
   private prefaceBytes = 0;
   /** The beginning of a frame that continues in the next read. */
   private partial: Buffer = emptyBuffer;

@@ -34,6 +34,7 @@ export class KeepAlive {
   private readonly limits: KeepAliveLimits;
   private lastReceivedMs: number;
   private pingSentMs: number | undefined;
+  /** When the PING after the first GOAWAY of a graceful shutdown was sent. */
   private drainSentMs: number | undefined;
   private isDrainConfirmed = false;
   private strikes = 0;

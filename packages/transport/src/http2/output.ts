@@ -66,6 +66,7 @@ export class Output {
   total = 0;
   private readonly wire: Wire;
   private readonly pool: BufferPool;
+  /** One buffer for each write whose callback is outstanding, or `emptyBuffer` if it has already been released. */
   private readonly inFlight: Buffer[] = [];
   private readonly onWritten: () => void;
 
@@ -190,8 +191,10 @@ const entriesBytes = 148;
  * the order in which they are taken.
  */
 export class ResponseHeaderBlocks {
+  /** The block to write as the next response's headers. `trailers` is the same for its trailers. */
   head: Uint8Array = firstHead;
   trailers: Uint8Array = plainTrailers;
+  /** Whether the peer's dynamic table has `content-type`. `hasStatus` is the same for the trailers' fields. */
   private hasContentType = false;
   private hasStatus = false;
   private mayIndex = true;

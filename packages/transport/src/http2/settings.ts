@@ -55,4 +55,5 @@ function setInitialWindow(connection: Connection, value: number): void {
   }
 }
 
+/** Updating the windows of this many streams counts as one idle frame. */
 const streamsPerIdleFrame = 64;

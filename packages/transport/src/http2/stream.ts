@@ -43,6 +43,7 @@ export interface StreamHost extends Sender {
   readonly peerFrameBytes: number;
   /** The number of cancelled calls whose handlers are still running. */
   cancelledWork: number;
+  /** The receive window of a new stream, as the server's last SETTINGS have announced it. */
   readonly initialWindow: number;
   readonly isThrottled: boolean;
   /** Whether unsent responses exceed the limit of the connection or of the listener. */
@@ -56,7 +57,9 @@ export interface StreamHost extends Sender {
   writeWindowUpdate(id: number, increment: number): void;
   /** Sends as much of a stream's queue as windows and socket take. */
   pump(stream: Stream): void;
+  /** Adjusts the counts of unsent response bytes. `bytes` is negative when they are sent or dropped. */
   addQueued(bytes: number): void;
+  /** Frees memory when `isOverQueueBound`, by resetting this stream or dropping a stalled connection. */
   shedQueuedOutput(stream: Stream): void;
   /** Counts buffered request bytes, or releases them if negative. @returns false if that exceeds a limit. */
   reserveBytes(bytes: number): boolean;
@@ -64,6 +67,7 @@ export interface StreamHost extends Sender {
   throttleIfBusy(): void;
   scheduleFlush(): void;
   removeStream(stream: Stream): void;
+  /** Reports a complete response, which earns the client one more stream reset. */
   completed(): void;
   /** HEADERS or DATA have been written into the output. */
   onResponseFrameWritten(): void;
@@ -98,7 +102,7 @@ export class Stream implements AdmissionCandidate {
    * until the listener grants memory for all of it, and may keep that grant after it has been received.
    */
   admission: "none" | "waiting" | "admitted" | "received" = "none";
-  /** Received and consumed, not yet given back to the peer. */
+  /** Bytes that were received and consumed, but not yet returned to the peer with a WINDOW_UPDATE. */
   private unacknowledged = 0;
   isRemoteClosed = false;
   isLocalClosed = false;
@@ -111,11 +115,13 @@ export class Stream implements AdmissionCandidate {
   private queueHead = 0;
   /** Bytes of `queue[queueHead]` that have been sent. */
   private offset = 0;
+  /** True once `end` has been called. The stream then closes when its queue is empty. */
   private isEnding = false;
   private trailers: TrailerFields | undefined = undefined;
   private isAboveHighWater = false;
   /** Body bytes received, to compare with content-length. */
   receivedBytes = 0;
+  /** The request's `content-length`, or -1 if it has none. */
   contentLength = -1;
 
   constructor(id: number, connection: StreamHost, sendWindow: number, receiveWindow: number) {
@@ -224,7 +230,10 @@ export class Stream implements AdmissionCandidate {
     this.connection.engine.admission.release(this);
   }
 
-  /** Returns consumed bytes when that is worthwhile or needed, and asks for admission of a message that does not fit. */
+  /**
+   * Sends a WINDOW_UPDATE for the consumed bytes if half the window is used up or the current message needs it.
+   * Requests admission for a message that is larger than the window.
+   */
   reviewWindow(): void {
     if (this.isRemoteClosed || this.isLocalClosed) return;
     const { engine, initialWindow } = this.connection;
@@ -273,6 +282,8 @@ export class Stream implements AdmissionCandidate {
       this.offset = 0;
       queue[this.queueHead++] = undefined;
       this.connection.engine.queued.remove(first);
+      // If the chunk's producer has marked it as single-use, this releases its memory without waiting for the garbage
+      // collector.
       free(first);
     }
     this.trimQueue(queue);

@@ -29,6 +29,7 @@ export class ConnectionRefuser {
   readonly #limit: ConnectionRoom;
   readonly #clock: Clock;
   readonly #log: LimitLog;
+  /** The number of refused connections that are still open to be sent the reason. */
   #responding = 0;
 
   constructor(limit: ConnectionRoom, ports: { clock: Clock; limitLog: LimitLog }) {

@@ -19,7 +19,9 @@ type Ports = Readonly<{
  */
 export class HandshakeQueue {
   readonly #ports: Ports;
+  /** The waiting sockets of each client address, each with the function that begins its handshake. */
   readonly #byAddress = new Map<string, Map<Socket, () => void>>();
+  /** The number of steps that have been passed to `schedule` and have not run yet. */
   #scheduled = 0;
 
   constructor(ports: Ports) {
@@ -29,6 +31,7 @@ export class HandshakeQueue {
   /** @param received what has been read from the socket. */
   add(socket: Socket, received: Buffer): void {
     const address = socket.remoteAddress ?? "";
+    // The client's first bytes, which begin its TLS ClientHello.
     let hello = received;
     const read = (): void => {
       while (hello.length < helloBytesMax) {

@@ -74,7 +74,7 @@ export interface ListenerOptions {
   readonly keepAliveOverTls?: boolean;
   /** A connection limit that is shared with other listeners. Without it, `maxConnections` applies. */
   readonly room?: ConnectionRoom;
-  /** Limits connections and streams further, by the memory of the host. */
+  /** Limits connections and streams further, by the memory that the embedding program has left. */
   readonly gate?: ConnectionGate;
   /** If true, connections are accepted but not read until `open` is called. */
   readonly startsPaused?: boolean;
@@ -121,11 +121,11 @@ export interface Listener {
   /** Stops accepting connections and sends GOAWAY. Connections that are still open after `graceMs` are destroyed. */
   stop(options: { readonly graceMs: number }): Promise<void>;
   stats(): ListenerStats;
-  /** Memory that unsent responses occupy. Cheap enough to be asked for each request. */
+  /** The memory that unsent responses occupy. It is cheap enough to call for each request. */
   unsentBytes(): number;
   /**
-   * Closes the connection whose responses have waited longest, if its client has taken nothing for `stalledMs`. For a
-   * host that is short of memory.
+   * Closes the connection whose responses have waited longest, if its client has read nothing for `stalledMs`. The
+   * embedding program calls this when it is short of memory.
    * @returns false when there is none.
    */
   dropStalled(stalledMs: number): boolean;
@@ -188,11 +188,13 @@ class PortListener implements Listener {
   private suspendTimer: ReturnType<Clock["after"]> | undefined;
   private readonly http1: Http1Server | undefined;
   private readonly servers: Server[] = [];
+  /** All accepted sockets, each with its permit from `options.gate` if there is one. */
   private readonly sockets = new Map<Socket, ConnectionPermit | undefined>();
   private readonly sessions = new Set<Http2Session>();
   private readonly metrics: MetricReport;
   private isOpen: boolean;
   private isStopping = false;
+  /** Set by `stop`, and called when the last socket has closed. */
   private onEmpty: (() => void) | undefined;
   /** Sockets whose protocol is not yet known, because the listener is paused or their first bytes have not arrived. */
   private readonly unidentifiedSockets = new Set<Socket>();

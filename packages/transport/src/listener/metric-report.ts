@@ -3,6 +3,7 @@ import type { GrpcServices, Route } from "../grpc/registry.js";
 import { Code } from "../grpc/status.js";
 import type { ListenerCounters } from "../http2/engine.js";
 
+/** The counters of one method as of the last report. */
 type Reported = {
   started: number;
   received: number;

@@ -11,6 +11,7 @@ export type Activity = Readonly<{
   announceClose?(): void;
 }>;
 
+/** An idle connection that may be closed to admit a new one. */
 type Candidate = Readonly<{ socket: Socket; idleFromMs: number }>;
 
 /** Rate-limits the scan for idle connections: the next scan waits 1 ms for each this many open connections. */

@@ -8,7 +8,7 @@ import type { Application } from "../http2/application.js";
 import { ErrorCode } from "../http2/protocol.js";
 
 export type ProbeServices = GrpcServices & {
-  /** The status for a call of another method, if its client would not repeat a refused stream. */
+  /** The status with which to fail a call that is not a probe, for a client that would not retry a refused stream. */
   readonly statusOfOtherCall?: (metadata: Metadata, path?: string) => Status | undefined;
 };
 
@@ -32,6 +32,7 @@ export class ProbeConnections implements Application {
   constructor(services: ProbeServices, { logger, drain }: Readonly<{ logger: Logger; drain(address: string): void }>) {
     this.#services = services;
     this.#drain = drain;
+    // Probes are neither traced nor reported to `onHandled`.
     const unobserved = { tracing: undefined, onHandled: undefined };
     this.#probes = new GrpcApplication({ services, http: undefined, isHttpOnly: false, logger, ...unobserved });
   }

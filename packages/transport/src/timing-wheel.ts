@@ -88,6 +88,7 @@ export class TimingWheel {
     this.timerTick = Number.POSITIVE_INFINITY;
     const nowMs = this.clock.monotonicMs();
     const now = Math.floor(nowMs / this.tickMs);
+    // `now` and `last` are ticks. After a long delay, one revolution covers every slot.
     const last = Math.min(now, this.tick + this.slots.length);
     const due: WheelEntry[] = [];
     for (let tick = this.tick + 1; tick <= last; tick++) {

@@ -144,6 +144,7 @@ export class TlsAcceptor {
     return socket;
   }
 
+  /** Verifies the client of a completed handshake, and then passes the connection to `secured` or `fail`. */
   private admit(socket: TLSSocket, plain: Socket, fail: (reason: string) => void): void {
     const decide = (rejection: string | undefined): void =>
       rejection === undefined ? this.settings.secured(socket, plain) : fail(rejection);
@@ -195,6 +196,7 @@ export class TlsAcceptor {
     if (authorities === undefined || verifier === undefined)
       return socket.authorized ? undefined : verificationErrorMessage(socket);
     const isResumed = socket.isSessionReused();
+    // `sent` is the client's chain. `presented` is the same chain, with the cached objects if it is known.
     const sent = presentedCertificates(socket, isResumed ? this.resumableChains.get(fingerprint256) : undefined);
     const key = sent.map((one) => one.fingerprint256).join();
     const known = this.knownChains.get(key);

@@ -47,6 +47,7 @@ export interface ChannelEvents {
 /** One of the two channels to a peer: a gRPC stream of message batches on a connection of its own. */
 export class ChannelStream {
   readonly client: CallChannel;
+  /** True from the peer's acceptance of the handshake until the stream ends. */
   isUp = false;
   /** The optional features that the peer has declared in its response headers. */
   capabilities: readonly string[] | undefined;

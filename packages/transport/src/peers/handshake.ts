@@ -88,8 +88,8 @@ export function checkHandshake(
   const from = parseId(given.from);
   const rejection = from === undefined ? "malformed" : rejectionReasonOf(given, from, identity, isRemoved);
   const [to, originStatement] = [parseId(given.to), metadata.get(headerNames.origin)];
-  // `origins` describes a conflict between the caller's origin statement and this member's data, if there is one. A
-  // wrong cluster or member ID is offered to it too, and a conflict then replaces that reason.
+  // `origins` checks the caller's origin statement against this member's data, and returns a description of any
+  // conflict. It also sees callers with a wrong cluster or member ID, and a conflict then replaces that reason.
   let conflict: string | undefined;
   if (from !== undefined && rejection === undefined) {
     conflict = origins?.refusal(from, originStatement);
@@ -125,6 +125,7 @@ function rejectionReasonOf(
   { self, cluster, version }: PeerIdentity,
   isRemoved: (member: MemberId) => boolean,
 ): RejectionReason | undefined {
+  // Each side's server version must be at least the other side's minimum cluster version.
   const [theirs, theirMin] = [parseVersion(given.version), parseVersion(given.minCluster)];
   if (theirs === undefined || theirMin === undefined) return "malformed";
   const [ours, ourMin] = [parseVersion(version.server) ?? 0, parseVersion(version.minCluster) ?? 0];

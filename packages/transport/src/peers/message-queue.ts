@@ -66,6 +66,7 @@ export class MessageQueue {
     this.waitingBytes = 0;
   }
 
+  /** Removes the array slots of the messages that have already been batched. */
   private dropTaken(): void {
     this.messages = this.messages.slice(this.first);
     this.lengths = this.lengths.slice(this.first);

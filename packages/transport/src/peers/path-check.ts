@@ -20,8 +20,11 @@ type Link = Readonly<{
 export class PathCheck {
   readonly #link: Link;
   readonly #clock: Clock;
+  /** The connection attempts in progress. */
   readonly #open = new Set<AbortController>();
+  /** The earliest time of the next attempt. */
   #nextMs = Number.NEGATIVE_INFINITY;
+  /** The number of attempts in the current series, which a success or a long pause ends. */
   #attempts = 0;
 
   constructor(link: Link, ports: { clock: Clock }) {

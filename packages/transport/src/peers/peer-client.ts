@@ -67,8 +67,8 @@ export async function dialPeer(url: string, signal: AbortSignal): Promise<void> 
 const smallProbes = { tls: tlsProbe.request, plain: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" };
 
 /**
- * Whether the peer responds on a new connection that carries only small packets, as a TLS handshake does not.
- * A connection alone would not do, because a proxy or the kernel of a frozen process accepts it too.
+ * Whether the peer responds on a new connection that carries only small packets, unlike a full TLS handshake. Merely
+ * connecting would prove nothing, because a proxy or the kernel of a frozen process also accepts a connection.
  */
 export async function respondsToSmallProbe(url: string, signal: AbortSignal): Promise<boolean> {
   const { socketAddress, isTls, route } = parsePeerUrl(url);
@@ -102,7 +102,10 @@ function parsePeerUrl(url: string): Omit<DialTarget, "tls"> & Readonly<{ isTls: 
 type Context = ReturnType<typeof clientContext>;
 const lastContexts = new WeakMap<PeerTls, Readonly<{ content: unknown[]; context: Context }>>();
 
-/** A context with the system's authorities takes tens of milliseconds to make, which each attempt at a dead peer would repeat. */
+/**
+ * Caches the TLS context while its options are unchanged. Loading the system's CAs takes tens of milliseconds, which
+ * each attempt to reach a dead peer would repeat.
+ */
 function contextOf(tls: PeerTls | undefined): Context {
   if (tls === undefined) return clientContext({});
   const options = tls.context();

@@ -80,6 +80,7 @@ export class PeerLink {
   private reverse: ReverseCalls | undefined;
   /** The number of requests that await a response. */
   private pendingRequests = 0;
+  /** Periodically measures the round-trip time and the clock difference to the peer. */
   private readonly prober: Prober;
   /** Dials a silent peer, to notice sooner than TCP's retransmissions that the network has returned. */
   private readonly pathCheck: PathCheck;
@@ -98,7 +99,9 @@ export class PeerLink {
   private attemptAtMs = 0;
   /** True if the last attempt failed with an error, such as a bad certificate, and not by timing out. */
   private hasFailedPromptly = false;
+  /** Cancels the running `passesSmallPackets` test. */
   private smallProbe: AbortController | undefined;
+  /** The short pauses of `redialMs` that remain before the usual backoff begins. */
   private redialDelaysMs: number[] = [];
   private timer: Timer | undefined;
   private isWaitingToReconnect = false;
@@ -399,6 +402,7 @@ export class PeerLink {
     this.host.linkLost(this.member);
   }
 
+  /** Writes batches from a channel's queue while its stream accepts them. */
   private pump(channel: Channel): void {
     const { stream, queue } = channel;
     while (stream?.canWrite === true) {
@@ -409,6 +413,7 @@ export class PeerLink {
     }
   }
 
+  /** Records that a message was dropped because its queue was full. */
   private overflow(): void {
     this.host.metrics.sendFailures.add(1, this.toLabel);
     this.hasOverflowed = true;

@@ -89,7 +89,9 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   private readonly options: PeerNetworkOptions;
   private readonly service: PeerService;
   private readonly links = new Map<MemberId, PeerLink>();
+  /** For each peer that refuses connections, a timer that cuts its link's backoff short. */
   private readonly redials = new Map<MemberId, Timer>();
+  /** The outgoing snapshot transfers in progress. */
   private readonly senders = new Set<SnapshotSender>();
   private readonly flushScheduler = new FlushScheduler();
   private currentReceiver: PeerReceiver | undefined;
@@ -185,6 +187,7 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
    * Prefers a new connection for a snapshot. A firewall may pass only established ones, so while attempts get no
    * response, every second one uses an existing connection: that of the link, or the peer's reverse stream, which the
    * peer has opened to receive calls from this member.
+   * @param unanswered the number of preceding attempts that got no response.
    */
   private snapshotClient(to: MemberId, unanswered: number): StreamClient {
     const link = this.links.get(to);
@@ -287,8 +290,8 @@ class Network implements GrpcPeerNetwork, LinkHost, ServiceHost {
   disconnected(member: MemberId): void {
     if (this.links.get(member)?.isRefusing !== true || this.service.hasStreamFrom(member)) return;
     this.receiver()?.connectionRefused?.(member);
-    // The peer's host is up, so retries are cheap. If the peer restarts without its data, it learns of that only from a
-    // call.
+    // The peer's host is up, so retries are cheap. They also matter: a peer that restarts without its data learns that
+    // it has lost them only from an incoming call.
     this.redials.get(member)?.cancel();
     const redial = (): void => {
       this.redials.delete(member);

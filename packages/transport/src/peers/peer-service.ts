@@ -136,6 +136,7 @@ export class PeerService {
   private acceptMessageStream(call: StreamCall): void {
     const from = this.verifyCaller(call);
     if (from === undefined) return;
+    // The name of the channel, which the header and the log call "lane".
     const lane = call.metadata.get(channelHeader) === "urgent" ? "urgent" : "ordered";
     const key = `${from} ${lane}`;
     const previous = this.inbound.get(key);
@@ -200,6 +201,7 @@ export class PeerService {
     const from = this.verifyCaller(call);
     if (from === undefined) return;
     const receiver = this.host.receiver();
+    // `open` counts the caller's unanswered requests, which `questionsMax` limits.
     const open = this.pendingRequests.get(from) ?? 0;
     if (receiver === undefined) return call.fail({ code: Code.Unavailable, message: "the member is starting" });
     if (open >= this.host.limits.questionsMax)

@@ -17,6 +17,7 @@ export function probeResponse(clock: Pick<Clock, "wallMs">): Buffer {
 
 /** Periodically measures the round-trip time and clock difference to a peer, and warns of failures and clock drift. */
 export class Prober {
+  /** The result of the latest probe. Undefined before the first, and after a failure. */
   last: ProbeResult | undefined;
   private readonly member: MemberId;
   private readonly limits: PeerLimits;

@@ -18,6 +18,7 @@ export class ReverseChannel {
   readonly #limits: PeerLimits;
   readonly #clock: Clock;
   readonly #calls = new Map<number, CallStreamEvents>();
+  /** The ID of the latest call. */
   #lastCall = 0;
 
   constructor(stream: Pick<StreamCall, "send" | "queuedBytes">, host: { limits: PeerLimits; clock: Clock }) {

@@ -24,7 +24,7 @@ export function encodeReverseFrame(frame: ReverseFrame): Buffer {
   header.writeUInt32BE(frame.call, 1);
   switch (frame.kind) {
     case "open":
-      // No header has a line break.
+      // A line break can separate the fields, because no header contains one.
       return Buffer.concat([header, Buffer.from([frame.path, ...frame.metadata.flat()].join("\n"))]);
     case "message":
       return Buffer.concat([header, frame.bytes]);

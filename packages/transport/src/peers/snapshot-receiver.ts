@@ -53,6 +53,7 @@ class ReceiveAttempt {
   private readonly receiver: PeerReceiver;
   private readonly digests: Map<MemberId, Digest>;
   private readonly onEnded: () => void;
+  /** The received frames that have not been processed yet. */
   private readonly waiting: SenderFrame[] = [];
   private waitingBytes = 0;
   private sink: SnapshotSink | undefined;
@@ -60,12 +61,14 @@ class ReceiveAttempt {
   /** The digest that continues from earlier attempts, if any, and the digest of this attempt's bytes alone. */
   private activeDigests: Digest[] = [];
   private receivedBytes = 0;
+  /** True while `processFrames` runs. */
   private isWorking = false;
   private isInputEnded = false;
   /** True once `sink.finish` has been called. The sink must not be aborted after that. */
   private isFinishing = false;
   private isCancelled = false;
   private isOver = false;
+  /** Records the end of the transfer in the metrics. */
   private recordEnd: ReturnType<ServiceHost["metrics"]["startSnapshot"]> | undefined;
   private startMs = 0;
 
@@ -172,7 +175,7 @@ class ReceiveAttempt {
     const data = this.coalesceChunks(offset, first);
     if (sink === undefined || offset !== this.receivedBytes || offset + data.length > this.sizeBytes)
       return this.fail(Code.DataLoss, "chunk out of place");
-    // The sink may free the bytes.
+    // The length and the digests are taken first, because the sink may free the bytes.
     const { length } = data;
     for (const digest of this.activeDigests) {
       digest.hash.update(data);

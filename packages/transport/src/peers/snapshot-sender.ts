@@ -22,8 +22,8 @@ import { decodeReceiverFrame, encodeSenderFrame } from "./snapshot-frames.js";
 export interface SnapshotRoute {
   readonly member: MemberId;
   /**
-   * Opens a client for one attempt, and may throw. @param unanswered the number of consecutive attempts that got no
-   * response.
+   * Opens a client for one attempt, and may throw.
+   * @param unanswered the number of consecutive attempts that got no response.
    */
   openClient(unanswered: number): StreamClient;
   readonly headers: ReadonlyMap<string, string>;
@@ -49,8 +49,10 @@ export class SnapshotSender {
   private outcome: Outcome | undefined;
   private lastReason = "";
   private acknowledgedBytes = 0;
+  /** True once the receiver has answered the current attempt with the offset to resume at. */
   private hasBegun = false;
   private isCancelled = false;
+  /** Resolves `waitForChange`, after a frame from the receiver or the end of the attempt. */
   private notifyChange: (() => void) | undefined;
   private stallTimer: Timer | undefined;
   /** The offset of the first byte that `hash` covers. */
@@ -91,6 +93,7 @@ export class SnapshotSender {
   private async attempts(): Promise<Outcome> {
     const { limits, random, clock } = this.ports;
     let failures = 0;
+    // An attempt that gets beyond this offset has made progress, which restarts the count of failures.
     let furthestBytes = 0;
     for (let unanswered = 0; ; unanswered = this.hasBegun ? 0 : unanswered + 1) {
       const outcome = await this.attempt(unanswered);

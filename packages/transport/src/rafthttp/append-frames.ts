@@ -12,7 +12,7 @@ const frameType = { heartbeat: 0, entries: 1, message: 2 } as const;
 export class AppendFrameParser {
   private readonly frames: MessageParser;
   private readonly frameBytesMax: number;
-  /** What has been read of the current frame. */
+  /** What has been read of the current frame: its type, the announced number of entries, the entries and their size. */
   private type: number | undefined;
   private count: bigint | undefined;
   private entries: Uint8Array[] = [];

@@ -5,8 +5,9 @@ import { withCode } from "@quorate/common/internal";
 export type BodyWait = Readonly<{ sinceMs: number; abort(): void }>;
 
 /**
- * Yields the chunks of a body. @param waiting is called before each read, and may abort it. @throws if no chunk arrives
- * for `stallMs`.
+ * Yields the chunks of a body.
+ * @param waiting is called before each read, and may abort it.
+ * @throws if no chunk arrives for `stallMs`.
  */
 export async function* withStallTimeout(
   body: AsyncIterable<Uint8Array> | undefined,

@@ -28,6 +28,7 @@ export class EtcdLink {
   /** The program that the peer ran when it was last reached. */
   program: PeerProgram | undefined;
   private readonly host: LinkHost;
+  /** Sends messages in single POST requests while the peer has no stream open. */
   private readonly pipeline: Pipeline;
   private readonly streams = new Map<StreamKind, OutboundStream>();
   private readonly toLabel: Readonly<{ To: string }>;
@@ -164,8 +165,8 @@ export class EtcdLink {
     if (program.kind === "quorate") return;
     const responses: IncomingMessage[] = [];
     try {
-      // Both streams are needed. After Quorate has replaced etcd on this member, the peer still holds the streams that
-      // the old process has dialed, and would lose appends in one that is not replaced.
+      // Both streams must be opened. After Quorate has replaced etcd on this member, the peer still holds the streams
+      // that the old process opened, and would keep losing appends in any that is not replaced.
       const messages = await this.openStream("message", responses);
       const appends = await this.openStream("msgapp", responses);
       if (this.isClosed) return;

@@ -71,6 +71,7 @@ export class MessageParser {
 
   private take(length: number): Uint8Array {
     const out = new Uint8Array(length);
+    // The number of chunks that have been consumed completely.
     let used = 0;
     for (let at = 0; at < length; ) {
       const chunk = this.chunks[used] as Uint8Array;

@@ -80,6 +80,7 @@ export class HttpClient {
         reject(error);
         request.destroy();
       };
+      // Starts the timeout.
       const arm = () =>
         this.clock.after(timeoutMs, () => fail(new RequestTimeout(`no response within ${timeoutMs} ms`)));
       let timer = arm();
@@ -92,6 +93,7 @@ export class HttpClient {
         resolve(response);
       });
       if (body === undefined || body instanceof Uint8Array) return void request.end(body);
+      // Passes the body on, and restarts the timeout at each chunk.
       const progress = async function* (): AsyncGenerator<Uint8Array> {
         for await (const chunk of body) {
           timer.cancel();

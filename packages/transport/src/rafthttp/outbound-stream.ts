@@ -21,6 +21,7 @@ export class OutboundStream {
   private controller: ReadableStreamDefaultController<Uint8Array> | undefined;
   private queue: Uint8Array[] = [];
   private bytes = 0;
+  /** Resumes a `pull` that is waiting for the queue to fill. */
   private wake: (() => void) | undefined;
   private timer: Timer | undefined;
   private isEnded = false;

@@ -7,7 +7,9 @@ export class Pipeline {
   private readonly post: (message: Uint8Array) => Promise<void>;
   private readonly bytesMax: number;
   private waiting: Uint8Array[] = [];
+  /** The size of the messages that wait or are being posted. */
   private bytes = 0;
+  /** The number of `work` loops, each of which posts one message at a time. */
   private running = 0;
 
   /** @param post never rejects. */

@@ -51,6 +51,7 @@ export class RaftRoutes {
   /** The total size of the request bodies that are being read into memory. */
   private heldBytes = 0;
   private isReceivingSnapshot = false;
+  /** The latest read of the incoming snapshot's body. Another upload aborts it if it has stalled. */
   private snapshotWait: BodyWait | undefined;
 
   constructor(host: LinkHost, links: Links) {
@@ -168,6 +169,7 @@ export class RaftRoutes {
     return from;
   }
 
+  /** Checks the method, versions and cluster ID of a request. @returns the caller's member ID, parsed from `id`. */
   private caller(call: RouteCall, method: string, id: string): MemberId {
     const { headers } = call;
     const { owner, cluster, self } = this.host;
@@ -192,6 +194,7 @@ export class RaftRoutes {
   private async read(call: RouteCall, bytesMax: number): Promise<Uint8Array> {
     const { limits, clock } = this.host;
     const untilMs = clock.monotonicMs() + limits.snapshotStallMs;
+    // This request's share of `heldBytes`.
     let held = 0;
     const admit = (bytes: number): void => {
       held += bytes;

@@ -39,6 +39,7 @@ export class Rafthttp {
     const { self, cluster, tls } = options;
     const metrics = new PeerMetrics(meter);
     const warnedMs = new Map<string, number>();
+    // Makes a log function that writes each message at most once in `warnEveryMs`.
     const limited =
       (level: "warn" | "error"): LinkHost["warn"] =>
       (message, fields) => {
@@ -157,6 +158,7 @@ export class Rafthttp {
     for (const member of [...this.links.keys()]) this.drop(member);
   }
 
+  /** Returns the link to a member, and creates an unlisted one if the member is not in the member list. */
   private admit(member: MemberId): EtcdLink {
     const known = this.links.get(member);
     if (known !== undefined) return known;

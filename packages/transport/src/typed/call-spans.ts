@@ -26,7 +26,10 @@ const metadataGetter: TextMapGetter<Metadata> = {
   keys: (metadata) => metadata.wireFields.map(([name]) => name),
 };
 
-/** Spans of typed calls. The context travels through the application's propagator, or as `traceparent` if it has none. */
+/**
+ * Creates the OpenTelemetry spans of typed calls. The trace context travels through the propagator that the application
+ * has registered, or as `traceparent` if there is none.
+ */
 export class CallSpans {
   readonly #tracer: Tracer;
   readonly #conventions = new RpcConventions(process.env);

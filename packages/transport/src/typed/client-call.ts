@@ -18,6 +18,7 @@ export type GrpcCallOptions = Readonly<{
   signal?: AbortSignal | undefined;
 }>;
 
+/** What all calls of one client share. */
 export type ClientParts = Readonly<{
   channel: CallChannel;
   clock: Clock;
@@ -45,6 +46,7 @@ export function startCall<Request, Response>(
 
   const span = spans.client(method.path, socketAddress, metadata);
   const receiveQueue = new ReceiveQueue({ pause: () => stream.pause(), resume: () => stream.resume() });
+  // Stops reading the caller's stream of requests once the call has ended.
   const sending = new AbortController();
   let isFinished = false;
   const finish = (code: Code): void => {

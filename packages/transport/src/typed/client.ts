@@ -51,7 +51,8 @@ export interface GrpcClient extends Disposable {
 }
 
 /**
- * Creates a client, which connects on demand and traces its calls with the application's SDK.
+ * Creates a client, which connects on demand. It traces its calls with the OpenTelemetry SDK that the application has
+ * registered, if any.
  * @param address such as `host:port`, `https://host:port` or `unix:path`.
  */
 export function createGrpcClient(

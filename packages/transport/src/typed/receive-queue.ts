@@ -7,6 +7,7 @@ export class ReceiveQueue {
   readonly #flow: FlowControl;
   // The wrapper object makes an empty message count too, because `pushable` counts a byte array by its length.
   readonly #messages = pushable<{ message: Uint8Array }>({ objectMode: true });
+  /** Set once the stream has ended, with the error to throw to the reader if there is one. */
   #end: { error?: unknown } | undefined;
   #isAborted = false;
 

@@ -13,8 +13,9 @@ const pacers = new WeakMap<StreamHost, ResponsePacer>();
  */
 export class ResponsePacer {
   readonly #connection: StreamHost;
-  /** In order of arrival, at most one for each call. */
+  /** The `resume` callback of each waiting call, in order of arrival. */
   readonly #waiting = new Map<object, () => void>();
+  /** How many calls have started or continued in this event loop iteration. */
   #starts = 0;
 
   static of(connection: StreamHost): ResponsePacer {

@@ -2,6 +2,7 @@ import type { Clock } from "@quorate/common";
 
 /** Counts a server's running handlers, including those that outlive their call. */
 export class RunningHandlers {
+  /** The number of running handlers for each name, such as a method's path. */
   readonly #counts = new Map<string, number>();
   #onIdle: (() => void) | undefined;
 

@@ -30,7 +30,7 @@ export async function sendAll<T>(
     closing.catch(() => {});
     resume?.();
   };
-  // In a function of its own, the message is not kept alive during the wait that follows.
+  // This is a separate function, so that the message is not kept alive during the wait that follows.
   const sendNext = async (onWritable: () => void): Promise<boolean> => {
     const { done, value } = await iterator.next();
     if (done === true || signal.aborted) return false;

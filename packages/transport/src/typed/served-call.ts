@@ -54,7 +54,8 @@ export class ServedCall<Request, Response> {
   async run(handler: AnyHandler, message: Uint8Array | undefined): Promise<void> {
     const mayStart = Promise.withResolvers<void>();
     if (this.#ports.pacer.mayStart(this, mayStart.resolve)) mayStart.resolve();
-    // Within a microtask, a handler's result arrives before the next tick, on which a failed stream emits its error.
+    // Awaiting moves the handler into a microtask. Its result then arrives before the next tick, on which a failed
+    // stream emits its error.
     await mayStart.promise;
     try {
       const call = this.#context();
@@ -95,6 +96,7 @@ export class ServedCall<Request, Response> {
   }
 
   async #runInterceptor(interceptor: GrpcInterceptor, call: InterceptedCall, next: () => Promise<void>): Promise<void> {
+    // The later interceptors and the handler, once this interceptor has called `next`.
     let rest: Promise<void> | undefined;
     await interceptor(call, () => {
       if (rest !== undefined) throw withCode("argument/invalid", new TypeError("an interceptor called next twice"));

@@ -51,7 +51,10 @@ export interface GrpcServer extends AsyncDisposable {
   close(options?: Readonly<{ graceMs?: number; cleanupMs?: number }>): Promise<void>;
 }
 
-/** Creates a gRPC server. By default it prints the errors of handlers, and traces calls with the application's SDK. */
+/**
+ * Creates a gRPC server. By default it prints the errors of handlers, and traces calls with the OpenTelemetry SDK that
+ * the application has registered, if any.
+ */
 export function createGrpcServer(
   options: GrpcServerOptions = {},
   ports: Partial<Omit<ListenerPorts, "meter">> = {},

@@ -1,5 +1,4 @@
-// The level and source location of a log line.
-
+// `LineFacts` is the level and source location of a log line.
 export type { LineFacts } from "./journal-entry.js";
 export type { LogOutput, LogOutputPorts } from "./log-output.js";
 export type { LogLevel } from "./log-level.js";

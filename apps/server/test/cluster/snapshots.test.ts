@@ -221,9 +221,11 @@ describe("a snapshot whose way is hard", () => {
     const harness = await start(given);
     harness.cluster.crash(lagging, "process");
     const leader = await leaderAmong(harness, [1n, 2n] as MemberId[]);
-    // Digests do not compress well.
-    const value = createHash("shake128", { outputLength: 90_000 }).digest("base64");
-    for (let i = 0; i < 30; i++) await harness.must(leader, "KV/Put", { key: `large${i}`, value });
+    for (let i = 0; i < 30; i++) {
+      // Distinct digests do not compress well.
+      const value = createHash("shake128", { outputLength: 90_000 }).update(`${i}`).digest("base64");
+      await harness.must(leader, "KV/Put", { key: `large${i}`, value });
+    }
     return { harness, leader };
   }
 
@@ -235,7 +237,14 @@ describe("a snapshot whose way is hard", () => {
       if (message === "a snapshot arrives") received.push(fields?.["received-bytes"] as number);
     };
     const logger: Logger = { ...silentLogger, debug: note };
-    const network = { dropChance: 0, repeatChance: 0, delayMsMin: 1, delayMsMax: 1, breakChance: 0.2 };
+    let chunks = 0;
+    const network = {
+      ...{ dropChance: 0, repeatChance: 0, delayMsMin: 1, delayMsMax: 1 },
+      // The stream breaks at its second chunk, whatever the seed is.
+      get breakChance() {
+        return ++chunks === 2 ? 1 : 0;
+      },
+    };
     const { harness } = await aboutToSend({ ...large, network, logger: () => logger });
     await harness.start(lagging);
     await mustBeEqual(harness);

@@ -43,7 +43,7 @@ export async function* seal(name: string, content: Chunks, key: ArchiveKey | und
       frameHeader.writeUInt32BE(compressed.length + (isLast ? lastFlag : 0));
       const [ciphertext, tag] = sealer.seal(frameHeader, compressed);
       const frame = Buffer.concat([frameHeader, ciphertext, tag]);
-      for (const matchingKey of [compressed, ciphertext]) freeBuffer(matchingKey);
+      for (const buffer of [compressed, ciphertext]) freeBuffer(buffer);
       yield frame;
     }
   } finally {

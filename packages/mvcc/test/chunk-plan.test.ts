@@ -83,7 +83,7 @@ describe("the plan of a scan in pieces", () => {
       [3, 2006, 4009],
       [3],
     ]);
-    expect(verifyLocated.mock.calls.map(([, { seq }]) => seq)).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
+    expect(verifyLocated.mock.calls.map(([, { rowId }]) => rowId)).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
   });
 
   it.each([

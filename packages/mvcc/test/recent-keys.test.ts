@@ -220,7 +220,7 @@ describe("the limits of RecentKeys", () => {
 
   it("holds as many keys as fit into half of its bytes", () => {
     const recent = new RecentKeys(2 * 92 * 8);
-    for (let seq = 1; seq <= 10; seq++) recent.update(Uint8Array.of(seq), change({ seq }));
+    for (let rowId = 1; rowId <= 10; rowId++) recent.update(Uint8Array.of(rowId), change({ rowId }));
     expect([2, 3].map((key) => recent.find(Uint8Array.of(key))?.rowId)).toEqual([undefined, 3]);
     expect([recent.coversAllSince(1), recent.coversAllSince(2)]).toEqual([false, true]);
   });

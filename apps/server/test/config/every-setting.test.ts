@@ -202,7 +202,7 @@ function read(argv: readonly string[]) {
 
 /** The values in a configuration by their paths, without the copy that is only shown. */
 function leavesOf(value: unknown, path = ""): ReadonlyMap<string, unknown> {
-  if (path === "shown") return new Map();
+  if (path === "startLogFields") return new Map();
   if (typeof value !== "object" || value === null || Array.isArray(value)) return new Map([[path, value]]);
   const entries = Object.entries(value).flatMap(([key, part]) => [
     ...leavesOf(part, path === "" ? key : `${path}.${key}`),

@@ -276,7 +276,7 @@ it("a round takes those at the same position first, then those of the same sink,
     [2, own],
     [3, other],
     [3, own],
-  ].map(([next, outlet]) => ({ next, outlet }) as never);
+  ].map(([next, sinkState]) => ({ next, sinkState }) as never);
   for (const watcher of watchers) queue.add(watcher);
   const round = (size: number) =>
     Array.from(queue.readGroup(watchers[3] as never, size), (one) => watchers.indexOf(one as never));

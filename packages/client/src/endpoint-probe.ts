@@ -37,7 +37,8 @@ export function endpointFailureOf(error: ClientError): EndpointFailure | undefin
   const { code, message: reason } = error;
   const isClusterWide = ["etcd/leader-changed", "etcd/timeout-leader-failure", "etcd/too-many-requests"].includes(code);
   if (isClusterWide || !isRetryable(error, true)) return undefined;
-  // A learner will refuse the next call too, so it is no better than a member that may have restarted.
+  // A learner responds, but it will refuse the next call too. It therefore does not rank above an unreachable member,
+  // which may be back by then.
   const countsAsUnreachable = ["client/unreachable", "etcd/unavailable", "etcd/learner"].includes(code);
   return { reason, responds: isNotServing(error) || !countsAsUnreachable };
 }

@@ -70,8 +70,10 @@ export const rpcs = {
   /** Quorate's extensions: retained request traces and cluster diagnostics. */
   traces: rpc("/quoratepb.Insight/Traces", () => [proto.TracesRequest, proto.TracesResponse]),
   trace: rpc("/quoratepb.Insight/Trace", () => [proto.TraceRequest, proto.TraceResponse]),
+  /** Reports when revisions of the key-value store were made, and by whom. */
   changes: rpc("/quoratepb.Insight/Changes", () => [proto.ChangesRequest, proto.ChangesResponse]),
   diagnose: rpc("/quoratepb.Insight/Diagnose", () => [proto.DiagnoseRequest, proto.DiagnoseResponse]),
+  /** Reports the clients and key prefixes that put the most load on the members. */
   top: rpc("/quoratepb.Insight/Top", () => [proto.TopRequest, proto.TopResponse]),
   /** Quorate's own: the member-by-member migration from etcd. */
   migrationStatus: rpc("/quoratepb.Migration/Status", () => [

@@ -9,7 +9,10 @@ export type RaftEvent =
   | { kind: "became-candidate"; term: Term; isTransfer: boolean }
   | { kind: "became-leader"; term: Term }
   | { kind: "leader-changed"; term: Term; leader: MemberId | undefined }
-  /** This member was due to campaign, but is not eligible. */
+  /**
+   * This member was due to campaign, but is not eligible. The reason "stalled" means that it has stopped making
+   * progress in persisting or applying entries.
+   */
   | { kind: "campaign-skipped"; term: Term; reason: "not-promotable" | "stalled" | "unapplied-conf-change" }
   | {
       kind: "vote-answered";

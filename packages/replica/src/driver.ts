@@ -97,9 +97,12 @@ export class Driver {
       { random: ports.random, log: this.#log },
     );
     this.#term = this.node.term;
+    // With `hasForwardSpan`, a follower traces a forwarded proposal as one `raft.forward` span. The leader adds the
+    // `raft.propose` and `raft.commit` spans to the same trace.
     this.#spans = new RaftSpans({ id, keyOf: (entry) => traceOf(entry)?.spanId ?? "", hasForwardSpan: true }, ports);
     this.#events = new RaftEventLog(ports);
     this.#proposals = new Proposals(parts.requests, storage);
+    // The epoch is a number that grows with each start of this member.
     this.#reads = new Reads(parts.requests, storage.epoch);
     const replayIndex = hardState?.commit ?? 0;
     this.#snapshotMutex = new SnapshotMutex(context, {
@@ -144,6 +147,7 @@ export class Driver {
       roster: () => this.applier.roster,
       // This member's part of the status report that other members poll. `turn` is its request for the snapshot mutex.
       state: (digestIndex) => {
+        // `outcomes` keeps a running hash of the results of applied commands. Members compare it to detect divergence.
         const { applied, roster, outcomes } = this.applier;
         return {
           applied: applied.index,
@@ -379,7 +383,8 @@ export class Driver {
     }
     if (storage.snapshot?.file.name !== snapshot.file.name) storage.files.remove(snapshot.file.name);
     else if (storage.difference !== undefined && storage.difference.index >= resolvedAtOf(snapshot.outcomes)) {
-      // The divergence report may name this member for a state that the snapshot has just replaced.
+      // The members have an unresolved divergence, and the snapshot has just replaced this member's state with the
+      // sender's. Warn the operator, because the divergence report may still describe this member's previous state.
       const sender = snapshot.roster.find((record) => idOf(record) === from)?.name ?? "the leader";
       const message = `"${settings.name}" was behind while members differ, and now has a copy of the state of "${sender}"`;
       warn(new ReplicaError("replica/members-differ", message));
@@ -396,6 +401,7 @@ export class Driver {
     return undefined;
   }
 
+  /** The network knows a peer by a hash of its name. `peerOf` extracts that hash from the upper half of a Raft ID. */
   #linkLost(peer: MemberId): void {
     const member = membersOf(this.node.confState).find((id) => peerOf(id) === peer);
     if (member !== undefined) this.#step({ kind: "unreachable", peer: member });
@@ -407,8 +413,8 @@ export class Driver {
   }
 
   /**
-   * Whether committed entries are piling up behind a paused applier. A leader limits the entries that it has not
-   * applied, so its long snapshot would hold up all members.
+   * Whether committed entries are piling up while the applier is paused, for example to take a snapshot. A leader
+   * refuses proposals once its unapplied entries reach a limit, so a long pause there would block all members' writes.
    */
   #hasApplyBacklog(): boolean {
     return this.applier.isPaused && this.applier.queuedBytes >= backlogBytesMax;

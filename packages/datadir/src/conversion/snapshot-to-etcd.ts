@@ -19,7 +19,10 @@ export type QuorateSnapshot = Readonly<{
   to: string;
   /** The receiver's release, such as `3.4.23`, if it is known. */
   release: string | undefined;
-  /** Learners that the other etcd members list as voters. The receiver must judge later entries as they do. */
+  /**
+   * Learners that the other etcd members list as voters. The receiver must list them as voters too, so that it accepts
+   * and rejects the same membership changes, such as a promotion.
+   */
   mislistedLearners?: readonly MemberId[];
 }>;
 

@@ -18,6 +18,7 @@ export function encodeRangeResponse(header: Uint8Array, result: Omit<RangeResult
     return [encodeOneKey(header, record)];
   sharedWriter.raw(header).records(field.kvs, result.records);
   writeTotals(sharedWriter, result);
+  // Writers share one buffer. `endStep` moves the bytes from there into this response, even if it has only one step.
   sharedWriter.endStep();
   return sharedWriter.take();
 }
@@ -45,6 +46,7 @@ export function* writeRange(
   const streamingQuery: RangeQuery = {
     ...query,
     needsValues: () => out.isBuffering,
+    // The store estimates how many bytes are still to come, so that `out` can predict the length of the response.
     expect: (bytes) => out.expect(bytes),
     pieces: {
       take: (chunk) => out.chunk(chunk),

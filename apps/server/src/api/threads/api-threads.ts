@@ -221,6 +221,7 @@ export class ApiThreads {
       case "listening":
         return thread.listening(message.failure);
       case "line":
+        // `facts` holds the line's level and source location, which the systemd journal stores beside the text.
         return this.#ports.logger.relay(message.line, message.facts);
       case "counted":
         return this.#onMetrics(thread, message);
@@ -236,6 +237,7 @@ export class ApiThreads {
           thread.handle.post({ kind: "stages", id: message.id, stages });
         });
       case "load":
+        // `period` holds the load of the reads that the thread has recently served itself, by client and key prefix.
         return this.#member?.core.addLoad(message.period);
       case "client-certificate":
         return this.#ports.recordClient?.(message.observation);

@@ -92,6 +92,7 @@ export class LeaseRequests {
   #listLeases(request: LeaseRequest): void {
     this.#progress.whenCaughtUp(applyWaitMs, (isApplied) => {
       if (!isApplied) return this.#requests.fail(request.serial, { code: "server/timed-out-apply" });
+      // The scheduler charges the time spent on the list to `account`, which names the caller's flow and this request.
       this.#queue(request, (account, done) => runPaced(this.#pacer, account, this.#encodeLeases(request.caller), done));
     });
   }
@@ -119,6 +120,7 @@ export class LeaseRequests {
     const header = this.#headers.current(); // made before the renewal, as etcd's is
     this.#forwarding.renew(request, ifSampled(trace), (outcome) => {
       if ("errorDetail" in outcome) return this.#requests.fail(serial, outcome.errorDetail);
+      // Each renewal is a separate request to the core, and `isLast` ends only that. The client's stream stays open.
       this.#requests.respondStreamMessage(serial, [encodeKeepAlive(header, lease, outcome.result)], { isLast: true });
     });
   }
@@ -161,7 +163,10 @@ export class LeaseRequests {
     return errorDetail === undefined ? { result: [header, response] } : { errorDetail };
   }
 
-  /** Builds a list when there is memory for it, and sends it. */
+  /**
+   * Builds a list when there is memory for it, and sends it. The `WorkAccount` names the request and the flow (one
+   * user's requests on one connection) to which the time of this work is charged.
+   */
   #queue(request: LeaseRequest, build: (account: WorkAccount, done: (listResult: ListResult) => void) => void): void {
     const { serial, caller } = request;
     const lists = request.kind === "lease-list" ? this.#leaseLists : this.#keyLists;

@@ -9,7 +9,7 @@ import { canClaim, newestRecord, reportedWitness, supportsWitness } from "../../
 
 type Members = readonly MemberCondition[];
 
-/** A member that has waited this long for its disk would exceed the time in which writes should resume. */
+/** Writes should resume within three seconds after the loss of a voter. A disk wait this long would prevent that. */
 const stalledUs = 3_000_000n;
 const replaceAdvice = "replace the witness while both members run: witness remove, then witness add";
 
@@ -49,7 +49,7 @@ function findingAbout(
   return [finding({ severity, kind, sentence, advice, about: [member.memberId] }, { member: member.memberName })];
 }
 
-/** A member that is being repaired reports nothing else. */
+/** Whether a member does not respond, or is repairing its database and so reports no witness status. */
 function isAbsent({ silent, witness, integrity }: MemberCondition): boolean {
   return silent || (witness === undefined && (integrity?.repairState ?? "") !== "");
 }
@@ -100,7 +100,7 @@ function findUnusable(voter: MemberCondition, id: string): Finding[] {
     return findingAbout(voter, "witness-unusable", Severity.WARNING, sentence, advice);
   }
   if (witness.record === undefined) return wait("read the witness");
-  // Otherwise the failed check is reported, with its reason.
+  // An empty `unverified` means that no check has failed yet. `findUnverified` reports a failed check with its reason.
   if (witness.obstacle === "unverified-store" && witness.unverified === "")
     return wait("checked the store with its peer");
   return witness.obstacle === "pending-change" ? wait("applied a membership change") : [];
@@ -175,7 +175,8 @@ function findBlockedVoter(voters: Members, record: WitnessRecord | undefined): F
     return wait(reason, `any writes that ${name} has acknowledged alone`, back);
   }
   if (obstacle === "behind-record" || !record.memberIds.includes(voter.memberId)) {
-    // A peer that restarts claims again, so the last record can be younger than the first write that is missing here.
+    // A peer that restarts writes a new claim, so this voter may also lack writes from before the time of the last
+    // record. The text therefore also counts the log entries that this voter lacks up to the record's index.
     const earlier =
       record.logIndex > lastIndex ? `, and at least ${record.logIndex - lastIndex} earlier log entries` : "";
     const reason =

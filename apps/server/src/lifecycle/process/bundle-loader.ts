@@ -45,12 +45,14 @@ export function openBundle(
   };
   const read = (file: string): string => Buffer.from(bytesOf(file)).toString("latin1");
   const isSingleExecutable = files.has(join(directory, embeddedRequireFile));
+  // `withSharedAddons` gives every thread the same native libraries that the main thread has loaded.
   const requireExternal = isSingleExecutable
     ? embeddedRequire(read(embeddedRequireFile))
     : withSharedAddons(createRequire(join(directory, loaderFile)));
   const { threads, prestarted } = threadsFromMemory(directory, read);
   if (isEarly) deferData(threads);
   const require = (id: string): unknown => (id === "node:worker_threads" ? threads : requireExternal(id));
+  // The single executable embeds the code that V8 compiled during the build. The cache reads it with this function.
   const embedded = isSingleExecutable ? files.get : undefined;
   const codeCache = new CodeCache({
     directory,

@@ -44,7 +44,10 @@ export type ClusterIdentity = Readonly<{
   kind: "founding";
   identity: Identity;
   isJoining: boolean;
-  /** Whether a peer has seen a member with this ID run. The plan of the start decides what follows. */
+  /**
+   * Whether a peer has seen a member with this ID run. If so, `nextStep` in `../plan.ts` refuses to start a new member
+   * with the same ID.
+   */
   hasRun: "yes" | "no" | "unknown";
   /** The members and their peer URLs, as known before the log provides a configuration. */
   knownMembers: readonly MemberRecord[];

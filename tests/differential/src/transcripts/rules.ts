@@ -127,7 +127,12 @@ const entries: Readonly<Record<string, readonly Entry[]>> = {
     metric("etcd_server_learner_promote_failures.*not found", "membership", anything),
   ],
   "lock-metrics": [
-    metric("etcd_(mvcc_(range|txn)_total|server_(range|apply|request)_duration_seconds_count)", "locks", anything),
+    // etcd also starts a session for each call and orphans it at once. Its first renewal sometimes wins that race.
+    metric(
+      "etcd_(mvcc_(range|txn)_total|server_(range|apply|request)_duration_seconds_count|debugging_lease_renewed_total)",
+      "locks",
+      anything,
+    ),
   ],
   "applied-reads": [
     metric('etcd_server_apply_duration_seconds_count\\{op="(unknown|AuthUserGet|AuthRoleGet)"', "\\w+", more),

@@ -113,7 +113,7 @@ function expectRows(costs: Costs, changed: number): void {
 
 describe("a thousand puts", () => {
   it.each([
-    ["of new keys take a look each", 0, true],
+    ["of ascending new keys take none", 0, false],
     ["of keys that were written before the last start take a look each", 1, true],
     ["of keys that were written lately take none", 1, false],
   ])("%s, and two rows that are written with many others", async (_, before, looks) => {
@@ -176,7 +176,8 @@ describe("a thousand reads", () => {
     const list = { key: "key", rangeEnd: "kez", limit: 100n };
     const costs = await costsOf(harness, () => inTurns(harness, () => harness.begin("KV/Range", list)));
     expect(costs.often).toEqual({});
-    expect(costs.others).toBeLessThanOrEqual(othersMax);
+    // Three more statements verify the index entries around each count.
+    expect(costs.others).toBeLessThanOrEqual(4 * othersMax);
     expect([costs.rows, costs.disk, costs.writtenBytes]).toEqual([0, {}, 0]);
   });
 });

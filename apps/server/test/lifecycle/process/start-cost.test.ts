@@ -7,7 +7,7 @@ import { scratchDirectory } from "./scratch.js";
 
 const observer = `--require ${JSON.stringify(join(import.meta.dirname, "observe-start.cjs"))}`;
 
-/** Runs a member until its store thread has worked and `isDone` holds. @returns what the observer has reported, as words. */
+/** Runs a member until it serves and `isDone` holds. @returns what the observer has reported, as words. */
 async function observeStart(cache: string, { options = "", isDone = (_: string[][]): boolean => true } = {}) {
   await using member = await MemberProcess.launch({
     binary: checkoutLauncher,
@@ -17,7 +17,7 @@ async function observeStart(cache: string, { options = "", isDone = (_: string[]
     flags: ["--peer-auto-tls"],
   });
   const observed = () => [...member.log.matchAll(/^observed (.*)$/gm)].map(([, line = ""]) => line.split(" "));
-  await member.waitForLog("upgraded the database");
+  await member.waitForLog("serving client traffic");
   await until("the cache", () => isDone(observed()));
   return observed();
 }

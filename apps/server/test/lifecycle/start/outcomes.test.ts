@@ -61,7 +61,6 @@ async function prepare(size: number, isLogWhole: boolean) {
   for (const member of cluster.members) await member.waitForLog(ready);
   const [member] = cluster.members as [MemberProcess];
   await using client = createClient({ endpoints: member.clientUrl });
-  await member.waitForLog("upgraded the database to format 2");
   for (const value of ["overwritten", "current"]) await client.text.put("key", value);
   const { header, members } = await client.cluster.members();
   const otherIds = members.map(({ id }) => id).filter((id) => id !== header.memberId);

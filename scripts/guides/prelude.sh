@@ -54,6 +54,16 @@ practice_cluster() {
   eval "$(listing deploy bash)"
 }
 
+# secure_cluster: starts the practice cluster with TLS and authentication, and makes the shell's clients root.
+secure_cluster() {
+  needs openssl
+  in_checkout
+  export PATH=$PATH:$PWD/bin:$PWD/contrib
+  cd "$(mktemp -d)"
+  practice-cluster create-secure
+  . ./client.env
+}
+
 # Runs a client with long timeouts, and again if an election or a stalled member interrupts the request.
 guide_patiently() {
   local attempt status errors=$GUIDE_STATE/errors-$BASHPID

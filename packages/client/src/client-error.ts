@@ -33,6 +33,7 @@ export type ClientErrorParts = {
   readonly method?: string | undefined;
   readonly endpoint?: string | undefined;
   readonly compactRevision?: bigint | undefined;
+  readonly revision?: bigint | undefined;
   readonly header?: Header | undefined;
   readonly cause?: unknown;
 };
@@ -54,6 +55,8 @@ export class ClientError extends Error {
   readonly endpoint: string | undefined;
   /** With "etcd/compacted" of a watch: the oldest revision that can still be watched from. */
   readonly compactRevision: bigint | undefined;
+  /** With "client/bad-value" of a watch: the revision of the event that cannot be decoded. */
+  readonly revision: bigint | undefined;
   /** If a member ended a watch: the header of its last response. */
   readonly header: Header | undefined;
 
@@ -65,6 +68,7 @@ export class ClientError extends Error {
     this.method = parts.method;
     this.endpoint = parts.endpoint;
     this.compactRevision = parts.compactRevision;
+    this.revision = parts.revision;
     this.header = parts.header;
   }
 }

@@ -50,4 +50,5 @@ export type { KnownServerCode, StatusServerCode } from "./server-errors.js";
 // A `Span` is a range of keys, which the four functions beside it create.
 export { between, everything, from, prefix, Span } from "./span.js";
 export type { Credentials } from "./token-source.js";
-export { Watch, type WatchBatch, type WatchEvent, type WatchOptions } from "./watch/watch.js";
+export { Watch, type WatchBatch, type WatchOptions } from "./watch/watch.js";
+export type { OnBadValue, WatchEvent } from "./watch/watch-event.js";

@@ -1,15 +1,16 @@
-import { type Event, Event_EventType, WatchCreateRequest_FilterType } from "@quorate/proto";
+import { type Event, WatchCreateRequest_FilterType } from "@quorate/proto";
 import { AsyncQueue } from "../async-queue.js";
 import type { StreamOptions } from "../call-options.js";
 import { checkedBigInt } from "../checks.js";
 import { abortedError, ClientError } from "../client-error.js";
 import type { Clock } from "../clock.js";
 import { interruptible } from "../interrupt.js";
-import { type Codecs, decodeKey, type Entry, entryOf } from "../kv/entry.js";
+import type { Codecs } from "../kv/entry.js";
 import type { Header } from "../kv/header.js";
 import { streamPaths } from "../rpc.js";
 import { type Span, wireRange } from "../span.js";
 import { StatusCode } from "../status-code.js";
+import { decodeEvents, type OnBadValue, type WatchEvent } from "./watch-event.js";
 import type { WatchHub } from "./watch-hub.js";
 import { Watcher, type WatcherSink } from "./watcher.js";
 
@@ -17,7 +18,7 @@ import { Watcher, type WatcherSink } from "./watcher.js";
 export type WatchOptions = StreamOptions & {
   /** Begins with the events of this revision. Default: what comes from now on. */
   readonly startRevision?: bigint | undefined;
-  /** Gives the entry before each event, as long as it is not compacted away. */
+  /** Gives the entry before each event, unless it is compacted away or cannot be decoded. */
   readonly previous?: boolean | undefined;
   /** Leaves out the events of the other kind. */
   readonly only?: "put" | "delete" | undefined;
@@ -32,25 +33,12 @@ export type WatchOptions = StreamOptions & {
   readonly bufferedEventsMax?: number | undefined;
   /** Lets members split responses that exceed the request size limit. The client reassembles them. */
   readonly fragment?: boolean | undefined;
+  /**
+   * Receives the error of each event that a codec refuses, and the watch goes on without that event. By default the
+   * watch delivers the earlier revisions, and then throws "client/bad-value" with the event's `revision`.
+   */
+  readonly onBadValue?: OnBadValue | undefined;
 };
-
-/** One change of one key. */
-export type WatchEvent<K, V> =
-  | {
-      readonly type: "put";
-      readonly key: K;
-      readonly revision: bigint;
-      /** Whether the key was not there before. */
-      readonly isCreate: boolean;
-      readonly entry: Entry<K, V>;
-      readonly previous: Entry<K, V> | undefined;
-    }
-  | {
-      readonly type: "delete";
-      readonly key: K;
-      readonly revision: bigint;
-      readonly previous: Entry<K, V> | undefined;
-    };
 
 /** Events that came together: one or more whole revisions, in order. */
 export type WatchBatch<K, V> = {
@@ -75,6 +63,7 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
   /** Settles `ready`. */
   readonly #started = { resolve: (_revision: bigint): void => {}, reject: (_error: ClientError): void => {} };
   readonly #codecs: Codecs<K, V>;
+  readonly #onBadValue: OnBadValue | undefined;
   readonly #ports: WatchPorts;
   readonly #watcher: Watcher;
   readonly #queue: AsyncQueue<RawBatch>;
@@ -87,6 +76,7 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
 
   constructor(target: K | Span<K>, options: WatchOptions, codecs: Codecs<K, V>, ports: WatchPorts) {
     this.#codecs = codecs;
+    this.#onBadValue = options.onBadValue;
     this.#ports = ports;
     const startRevision = checkedBigInt(options.startRevision ?? 0n, "startRevision");
     this.#signal = options.signal;
@@ -166,9 +156,16 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
   }
 
   async *#batches(): AsyncGenerator<WatchBatch<K, V>, void, undefined> {
-    for await (const { events, header } of this.#queue) {
-      yield { events: events.map((event) => eventOf(event, this.#codecs)), header };
-      this.#unfinished.delete(firstRevision(events));
+    for await (const { events: raw, header } of this.#queue) {
+      const { events, failure } = decodeEvents(raw, this.#codecs, this.#onBadValue);
+      // A batch without events reports progress, so none is made of events that were left out.
+      if (events.length > 0 || raw.length === 0) yield { events, header };
+      if (failure !== undefined) {
+        this.#unfinished.clear();
+        this.#unfinished.add(failure.revision);
+        throw failure;
+      }
+      this.#unfinished.delete(firstRevision(raw));
     }
   }
 
@@ -209,20 +206,6 @@ function watcherRequest<K, V>(target: K | Span<K>, options: WatchOptions, codecs
     progressNotify: options.progress ?? false,
     fragment: options.fragment ?? false,
   };
-}
-
-function eventOf<K, V>(event: Event, codecs: Codecs<K, V>): WatchEvent<K, V> {
-  const record = event.kv;
-  if (record === undefined) {
-    throw new ClientError({ code: "client/bad-answer", message: "an event has no key", method: streamPaths.watch });
-  }
-  const previous = event.prevKv === undefined ? undefined : entryOf(event.prevKv, codecs);
-  const revision = record.modRevision;
-  if (event.type === Event_EventType.DELETE) {
-    return { type: "delete", key: decodeKey(record.key, codecs), revision, previous };
-  }
-  const entry = entryOf(record, codecs);
-  return { type: "put", key: entry.key, revision, isCreate: record.version === 1n, entry, previous };
 }
 
 function deadlineError(): ClientError {

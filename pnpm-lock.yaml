@@ -69,6 +69,9 @@ importers:
       '@preact/signals':
         specifier: 2.11.4
         version: 2.11.4(preact@11.3.0)
+      '@quorate/proto':
+        specifier: workspace:*
+        version: link:../../packages/proto
       diff:
         specifier: 9.0.0
         version: 9.0.0

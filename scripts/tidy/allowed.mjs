@@ -38,7 +38,7 @@ export const edges = {
   "packages/testkit": ["common", "wal", "raft", "mvcc"],
   "apps/server": everyPackage.filter((name) => name !== "testkit"),
   "apps/ctl": ["client", "transport", "proto", "common", "wal", "raft", "mvcc", "datadir", "backup", "state-machine"],
-  "apps/console": ["client"],
+  "apps/console": ["client", "proto"],
 };
 
 /**

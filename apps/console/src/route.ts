@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { type ByteString, fromBase64, toBase64 } from "./bytes/byte-string.js";
+import { type ByteString, fromBase64, toBase64 } from "@quorate/proto/internal/values";
 
 /**
  * The current screen and its parameters. They are kept in the URL's fragment, so that it can be bookmarked and shared.

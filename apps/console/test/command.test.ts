@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
+import { fromArray, fromText } from "@quorate/proto/internal/values";
 import { describe, expect, it } from "vitest";
-import { fromArray, fromText } from "../src/bytes/byte-string.js";
 import { rangeOfKey, rangeOfPrefix } from "../src/bytes/key-range.js";
 import {
   type Command,

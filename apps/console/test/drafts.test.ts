@@ -1,5 +1,5 @@
+import { fromText } from "@quorate/proto/internal/values";
 import { describe, expect, it } from "vitest";
-import { fromText } from "../src/bytes/byte-string.js";
 import { type Draft, Drafts } from "../src/keys/drafts.js";
 
 const draft = (name: string, text: string): Draft => ({

@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
 import { deflateRawSync } from "node:zlib";
+import { type ByteString, decompress, isCompressed } from "@quorate/proto/internal/values";
 import { expect, it } from "vitest";
-import type { ByteString } from "../src/bytes/byte-string.js";
-import { decompress, isCompressed } from "../src/bytes/kubernetes-compression.js";
 
 const plain = createHash("shake256", { outputLength: 10_000 }).digest("hex");
 const length = "\xa0\x9c\x01"; // 20,000

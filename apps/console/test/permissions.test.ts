@@ -1,5 +1,5 @@
+import { type ByteString, toBase64 } from "@quorate/proto/internal/values";
 import { describe, expect, it } from "vitest";
-import { type ByteString, toBase64 } from "../src/bytes/byte-string.js";
 import { allKeys, type KeyRange, nextKey, rangeOfPrefix } from "../src/bytes/key-range.js";
 import {
   allPermissions,

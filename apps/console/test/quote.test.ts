@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
+import { type ByteString, fromArray, fromText } from "@quorate/proto/internal/values";
 import { describe, expect, it } from "vitest";
-import { type ByteString, fromArray, fromText } from "../src/bytes/byte-string.js";
 import { quoteGo, quoteWord } from "../src/commands/quote.js";
 
 const strange = [

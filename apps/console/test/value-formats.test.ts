@@ -1,14 +1,6 @@
+import { type ByteString, fromText, prettyPrintJson, readKubernetes } from "@quorate/proto/internal/values";
 import { describe, expect, it } from "vitest";
-import { type ByteString, fromText } from "../src/bytes/byte-string.js";
-import { readKubernetes } from "../src/bytes/kubernetes.js";
-import {
-  editedBytes,
-  toEditable,
-  formatsOf,
-  hexRows,
-  jsonToYaml,
-  prettyPrintJson,
-} from "../src/bytes/value-formats.js";
+import { editedBytes, toEditable, formatsOf, hexRows, jsonToYaml } from "../src/bytes/value-formats.js";
 
 /** A field with bytes, as protobuf writes it; long ones do not occur here. */
 const field = (number: number, content: string) => String.fromCharCode((number << 3) | 2, content.length) + content;

@@ -1,6 +1,6 @@
+import { type ByteString, fromArray, fromText, toText } from "@quorate/proto/internal/values";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type ByteString, fromArray, fromText, toText } from "../src/bytes/byte-string.js";
 import { charactersOf, parseTypedBytes, visibleText } from "../src/bytes/visible-text.js";
 
 /** Random bytes hardly ever look like an escape, so pieces of escapes are mixed in. */

@@ -1,4 +1,4 @@
-import type { ByteString } from "./byte-string.js";
+import type { ByteString } from "@quorate/proto/internal/values";
 
 /** The half-open key range [from, to). */
 export type KeyRange = Readonly<{ from: ByteString; to: ByteString }>;

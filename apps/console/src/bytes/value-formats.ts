@@ -1,12 +1,8 @@
+import { type ByteString, fromText, isJson, readKubernetes, toHex, toText } from "@quorate/proto/internal/values";
 import { isCollection, isScalar, parseDocument, visit } from "yaml";
-import { type ByteString, fromText, toHex, toText } from "./byte-string.js";
-import { readKubernetes } from "./kubernetes.js";
 
 /** The formats in which a value can be displayed. */
 export type ValueFormat = "text" | "json" | "yaml" | "kubernetes" | "hex";
-
-/** Longer values are not parsed as JSON, because formatting them would block the page. */
-const formattedLengthMax = 300_000;
 
 /** The display formats that suit a value, the most informative first. */
 export function formatsOf(value: ByteString): readonly ValueFormat[] {
@@ -15,41 +11,6 @@ export function formatsOf(value: ByteString): readonly ValueFormat[] {
   if (text === undefined) return ["hex", "text"];
   if (/^\s*[[{]/.test(text) && isJson(text)) return ["json", "yaml", "text", "hex"];
   return ["text", "hex"];
-}
-
-export function isJson(text: string): boolean {
-  if (text.length > formattedLengthMax) return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-/** Matches one JSON token: a string, a punctuation character, or any other literal. */
-const tokens = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
-
-/**
- * Pretty-prints JSON by changing only white space. Unlike parsing it, this keeps all digits of numbers and duplicate
- * names.
- */
-export function prettyPrintJson(text: string): string {
-  const all = text.match(tokens) ?? [];
-  let depth = 0;
-  let formatted = "";
-  const line = (): string => `\n${"  ".repeat(depth)}`;
-  for (const [at, token] of all.entries()) {
-    const closes = token === "}" || token === "]";
-    const wasOpened = all[at - 1] === "{" || all[at - 1] === "[";
-    if (closes) depth -= 1;
-    if (closes ? !wasOpened : wasOpened) formatted += line();
-    formatted += token;
-    if (token === "{" || token === "[") depth += 1;
-    else if (token === ",") formatted += line();
-    else if (token === ":") formatted += " ";
-  }
-  return formatted;
 }
 
 /** Converts JSON to YAML, preserving the numbers as they were written. */

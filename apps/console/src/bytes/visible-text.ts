@@ -1,4 +1,4 @@
-import { byteHex, type ByteString, fromText, toText } from "./byte-string.js";
+import { byteHex, type ByteString, fromText, toText } from "@quorate/proto/internal/values";
 
 /**
  * A segment of displayed bytes. An escape replaces characters that are invisible or would affect the surrounding text.

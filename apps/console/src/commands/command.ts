@@ -1,6 +1,6 @@
 // The console shows the equivalent `quoratectl` command for what it reads and changes. This file builds those commands,
 // and formats them so that they are safe to paste into a shell.
-import { type ByteString, fromText } from "../bytes/byte-string.js";
+import { type ByteString, fromText } from "@quorate/proto/internal/values";
 import { type KeyRange, nextKey, openEnd, prefixOfRange } from "../bytes/key-range.js";
 import { isShellWord, quoteGo, quoteWord } from "./quote.js";
 

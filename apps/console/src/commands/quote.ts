@@ -1,4 +1,4 @@
-import { byteHex, type ByteString, fromText } from "../bytes/byte-string.js";
+import { byteHex, type ByteString, fromText } from "@quorate/proto/internal/values";
 import { charactersOf } from "../bytes/visible-text.js";
 
 /** Words that need no quoting. A leading equals sign is excluded, because zsh expands it. */

@@ -1,6 +1,6 @@
+import type { ByteString } from "@quorate/proto/internal/values";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { ByteString } from "../bytes/byte-string.js";
 import { parseTypedBytes, visibleText } from "../bytes/visible-text.js";
 import { translate } from "../language/translate.js";
 

@@ -1,6 +1,6 @@
+import { type ByteString, fromText, prettyPrintJson, toText } from "@quorate/proto/internal/values";
 import { type ChangeObject, diffLines, diffWordsWithSpace } from "diff";
-import { type ByteString, fromText, toText } from "../bytes/byte-string.js";
-import { formatsOf, hexRows, prettyPrintJson } from "../bytes/value-formats.js";
+import { formatsOf, hexRows } from "../bytes/value-formats.js";
 import { translate } from "../language/translate.js";
 import { EscapedBytes } from "./escaped-bytes.js";
 

@@ -1,4 +1,4 @@
-import { type ByteString, noBytes } from "../bytes/byte-string.js";
+import { type ByteString, noBytes } from "@quorate/proto/internal/values";
 import { type Layout, visibleSegments } from "../bytes/visible-text.js";
 import { translate } from "../language/translate.js";
 

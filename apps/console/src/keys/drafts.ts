@@ -1,5 +1,5 @@
 import { type Signal, signal } from "@preact/signals";
-import type { ByteString } from "../bytes/byte-string.js";
+import type { ByteString } from "@quorate/proto/internal/values";
 
 /**
  * An unsaved edit of a value. `text` is the editor's content, and `seen` is the key's `modRevision` when the edit

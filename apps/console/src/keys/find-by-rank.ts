@@ -1,4 +1,4 @@
-import type { ByteString } from "../bytes/byte-string.js";
+import type { ByteString } from "@quorate/proto/internal/values";
 import { type KeyRange, openEnd, prefixEnd } from "../bytes/key-range.js";
 
 /** Returns the first key at or after `from`, and the number of keys from there to the end of the range. */

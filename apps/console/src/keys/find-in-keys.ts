@@ -1,4 +1,4 @@
-import { type ByteString, isAscii } from "../bytes/byte-string.js";
+import { type ByteString, isAscii } from "@quorate/proto/internal/values";
 import { isEmptyRange, type KeyRange, nextKey } from "../bytes/key-range.js";
 import type { ReadKeys } from "./read-listing.js";
 

@@ -1,4 +1,4 @@
-import type { ByteString } from "../bytes/byte-string.js";
+import type { ByteString } from "@quorate/proto/internal/values";
 import { isEmptyRange, type KeyRange } from "../bytes/key-range.js";
 import { type Alphabet, alphabetOf, findByRank } from "./find-by-rank.js";
 import { folderOf, type Item, type ListingPage, type ReadKeys, rangeOfFolder, readListing } from "./read-listing.js";

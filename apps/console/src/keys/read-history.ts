@@ -1,4 +1,4 @@
-import type { ByteString } from "../bytes/byte-string.js";
+import type { ByteString } from "@quorate/proto/internal/values";
 import { RejectionError } from "../member/gateway.js";
 import type { WatchResponse } from "../member/messages.js";
 import { type Entry, entryOf } from "../member/store.js";

@@ -1,4 +1,4 @@
-import type { ByteString } from "../bytes/byte-string.js";
+import type { ByteString } from "@quorate/proto/internal/values";
 import { isEmptyRange, type KeyRange, nextKey, overlap, prefixEnd } from "../bytes/key-range.js";
 
 /** An entry of a folder: a key, or a subfolder that groups the keys with a common prefix up to the next separator. */

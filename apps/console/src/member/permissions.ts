@@ -1,4 +1,4 @@
-import { type ByteString, fromBase64, noBytes } from "../bytes/byte-string.js";
+import { type ByteString, fromBase64, noBytes } from "@quorate/proto/internal/values";
 import { contains, type KeyRange, nextKey, openEnd, overlap, prefixOfRange } from "../bytes/key-range.js";
 import type { WirePermission } from "./messages.js";
 

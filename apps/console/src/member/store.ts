@@ -1,5 +1,5 @@
 import type { ReadonlySignal } from "@preact/signals";
-import { type ByteString, fromBase64, toBase64 } from "../bytes/byte-string.js";
+import { type ByteString, fromBase64, toBase64 } from "@quorate/proto/internal/values";
 import type { KeyRange } from "../bytes/key-range.js";
 import type { RequestOptions, Connection } from "./connection.js";
 import { RejectionError } from "./gateway.js";

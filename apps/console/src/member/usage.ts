@@ -1,5 +1,5 @@
 // The messages of top.proto and disk_usage.proto, as the JSON gateway writes them.
-import { type ByteString, toBase64 } from "../bytes/byte-string.js";
+import { type ByteString, toBase64 } from "@quorate/proto/internal/values";
 import type { Connection } from "./connection.js";
 
 /** `share_ppm` is the largest share of a member's time that this load took, in parts per million, at `member_name`. */

@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { type ByteString, toBase64 } from "../bytes/byte-string.js";
+import { type ByteString, toBase64 } from "@quorate/proto/internal/values";
 import { type KeyRange, rangeOfPrefix } from "../bytes/key-range.js";
 import type { Connection } from "../member/connection.js";
 import { isTransient, RejectionError } from "../member/gateway.js";

@@ -1,7 +1,7 @@
+import { toBase64 } from "@quorate/proto/internal/values";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { toBase64 } from "../../bytes/byte-string.js";
 import { nextKey, rangeOfPrefix } from "../../bytes/key-range.js";
 import { parseTypedBytes } from "../../bytes/visible-text.js";
 import { type Command, commandWithNames, permissionCommand, plainCommand } from "../../commands/command.js";

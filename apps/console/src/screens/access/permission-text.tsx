@@ -1,4 +1,4 @@
-import { noBytes } from "../../bytes/byte-string.js";
+import { noBytes } from "@quorate/proto/internal/values";
 import { allKeys, type KeyRange, openEnd, prefixOfRange } from "../../bytes/key-range.js";
 import { translate } from "../../language/translate.js";
 import type { Permission } from "../../member/permissions.js";

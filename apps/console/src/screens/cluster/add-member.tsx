@@ -1,8 +1,8 @@
+import { fromText } from "@quorate/proto/internal/values";
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
 import { commandWithNames } from "../../commands/command.js";
 import { quoteWord } from "../../commands/quote.js";
-import { fromText } from "../../bytes/byte-string.js";
 import { translate } from "../../language/translate.js";
 import type { WireMember } from "../../member/messages.js";
 import { CopyButton } from "../../components/command-line.js";

@@ -1,8 +1,8 @@
 // Each dialog gets the key as it was when the dialog was opened, so that a later poll cannot change what the user
 // confirms.
+import { noBytes } from "@quorate/proto/internal/values";
 import { useMemo } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { noBytes } from "../../bytes/byte-string.js";
 import { visibleText } from "../../bytes/visible-text.js";
 import { deleteIfSame, putIfSame } from "../../commands/command.js";
 import { translate } from "../../language/translate.js";

@@ -1,6 +1,6 @@
+import type { ByteString } from "@quorate/proto/internal/values";
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import type { ByteString } from "../../bytes/byte-string.js";
 import type { KeyRange } from "../../bytes/key-range.js";
 import { type SearchProgress, findInKeys, matchesMax } from "../../keys/find-in-keys.js";
 import { translate } from "../../language/translate.js";

@@ -1,6 +1,6 @@
+import type { ByteString } from "@quorate/proto/internal/values";
 import { useRef, useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import type { ByteString } from "../../bytes/byte-string.js";
 import { rangeOfKey } from "../../bytes/key-range.js";
 import { getCommand } from "../../commands/command.js";
 import { type PastEntry, readBeforeCreation, readPast } from "../../keys/read-history.js";

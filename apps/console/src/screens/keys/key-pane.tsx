@@ -1,6 +1,6 @@
+import type { ByteString } from "@quorate/proto/internal/values";
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import type { ByteString } from "../../bytes/byte-string.js";
 import { rangeOfKey } from "../../bytes/key-range.js";
 import { visibleText } from "../../bytes/visible-text.js";
 import { toEditable } from "../../bytes/value-formats.js";

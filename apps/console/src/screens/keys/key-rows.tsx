@@ -1,6 +1,6 @@
+import type { ByteString } from "@quorate/proto/internal/values";
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import type { ByteString } from "../../bytes/byte-string.js";
 import type { KeyRange } from "../../bytes/key-range.js";
 import { KeyTree, type Row } from "../../keys/key-tree.js";
 import { rangeOfFolder } from "../../keys/read-listing.js";

@@ -1,6 +1,6 @@
+import { type ByteString, noBytes } from "@quorate/proto/internal/values";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { type ByteString, noBytes } from "../../bytes/byte-string.js";
 import { rangeOfKey, rangeOfPrefix } from "../../bytes/key-range.js";
 import { visibleText } from "../../bytes/visible-text.js";
 import { getCommand } from "../../commands/command.js";

@@ -1,6 +1,6 @@
+import { type ByteString, fromHex, fromText } from "@quorate/proto/internal/values";
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { type ByteString, fromHex, fromText } from "../../bytes/byte-string.js";
 import { rangeOfKey } from "../../bytes/key-range.js";
 import { parseTypedBytes, visibleText } from "../../bytes/visible-text.js";
 import { putCommand, putIfSame } from "../../commands/command.js";

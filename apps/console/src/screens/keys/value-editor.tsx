@@ -1,7 +1,7 @@
+import { type ByteString, fromHex, isJson, prettyPrintJson } from "@quorate/proto/internal/values";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { type ByteString, fromHex } from "../../bytes/byte-string.js";
-import { editedBytes, isJson, prettyPrintJson } from "../../bytes/value-formats.js";
+import { editedBytes } from "../../bytes/value-formats.js";
 import { visibleText } from "../../bytes/visible-text.js";
 import { putIfSame } from "../../commands/command.js";
 import type { Draft } from "../../keys/drafts.js";

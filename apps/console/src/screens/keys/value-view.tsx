@@ -1,8 +1,14 @@
+import {
+  type ByteString,
+  decompress,
+  fromText,
+  isCompressed,
+  prettyPrintJson,
+  readKubernetes,
+  toText,
+} from "@quorate/proto/internal/values";
 import { useEffect, useState } from "preact/hooks";
-import { type ByteString, fromText, toText } from "../../bytes/byte-string.js";
-import { readKubernetes } from "../../bytes/kubernetes.js";
-import { decompress, isCompressed } from "../../bytes/kubernetes-compression.js";
-import { type ValueFormat, formatsOf, hexRows, jsonToYaml, prettyPrintJson } from "../../bytes/value-formats.js";
+import { type ValueFormat, formatsOf, hexRows, jsonToYaml } from "../../bytes/value-formats.js";
 import { translate, formatBytes, formatDateTime } from "../../language/translate.js";
 import { EscapedBytes } from "../../components/escaped-bytes.js";
 

@@ -1,4 +1,4 @@
-import { type ByteString, fromBase64 } from "../../bytes/byte-string.js";
+import { type ByteString, fromBase64 } from "@quorate/proto/internal/values";
 import type { RequestOptions, Connection } from "../../member/connection.js";
 
 /** The state of a lease at the time of the query. */

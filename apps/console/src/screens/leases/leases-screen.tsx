@@ -1,6 +1,6 @@
+import type { ByteString } from "@quorate/proto/internal/values";
 import { useCallback, useEffect, useMemo, useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import type { ByteString } from "../../bytes/byte-string.js";
 import { plainCommand } from "../../commands/command.js";
 import { translate, formatDuration } from "../../language/translate.js";
 import { CommandLine } from "../../components/command-line.js";

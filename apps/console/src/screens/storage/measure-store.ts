@@ -1,4 +1,4 @@
-import { type ByteString, fromBase64, fromText } from "../../bytes/byte-string.js";
+import { type ByteString, fromBase64, fromText } from "@quorate/proto/internal/values";
 import { type KeyRange, rangeOfKey, rangeOfPrefix } from "../../bytes/key-range.js";
 import { readListing } from "../../keys/read-listing.js";
 import type { Store } from "../../member/store.js";

@@ -1,7 +1,7 @@
+import { type ByteString, noBytes, toBase64 } from "@quorate/proto/internal/values";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { type ByteString, noBytes, toBase64 } from "../../bytes/byte-string.js";
 import { rangeOfPrefix } from "../../bytes/key-range.js";
 import { countCommand, duCommand } from "../../commands/command.js";
 import { translate, formatBytes } from "../../language/translate.js";

@@ -1,4 +1,4 @@
-import { fromBase64, fromText } from "../../bytes/byte-string.js";
+import { fromBase64, fromText } from "@quorate/proto/internal/values";
 import { translate, formatBytes, formatNumber } from "../../language/translate.js";
 import type { Load, Top } from "../../member/usage.js";
 import { EscapedBytes } from "../../components/escaped-bytes.js";

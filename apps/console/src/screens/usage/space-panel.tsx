@@ -1,7 +1,7 @@
+import { type ByteString, fromBase64, noBytes, toBase64 } from "@quorate/proto/internal/values";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
-import { type ByteString, fromBase64, noBytes, toBase64 } from "../../bytes/byte-string.js";
 import { duCommand } from "../../commands/command.js";
 import { translate, formatBytes, formatNumber } from "../../language/translate.js";
 import { type DiskUsage, type PrefixUsage, readDiskUsage } from "../../member/usage.js";

@@ -33,7 +33,7 @@ async function inflate(bytes: ByteString, length: number): Promise<ByteString | 
   // Feeding small chunks bounds the memory that a value with a false length can take.
   const chunkBytes = 4096;
   let at = 0;
-  const chunks = new ReadableStream<BufferSource>({
+  const chunks = new ReadableStream<Uint8Array<ArrayBuffer>>({
     pull(controller) {
       controller.enqueue(toArray(bytes.slice(at, at + chunkBytes) as ByteString));
       at += chunkBytes;

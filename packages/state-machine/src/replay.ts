@@ -1,15 +1,17 @@
 // The entry point of `quorateutl`: the state machine alone, without Raft, network or threads.
 import { createHash } from "node:crypto";
 import { AuthStore, SimpleTokens } from "@quorate/auth";
+import type { Replica } from "@quorate/backup";
 import type { OpenReplica } from "@quorate/backup/internal";
 import { awaitSteps, type ClusterId, type MemberId, RealClock, type Revision } from "@quorate/common";
 import { sideTablesWhere } from "@quorate/datadir/internal";
 import { Lessor } from "@quorate/lease";
+import type { Mvcc } from "@quorate/mvcc";
 import { openMemberStore } from "@quorate/mvcc/internal";
 import { InternalRaftRequest, ProtoError } from "@quorate/proto";
 import { applyRequest } from "./apply/apply-request.js";
 import { type KvOutcome, loadState } from "./state/replicated-state.js";
-import { identityOfEntry, viewEntry } from "./wire/entry-codec.js";
+import { EntryField, identityOfEntry, viewEntry } from "./wire/entry-codec.js";
 import { normalizeMessage } from "./wire/normalize-message.js";
 
 export { decodeLeniently } from "./wire/normalize-message.js";
@@ -32,8 +34,18 @@ function retryWithNormalizedEntry<T>(data: Uint8Array, apply: (data: Uint8Array)
   }
 }
 
+/** The user who proposed a log entry, or "" without authentication, and whether it is a batch of expired leases. */
+export function authorOfEntry(data: Uint8Array): Readonly<{ user: string; isLeaseExpiry: boolean }> {
+  const view = viewEntry(data);
+  const user = view.authRevision === 0 ? "" : identityOfEntry(data, view).user;
+  return { user, isLeaseExpiry: view.field === EntryField.leaseWork };
+}
+
 /** Opens a replica: a copy of a member's database, to which a restore applies log entries as the member did. */
-export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes = Number.POSITIVE_INFINITY }) => {
+export const openReplica = (
+  path: string,
+  { minLeaseTtlSeconds, freeBytes = Number.POSITIVE_INFINITY }: Parameters<OpenReplica>[1],
+): Replica & Readonly<{ store: Mvcc }> => {
   const clock = new RealClock();
   const mvcc = openMemberStore(
     {
@@ -67,6 +79,7 @@ export const openReplica: OpenReplica = (path, { minLeaseTtlSeconds, freeBytes =
   /** The rest of an entry that takes more than one step. */
   let unfinished: Promise<void> | undefined;
   return {
+    store: mvcc,
     get revision() {
       return mvcc.revision;
     },

@@ -17,6 +17,8 @@ export type ReplayProgress = Readonly<
 export type ReplayPorts = Readonly<{
   openReplica: OpenReplica;
   onProgress?: ((progress: ReplayProgress) => void) | undefined;
+  /** Called before the entries of a segment are applied. */
+  onSegment?: ((segment: Segment) => void) | undefined;
   /** Called for a corrupt or missing object that another one replaces. */
   onSkipped?: ((error: ArchiveError) => void) | undefined;
 }>;
@@ -84,6 +86,7 @@ export class Replay {
     while (!hasReachedTarget()) {
       const segment = await this.#log.segmentAfter(replica.index);
       if (segment === undefined) return;
+      this.#ports.onSegment?.(segment);
       const ahead = segment.marks.filter(({ index }) => index > replica.index);
       // For a target that is a time, the first mark after that time. The replay stops at the mark before it.
       const next = ahead.find(

@@ -1,7 +1,16 @@
 import { setImmediate } from "node:timers/promises";
-import { type Archive, type Mark, openObjectStore, parseKey, readCatalog, type Timeline } from "@quorate/backup";
+import {
+  type Archive,
+  type Mark,
+  openObjectStore,
+  parseKey,
+  readCatalog,
+  type S3Options,
+  type Timeline,
+} from "@quorate/backup";
 import { collectGarbage } from "@quorate/common";
 import { CommandFailure } from "../../command-failure.js";
+import { archiveReadFlags } from "../../commands/archive-flags.js";
 import { badArguments } from "../../commands/message-forms.js";
 import { ExitCode } from "../../exit-codes.js";
 import type { CommandContext } from "../../cli/command.js";
@@ -11,19 +20,11 @@ import type { World } from "../../world.js";
 import { withFileFailures } from "../file-failure.js";
 import { offlineValues, requireArguments } from "../offline-flags.js";
 
-/** The flags of every command that reads an archive, the bucket or directory of a continuous backup. */
+/** The flags of the `backup` commands, some of which also write to the archive. */
 export const archiveFlags = {
-  "key-file": { kind: "string", help: "file with the key of an encrypted archive" },
-  "s3-addressing": {
-    kind: "string",
-    default: "auto",
-    help: "where the bucket is named: path, virtual (in the host name) or auto",
-  },
-  "s3-endpoint": { kind: "string", help: "URL of an S3-compatible server (default: AWS, or AWS_ENDPOINT_URL)" },
-  "s3-region": { kind: "string", help: "region of the bucket (default: from the AWS configuration)" },
+  ...archiveReadFlags,
   "s3-sse": { kind: "string", help: "server-side encryption of what the command writes: AES256 or aws:kms" },
   "s3-sse-kms-key-id": { kind: "string", help: "KMS key for --s3-sse=aws:kms (default: the account's key for S3)" },
-  timeline: { kind: "string", help: "use only this timeline; see backup list" },
 } as const satisfies FlagTable;
 
 export type OpenArchive = Readonly<{
@@ -49,6 +50,30 @@ function periodicGarbageCollector(): () => void {
 
 const nonEmpty = (value: string): string | undefined => (value === "" ? undefined : value);
 
+/** Opens the archive at a URL without reading it. The caller closes its store. @throws CommandFailure, ArchiveError */
+export function archiveAt(
+  url: string,
+  context: Pick<CommandContext<typeof archiveReadFlags>, "flags" | "world" | "isGiven">,
+  { signal, ...encryption }: { signal: AbortSignal } & Pick<S3Options, "serverSideEncryption" | "kmsKeyId">,
+): Archive {
+  const { flags, world } = context;
+  const addressing = flags["s3-addressing"];
+  if (!["auto", "path", "virtual"].includes(addressing))
+    throw badArguments("--s3-addressing must be auto, path or virtual");
+  world.tuneForArchive?.("listing");
+  const key = context.isGiven("key-file") ? parseKey(world.readFile(flags["key-file"])) : undefined;
+  const store = openObjectStore(url, {
+    endpoint: nonEmpty(flags["s3-endpoint"]),
+    region: nonEmpty(flags["s3-region"]),
+    usesPathStyle: addressing === "auto" ? undefined : addressing === "path",
+    ...encryption,
+  });
+  return { store, key, signal };
+}
+
+export const listArchive = (archive: Archive): Promise<Timeline[]> =>
+  readCatalog({ ...archive, onProgress: periodicGarbageCollector() });
+
 /** Runs work on the archive that the argument names. SIGINT and SIGTERM abort it. @throws CommandFailure */
 export async function withArchive<T>(
   context: CommandContext<typeof archiveFlags>,
@@ -58,14 +83,10 @@ export async function withArchive<T>(
   checkOutputFormat(offlineValues(context)["write-out"]);
   // `world` is the process's I/O interface: files, signals and runtime settings.
   const { flags, world, args } = context;
-  const addressing = flags["s3-addressing"];
-  if (!["auto", "path", "virtual"].includes(addressing))
-    throw badArguments("--s3-addressing must be auto, path or virtual");
   const [sse, kmsKeyId] = [nonEmpty(flags["s3-sse"]), nonEmpty(flags["s3-sse-kms-key-id"])];
   if (sse !== undefined && sse !== "AES256" && sse !== "aws:kms")
     throw badArguments("--s3-sse must be AES256 or aws:kms");
   if (kmsKeyId !== undefined && sse !== "aws:kms") throw badArguments("--s3-sse-kms-key-id requires --s3-sse=aws:kms");
-  world.tuneForArchive?.("listing");
   const interrupt = new AbortController();
   const { signal } = interrupt;
   const release = world.onInterrupt(() => interrupt.abort(new CommandFailure(ExitCode.Interrupted, "interrupted")));
@@ -77,26 +98,18 @@ export async function withArchive<T>(
   };
   try {
     return await withFileFailures(async () => {
-      const key = context.isGiven("key-file") ? parseKey(world.readFile(flags["key-file"])) : undefined;
-      const store = openObjectStore(args[0] ?? "", {
-        endpoint: nonEmpty(flags["s3-endpoint"]),
-        region: nonEmpty(flags["s3-region"]),
-        usesPathStyle: addressing === "auto" ? undefined : addressing === "path",
-        serverSideEncryption: sse,
-        kmsKeyId,
-      });
-      const archive = { store, key, signal };
+      const archive = archiveAt(args[0] ?? "", context, { signal, serverSideEncryption: sse, kmsKeyId });
       try {
         return await work({
           archive,
-          catalog: await readCatalog({ ...archive, onProgress: periodicGarbageCollector() }),
+          catalog: await listArchive(archive),
           timelineId: nonEmpty(flags.timeline),
           throwIfInterrupted,
         });
       } catch (error) {
         throw signal.aborted ? signal.reason : error;
       } finally {
-        store.close?.();
+        archive.store.close?.();
       }
     });
   } finally {

@@ -30,6 +30,7 @@ export function makeReport() {
     churn: results("connection-churn"),
     failover: results("failover"),
     latency: optional("latency"),
+    interfaces: optional("interfaces"),
     grayFailures: results("gray-failures"),
     grayClients: results("gray-clients"),
     witness: ["witness-faults", "witness-cost"].map(results),

@@ -1,6 +1,7 @@
 // docs/performance.md: the main results, their method and the known weak points.
 import { type ChurnRun, churnText, type ConnectionsRun, connectionsText } from "../connections/report.ts";
 import { type PlaneRun, planeText } from "../control-plane/report.ts";
+import { type InterfacesRun, interfacesText } from "../interfaces/report.ts";
 import { type LatencyRun, latencyText } from "../latency/report.ts";
 import { floodText, type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { markdownTable } from "../table.mjs";
@@ -52,6 +53,7 @@ export function makeManual(data: {
   planes: readonly PlaneRun[];
   goClient: Run;
   latency?: LatencyRun;
+  interfaces?: InterfacesRun;
   connections: ConnectionsRun;
   churn: ChurnRun;
   failover: FailoverRun;
@@ -67,6 +69,7 @@ export function makeManual(data: {
     planeText(data.planes),
     goText(data.goClient),
     ...(data.latency ? [latencyText(data.latency)] : []),
+    ...(data.interfaces ? [interfacesText(data.interfaces)] : []),
     podsText(data.pods, data.podsOnVolume),
     ...(data.podsLarge ? [podsLargeText(data.podsLarge)] : []),
     ...(data.neighbors ? [neighborsText(data.neighbors)] : []),

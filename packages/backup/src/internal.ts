@@ -4,6 +4,7 @@ export { defaultTimeline, isCandidate } from "./archive/lineage.js";
 export { hasObject, probeWrite, readObjectMetadata } from "./archive/objects.js";
 export { restoredFromKey, restoredRevisionKey } from "./archive/writer.js";
 export type { EtcdDeviations } from "./format/content.js";
+export { freeBuffer } from "./free-buffer.js";
 export { selectTimelines } from "./restore/choose-point.js";
 export { describeMark } from "./restore/problem.js";
 export type { OpenReplica } from "./restore/replica.js";

@@ -59,7 +59,10 @@ export type Batch = Readonly<{
   /** The entries that were applied by the rules of an older etcd release, during a migration from etcd. */
   departures?: EtcdDeviations | undefined;
 }>;
-/** A copy of the database to upload: its mark, its bytes, and optionally a HashKV result to verify it by. */
+/**
+ * A copy of the database to upload: its mark, its bytes, and optionally a HashKV result to verify it by. A chunk is no
+ * longer used once the next one has been requested.
+ */
 export type BaseCopy = Mark &
   Readonly<{ chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>; hash?: RecordedHash | undefined }>;
 

@@ -1,8 +1,9 @@
 // The container of every object: a header, then frames that are compressed and sealed one by one.
 // docs/reference/backup-format.md has the layout.
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from "node:crypto";
+import { finished } from "node:stream/promises";
 import { promisify } from "node:util";
-import { constants, zstdCompress, zstdDecompress, zstdDecompressSync } from "node:zlib";
+import { constants, createZstdCompress, zstdDecompress, zstdDecompressSync } from "node:zlib";
 import { ArchiveError, corrupt } from "../archive-error.js";
 import { freeBuffer } from "../free-buffer.js";
 import { ChunkReader, type Chunks } from "./chunk-reader.js";
@@ -31,20 +32,14 @@ export async function* seal(name: string, content: Chunks, key: ArchiveKey | und
   yield header;
   const sealer = new FrameSealer(name, header, key);
   const reader = new ChunkReader(content);
-  const params = { [constants.ZSTD_c_compressionLevel]: 1 };
   try {
     for (let isLast = false; !isLast; ) {
       const plain = await reader.borrow(frameBytes);
       isLast = plain.length < frameBytes;
-      // Each chunk of output waits for a turn of the event loop, so one chunk has to hold the frame.
-      const chunkSize = plain.length + (plain.length >> 6) + 1024;
-      const compressed = await promisify(zstdCompress)(plain, { chunkSize, params });
-      const frameHeader = Buffer.alloc(4);
-      frameHeader.writeUInt32BE(compressed.length + (isLast ? lastFlag : 0));
-      const [ciphertext, tag] = sealer.seal(frameHeader, compressed);
-      const frame = Buffer.concat([frameHeader, ciphertext, tag]);
-      for (const buffer of [compressed, ciphertext]) freeBuffer(buffer);
-      yield frame;
+      // The generators that pass a chunk on refer to it until the next one arrives. If that were the whole frame, it
+      // would reach the old generation meanwhile, where V8 lets tens of megabytes accumulate.
+      const parts = await sealFrame(sealer, plain, isLast);
+      while (parts.length > 0) yield parts.shift() as Buffer;
     }
   } finally {
     await reader.close();
@@ -88,6 +83,31 @@ export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | un
   } finally {
     await reader.close();
   }
+}
+
+/** @returns the header, the body and the tag of a frame. */
+async function sealFrame(sealer: FrameSealer, plain: Buffer, isLast: boolean): Promise<Buffer[]> {
+  const compressed = await compress(plain);
+  const frameHeader = Buffer.alloc(4);
+  frameHeader.writeUInt32BE(compressed.length + (isLast ? lastFlag : 0));
+  const [body, tag] = sealer.seal(frameHeader, compressed);
+  if (body !== compressed) freeBuffer(compressed);
+  return [frameHeader, body, tag];
+}
+
+/**
+ * Compresses in the thread pool. `zstdCompress` would return a copy, and leave its own output buffer until the next full
+ * garbage collection.
+ */
+async function compress(plain: Buffer): Promise<Buffer> {
+  // Each chunk of output waits for a turn of the event loop, so one chunk has to hold the frame.
+  const chunkSize = plain.length + (plain.length >> 6) + 1024;
+  const pieces: Buffer[] = [];
+  const stream = createZstdCompress({ chunkSize, params: { [constants.ZSTD_c_compressionLevel]: 1 } });
+  await finished(stream.on("data", (piece: Buffer) => pieces.push(piece)).end(plain));
+  const compressed = Buffer.concat(pieces);
+  for (const piece of pieces) freeBuffer(piece);
+  return compressed;
 }
 
 /** A small frame, as nearly every segment has, takes less time than a trip to the thread pool. */

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { collectGarbage } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { frameBytes, seal, unseal } from "../../src/format/envelope.js";
 import { type ArchiveKey, parseKey } from "../../src/format/key.js";
@@ -39,6 +40,25 @@ describe.each([
     }
   });
 
+  it("leaves no buffers that only a full garbage collection frees", async () => {
+    const chunk = randomBytes(frameBytes);
+    const used: number[] = [];
+    function* content() {
+      for (let n = 0; n < 24; n++) {
+        // Two collections promote whatever is still referenced.
+        collectGarbage("young");
+        collectGarbage("young");
+        used.push(process.memoryUsage().arrayBuffers);
+        yield chunk;
+      }
+    }
+    collectGarbage("all");
+    let bytes = 0;
+    for await (const part of seal("a", content(), by)) bytes += part.length;
+    expect(bytes).toBeGreaterThan(24 * frameBytes);
+    expect(Math.max(...used) - Math.min(...used)).toBeLessThan(4 * frameBytes);
+  });
+
   it("is refused with any byte changed, cut off or added", async () => {
     const whole = Buffer.concat(await sealed(Buffer.from("a secret value"), by));
     for (let at = 0; at < whole.length; at++) {
@@ -50,12 +70,10 @@ describe.each([
   });
 
   it("is refused under another name, and with frames reordered or left out", async () => {
-    const [header, first, second, last] = (await sealed(Buffer.alloc(2 * frameBytes + 1), by)) as [
-      Buffer,
-      Buffer,
-      Buffer,
-      Buffer,
-    ];
+    const [header, ...parts] = (await sealed(Buffer.alloc(2 * frameBytes + 1), by)) as [Buffer, ...Buffer[]];
+    const frameAt = (n: number) => Buffer.concat(parts.slice(3 * n, 3 * n + 3));
+    const [first, second, last] = [frameAt(0), frameAt(1), frameAt(2)];
+    expect(await opened([header, first, second, last], by)).toHaveLength(2 * frameBytes + 1);
     await expect(opened([header, first, second, last], by, "b")).rejects.toThrow("object b is corrupt");
     await expect(opened([header, second, first, last], by)).rejects.toThrow("checksum");
     await expect(opened([header, first, last], by)).rejects.toThrow("checksum");

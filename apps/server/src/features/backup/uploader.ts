@@ -2,7 +2,7 @@ import type { Span } from "@opentelemetry/api";
 import { collectGarbage } from "@quorate/common";
 import { isCorruptionError } from "@quorate/mvcc/internal";
 import { ArchiveWriter, type Mark, type RecordedHash, type Written } from "@quorate/backup";
-import { restoredFromKey, restoredRevisionKey } from "@quorate/backup/internal";
+import { freeBuffer, restoredFromKey, restoredRevisionKey } from "@quorate/backup/internal";
 import type { BackupCondition } from "@quorate/proto/internal";
 import { withoutCredentials } from "@quorate/state-machine";
 import type { EntryBatch } from "./applied-log.js";
@@ -20,12 +20,8 @@ import { withSpan } from "./with-span.js";
 const batchingDelayShare = 0.45;
 /** This many bytes are uploaded without waiting, even if they change nothing. */
 const flushBytes = 2_097_152;
-const chunkBytes = 262_144;
-/**
- * Compression and encryption leave several dead buffers for each MiB of a base snapshot, and V8 would let tens of
- * megabytes accumulate. A young-generation collection for each MiB frees them before they are promoted.
- */
-const gcEveryChunks = 4;
+/** A copy of the database is read in buffers of this size, so that each chunk can be freed by itself. */
+const chunkBytes = 1_048_576;
 /** An older checkpoint (the last known upload position) may be far behind, so the archive is listed instead. */
 const checkpointAgeMaxMs = 30_000;
 const firstPruneMs = 5000;
@@ -329,11 +325,13 @@ export class Uploader {
       })
       .finally(() => timer.cancel());
     async function* chunks(): AsyncGenerator<Uint8Array> {
-      let count = 0;
       for await (const chunk of copy.chunks(chunkBytes)) {
         onProgress();
         yield chunk;
-        if (++count % gcEveryChunks === 0) collectGarbage("young");
+        // V8 would let tens of megabytes of dead buffers accumulate. The chunk has lived long enough to be promoted,
+        // whereas the buffers of its compression and encryption are still young.
+        if (chunk.length === chunk.buffer.byteLength) freeBuffer(chunk);
+        collectGarbage("young");
       }
     }
     const { revision, applied } = copy;

@@ -31,3 +31,15 @@ export type InternalCallOptions = CallOptions & {
 
 /** The options of a stream. They are those of a call, but a stream has no timeout unless one is given. */
 export type StreamOptions = Omit<CallOptions, "retryWrites">;
+
+/** Picks the options of every call from those of a method that has more. */
+export function callOptionsOf({
+  signal,
+  timeoutMs,
+  endpoint,
+  hasLeader,
+  retryWrites,
+  metadata,
+}: CallOptions): CallOptions {
+  return { signal, timeoutMs, endpoint, hasLeader, retryWrites, metadata };
+}

@@ -11,6 +11,7 @@ import {
   mayBeImplementedElsewhere,
   isRetryable,
 } from "./client-error.js";
+import type { Reporter } from "./client-events.js";
 import { type Backoff, backoffMs, boundedMs, checkedMs, type Clock, pause } from "./clock.js";
 import { attributeTimeout, hasPassed } from "./deadline.js";
 import type { Connection, EndpointSet } from "./endpoint-set.js";
@@ -39,6 +40,7 @@ export type CallerPorts = {
   readonly clock: Clock;
   readonly random: () => number;
   readonly tracer: Tracer;
+  readonly reporter: Reporter;
 };
 
 /** The state of one call across its attempts. */
@@ -68,6 +70,7 @@ export const notServingBackoff: Backoff = { firstMs: 10, maxMs: 200 };
 /** About 15 s, for calls without a deadline. */
 const notServingRetriesMax = 100;
 const cleanupWaitMs = 1_000;
+const internalNames = { onUncertain: "function" } as const;
 
 /** Executes unary calls: picks endpoints, retries when that is safe, and renews the auth token. */
 export class Caller {
@@ -147,7 +150,7 @@ export class Caller {
     options: InternalCallOptions = {},
     withToken = true,
   ): Promise<Response> {
-    checkCallOptions(options);
+    checkCallOptions(options, internalNames);
     this.checkActive(options.signal, rpc.path);
     const timeoutMs = checkedMs("timeoutMs", options.timeoutMs ?? this.#options.timeoutMs);
     const { span, headers } = startCall(this.ports.tracer, rpc.path);
@@ -417,6 +420,7 @@ export class Caller {
       });
     }
     const { signal } = callState.options;
+    this.ports.reporter.retrying(callState.path, error, waitMs);
     await this.pause(waitMs, signal);
     if (signal?.aborted === true) throw abortedError(signal, partsOf(error), callState.mayHaveRun);
     if (this.#isClosed) throw new ClientError({ ...partsOf(closedError()), mayHaveRun: callState.mayHaveRun });

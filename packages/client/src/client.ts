@@ -1,13 +1,14 @@
 import { type Tracer, trace } from "@opentelemetry/api";
 import { checkType } from "@quorate/common";
-import { checkArray, checkOneOf, checkOptions } from "@quorate/common/internal";
+import { checkArray, checkOptionNames, checkOptions, toBytes } from "@quorate/common/internal";
 import { Auth } from "./admin/auth.js";
 import { Cluster } from "./admin/cluster.js";
 import { Maintenance } from "./admin/maintenance.js";
 import type { CallOptions, StreamOptions, WriteRetry } from "./call-options.js";
 import { authenticateBy, Caller, decodeResponse } from "./caller.js";
-import { checked } from "./checks.js";
+import { checkCallOptions, checked, checkNames, checkRetryWrites } from "./checks.js";
 import { ClientError, closedError } from "./client-error.js";
+import { type ClientEvents, type ClientLogger, Reporter } from "./client-events.js";
 import { type Backoff, checkedMs, type Clock, systemClock } from "./clock.js";
 import { type Bytes, bytes, text } from "./codec.js";
 import { Election } from "./concurrency/election.js";
@@ -24,6 +25,9 @@ import { Keyspace } from "./kv/keyspace.js";
 import type { Operation } from "./kv/operation.js";
 import { commitTxn, type Txn, type TxnResult } from "./kv/txn.js";
 import { Leases } from "./lease/leases.js";
+import { Namespace } from "./namespace/namespace.js";
+import { namespacedTransport } from "./namespace/namespaced-transport.js";
+import { clientNames, portNames, tlsNames } from "./option-names.js";
 import { PersistentStream, type PersistentStreamHooks } from "./persistent-stream.js";
 import type { Rpc, StreamRpc } from "./rpc.js";
 import { readStream } from "./server-stream.js";
@@ -36,6 +40,11 @@ import { WatchHub } from "./watch/watch-hub.js";
 export type ClientOptions = {
   /** "http://host:2379", "https://host:2379", "unix:///path", "unixs:///path", or "host:2379". */
   readonly endpoints: string | readonly string[];
+  /**
+   * A prefix, such as "app/", that is added to every key and removed from every result. It applies to transactions,
+   * watches, locks, elections and `call` too, but not to the ranges of permissions.
+   */
+  readonly namespace?: Bytes | undefined;
   /** For https and unixs; addresses without a scheme are then https, too. */
   readonly tls?: TlsOptions | undefined;
   /** User and password, or a token. */
@@ -56,9 +65,11 @@ export type ClientOptions = {
   readonly pings?: KeepAlivePings | "off" | undefined;
 };
 
-/** Injected dependencies, mainly for tests. Each has a default. */
+/** Injected dependencies. Each has a default. */
 export type ClientPorts = {
   readonly tracer?: Tracer | undefined;
+  /** Receives changes of connections, retries and lost leases, never values. By default nothing is logged. */
+  readonly logger?: ClientLogger | undefined;
   readonly clock?: Clock | undefined;
   /** Returns a random number from 0 to 1, which varies the waits between attempts. */
   readonly random?: (() => number) | undefined;
@@ -94,11 +105,13 @@ export class Client implements AsyncDisposable {
 
   /** @internal */
   constructor(options: ClientOptions, ports: ClientPorts) {
-    checkClientOptions(options);
+    checkClientOptions(options, ports);
     const clock = ports.clock ?? systemClock;
     this.#tls = options.tls;
-    const open = ports.transport ?? ((endpoint: Endpoint) => createGrpcTransport(endpoint, transportOptions(options)));
-    this.#endpoints = new EndpointSet(this.#parse(options.endpoints), { open, clock, token: () => tokens.current });
+    const reporter = new Reporter(ports.logger);
+    const open = transportOpener(options, ports);
+    const token = () => tokens.current;
+    this.#endpoints = new EndpointSet(this.#parse(options.endpoints), { open, clock, token, reporter });
     const tokens = new TokenSource(
       options.credentials,
       authenticateBy(() => this.#caller),
@@ -115,6 +128,7 @@ export class Client implements AsyncDisposable {
         endpoints: this.#endpoints,
         tokens,
         clock,
+        reporter,
         random: ports.random ?? Math.random,
         tracer: ports.tracer ?? trace.getTracer("@quorate/client"),
       },
@@ -215,6 +229,7 @@ export class Client implements AsyncDisposable {
    * another endpoint if necessary.
    */
   keepStream(path: string, options: StreamOptions, hooks: PersistentStreamHooks): PersistentStream {
+    checkCallOptions(options);
     const stream = new PersistentStream(this.#caller, path, options, hooks);
     // Links the stream's trace spans to the caller's active span.
     stream.link(hooks);
@@ -238,6 +253,11 @@ export class Client implements AsyncDisposable {
   /** The election of this name. */
   election(name: Bytes): Election {
     return new Election(this.#ports(), name);
+  }
+
+  /** Listens to changes of connections, and to retries. @returns a function that removes the listener. */
+  on<Name extends keyof ClientEvents>(name: Name, listener: (event: ClientEvents[Name]) => void): () => void {
+    return this.#caller.ports.reporter.events.on(name, listener);
   }
 
   /** The health of each endpoint. */
@@ -300,6 +320,14 @@ export class Client implements AsyncDisposable {
   }
 }
 
+function transportOpener(options: ClientOptions, ports: ClientPorts): (endpoint: Endpoint) => Transport {
+  const open = ports.transport ?? ((endpoint: Endpoint) => createGrpcTransport(endpoint, transportOptions(options)));
+  const prefix = checked("client/bad-option", () => toBytes(options.namespace ?? "", "namespace"));
+  if (prefix.length === 0) return open;
+  const namespace = new Namespace(new Uint8Array(prefix));
+  return (endpoint) => namespacedTransport(open(endpoint), namespace);
+}
+
 function transportOptions(options: ClientOptions) {
   const pings = options.pings === "off" ? undefined : (options.pings ?? defaultPings);
   if (pings !== undefined) {
@@ -310,12 +338,21 @@ function transportOptions(options: ClientOptions) {
   return { tls: options.tls, pings, connectTimeoutMs };
 }
 
-function checkClientOptions(options: ClientOptions): void {
+function checkClientOptions(options: ClientOptions, ports: ClientPorts): void {
+  checkNames(options, clientNames);
+  checkNames(ports, portNames);
   checked("client/bad-option", () => {
-    checkOptions(options, "options", { attemptsMax: 0, hasLeader: "boolean" });
-    const { tls, credentials, retryWrites } = options;
-    if (retryWrites !== undefined) checkOneOf(retryWrites, "retryWrites", ["unsent", "always", "never"]);
-    if (tls !== undefined) checkOptions(tls, "tls", { insecureSkipVerify: "boolean" });
+    checkOptions(options, "options", { attemptsMax: 0 });
+    const { tls, credentials, retryWrites, retryBackoff, pings } = options;
+    for (const level of ports.logger === undefined ? [] : (["debug", "info", "warn"] as const))
+      checkType(ports.logger?.[level], `ports.logger.${level}`, "function");
+    if (retryWrites !== undefined) checkRetryWrites(retryWrites);
+    if (retryBackoff !== undefined) checkOptionNames(retryBackoff, ["firstMs", "maxMs"]);
+    if (pings !== undefined && pings !== "off") checkOptionNames(pings, ["everyMs", "timeoutMs", "withoutCalls"]);
+    if (tls !== undefined) {
+      checkType(tls, "tls", "object");
+      checkNames(tls, tlsNames);
+    }
     if (credentials === undefined) return;
     checkType(credentials, "credentials", "object");
     if ("token" in credentials) return checkType(credentials.token, "credentials.token", "string");

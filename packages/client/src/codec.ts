@@ -32,6 +32,11 @@ export function encodeCopy<T>(codec: Codec<T>, value: T): Uint8Array {
   return codec.encode === encodeText ? encoded : new Uint8Array(encoded);
 }
 
+/** Bytes as a string with one character for each, which can be the key of a `Map`, and sorts as the bytes do. */
+export function latin1Of(value: Uint8Array): string {
+  return Buffer.from(value.buffer, value.byteOffset, value.length).toString("latin1");
+}
+
 function encodeText(value: string): Uint8Array {
   if (typeof value === "string" && value.isWellFormed()) return encoder.encode(value);
   return checked("client/bad-value", () => {

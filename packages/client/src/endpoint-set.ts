@@ -1,5 +1,6 @@
 import { EndpointPolicy } from "@quorate/common/internal";
 import { ClientError } from "./client-error.js";
+import type { Reporter } from "./client-events.js";
 import { type Clock, pause } from "./clock.js";
 import { type Endpoint, redactUserinfo } from "./endpoint.js";
 import { endpointFailureOf, probeEndpoint } from "./endpoint-probe.js";
@@ -20,7 +21,12 @@ export type EndpointState = {
 export type Connection = { readonly endpoint: Endpoint; readonly transport: Transport };
 
 /** `token` returns the current auth token, which probes send. */
-type Ports = Readonly<{ open: (endpoint: Endpoint) => Transport; clock: Clock; token: () => string | undefined }>;
+type Ports = Readonly<{
+  open: (endpoint: Endpoint) => Transport;
+  clock: Clock;
+  token: () => string | undefined;
+  reporter: Reporter;
+}>;
 
 /** The endpoints of a client, each with its own connection, and the policy that chooses among them. */
 export class EndpointSet {
@@ -29,11 +35,12 @@ export class EndpointSet {
   #connections: Connection[] = [];
 
   constructor(endpoints: readonly Endpoint[], ports: Ports) {
-    const { clock, token } = ports;
+    const { clock, token, reporter } = ports;
     this.#ports = ports;
     this.policy = new EndpointPolicy({
       clock: { monotonicMs: () => clock.nowMs(), after: (delayMs, run) => clock.after(delayMs, run) },
       probe: (connection, kind, signal) => detached(() => probeEndpoint(connection, kind, { signal, token: token() })),
+      onChange: ({ endpoint }, failure) => reporter.endpointChanged(endpoint.url, failure?.reason),
     });
     this.replace(endpoints);
   }

@@ -13,6 +13,7 @@ export type { SnapshotChunk } from "./admin/snapshot.js";
 export type { CallOptions, StreamOptions, WriteRetry } from "./call-options.js";
 export { Client, type ClientOptions, type ClientPorts, createClient } from "./client.js";
 export { ClientError, type ErrorCode, type LocalCode } from "./client-error.js";
+export type { ClientEvents, ClientLogger } from "./client-events.js";
 export type { Backoff, Clock } from "./clock.js";
 export { type Bytes, bytes, type Codec, json, prefixed, text } from "./codec.js";
 export { Election, type Leadership } from "./concurrency/election.js";
@@ -42,6 +43,9 @@ export type { Page, PageOptions } from "./kv/pages.js";
 export { nested, type ResultsOf, type Txn, type TxnResult } from "./kv/txn.js";
 export { HeldLease } from "./lease/held-lease.js";
 export { type GrantedLease, type GrantOptions, type HoldOptions, Leases, type LeaseState } from "./lease/leases.js";
+export { LiveView, type ViewEvents, type ViewOptions } from "./live/live-view.js";
+export { type RegisterOptions, Registration, type RegistrationEvents } from "./live/registration.js";
+export type { ViewChange } from "./live/view-items.js";
 export type { PersistentStream, PersistentStreamHooks } from "./persistent-stream.js";
 // An `Effect` says whether a method only reads or may write, which decides when it is retried.
 export type { Effect } from "./method-effects.js";

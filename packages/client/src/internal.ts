@@ -4,6 +4,8 @@ export { probeEndpoint } from "./endpoint-probe.js";
 export { type Endpoint, parseEndpoint, socketAddressOf, splitEndpoints, redactUserinfo } from "./endpoint.js";
 export { createGrpcTransport } from "./grpc/grpc-transport.js";
 export { effectOf } from "./method-effects.js";
+export { Namespace } from "./namespace/namespace.js";
+export { type KeyRewriter, namespacedCalls } from "./namespace/namespaced-calls.js";
 export { StatusCode, statusName } from "./status-code.js";
 export type {
   CallFailure,

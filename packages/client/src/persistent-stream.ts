@@ -229,6 +229,7 @@ export class PersistentStream {
     this.#state = isFinal ? "idle" : "waiting";
     if (!isFinal) {
       const waitMs = backoffMs(this.#caller.retryBackoff, this.#failures, random());
+      this.#caller.ports.reporter.retrying(this.#path, error, waitMs);
       this.#timer = this.#caller.after(waitMs, () => void detached(() => this.#open()));
     }
     this.#hooks.onBroken(error, isFinal);

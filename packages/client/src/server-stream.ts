@@ -36,7 +36,7 @@ export async function* readStream(
   options: StreamOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   checkCallOptions(options);
-  const { clock, endpoints, random, tokens } = caller.ports;
+  const { clock, endpoints, random, reporter, tokens } = caller.ports;
   const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
   /** How often a rejected auth token has been replaced. */
   let renewals = 0;
@@ -73,6 +73,7 @@ export async function* readStream(
       }
       if (caller.waitsForService(error, notServingRetries, deadlineMs) && clock.nowMs() < deadlineMs) {
         const waitMs = backoffMs(notServingBackoff, ++notServingRetries, random());
+        reporter.retrying(request.path, error, waitMs);
         await caller.pause(Math.min(waitMs, deadlineMs - clock.nowMs()), options.signal);
         continue;
       }
@@ -81,10 +82,9 @@ export async function* readStream(
       if (attempt - renewals - notServingRetries >= Math.max(attemptsMax, size)) throw error;
       if (mayBeImplementedElsewhere(error, attempt, size)) continue;
       if (!isRetryable(error, size > 1)) throw error;
-      await caller.pause(
-        Math.min(50 * (attempt - notServingRetries) * (1 - random() / 2), deadlineMs - clock.nowMs()),
-        options.signal,
-      );
+      const waitMs = 50 * (attempt - notServingRetries) * (1 - random() / 2);
+      reporter.retrying(request.path, error, waitMs);
+      await caller.pause(Math.min(waitMs, deadlineMs - clock.nowMs()), options.signal);
     }
   }
 }

@@ -33,14 +33,29 @@ it("refuses wrong arguments before it sends anything", async () => {
     'but no "when"': () => client.txn({ when: compare.missing("a"), success: [op.put("a", "1")] }),
     'but no "else"': () => client.txn({ if: [compare.missing("a")], else: op.put("a", "1") }),
     "but is an instance of Promise": () => client.txn({ success: [Promise.resolve()] }),
-    "ttlSeconds has to be a number": () => client.leases.hold({ ttl: 10 }),
+    "ttlSeconds has to be a number": () => client.leases.hold({}),
     "the result of leases.hold, but is a bigint": () => client.election("a").campaign(1n, "me"),
     "the result of leases.hold, but is an object": () => client.lock("a", { lease: { id: 1n } }),
     "codecs.key.encode must be a function": () => client.keyspace({ value: text }),
     "options must be an object": () => createClient(endpoints),
-    "endpoints must be an array": () => createClient({ hosts: endpoints }),
+    "endpoints must be an array": () => createClient({}),
     "credentials.user must be a string": () =>
       createClient({ endpoints, credentials: { username: "a", password: "b" } }),
+    'option "leaseId"': () => client.text.put("a", "1", { leaseId: 1n, timeoutMs: 5_000 }),
+    'option "prevKv"': () => op.put("a", "1", { prevKv: true }),
+    'option "lease"': () => client.text.delete("a", { lease: 1n }),
+    'option "revision"': () => client.text.watch("a", { revision: 2n }),
+    'option "limit"': () => client.text.pages("a", { limit: 2 }).next(),
+    'option "ttl"': () => client.lock("a", { ttl: 10 }),
+    'option "constructor"': () => client.text.get("a", { constructor: 1 }),
+    'option "auth"': () => createClient({ endpoints, auth: { user: "a", password: "b" } }),
+    'option "servername"': () => createClient({ endpoints: "https://127.0.0.1:1", tls: { servername: "a" } }),
+    'option "log"': () => createClient({ endpoints }, { log: console }),
+    "only must be one of": () => client.text.watch("a", { only: "PUT" }),
+    "retryWrites must be one of": () => client.text.put("a", "1", { retryWrites: true }),
+    "keepLease must be a boolean": () => client.text.put("a", "1", { keepLease: "false" }),
+    "namespace must be a string": () => createClient({ endpoints, namespace: 5 }),
+    "the name of an event must be one of": () => client.on("connect", () => {}),
     "tls must be an object": () => createClient({ endpoints, tls: true }),
   });
   expect(member.calls).toEqual([]);
@@ -73,12 +88,18 @@ it("refuses a wrong signal, null as options and a transaction that is no functio
     (options) => client.maintenance.compact(1n, options),
     (options) => client.maintenance.snapshot(options).next(),
     (options) => client.auth.users(options),
+    (options) => client.text.count("a", options),
+    (options) => client.leases.hold(options),
+    (options) => client.election("a").leader(options),
+    (options) => client.maintenance.health(options),
+    (options) => client.keepStream("/a.B/C", options, {}),
   ];
   const wrong = { signal: new AbortController() };
   for (const call of calls) {
     await expectRejections("client/bad-option", {
       "signal must be an AbortSignal": () => call(wrong),
       "options must be an object": () => call(null),
+      'the option "timeout" must be one of': () => call({ timeout: 5 }),
     });
   }
   await expectRejections("client/bad-option", {

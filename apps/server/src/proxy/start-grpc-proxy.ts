@@ -1,4 +1,4 @@
-import { parseEndpoint } from "@quorate/client/internal";
+import { parseEndpoint, Namespace, namespacedCalls } from "@quorate/client/internal";
 import type { Metrics } from "@quorate/telemetry";
 import { createLogger, createMeter, createMetrics } from "@quorate/telemetry";
 import { createListener, GrpcServices, type Listener, type ListenerOptions } from "@quorate/transport";
@@ -19,8 +19,6 @@ import { registerCalls } from "./calls/register-calls.js";
 import { readAll, StartupError, orStartupError } from "./startup-error.js";
 import { listenerTls, memberTls, memberHttpTls } from "./client-tls.js";
 import { discoverMembers } from "./discover.js";
-import { Namespace } from "./keys/namespace.js";
-import { namespacedCalls } from "./keys/namespaced-calls.js";
 import { RenewalService } from "./lease/renewal-service.js";
 import { readAddress } from "./listen-address.js";
 import type { MemberTls } from "./members/member-transport.js";

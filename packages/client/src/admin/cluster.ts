@@ -1,5 +1,5 @@
 import type { Member } from "@quorate/proto";
-import type { CallOptions } from "../call-options.js";
+import { callOptionsOf, type CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { checkCallOptions } from "../checks.js";
 import { type Header, headerOf } from "../kv/header.js";
@@ -29,9 +29,9 @@ export class Cluster {
 
   /** @param options `serializable` reads the member's local view, without the leader. @throws ClientError */
   async members(options: CallOptions & { readonly serializable?: boolean } = {}): Promise<Membership> {
-    checkCallOptions(options);
+    checkCallOptions(options, { serializable: "boolean" });
     const linearizable = options.serializable !== true;
-    return membershipOf(await this.#caller.call(rpcs.memberList, { linearizable }, options));
+    return membershipOf(await this.#caller.call(rpcs.memberList, { linearizable }, callOptionsOf(options)));
   }
 
   /** @throws ClientError */
@@ -39,9 +39,9 @@ export class Cluster {
     peerUrls: readonly string[],
     options: CallOptions & { readonly isLearner?: boolean } = {},
   ): Promise<Membership & { readonly member: ClusterMember }> {
-    checkCallOptions(options);
+    checkCallOptions(options, { isLearner: "boolean" });
     const request = { peerURLs: [...peerUrls], isLearner: options.isLearner ?? false };
-    const response = await this.#caller.call(rpcs.memberAdd, request, options);
+    const response = await this.#caller.call(rpcs.memberAdd, request, callOptionsOf(options));
     return { ...membershipOf(response), member: memberOf(response.member ?? emptyMember) };
   }
 

@@ -96,10 +96,11 @@ export class Maintenance {
   }
 
   /**
-   * Reads a key from every endpoint, as `etcdctl endpoint health` does. That needs a leader and a quorum. Does not
-   * throw.
+   * Reads a key from every endpoint, as `etcdctl endpoint health` does. That needs a leader and a quorum. Throws only
+   * for a bad option.
    */
   async health(options: Omit<CallOptions, "endpoint"> = {}): Promise<EndpointHealth[]> {
+    checkCallOptions(options);
     const { clock, endpoints } = this.#caller.ports;
     const check = async (endpoint: string): Promise<EndpointHealth> => {
       const startMs = clock.nowMs();
@@ -132,9 +133,9 @@ export class Maintenance {
 
   /** Forgets history below `revision`. @param options `isPhysical`: waits until the space is free. @throws ClientError */
   async compact(revision: bigint, options: CallOptions & { readonly isPhysical?: boolean } = {}): Promise<Header> {
-    checkCallOptions(options);
-    const physical = options.isPhysical ?? false;
-    const callOptions = physical ? { ...noDeadline, ...options } : options;
+    checkCallOptions(options, { isPhysical: "boolean" });
+    const { isPhysical: physical = false, ...given } = options;
+    const callOptions = physical ? { ...noDeadline, ...given } : given;
     return headerOf(await this.#caller.call(rpcs.compact, { revision, physical }, callOptions));
   }
 

@@ -79,6 +79,7 @@ export class Election {
 
   /** The leader's key and value, or undefined if there is no leader. @throws ClientError */
   async leader(options: CallOptions = {}): Promise<Entry<string, Uint8Array> | undefined> {
+    checkCallOptions(options);
     const sort = { by: "create", order: "ascend" } as const;
     return (await this.#waitQueue.keyspace.read(prefix(""), { ...options, sort, limit: 1 })).entries[0];
   }

@@ -8,6 +8,7 @@ import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
 import { type WaitQueuePorts, WaitQueue } from "./wait-queue.js";
 import type { Ownership } from "./ownership.js";
+import { lockNames } from "../option-names.js";
 
 /** The options of a lock. */
 export type LockOptions = Pick<CallOptions, "signal"> & {
@@ -73,7 +74,7 @@ export async function acquireLock(
   options: LockOptions,
   beforeWaiting?: () => void,
 ): Promise<Lock> {
-  checkCallOptions(options);
+  checkCallOptions(options, lockNames);
   if (options.lease !== undefined) checkHeld(options.lease);
   const { signal, timeoutMs, ttlSeconds = 15 } = options;
   const waitQueue = new WaitQueue(ports, name);

@@ -2,7 +2,7 @@ import { KeyValue } from "@quorate/proto";
 import type { CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { ClientError } from "../client-error.js";
-import { bytes } from "../codec.js";
+import { bytes, latin1Of } from "../codec.js";
 import { type Comparison, Comparisons } from "../kv/comparison.js";
 import { decodeValue } from "../kv/entry.js";
 import { headerOf } from "../kv/header.js";
@@ -43,7 +43,7 @@ export class View implements StmView {
 
   async get<K, V>(keyspace: Keyspace<K, V>, key: K): Promise<V | undefined> {
     const encoded = this.#keyOf(keyspace, key);
-    const written = this.#writes.get(mapKeyOf(encoded))?.request.request;
+    const written = this.#writes.get(latin1Of(encoded))?.request.request;
     // A codec may return a view of its input, which the caller may then change.
     const decode = (value: Uint8Array) => decodeValue({ key: encoded, value: new Uint8Array(value) }, keyspace.codecs);
     if (written !== undefined) return written.kind === "requestPut" ? decode(written.value.value) : undefined;
@@ -57,11 +57,11 @@ export class View implements StmView {
   }
 
   put<K, V>(keyspace: Keyspace<K, V>, key: K, value: V, options: { readonly lease?: bigint } = {}): void {
-    this.#writes.set(mapKeyOf(this.#keyOf(keyspace, key)), keyspace.op.put(key, value, options));
+    this.#writes.set(latin1Of(this.#keyOf(keyspace, key)), keyspace.op.put(key, value, options));
   }
 
   delete<K, V>(keyspace: Keyspace<K, V>, key: K): void {
-    this.#writes.set(mapKeyOf(this.#keyOf(keyspace, key)), keyspace.op.delete(key));
+    this.#writes.set(latin1Of(this.#keyOf(keyspace, key)), keyspace.op.delete(key));
   }
 
   /**
@@ -86,7 +86,7 @@ export class View implements StmView {
 
   async #read(key: Uint8Array): Promise<KeyValue> {
     while (this.#firstRead !== undefined) await this.#firstRead;
-    const known = this.#reads.get(mapKeyOf(key));
+    const known = this.#reads.get(latin1Of(key));
     if (known !== undefined) return known;
     const reading = this.#caller.call(rpcs.range, { key, revision: this.#revision ?? 0n }, this.#options());
     if (this.#revision === undefined) {
@@ -100,7 +100,7 @@ export class View implements StmView {
       );
     }
     const record = (await reading).kvs[0] ?? KeyValue.create({ key });
-    this.#reads.set(mapKeyOf(key), record);
+    this.#reads.set(latin1Of(key), record);
     return record;
   }
 }
@@ -108,8 +108,4 @@ export class View implements StmView {
 function notAwaited(problem: string): ClientError {
   const message = `${problem}; in transact, await all work, for example with for...of or Promise.all instead of forEach`;
   return new ClientError({ code: "client/not-awaited", message });
-}
-
-function mapKeyOf(key: Uint8Array): string {
-  return Buffer.from(key).toString("latin1");
 }

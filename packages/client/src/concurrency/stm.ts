@@ -1,7 +1,7 @@
 import process from "node:process";
 import type { Span } from "@opentelemetry/api";
 import { checkType } from "@quorate/common";
-import type { CallOptions } from "../call-options.js";
+import { callOptionsOf, type CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { checkCallOptions, checked } from "../checks.js";
 import { ClientError } from "../client-error.js";
@@ -12,6 +12,7 @@ import { Operations } from "../kv/operation.js";
 import { commitTxn } from "../kv/txn.js";
 import type { Lock } from "./lock.js";
 import { type StmView, View } from "./stm-view.js";
+import { transactNames } from "../option-names.js";
 
 /** The options of `transact`. */
 export type StmOptions = CallOptions & {
@@ -39,7 +40,7 @@ export async function runStm<T>(
   options: StmOptions,
   span: Span,
 ): Promise<T> {
-  checkCallOptions(options);
+  checkCallOptions(options, transactNames);
   checked("client/bad-option", () => checkType(block, "the first argument of transact", "function"));
   const runsMax = options.runsMax ?? runsMaxDefault;
   const { clock, random } = caller.ports;
@@ -47,9 +48,9 @@ export async function runStm<T>(
   /** The options of the next request. @throws ClientError if the transaction must end instead. */
   const nextCallOptions = (): CallOptions => {
     caller.checkActive(options.signal);
-    if (options.timeoutMs === undefined) return options;
+    if (options.timeoutMs === undefined) return callOptionsOf(options);
     const timeoutMs = deadlineMs - clock.nowMs();
-    if (timeoutMs > 0) return { ...options, timeoutMs };
+    if (timeoutMs > 0) return { ...callOptionsOf(options), timeoutMs };
     throw new ClientError({ code: "client/deadline", message: "the transaction did not commit before its deadline" });
   };
   /** Abandons a run that outlasts the deadline, the signal or the client. Its outcome is then ignored. */

@@ -1,7 +1,11 @@
-import type { CallOptions } from "../call-options.js";
+import { checkOneOf } from "@quorate/common/internal";
+import { callOptionsOf, type CallOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
-import { checkCallOptions } from "../checks.js";
-import { encodeCopy } from "../codec.js";
+import { checkCallOptions, checked } from "../checks.js";
+import { bytes, encodeCopy } from "../codec.js";
+import type { Leases } from "../lease/leases.js";
+import { LiveView, type ViewOptions } from "../live/live-view.js";
+import { type RegisterOptions, Registration } from "../live/registration.js";
 import { rpcs } from "../rpc.js";
 import type { Span } from "../span.js";
 import { traceWatch } from "../tracing.js";
@@ -26,9 +30,14 @@ import {
   touchRequest,
 } from "./operation.js";
 import { type Page, type PageOptions, readPages, streamEntries } from "./pages.js";
+import { readNames, watchNames } from "../option-names.js";
 
 /** What a keyspace needs of its client. `hubFor` returns the stream that watches with these options share. */
-export type KeyspacePorts = { readonly caller: Caller; readonly hubFor: (options: WatchOptions) => WatchHub };
+export type KeyspacePorts = {
+  readonly caller: Caller;
+  readonly leases: Leases;
+  readonly hubFor: (options: WatchOptions) => WatchHub;
+};
 
 /** The store seen through codecs for its keys and values. */
 export class Keyspace<K, V> {
@@ -70,7 +79,10 @@ export class Keyspace<K, V> {
    */
   async read(target: K | Span<K>, options: CallOptions & ReadOptions = {}): Promise<ReadResult<K, V>> {
     const request = rangeRequest(target, options, this.#codecs);
-    return readResult(await this.#ports.caller.call(rpcs.range, request, options), codecsFor(request, this.#codecs));
+    return readResult(
+      await this.#ports.caller.call(rpcs.range, request, callOptionsOf(options)),
+      codecsFor(request, this.#codecs),
+    );
   }
 
   /** How many keys there are. @throws ClientError */
@@ -78,25 +90,26 @@ export class Keyspace<K, V> {
     target: K | Span<K>,
     options: CallOptions & Pick<ReadOptions, "revision" | "serializable"> = {},
   ): Promise<bigint> {
+    checkCallOptions(options, readNames);
     return (await this.read(target, { ...options, countOnly: true })).count;
   }
 
   /** @throws ClientError */
   async put(key: K, value: V, options: CallOptions & PutOptions = {}): Promise<PutResult<K, V>> {
     const request = putRequest(key, value, options, this.#codecs);
-    return putResult(await this.#ports.caller.call(rpcs.put, request, options), this.#codecs);
+    return putResult(await this.#ports.caller.call(rpcs.put, request, callOptionsOf(options)), this.#codecs);
   }
 
   /** Puts the value that is there already. @throws ClientError "etcd/key-not-found" */
   async touch(key: K, options: CallOptions & PutOptions = {}): Promise<PutResult<K, V>> {
     const request = touchRequest(key, options, this.#codecs);
-    return putResult(await this.#ports.caller.call(rpcs.put, request, options), this.#codecs);
+    return putResult(await this.#ports.caller.call(rpcs.put, request, callOptionsOf(options)), this.#codecs);
   }
 
   /** @throws ClientError */
   async delete(target: K | Span<K>, options: CallOptions & DeleteOptions = {}): Promise<DeleteResult<K, V>> {
     const request = deleteRequest(target, options, this.#codecs);
-    return deleteResult(await this.#ports.caller.call(rpcs.deleteRange, request, options), this.#codecs);
+    return deleteResult(await this.#ports.caller.call(rpcs.deleteRange, request, callOptionsOf(options)), this.#codecs);
   }
 
   /** A large range, page by page, at one revision. @throws ClientError "etcd/compacted" */
@@ -119,9 +132,22 @@ export class Keyspace<K, V> {
 
   /** Changes as they happen. */
   watch(target: K | Span<K>, options: WatchOptions = {}): Watch<K, V> {
-    checkCallOptions(options);
+    checkCallOptions(options, watchNames);
+    if (options.only !== undefined)
+      checked("client/bad-option", () => checkOneOf(options.only, "only", ["put", "delete"]));
     const { caller, hubFor } = this.#ports;
     const ports = { hub: hubFor(options), clock: caller.ports.clock, timeoutMs: caller.timeoutMs };
     return traceWatch(caller.ports.tracer, () => new Watch(target, options, this.#codecs, ports));
+  }
+
+  /** A read-only map that follows these keys until it is closed. Resolves after the first load. @throws ClientError */
+  view(target: K | Span<K>, options: ViewOptions = {}): Promise<LiveView<K, V>> {
+    return LiveView.open(target, options, this.#codecs, this.#ports);
+  }
+
+  /** Writes the key, and keeps it alive until it is released or this process ends. @throws ClientError */
+  register(key: K, value: V, options: RegisterOptions = {}): Promise<Registration<V>> {
+    const store = new Keyspace({ key: bytes, value: bytes }, this.#ports);
+    return Registration.open(key, value, options, this.#codecs, { ...this.#ports, store });
   }
 }

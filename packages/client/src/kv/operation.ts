@@ -17,6 +17,7 @@ import { ClientError } from "../client-error.js";
 import { type Span, wireRange } from "../span.js";
 import { decodeAfterWrite, type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
+import { deleteNames, putNames, readNames } from "../option-names.js";
 
 /** The options of a read. */
 export type ReadOptions = {
@@ -94,7 +95,7 @@ const sortTargets = {
 } as const;
 
 export function rangeRequest<K, V>(target: K | Span<K>, options: ReadOptions, codecs: Codecs<K, V>): RangeRequest {
-  checkCallOptions(options);
+  checkCallOptions(options, readNames);
   const { sort } = options;
   if (sort !== undefined) {
     checked("client/bad-option", () => {
@@ -123,7 +124,7 @@ export function rangeRequest<K, V>(target: K | Span<K>, options: ReadOptions, co
 }
 
 export function putRequest<K, V>(key: K, value: V, options: PutOptions, codecs: Codecs<K, V>): PutRequest {
-  checkCallOptions(options);
+  checkCallOptions(options, putNames);
   return PutRequest.create({
     key: encodeCopy(codecs.key, key),
     value: encodeCopy(codecs.value, value),
@@ -133,7 +134,7 @@ export function putRequest<K, V>(key: K, value: V, options: PutOptions, codecs: 
 
 /** A put that keeps the value. */
 export function touchRequest<K, V>(key: K, options: PutOptions, codecs: Codecs<K, V>): PutRequest {
-  checkCallOptions(options);
+  checkCallOptions(options, putNames);
   return PutRequest.create({ key: encodeCopy(codecs.key, key), ignoreValue: true, ...putFields(options) });
 }
 
@@ -150,7 +151,7 @@ export function deleteRequest<K, V>(
   options: DeleteOptions,
   codecs: Codecs<K, V>,
 ): DeleteRangeRequest {
-  checkCallOptions(options);
+  checkCallOptions(options, deleteNames);
   return DeleteRangeRequest.create({ ...wireRange(target, codecs.key), prevKv: options.previous ?? false });
 }
 

@@ -1,5 +1,5 @@
 import { RangeRequest, RangeStreamResponse } from "@quorate/proto";
-import type { StreamOptions } from "../call-options.js";
+import { callOptionsOf, type StreamOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
@@ -9,6 +9,7 @@ import type { Span } from "../span.js";
 import { type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
 import { type ReadOptions, rangeRequest } from "./operation.js";
+import { pageNames } from "../option-names.js";
 
 /** The options of a paginated read. All pages are read at one revision. */
 export type PageOptions = Omit<StreamOptions, "timeoutMs"> &
@@ -39,11 +40,12 @@ export async function* readPages<K, V>(
   options: PageOptions,
   codecs: Codecs<K, V>,
 ): AsyncGenerator<Page<K, V>, void, undefined> {
-  checkCallOptions(options);
-  const request = rangeRequest(target, { ...options, limit: options.pageSize ?? 1_000 }, codecs);
+  checkCallOptions(options, pageNames);
+  const { pageSize, ...readOptions } = options;
+  const request = rangeRequest(target, { ...readOptions, limit: pageSize ?? 1_000 }, codecs);
   const decoders = codecsFor(request, codecs);
   for (;;) {
-    const response = await caller.call(rpcs.range, request, options);
+    const response = await caller.call(rpcs.range, request, callOptionsOf(options));
     const header = headerOf(response);
     if (request.revision <= 0n) request.revision = header.revision;
     const entries = response.kvs.map((record) => entryOf(record, decoders));
@@ -64,12 +66,14 @@ export async function* streamEntries<K, V>(
   options: PageOptions,
   codecs: Codecs<K, V>,
 ): AsyncGenerator<Entry<K, V>, void, undefined> {
-  const range = rangeRequest(target, options, codecs);
+  checkCallOptions(options, pageNames);
+  const { pageSize: _, ...readOptions } = options;
+  const range = rangeRequest(target, readOptions, codecs);
   const decoders = codecsFor(range, codecs);
   const message = RangeRequest.encode(range);
   try {
     const request = { path: streamPaths.rangeStream, message, kind: "server" } as const;
-    for await (const bytes of readStream(caller, request, options)) {
+    for await (const bytes of readStream(caller, request, callOptionsOf(options))) {
       const chunk = RangeStreamResponse.decode(bytes).rangeResponse;
       for (const record of chunk?.kvs ?? []) yield entryOf(record, decoders);
     }

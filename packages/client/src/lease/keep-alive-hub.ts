@@ -2,6 +2,7 @@ import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, ProtoError } from "@quor
 import type { StreamOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { ClientError } from "../client-error.js";
+import { notify } from "../emitter.js";
 import { type Header, headerOf } from "../kv/header.js";
 import { PersistentStream } from "../persistent-stream.js";
 import { streamPaths } from "../rpc.js";
@@ -184,19 +185,12 @@ export class KeepAliveHub {
   }
 
   #lose(lease: RenewedLease, error: ClientError, isReleased = false): void {
+    if (!isReleased && error.code !== "client/closed")
+      this.#caller.ports.reporter.log("warn", "lost a lease", { lease: lease.id.toString(16), reason: error.message });
     for (const listener of lease.listeners) {
       this.remove(lease.id, listener);
       notify(() => listener.lost(error, isReleased));
     }
-  }
-}
-
-/** A callback that throws causes an unhandled rejection, and does not keep other holders from being told. */
-function notify(callback: () => void): void {
-  try {
-    callback();
-  } catch (error) {
-    void Promise.reject(error);
   }
 }
 

@@ -1,5 +1,5 @@
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "@quorate/proto";
-import type { CallOptions, StreamOptions } from "../call-options.js";
+import { callOptionsOf, type CallOptions, type StreamOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
 import { checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
@@ -9,6 +9,7 @@ import { readStream } from "../server-stream.js";
 import { detached, traced } from "../tracing.js";
 import { HeldLease } from "./held-lease.js";
 import { KeepAliveHub, type LeaseListener } from "./keep-alive-hub.js";
+import { grantNames, holdNames, renewalNames } from "../option-names.js";
 
 /** A lease as it was granted. */
 export type GrantedLease = { readonly header: Header; readonly id: bigint; readonly ttlSeconds: number };
@@ -87,7 +88,7 @@ export class Leases {
 
   /** A lease that nobody renews. Members raise a TTL that is too short for them. @throws ClientError */
   async grant(ttlSeconds: number, options: GrantOptions = {}): Promise<GrantedLease> {
-    checkCallOptions(options);
+    checkCallOptions(options, grantNames);
     // The ID is chosen here, so that the lease can be revoked even if the response never arrives.
     const request = { TTL: wholeSeconds(ttlSeconds), ID: options.id || newLeaseId() };
     const onUncertain = () => {
@@ -97,15 +98,16 @@ export class Leases {
       void detached(() => this.#revokeUncertainGrant(request.ID, options));
       request.ID = newLeaseId();
     };
-    const response = await this.#caller.call(rpcs.leaseGrant, request, { ...options, onUncertain });
+    const response = await this.#caller.call(rpcs.leaseGrant, request, { ...callOptionsOf(options), onUncertain });
     return { header: headerOf(response), id: response.ID, ttlSeconds: Number(response.TTL) };
   }
 
   /** A lease that is renewed until it is released. @throws ClientError */
   hold(options: HoldOptions): Promise<HeldLease> {
     return traced(this.#caller.ports.tracer, "client.hold", async () => {
+      checkCallOptions(options, holdNames);
       const startMs = this.#caller.ports.clock.nowMs();
-      const granted = await this.grant(options?.ttlSeconds, options);
+      const granted = await this.grant(options.ttlSeconds, { ...callOptionsOf(options), id: options.id });
       try {
         return this.#startRenewing(granted, await this.#renewIfSlow(granted, startMs, options), options);
       } catch (error) {
@@ -122,8 +124,9 @@ export class Leases {
     id: bigint,
     options: CallOptions & Pick<HoldOptions, "onLost" | "onRenewed"> = {},
   ): Promise<HeldLease> {
+    checkCallOptions(options, renewalNames);
     const startMs = this.#caller.ports.clock.nowMs();
-    const lease = { id, ttlSeconds: await this.keepAliveOnce(id, options) };
+    const lease = { id, ttlSeconds: await this.keepAliveOnce(id, callOptionsOf(options)) };
     return this.#startRenewing(lease, await this.#renewIfSlow(lease, startMs, options), options);
   }
 
@@ -149,8 +152,9 @@ export class Leases {
 
   /** The state of a lease. A missing lease is not an error. @throws ClientError */
   async state(id: bigint, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseState> {
-    checkCallOptions(options);
-    const response = await this.#caller.call(rpcs.leaseTimeToLive, { ID: id, keys: options.keys ?? false }, options);
+    checkCallOptions(options, { keys: "boolean" });
+    const request = { ID: id, keys: options.keys ?? false };
+    const response = await this.#caller.call(rpcs.leaseTimeToLive, request, callOptionsOf(options));
     return {
       header: headerOf(response),
       id: response.ID,
@@ -186,7 +190,7 @@ export class Leases {
     let sentMs = startMs;
     for (let count = 0; count < refreshesMax && clock.nowMs() - sentMs > ttlMs / 3; count += 1) {
       sentMs = clock.nowMs();
-      await this.keepAliveOnce(lease.id, { ...options, timeoutMs: deadlineMs - sentMs });
+      await this.keepAliveOnce(lease.id, { ...callOptionsOf(options), timeoutMs: deadlineMs - sentMs });
     }
     if (clock.nowMs() - sentMs >= ttlMs) throw tooSlowError(lease.id);
     return sentMs;

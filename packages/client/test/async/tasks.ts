@@ -143,6 +143,17 @@ export const tasks = {
     let count = 0;
     for await (const event of watch) expect(event).toMatchObject({ entry: { value: String(count++) } });
   },
+  async view({ client, simulation }, options) {
+    await using view = await client.text.view(prefix("sum/"), { ...options, pageSize: 1 });
+    const check = () => expect(Number(view.get("sum/a")) + Number(view.get("sum/b"))).toBe(0);
+    view.on("change", check);
+    await simulation.sleep(100);
+    check();
+  },
+  async register({ client }, options) {
+    const registration = await client.text.register("line/service", "a", { ...options, ttlSeconds: longTtl });
+    await registration.update("b").finally(() => insist(() => registration.release()));
+  },
   async keepStream({ client, lease, simulation }) {
     const stream = client.keepStream(
       "/etcdserverpb.Lease/LeaseKeepAlive",
@@ -159,6 +170,7 @@ export const tasks = {
     stream.stop();
   },
   async endpoints({ client, simulation }, options) {
+    client.on("retry", () => {})();
     client.setEndpoints(
       client
         .endpoints()

@@ -10,6 +10,8 @@ export type EndpointPolicyPorts<Endpoint> = Readonly<{
   clock: Pick<Clock, "monotonicMs" | "after">;
   /** Connects if necessary. Resolves with undefined if the endpoint serves, and never rejects. */
   probe(endpoint: Endpoint, kind: ProbeKind, signal: AbortSignal): Promise<EndpointFailure | undefined>;
+  /** Called when an endpoint begins to serve, or, with the failure, to be avoided. It must not call the policy. */
+  onChange?(endpoint: Endpoint, failure: EndpointFailure | undefined): void;
 }>;
 
 /**
@@ -151,7 +153,7 @@ export class EndpointPolicy<Endpoint> {
   succeeded(endpoint: Endpoint): void {
     const health = this.#healthOf(endpoint);
     if (health === undefined) return;
-    if (this.#endpoints.length === 1) markServing(health);
+    if (this.#endpoints.length === 1) this.#markServing(health);
     else if (health.failure !== undefined) health.failure = { ...health.failure, responds: true };
   }
 
@@ -283,7 +285,7 @@ export class EndpointPolicy<Endpoint> {
       if (kind === "leader" || isOutdated || health.latestProbeMs > overdueBaseMs + 2 * bestMs)
         return this.succeeded(health.endpoint);
     }
-    markServing(health);
+    this.#markServing(health);
     if (kind === "leader") return;
     for (const other of otherServing)
       if (other.probe !== undefined) this.#setRelativeDeadline(other, other.probe, health.latestProbeMs);
@@ -310,6 +312,15 @@ export class EndpointPolicy<Endpoint> {
     health.state = "avoided";
     health.recentAvoidances = this.#elapsedMs(health.avoidedAtMs) < avoidanceWindowMs ? health.recentAvoidances + 1 : 0;
     health.avoidedAtMs = this.#ports.clock.monotonicMs();
+    this.#ports.onChange?.(health.endpoint, failure);
+  }
+
+  #markServing(health: EndpointHealth<Endpoint>): void {
+    if (isServing(health)) return;
+    health.state = "serving";
+    health.failure = undefined;
+    health.failures = 0;
+    this.#ports.onChange?.(health.endpoint, undefined);
   }
 
   /** Tells the listeners of avoided endpoints, but only if a recent probe has confirmed that another one serves. */
@@ -358,10 +369,4 @@ function isServing({ state }: EndpointHealth<unknown>): boolean {
 /** The round trip counts up to a limit, because the only probe so far may have waited for an election. */
 function overdueMs({ fastestProbeMs = 0 }: EndpointHealth<unknown>): number {
   return overdueBaseMs + 2 * Math.min(fastestProbeMs, overdueBaseMs);
-}
-
-function markServing(health: EndpointHealth<unknown>): void {
-  health.state = "serving";
-  health.failure = undefined;
-  health.failures = 0;
 }

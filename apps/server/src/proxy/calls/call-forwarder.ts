@@ -1,7 +1,7 @@
+import type { KeyRewriter } from "@quorate/client/internal";
 import type { Clock } from "@quorate/common";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
 import type { ServerCall } from "@quorate/transport/internal";
-import type { KeyRewriter } from "../keys/namespaced-calls.js";
 import { forwardedMetadata } from "../members/caller-identity.js";
 import { type MemberPool, type ForwardOptions, statusOf } from "../members/member-pool.js";
 

@@ -58,7 +58,8 @@ export class MemberPool {
     this.client = createClient(
       {
         endpoints: options.endpoints,
-        tls: options.tls,
+        // `MemberTransport` has the settings. The client only needs to know that endpoints are encrypted.
+        tls: options.tls && {},
         // Try each member once, and the first once more. Further retries are left to the proxy's client.
         attemptsMax: options.endpoints.length + 1,
         retryBackoff: { firstMs: 20, maxMs: 200 },

@@ -1,7 +1,7 @@
 import { type Client, ClientError, type HeldLease, prefix } from "@quorate/client";
+import type { Namespace } from "@quorate/client/internal";
 import type { Clock, Logger, Timer } from "@quorate/common";
 import { Member, MemberListResponse } from "@quorate/proto";
-import type { Namespace } from "../keys/namespace.js";
 
 /** The address at which a proxy can be reached, and the keys under which it registers. */
 export type ProxyRegistryOptions = Readonly<{

@@ -1,9 +1,9 @@
 import type { PersistentStreamHooks } from "@quorate/client";
+import type { Namespace } from "@quorate/client/internal";
 import type { Clock } from "@quorate/common";
 import { WatchRequest, WatchResponse } from "@quorate/proto";
 import type { GrpcServices, StreamCall } from "@quorate/transport";
 import { failoverHeader } from "../../api/grpc/failover/retry-behavior.js";
-import type { Namespace } from "../keys/namespace.js";
 import { identityOf } from "../members/caller-identity.js";
 import type { MemberPool } from "../members/member-pool.js";
 import { decodeOrReject } from "../members/decode.js";
@@ -117,21 +117,12 @@ export class WatchService {
     const response = WatchResponse.decode(message);
     const { members, namespace } = this.#ports;
     members.latestHeader.record(response.header);
-    if (namespace === undefined) return response;
-    for (const { kv, prevKv } of response.events) {
-      if (kv !== undefined) kv.key = namespace.toClientKey(kv.key);
-      if (prevKv !== undefined) prevKv.key = namespace.toClientKey(prevKv.key);
-    }
+    namespace?.removeFromEvents(response);
     return response;
   };
 
-  /** Adds the namespace prefix to a creation request. An empty key means the smallest key, "\0". */
   #addNamespace(request: WatchRequest): WatchRequest {
-    const { namespace } = this.#ports;
-    if (namespace === undefined || request.requestUnion?.kind !== "createRequest") return request;
-    const { value } = request.requestUnion;
-    value.key = namespace.prefixed(value.key.length === 0 ? Uint8Array.of(0) : value.key);
-    value.rangeEnd = namespace.toStoreRangeEnd(value.rangeEnd);
+    if (request.requestUnion?.kind === "createRequest") this.#ports.namespace?.addToWatch(request.requestUnion.value);
     return request;
   }
 }

@@ -1,8 +1,9 @@
 import { prefixEnd } from "@quorate/common/internal";
+import type { WatchCreateRequest, WatchResponse } from "@quorate/proto";
 
 const emptyBytes = new Uint8Array(0);
 
-/** Implements `--namespace`: adds a prefix to all keys of the proxy's clients, and removes it from responses. */
+/** Adds a prefix to all keys of a client, and removes it from responses. The gRPC proxy's `--namespace` uses it too. */
 export class Namespace {
   readonly #prefix: Uint8Array;
   /** The first key after all keys that begin with the prefix. */
@@ -33,6 +34,20 @@ export class Namespace {
   /** Removes the prefix from a key of the store. A key outside the namespace becomes empty. */
   toClientKey(key: Uint8Array): Uint8Array {
     return this.has(key) ? key.subarray(this.#prefix.length) : emptyBytes;
+  }
+
+  /** Adds the prefix to the range of a watch, in place. An empty key means the smallest key, "\0". */
+  addToWatch(request: WatchCreateRequest): void {
+    request.key = this.prefixed(request.key.length === 0 ? Uint8Array.of(0) : request.key);
+    request.rangeEnd = this.toStoreRangeEnd(request.rangeEnd);
+  }
+
+  /** Removes the prefix from the keys of events, in place. */
+  removeFromEvents({ events }: WatchResponse): void {
+    for (const { kv, prevKv } of events) {
+      if (kv !== undefined) kv.key = this.toClientKey(kv.key);
+      if (prevKv !== undefined) prevKv.key = this.toClientKey(prevKv.key);
+    }
   }
 
   /** Whether a key of the store belongs to the namespace. */

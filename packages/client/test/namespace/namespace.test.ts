@@ -1,7 +1,7 @@
 import { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { Namespace } from "../../src/proxy/keys/namespace.js";
-import { namespacedCalls } from "../../src/proxy/keys/namespaced-calls.js";
+import { Namespace } from "../../src/namespace/namespace.js";
+import { namespacedCalls } from "../../src/namespace/namespaced-calls.js";
 
 const bytes = (text: string) => Buffer.from(text, "latin1");
 const text = (from: Uint8Array) => Buffer.from(from).toString("latin1");

@@ -24,6 +24,8 @@ import {
   TxnRequest,
   TxnResponse,
   UnlockRequest,
+  WatchRequest,
+  WatchResponse,
 } from "@quorate/proto";
 import type { Namespace } from "./namespace.js";
 
@@ -34,7 +36,7 @@ export type KeyRewriter = Readonly<{ request: Rewrite; response: Rewrite }>;
 
 const unchanged: Rewrite = (message) => message;
 
-/** The methods that name keys, by path. Watches are rewritten by `WatchService`. */
+/** The methods that name keys, by path, apart from Watch. */
 export function namespacedCalls(namespace: Namespace): ReadonlyMap<string, KeyRewriter> {
   const requests = new RequestRewriter(namespace);
   const responses = new ResponseRewriter(namespace);
@@ -53,6 +55,15 @@ export function namespacedCalls(namespace: Namespace): ReadonlyMap<string, KeyRe
     ["/v3electionpb.Election/Leader", { request: requests.leader, response: responses.leader }],
     ["/v3electionpb.Election/Observe", { request: requests.leader, response: responses.leader }],
   ]);
+}
+
+export function namespacedWatch(namespace: Namespace): KeyRewriter {
+  return {
+    request: rewriting(WatchRequest, ({ requestUnion }) => {
+      if (requestUnion?.kind === "createRequest") namespace.addToWatch(requestUnion.value);
+    }),
+    response: rewriting(WatchResponse, (response) => namespace.removeFromEvents(response)),
+  };
 }
 
 /** Decodes, changes and encodes a message. A malformed one passes unchanged, so that the member reports the error. */

@@ -1,0 +1,240 @@
+import { equalBytes } from "@quorate/common/internal";
+import type { CallOptions } from "../call-options.js";
+import { checkCallOptions } from "../checks.js";
+import { ClientError } from "../client-error.js";
+import { backoffMs } from "../clock.js";
+import { encodeCopy } from "../codec.js";
+import { Emitter } from "../emitter.js";
+import type { Codecs, Entry } from "../kv/entry.js";
+import type { Keyspace, KeyspacePorts } from "../kv/keyspace.js";
+import type { HeldLease } from "../lease/held-lease.js";
+import { registerNames } from "../option-names.js";
+import { detached } from "../tracing.js";
+import type { LiveView } from "./live-view.js";
+import { startWithin } from "./start-within.js";
+
+/** The options of a registration. `signal` and `timeoutMs` apply only to the first write. */
+export type RegisterOptions = Pick<CallOptions, "signal" | "timeoutMs"> & {
+  /** How long the key outlives a process that has died. Default 15. */
+  readonly ttlSeconds?: number | undefined;
+};
+
+/** The events of a registration, each with the argument of its listeners. */
+export type RegistrationEvents = {
+  /** The key is gone, may be gone, or was overwritten by somebody else. */
+  lost: ClientError;
+  /** The key is registered again. */
+  registered: undefined;
+};
+
+/** `store` reads and writes the encoded key and value. */
+type RegistrationPorts = KeyspacePorts & { readonly store: Keyspace<Uint8Array, Uint8Array> };
+
+/**
+ * Keeps a key in the store, on a lease of its own, until it is released. It writes the key again after the lease is
+ * lost, the key is deleted or the cluster is restored. If somebody else overwrites the key, it waits for the key's
+ * deletion, so that two processes with one key do not overwrite each other without end.
+ */
+export class Registration<V> implements AsyncDisposable {
+  readonly #key: Uint8Array;
+  readonly #encode: (value: V) => Uint8Array;
+  readonly #ttlSeconds: number;
+  readonly #ports: RegistrationPorts;
+  readonly #events = new Emitter<RegistrationEvents>(["lost", "registered"]);
+  readonly #released = new AbortController();
+  #value: Uint8Array;
+  #view: LiveView<Uint8Array, Uint8Array> | undefined;
+  /** The lease that is being renewed, and the one with which the key was last written. A lost one may still hold it. */
+  #lease: HeldLease | undefined;
+  #writtenWith: HeldLease | undefined;
+  #isRegistered = false;
+  /** Aborted when the key may need a repair. */
+  #suspicion = new AbortController();
+  /** The last of the operations, which run one at a time so that the newest value is written last. Never rejects. */
+  #queue: Promise<unknown> = Promise.resolve();
+
+  private constructor(
+    key: Uint8Array,
+    value: V,
+    encode: (value: V) => Uint8Array,
+    ttlSeconds: number,
+    ports: RegistrationPorts,
+  ) {
+    this.#key = key;
+    this.#encode = encode;
+    this.#value = encode(value);
+    this.#ttlSeconds = ttlSeconds;
+    this.#ports = ports;
+  }
+
+  /** @internal */
+  static async open<K, V>(
+    key: K,
+    value: V,
+    options: RegisterOptions,
+    codecs: Codecs<K, V>,
+    ports: RegistrationPorts,
+  ): Promise<Registration<V>> {
+    checkCallOptions(options, registerNames);
+    const encode = (next: V) => encodeCopy(codecs.value, next);
+    const registration = new Registration(encodeCopy(codecs.key, key), value, encode, options.ttlSeconds ?? 15, ports);
+    const run = (signal: AbortSignal) => registration.#start(signal);
+    try {
+      await startWithin(ports.caller, options, { subject: "the registration", run, lastError: () => undefined });
+    } catch (error) {
+      await ports.caller.awaitCleanup(registration.release());
+      throw error;
+    }
+    void detached(() => registration.#maintain());
+    return registration;
+  }
+
+  /** Whether the store has the key with this registration's lease, as far as the client knows. */
+  get isRegistered(): boolean {
+    return this.#isRegistered;
+  }
+
+  /** Writes a new value. If that fails, the registration keeps the old one. @throws ClientError */
+  async update(value: V): Promise<void> {
+    const encoded = this.#encode(value);
+    try {
+      await this.#enqueue(() => this.#write(encoded, this.#released.signal));
+    } finally {
+      this.#suspicion.abort();
+    }
+  }
+
+  /** @returns a function that removes the listener. */
+  on<Name extends keyof RegistrationEvents>(
+    name: Name,
+    listener: (event: RegistrationEvents[Name]) => void,
+  ): () => void {
+    return this.#events.on(name, listener);
+  }
+
+  /** Deletes the key, unless somebody else has overwritten it. Safe to repeat, also after a failure. @throws ClientError */
+  async release(): Promise<void> {
+    this.#released.abort();
+    this.#isRegistered = false;
+    this.#view?.close();
+    await this.#queue;
+    // Renewals end first, so that the key expires if the revocation fails.
+    const leases = [...new Set([this.#lease, this.#writtenWith])].filter((lease) => lease !== undefined);
+    for (const lease of leases) lease.abandon();
+    for (const { id } of leases) {
+      await this.#ports.leases.revoke(id, { retryWrites: "always" }).catch((error: unknown) => {
+        if (!isLeaseGone(error)) throw error;
+      });
+    }
+    this.#lease = this.#writtenWith = undefined;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release();
+  }
+
+  async #start(signal: AbortSignal): Promise<void> {
+    const timeoutMs = Number.POSITIVE_INFINITY;
+    this.#view = await this.#ports.store.view(this.#key, { signal, timeoutMs });
+    this.#view.on("change", () => this.#suspicion.abort());
+    this.#view.on("connected", () => this.#suspicion.abort());
+    await this.#write(this.#value, signal, timeoutMs);
+  }
+
+  async #maintain(): Promise<void> {
+    const { caller } = this.#ports;
+    const { signal } = this.#released;
+    for (let failures = 0; ; ) {
+      if (failures > 0) await caller.pause(backoffMs(caller.retryBackoff, failures, caller.ports.random()), signal);
+      else await caller.pause(Number.POSITIVE_INFINITY, signal, this.#suspicion.signal);
+      if (signal.aborted || caller.isClosed) return;
+      this.#suspicion = new AbortController();
+      try {
+        await this.#enqueue(() => this.#repair(signal));
+        failures = 0;
+      } catch (error) {
+        if (!(error instanceof ClientError)) throw error;
+        if (signal.aborted || caller.isClosed) return;
+        const fields = { key: this.#name, code: error.code, reason: error.message };
+        caller.ports.reporter.log(++failures === 1 ? "warn" : "debug", "cannot register a key again", fields);
+      }
+    }
+  }
+
+  async #repair(signal: AbortSignal): Promise<void> {
+    if (this.#lease === undefined || this.#lease !== this.#writtenWith) return this.#write(this.#value, signal);
+    if (this.#isRegistered && this.#isOwn(this.#view?.entry(this.#key))) return;
+    // The view may be behind this registration's own write.
+    const entry = await this.#ports.store.get(this.#key, { signal });
+    if (this.#isOwn(entry)) return this.#markRegistered();
+    const isTaken = entry !== undefined && entry.lease !== this.#writtenWith?.id;
+    if (entry === undefined || isTaken) {
+      const message = `the key "${this.#name}" was ${isTaken ? "overwritten by somebody else" : "deleted"}`;
+      this.#markLost(new ClientError({ code: "client/conflict", message }));
+    }
+    if (!isTaken) await this.#write(this.#value, signal);
+  }
+
+  async #write(value: Uint8Array, signal: AbortSignal, timeoutMs?: number): Promise<void> {
+    const { leases, store } = this.#ports;
+    const onLost = (error: ClientError) => this.#onLeaseLost(error);
+    this.#lease ??= await leases.hold({
+      ttlSeconds: this.#ttlSeconds,
+      signal,
+      timeoutMs,
+      retryWrites: "always",
+      onLost,
+    });
+    const lease = this.#lease;
+    try {
+      await store.put(this.#key, value, { lease: lease.id, signal, timeoutMs, retryWrites: "always" });
+    } catch (error) {
+      if (isLeaseGone(error)) lease.lose(error);
+      throw error;
+    }
+    this.#value = value;
+    this.#writtenWith = lease;
+    if (lease === this.#lease) this.#markRegistered();
+  }
+
+  #isOwn(entry: Entry<Uint8Array, Uint8Array> | undefined): boolean {
+    return entry !== undefined && entry.lease === this.#lease?.id && equalBytes(entry.value, this.#value);
+  }
+
+  /** A lost lease is not revoked, because its key may still serve until the next one replaces it. */
+  #onLeaseLost(error: ClientError): void {
+    this.#lease = undefined;
+    this.#suspicion.abort();
+    this.#markLost(error);
+  }
+
+  #markLost(error: ClientError): void {
+    if (!this.#isRegistered) return;
+    this.#isRegistered = false;
+    const { caller } = this.#ports;
+    if (!caller.isClosed)
+      caller.ports.reporter.log("warn", "lost a registration", { key: this.#name, reason: error.message });
+    this.#events.emit("lost", error);
+  }
+
+  #markRegistered(): void {
+    if (this.#isRegistered || this.#released.signal.aborted) return;
+    this.#isRegistered = true;
+    this.#ports.caller.ports.reporter.log("info", "registered a key", { key: this.#name });
+    this.#events.emit("registered", undefined);
+  }
+
+  #enqueue(operation: () => Promise<void>): Promise<void> {
+    const result = this.#queue.then(operation);
+    this.#queue = result.catch(() => {}); // The caller gets the error through `result`.
+    return result;
+  }
+
+  get #name(): string {
+    return new TextDecoder().decode(this.#key);
+  }
+}
+
+function isLeaseGone(error: unknown): error is ClientError {
+  return error instanceof ClientError && error.code === "etcd/lease-not-found";
+}

@@ -54,6 +54,8 @@ function openCopy({ from, to }: CopyRequest): Connection {
 
 function* copyTables(db: Connection, from: string): Generator<void> {
   db.prepare("ATTACH ? AS source").run(from);
+  // An attached database has a cache of its own, of 16 MB by default.
+  db.pragma(`source.cache_size = -${cacheBytes / 1024}`);
   db.transaction(() => {
     verifyLeaseIndex(db, "source");
     db.exec(`DELETE FROM main.fences; DELETE FROM main.meta WHERE name = '${metaChecksumName}'`);

@@ -68,11 +68,13 @@ async function prepare(size: number, isLogWhole: boolean) {
   const data = join(scratchDirectory(), "data");
   cpSync(join(member.directory, "data"), data, { recursive: true });
   if (!isLogWhole) await dropEntries(data);
-  return { data, otherIds };
+  return { data, otherIds, peerPort: member.peerPort };
 }
 
 async function outcomeOf(from: Awaited<ReturnType<typeof prepare>>, change: Change, flags: readonly string[]) {
-  await using member = await MemberProcess.prepare({ binary, flags, explained: ["corruption", "exit"] });
+  // With another peer URL, the member would refuse the directory as a copy.
+  const { peerPort } = from;
+  await using member = await MemberProcess.prepare({ binary, flags, peerPort, explained: ["corruption", "exit"] });
   const at = (path: string): string => join(member.directory, "data", path);
   cpSync(from.data, at(""), { recursive: true });
   change(at, from.otherIds);

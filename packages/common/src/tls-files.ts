@@ -126,7 +126,7 @@ function readKey(file: TlsFile): { key: KeyObject; text: string } {
   try {
     return { key: createPrivateKey(found.text), text: found.text };
   } catch (cause) {
-    return refuse("tls: failed to parse private key", cause);
+    return refuse(`tls: failed to parse private key: its "${found.label}" is not PKCS #1, PKCS #8 or SEC 1`, cause);
   }
 }
 

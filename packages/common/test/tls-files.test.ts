@@ -1,9 +1,10 @@
-import { X509Certificate } from "node:crypto";
+import { createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
 import { describe, expect, it } from "vitest";
 import { readTlsFiles } from "../src/index.js";
+import { normalizedPem } from "../src/pem.js";
 import { type TlsFile, TlsFileError, systemCaCertificates } from "../src/tls-files.js";
 
 const read = (name: string): string => readFileSync(join(import.meta.dirname, "fixtures", name), "utf8");
@@ -80,7 +81,7 @@ describe("readTlsFiles", () => {
     [
       "a damaged key",
       { key: file("a.key", key.replace(/MIG.{20}/, "MIG")) },
-      "a.key: tls: failed to parse private key",
+      'a.key: tls: failed to parse private key: its "PRIVATE KEY" is not PKCS #1, PKCS #8 or SEC 1',
     ],
     ...["encrypted.key", "old-encrypted.key"].map(
       (name) =>
@@ -94,6 +95,41 @@ describe("readTlsFiles", () => {
   for (const [name, files, message] of refused) {
     it(`refuses ${name}`, () => expect(rejectionOf(files)).toBe(message));
   }
+});
+
+describe("a key under the label of another encoding", () => {
+  const rsa = generateKeyPairSync("rsa", { modulusLength: 1024 });
+  const ec = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const relabel = (pem: string | Buffer, label: string): string =>
+    String(pem).replaceAll(/(BEGIN|END) [A-Z ]+/g, `$1 ${label}`);
+
+  it.each([
+    ["pkcs1", rsa],
+    ["sec1", ec],
+    ["pkcs8", rsa],
+    ["pkcs8", generateKeyPairSync("ed25519")],
+  ] as const)("is read if it is private and %s", (type, { privateKey }) => {
+    for (const label of ["PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "ECDSA PRIVATE KEY"]) {
+      const { key = "" } = readTlsFiles({ key: file("k", relabel(privateKey.export({ type, format: "pem" }), label)) });
+      expect(createPrivateKey(key).equals(privateKey), label).toBe(true);
+    }
+  });
+
+  it.each([
+    ["spki", "RSA PUBLIC KEY"],
+    ["pkcs1", "PUBLIC KEY"],
+  ] as const)("is read if it is public and %s", (type, label) => {
+    const pem = relabel(rsa.publicKey.export({ type, format: "pem" }), label);
+    expect(createPublicKey(normalizedPem(Buffer.from(pem))).equals(rsa.publicKey)).toBe(true);
+  });
+
+  it("is refused with its label if it has none of the encodings", () => {
+    const key = file(
+      "k",
+      "-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEA\n-----END OPENSSH PRIVATE KEY-----",
+    );
+    expect(rejectionOf({ key })).toContain('its "OPENSSH PRIVATE KEY" is not PKCS #1');
+  });
 });
 
 describe("systemCaCertificates", () => {

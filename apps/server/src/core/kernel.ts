@@ -20,6 +20,7 @@ import type { FromCore } from "./contract/core-link.js";
 import { type CoreOptions, type CorePorts, schedulingOf } from "./contract/core-options.js";
 import { InputQueue } from "./contract/input-queue.js";
 import { ApplyProgress } from "./contract/apply-progress.js";
+import { Requesters } from "./contract/requesters.js";
 import { PendingRequests } from "./contract/pending-requests.js";
 import { ApiStateReporter } from "./lead/api-state-reporter.js";
 import { HeartbeatMonitor } from "./lead/heartbeat-monitor.js";
@@ -117,6 +118,7 @@ export type Kernel = CoreParts &
     /** Lets one of two voters become a quorum by itself, through a claim in an external store. */
     witness: ClaimKeeper;
     changeMembers: ChangeMembers;
+    requesters: Requesters;
     /** The store's operations on its database file, such as the copies that are sent to peers as snapshots. */
     storeInternals: PeerCopies;
   }>;
@@ -133,6 +135,7 @@ export function openKernel(
 ): Kernel {
   const { state, raft, log, watchHub, requestIds } = coreParts;
   const { member } = state;
+  const requesters = new Requesters();
 
   const flows = new Flows(state);
   const emit = (message: FromCore): void => {
@@ -267,8 +270,9 @@ export function openKernel(
     memberConditions,
     availability,
     witness,
+    requesters,
     changeMembers: new ChangeMembers(
-      { state, proposals, requests, otherMembers, voters: () => witness.voters },
+      { state, proposals, requests, requesters, otherMembers, voters: () => witness.voters },
       options.bootstrap,
       ports,
     ),

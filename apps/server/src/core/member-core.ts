@@ -316,6 +316,7 @@ export class MemberCore implements CoreLink {
       parts.snapshotSender,
       parts.snapshotReceiver,
       parts.promoteLearner,
+      parts.logins,
       parts.proposals,
       parts.publishMember,
       parts.leaveCluster,

@@ -135,6 +135,7 @@ export function openReplicationParts(
       responses,
       scheduler: kernel.scheduler,
       flows: kernel.flows,
+      requesters: kernel.requesters,
       leaseKeys: requestParts.leaseKeys,
       writes: requestParts.writes,
       proposals,

@@ -64,14 +64,14 @@ export function openRequestParts(
     stages,
   } = kernel;
   const { readIndexQueue, leadership, proposals, forwarded, peerRequests, leaseExpiry } = kernel;
-  const { scheduler, flows, queueWaits, changeMembers } = kernel;
+  const { scheduler, flows, queueWaits, changeMembers, requesters } = kernel;
   const { member } = state;
 
   const memory = new ResponseMemory(options, ports);
   const pacer = new ResponsePacer({ memory, scheduler, mvcc: state.mvcc }, ports);
   const responses = { requests, memory, pacer };
   const access = new Access(state, (path) => features.routeOf(path).permission);
-  const admission = new Admission({ access, readIndexQueue, features, progress, requests, core }, options);
+  const admission = new Admission({ access, readIndexQueue, features, progress, requests, requesters, core }, options);
   const writes = new WriteQueue(
     { scheduler, waits: queueWaits, requests, mvcc: state.mvcc, log, progress, proposals, propose: core.propose },
     options,
@@ -94,6 +94,7 @@ export function openRequestParts(
       leadership,
       peerRequests,
       changeMembers,
+      requesters,
       forwarded,
       barrier: proposals.barrier,
     },

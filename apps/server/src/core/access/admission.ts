@@ -1,9 +1,11 @@
 import type { LogIndex } from "@quorate/common";
+import { EntryField, fieldOf, isAuthField } from "@quorate/state-machine";
 import type { Caller, ToCore, CoreLink } from "../contract/core-link.js";
 import { type RaftOptions, type Limits, electionTimeoutMs } from "../contract/core-options.js";
 import type { FeatureSet } from "../contract/feature-set.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { PendingRequests } from "../contract/pending-requests.js";
+import type { Requesters } from "../contract/requesters.js";
 import type { Access } from "./access.js";
 
 type WatchMessage = Extract<ToCore, { kind: `watch-${string}` }>;
@@ -14,6 +16,7 @@ type AdmissionDependencies = Readonly<{
   progress: ApplyProgress;
   readIndexQueue: Readonly<{ hasCaughtUp: boolean; caughtUp(timeoutMs: number): Promise<boolean> }>;
   requests: PendingRequests;
+  requesters: Requesters;
   /** Receives a message again after its wait, as if it had just arrived. */
   core: CoreLink;
 }>;
@@ -61,9 +64,25 @@ export class Admission {
       case "lease-time-to-live": {
         const check = this.#dependencies.access.createRecheck(admitted);
         if (check !== undefined) this.#dependencies.requests.keepPermissionCheck(admitted.serial, check);
+        if (this.#isAdministrative(admitted)) this.#recordRequester(admitted);
       }
     }
     return admitted;
+  }
+
+  /** Whether the request may change users, roles, members or alarms. */
+  #isAdministrative(message: ToCore): boolean {
+    if (message.kind === "rpc") return this.#dependencies.features.routeOf(message.path).permission === "admin";
+    if (message.kind !== "propose") return message.kind === "member-change";
+    const field = fieldOf(message.entry);
+    return isAuthField(field) || field === EntryField.alarm;
+  }
+
+  #recordRequester({ serial, caller }: Readonly<{ serial: number; caller: Caller }>): void {
+    const { access, requesters } = this.#dependencies;
+    const identified = access.isEnabled ? access.identify(caller) : undefined;
+    const user = identified !== undefined && "identity" in identified ? identified.identity?.user : undefined;
+    requesters.record(serial, user, caller.connection);
   }
 
   #check(message: ToCore): ToCore | undefined {

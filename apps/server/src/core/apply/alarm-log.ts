@@ -1,4 +1,4 @@
-import type { Logger } from "@quorate/common";
+import type { LogFields, Logger } from "@quorate/common";
 import { type AlarmMember, AlarmType } from "@quorate/proto";
 import type { AlarmTable } from "@quorate/state-machine";
 
@@ -13,18 +13,23 @@ export class AlarmLog {
   }
 
   /** An alarm request has been applied. */
-  applied(alarms: AlarmTable): void {
+  applied(alarms: AlarmTable, requester: LogFields): void {
     const before = this.#active;
     this.#active = alarms.list(AlarmType.NONE);
-    this.#logMissing("alarm raised", this.#active, before);
-    this.#logMissing("alarm disarmed", before, this.#active);
+    this.#logMissing("alarm raised", this.#active, before, requester);
+    this.#logMissing("alarm disarmed", before, this.#active, requester);
   }
 
-  #logMissing(message: string, alarms: readonly AlarmMember[], others: readonly AlarmMember[]): void {
+  #logMissing(
+    message: string,
+    alarms: readonly AlarmMember[],
+    others: readonly AlarmMember[],
+    requester: LogFields,
+  ): void {
     for (const { alarm, memberID } of alarms) {
       if (others.some((other) => other.alarm === alarm && other.memberID === memberID)) continue;
       const name = Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0] ?? String(alarm);
-      this.#logger.warn(message, { alarm: name, from: memberID.toString(16) });
+      this.#logger.warn(message, { alarm: name, from: memberID.toString(16), ...requester });
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { Wait, WaitingSteps } from "@quorate/common";
+import type { LogFields, Wait, WaitingSteps } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
 import { MvccError } from "@quorate/mvcc";
 import { isCorruptionError } from "@quorate/mvcc/internal";
@@ -24,6 +24,7 @@ import type { CoreOptions, CorePorts } from "../contract/core-options.js";
 import type { ChangeRecorder, LogGuard } from "../contract/feature.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { PendingRequests } from "../contract/pending-requests.js";
+import type { Requesters } from "../contract/requesters.js";
 import type { Availability } from "../availability/availability.js";
 import type { LeaseKeyLists } from "../lease/lease-key-lists.js";
 import type { ChangeMembers } from "../members/change-members.js";
@@ -76,6 +77,7 @@ type ApplierDependencies = Readonly<{
   ids: RequestIds;
   progress: ApplyProgress;
   requests: PendingRequests;
+  requesters: Requesters;
   /** What is needed to send a large response in chunks. */
   responses: ResponseDependencies;
   scheduler: Scheduler;
@@ -341,9 +343,9 @@ export class Applier {
     span?.end({ committed });
     if (isAuthField(view.field)) {
       watches.permissionsChanged();
-      logAuthChange(this.#ports.logger, entry.data, view);
+      logAuthChange(this.#ports.logger, entry.data, view, this.#requesterOf(applying));
     } else if (view.field === EntryField.alarm) {
-      this.#alarmLog.applied(state.alarms);
+      this.#alarmLog.applied(state.alarms, this.#requesterOf(applying));
       spaceAlarm.applied();
     }
     if (!isAwaited) return;
@@ -359,6 +361,10 @@ export class Applier {
       const account = this.#finishedWrite ?? { flow: this.#dependencies.flows.internal, request: undefined };
       respond(responses, { serial: view.serial, account, body: response, isApplied: true });
     }
+  }
+
+  #requesterOf({ view, context }: ApplyingRequest): LogFields {
+    return this.#dependencies.requesters.fieldsOf(context.isAwaited ? view.serial : undefined, context.identity?.user);
   }
 
   #warnSlow(view: EntryView, tookMs: number, traceId: string | undefined): void {

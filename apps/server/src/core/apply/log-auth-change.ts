@@ -75,9 +75,14 @@ const logFormats: Readonly<Record<number, AuthChangeLogFormat>> = {
 };
 
 /** Logs an applied change of users, roles or permissions, with etcd's messages. Read-only requests are ignored. */
-export function logAuthChange(logger: Logger, data: Uint8Array, { field, start, end }: EntryView): void {
+export function logAuthChange(
+  logger: Logger,
+  data: Uint8Array,
+  { field, start, end }: EntryView,
+  requester: LogFields,
+): void {
   const format = logFormats[field];
-  if (format !== undefined) logger.info(format.message, format.fields?.(data, start, end));
+  if (format !== undefined) logger.info(format.message, { ...format.fields?.(data, start, end), ...requester });
 }
 
 function rangeFields(range: Readonly<{ key: Uint8Array; rangeEnd: Uint8Array }> | undefined): LogFields {

@@ -17,6 +17,7 @@ import type { ReconfigOptions } from "../contract/core-options.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { Voters } from "../contract/quorum.js";
 import type { RequestOwner, PendingRequests } from "../contract/pending-requests.js";
+import type { Requesters } from "../contract/requesters.js";
 import type { OtherMembers } from "../peers/other-members.js";
 import { PeerRequestKind } from "../peers/peer-requests.js";
 import type { Proposals } from "../propose/proposals.js";
@@ -36,6 +37,7 @@ export class ChangeMembers implements RequestOwner {
   readonly #state: MemberState;
   readonly #proposals: Proposals;
   readonly #requests: PendingRequests;
+  readonly #requesters: Requesters;
   readonly #otherMembers: OtherMembers;
   readonly #voters: () => Voters;
   readonly #options: ReconfigOptions;
@@ -48,6 +50,7 @@ export class ChangeMembers implements RequestOwner {
       state: MemberState;
       proposals: Proposals;
       requests: PendingRequests;
+      requesters: Requesters;
       otherMembers: OtherMembers;
       voters(): Voters;
     },
@@ -57,6 +60,7 @@ export class ChangeMembers implements RequestOwner {
     this.#state = dependencies.state;
     this.#proposals = dependencies.proposals;
     this.#requests = dependencies.requests;
+    this.#requesters = dependencies.requesters;
     this.#otherMembers = dependencies.otherMembers;
     this.#voters = dependencies.voters;
     this.#options = options;
@@ -133,7 +137,8 @@ export class ChangeMembers implements RequestOwner {
    * @param serial of the request, when it was made at this member.
    */
   applied(change: ConfChange, outcome: Outcome, serial: number | undefined): void {
-    if (outcome.kind === "done") for (const memberChange of decodeMemberChanges(change)) this.#log(memberChange);
+    if (outcome.kind === "done")
+      for (const memberChange of decodeMemberChanges(change)) this.#log(memberChange, serial);
     if (serial === undefined) return;
     const onOutcome = this.#waiting.get(serial);
     this.cancel(serial);
@@ -171,9 +176,13 @@ export class ChangeMembers implements RequestOwner {
     };
   }
 
-  #log(change: MemberChange): void {
+  #log(change: MemberChange, serial: number | undefined): void {
     const { logger } = this.#ports;
-    const local = { "cluster-id": formatId(this.#state.cluster), "local-member-id": formatId(this.#state.member) };
+    const local = {
+      "cluster-id": formatId(this.#state.cluster),
+      "local-member-id": formatId(this.#state.member),
+      ...this.#requesters.fieldsOf(serial),
+    };
     switch (change.kind) {
       case "add":
         return logger.info("added member", {

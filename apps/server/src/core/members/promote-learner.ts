@@ -7,6 +7,7 @@ import {
   type Timer,
   type SpanContext,
 } from "@quorate/common";
+import { formatId } from "@quorate/common/internal";
 import { MemberListResponse } from "@quorate/proto";
 import type { RaftNode } from "@quorate/raft";
 import { type ErrorDetail, type MemberState, MessageBuilder, type Outcome, publicError } from "@quorate/state-machine";
@@ -14,6 +15,7 @@ import type { CoreObserver, RaftOptions, Limits, ReconfigOptions } from "../cont
 import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { RequestOwner, PendingRequests } from "../contract/pending-requests.js";
+import type { Requesters } from "../contract/requesters.js";
 import type { Leadership } from "../lead/leadership.js";
 import { encodePeerRequest, PeerRequestKind, type PeerRequests } from "../peers/peer-requests.js";
 import type { ForwardedProposals } from "../propose/forwarded-proposals.js";
@@ -38,6 +40,7 @@ type PromoteDependencies = Readonly<{
   leadership: Leadership;
   peerRequests: PeerRequests;
   changeMembers: ChangeMembers;
+  requesters: Requesters;
   /** Fails a request that was sent to a leader which has since been replaced. */
   forwarded: ForwardedProposals;
   /** Repeats the permission check after a ReadIndex, before the request is sent to the leader. */
@@ -129,6 +132,11 @@ export class PromoteLearner implements RequestOwner {
       network.ask(leader, request, { timeoutMs: remainingMs, token }).then(
         (members) => {
           forwarded.delete(serial);
+          // The entry has the leader's request ID, so the line that its apply logs cannot name the client.
+          this.#ports.logger.info("leader has promoted member on request", {
+            "promoted-member-id": formatId(learner),
+            ...this.#dependencies.requesters.fieldsOf(serial),
+          });
           const header = state.headers.field(0, raft.term);
           requests.respond(serial, [new MessageBuilder().raw(header).raw(members).take()]);
         },

@@ -1,7 +1,14 @@
 import { AuthError, type AuthRevision, makeNonce } from "@quorate/auth";
-import type { Clock, Random, SpanContext, Timer } from "@quorate/common";
+import type { Clock, Logger, Random, SpanContext, Timer } from "@quorate/common";
 import { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } from "@quorate/proto";
-import { encodeEntry, EntryField, type ErrorDetail, type MemberState, addIdentity } from "@quorate/state-machine";
+import {
+  encodeEntry,
+  EntryField,
+  type ErrorDetail,
+  type MemberState,
+  addIdentity,
+  publicError,
+} from "@quorate/state-machine";
 import {
   anonymousCaller,
   type Caller,
@@ -17,6 +24,7 @@ import type { Scheduler } from "../schedule/scheduler.js";
 import type { ReadSpans } from "../tracing/read-spans.js";
 import { ifSampled } from "../tracing/sampled.js";
 import type { RequestIds } from "../wire/request-ids.js";
+import { FailedLoginLog } from "./failed-login-log.js";
 import type { Proposals } from "./proposals.js";
 import type { WriteQueue } from "./write-queue.js";
 
@@ -64,6 +72,7 @@ export class Logins implements RequestOwner {
   readonly #random: Random;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #failures: FailedLoginLog;
   /** By the serial of their request. */
   readonly #pending = new Map<number, Login>();
   #lastComparisonEndMs = 0;
@@ -71,13 +80,18 @@ export class Logins implements RequestOwner {
   constructor(
     dependencies: LoginDependencies,
     options: { limits: Limits },
-    ports: { passwords: PasswordHasher; random: Random; clock: Clock },
+    ports: { passwords: PasswordHasher; random: Random; clock: Clock; logger: Logger },
   ) {
     this.#dependencies = dependencies;
     this.#timeoutMs = options.limits.requestTimeoutMs;
     this.#clock = ports.clock;
     this.#passwords = ports.passwords;
     this.#random = ports.random;
+    this.#failures = new FailedLoginLog(ports);
+  }
+
+  stop(): void {
+    this.#failures.stop();
   }
 
   /**
@@ -175,7 +189,7 @@ export class Logins implements RequestOwner {
     try {
       hash = auth.passwordHashOf(login.user);
     } catch (error) {
-      return this.#reject(login, errorDetailOf(error));
+      return this.#rejectCredentials(login, errorDetailOf(error));
     }
     const { revision } = auth;
     if (login.matchedHash === hash) return this.#propose(login, revision);
@@ -190,8 +204,8 @@ export class Logins implements RequestOwner {
         const nowMs = this.#clock.monotonicMs();
         scheduler.onWork?.({ flow, request: login }, nowMs - Math.max(startedMs, this.#lastComparisonEndMs));
         this.#lastComparisonEndMs = nowMs;
+        if (!isMatch) return this.#rejectCredentials(login, { code: "auth/login-failed" });
         if (this.#pending.get(login.serial) !== login) return;
-        if (!isMatch) return this.#reject(login, { code: "auth/login-failed" });
         login.matchedHash = hash;
         this.#propose(login, revision);
       },
@@ -214,6 +228,13 @@ export class Logins implements RequestOwner {
       proposals.propose(serial, signed, trace);
       return true;
     });
+  }
+
+  #rejectCredentials(login: Login, errorDetail: ErrorDetail): void {
+    // Clients with credentials also try to log in while authentication is disabled, and then go on without a token.
+    if (this.#dependencies.state.auth.isEnabled)
+      this.#failures.add(login.user, login.caller, publicError(errorDetail).message);
+    this.#reject(login, errorDetail);
   }
 
   #reject({ serial }: Login, errorDetail: ErrorDetail): void {

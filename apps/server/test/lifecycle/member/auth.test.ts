@@ -396,7 +396,9 @@ it("the log says of each change who may do what from then on", async () => {
   await harness.must("Auth/RoleDelete", { role: "abc" }, root);
   await harness.must("Auth/UserDelete", { name: "eve" }, root);
   await harness.must("Auth/AuthDisable", {}, root);
-  expect(lines).toEqual([
+  const requester = '"requested-by":"root","remote-addr":"127.0.0.1:40000"}';
+  expect(lines.filter((line) => !line.endsWith(requester))).toEqual([]);
+  expect(lines.map((line) => line.replace(requester, "}").replace(",}", "}"))).toEqual([
     'added a user {"user-name":"eve"}',
     'created a role {"role-name":"abc"}',
     'granted/updated a permission to a role {"role-name":"abc","permission-name":"WRITE","key":"a","range-end":"c"}',
@@ -406,7 +408,7 @@ it("the log says of each change who may do what from then on", async () => {
     'revoked a permission on range {"role-name":"abc","key":"a","range-end":"c"}',
     'deleted a role {"role-name":"abc"}',
     'deleted a user {"user-name":"eve"}',
-    "disabled authentication undefined",
+    "disabled authentication {}",
   ]);
 });
 

@@ -27,6 +27,7 @@ import { createPeerHandler, type EtcdPages } from "../../api/http/peer-pages.js"
 import type { Wait } from "../../api/http/profiles.js";
 import { CertificateInventory, certificateFilesOf } from "../../api/listen/certificate-inventory.js";
 import { type ConnectionLimits, connectionLimits } from "../../api/listen/connection-limits.js";
+import { rejectClientsAtPeerPort } from "../../api/grpc/misdirected-clients.js";
 import { checkCertificates } from "../../api/listen/check-certificates.js";
 import { listenerOptions, type OpenListener, openListeners } from "../../api/listen/open-listeners.js";
 import type { Member } from "../member/member.js";
@@ -79,6 +80,7 @@ export class MemberListeners {
     this.#ports = ports;
     this.#peerPortSources = peerPortSources;
     const { config, logger, metrics, tracing, crash: fatal } = context;
+    rejectClientsAtPeerPort(this.peerServices, { clock: ports.clock, logger });
     const counts = {
       clients: config.clientListeners.length,
       peers: config.peerListeners.length,

@@ -93,6 +93,7 @@ export const floors = {
     "replay.ts",
     "embed",
     "lifecycle/compose.ts",
+    "lifecycle/validate",
     "etcd-peers",
     "proxy",
     "proxy/pages",

@@ -45,6 +45,10 @@ export async function run(loader: Loader): Promise<void> {
     restoreSignals();
     return;
   }
+  if (processContext.argv[0] === "validate") {
+    const { runValidate } = await import("./lifecycle/validate/run-validate.js");
+    return processContext.exit(await runValidate({ ...processContext, environment: process.env }));
+  }
   await runDaemon(processContext, async (context) => {
     disableTransparentHugePages();
     const threads = startMemberThreads(context.config, loader.prestarted);

@@ -1,20 +1,42 @@
 import { resolve } from "node:path";
-import { parseServerAddress, proxyFor } from "@quorate/common";
-import { authorityOf, joinHostPort } from "@quorate/common/internal";
+import { parseServerAddress, proxyFor, type SocketPlace } from "@quorate/common";
+import { authorityOf, joinHostPort, withCode } from "@quorate/common/internal";
+import { hideUrlPasswords } from "./url-passwords.js";
 
-const defaultPort = 4317;
+const otlpGrpcPort = 4317;
+const httpsPort = 443;
+
+/** Where a collector that speaks gRPC listens. */
+export type Collector = Readonly<{ place: SocketPlace; isTls: boolean }>;
 
 /**
- * Converts a collector's address, in any form that Go's gRPC accepts, to a URL for the OTLP exporters.
+ * Parses a collector's address, in any form that Go's gRPC accepts. The default port is 443 with TLS, and else 4317.
+ * @param defaults for an address without a scheme.
+ * @throws an error that names the address and what is wrong with it.
+ */
+export function parseCollector(address: string, defaults: { isTls: boolean }): Collector {
+  // gRPC ignores the path, which people copy from the address of a collector's HTTP port.
+  const text = address.trim().replace(/^([^/]+:\d+)\/.*$/s, "$1");
+  const parse = (defaultPort: number) => {
+    const parsed = parseServerAddress(text, defaultPort);
+    if (typeof parsed !== "string") return parsed;
+    throw withCode(
+      "argument/invalid",
+      new TypeError(`invalid collector address ${hideUrlPasswords(JSON.stringify(address))}: ${parsed}`),
+    );
+  };
+  const isTls = parse(otlpGrpcPort).isTls ?? defaults.isTls;
+  return { place: parse(isTls ? httpsPort : otlpGrpcPort).place, isTls };
+}
+
+/**
+ * The URL for the OTLP exporters. Its scheme does not decide about TLS, because they are given credentials.
  *
  * It also sets proxy variables in `environment`. The exporters' gRPC library sends even `localhost` to `http_proxy`,
  * ignores `HTTPS_PROXY`, and cannot be given options. So the proxy that Go would choose is passed in `grpc_proxy` and
  * `no_grpc_proxy`, which the library reads first.
  */
-export function prepareCollectorUrl(address: string, environment: Record<string, string | undefined>): string {
-  const parsed = parseServerAddress(address.trim(), defaultPort);
-  if (typeof parsed === "string") return `http://${address}`; // The exporter may still make sense of it.
-  const { place: target, isTls } = parsed;
+export function prepareCollectorUrl(target: SocketPlace, environment: Record<string, string | undefined>): string {
   if ("path" in target) return `unix://${resolve(target.path)}`;
   const proxy = proxyFor(target, "https", environment);
   // The library bypasses the proxy for hosts that end with an entry of this list. ".invalid" matches no host, but keeps
@@ -25,5 +47,6 @@ export function prepareCollectorUrl(address: string, environment: Record<string,
     const user = proxy.credentials?.split(":").map(encodeURIComponent).join(":").concat("@") ?? "";
     environment.grpc_proxy = `http://${user}${joinHostPort(proxy.host, proxy.port)}`;
   }
-  return `${isTls === true ? "https" : "http"}://${authorityOf(target)}`;
+  // The exporters drop a port that is the scheme's default, and gRPC then dials 443.
+  return `${target.port === 80 ? "https" : "http"}://${authorityOf(target)}`;
 }

@@ -1,5 +1,6 @@
 // Exports for the other packages of this repository. They can change in any release.
 export { CounterCell, GaugeCell } from "./cells.js";
+export { parseCollector } from "./collector-url.js";
 // The increments of counters and histograms that one thread posts to another.
 export type { MetricIncrements } from "./counts.js";
 export { Family, type FamilySpec } from "./family.js";

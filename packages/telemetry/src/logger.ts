@@ -28,6 +28,7 @@ export interface AppLogger extends Logger {
   panic(message: string, fields?: LogFields): void;
   /**
    * Logs at a level that is chosen at run time. If `fields` is a function, it is called only if the line is written.
+   * The line has no `stacktrace`, because its cause is not at the place that writes it.
    */
   write(level: LogLevel, message: string, fields?: LogFields | (() => LogFields)): void;
   /** Writes a line that a logger of another thread has made with the same options. */
@@ -84,11 +85,12 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
     loggingFunction: (...values: never[]) => void,
     message: string,
     fields: LogFields | (() => LogFields) | undefined,
+    withStack = logLevels.indexOf(level) >= logLevels.indexOf("error"),
   ): void => {
     const rank = logLevels.indexOf(level);
     if (rank < threshold) return;
     if (rank < logLevels.indexOf("panic") && !sampler.admits(level, message, clock.wallMs())) return;
-    const caller = callerOf(loggingFunction, { withStack: rank >= logLevels.indexOf("error") });
+    const caller = callerOf(loggingFunction, { withStack });
     metadata = { level, caller: caller.location };
     lines[level as "info"]({
       ...(name === undefined ? {} : { logger: name }),
@@ -108,7 +110,7 @@ export function createLogger(options: LoggerOptions, ports: LogOutputPorts = {})
       error: (message, fields) => log("error", name, logger.error, message, fields),
       panic: (message, fields) => log("panic", name, logger.panic, message, fields),
       fatal: (message, fields) => log("fatal", name, logger.fatal, message, fields),
-      write: (level, message, fields) => log(level, name, logger.write, message, fields),
+      write: (level, message, fields) => log(level, name, logger.write, message, fields, false),
       relay: (line, lineMetadata) => output.write(line, lineMetadata),
       named: (child) => named(name === undefined ? child : `${name}.${child}`),
       close: () => {

@@ -2,7 +2,7 @@ import type { Metrics } from "./metrics.js";
 
 /** The settings of the periodic OTLP export of metrics. */
 export type MetricsExportOptions = Readonly<{
-  /** `host:port` of an OTLP collector that speaks gRPC in the clear. */
+  /** `host:port` or URL of an OTLP collector that speaks gRPC. */
   address: string;
   /** If empty: `OTEL_SERVICE_NAME`, or else `etcd`. */
   serviceName: string;

@@ -1,4 +1,3 @@
-import process from "node:process";
 import type { Attributes, HrTime } from "@opentelemetry/api";
 import { OTLPMetricExporter } from "@opentelemetry/exporter-metrics-otlp-grpc";
 import {
@@ -10,8 +9,11 @@ import {
   type MetricData,
   PeriodicExportingMetricReader,
 } from "@opentelemetry/sdk-metrics";
+import type { Logger } from "@quorate/common";
 import type { MetricObjectWithValues, MetricValue } from "prom-client";
-import { prepareCollectorUrl } from "./collector-url.js";
+import { grpcConnection } from "./collector-grpc.js";
+import { parseCollector } from "./collector-url.js";
+import { exportFailureLog } from "./export-failures.js";
 import type { MetricsExport, MetricsExportOptions } from "./metrics-export-types.js";
 import { serviceResource } from "./service-resource.js";
 
@@ -22,7 +24,7 @@ type Value = MetricValue<string> & { readonly metricName?: string };
 type Times = Readonly<{ startTime: HrTime; endTime: HrTime }>;
 
 /** The part of the export that needs the exporter; `startMetricsExport` loads it. */
-export function exportMetrics(options: MetricsExportOptions): MetricsExport {
+export function exportMetrics(options: MetricsExportOptions, logger: Logger): MetricsExport {
   const { address, intervalMs, metrics, wallMs } = options;
   const startTime = timeOf(wallMs());
   const resource = serviceResource(options);
@@ -34,11 +36,22 @@ export function exportMetrics(options: MetricsExportOptions): MetricsExport {
       errors: [],
     };
   };
+  const exporter = new OTLPMetricExporter({
+    ...grpcConnection("METRICS", parseCollector(address, { isTls: false })),
+    timeoutMillis: exportTimeoutMs,
+  });
+  const logFailure = exportFailureLog("failed to export metrics", address, logger);
   const reader = new PeriodicExportingMetricReader({
-    exporter: new OTLPMetricExporter({
-      url: prepareCollectorUrl(address, process.env),
-      timeoutMillis: exportTimeoutMs,
-    }),
+    exporter: {
+      export: (batch, done) => {
+        exporter.export(batch, (result) => {
+          logFailure(result);
+          done(result);
+        });
+      },
+      forceFlush: () => exporter.forceFlush(),
+      shutdown: () => exporter.shutdown(),
+    },
     exportIntervalMillis: intervalMs,
     exportTimeoutMillis: Math.min(exportTimeoutMs, intervalMs),
     metricProducers: [{ collect }],

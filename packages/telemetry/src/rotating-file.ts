@@ -1,4 +1,4 @@
-import { createReadStream, createWriteStream, existsSync, fstatSync, renameSync } from "node:fs";
+import { createReadStream, createWriteStream, existsSync, fstatSync, mkdirSync, renameSync } from "node:fs";
 import { readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -46,6 +46,8 @@ export class RotatingFile {
     this.#path = path;
     this.#rotation = rotation;
     this.#clock = clock;
+    // etcd creates the directory of a log that it rotates, but of no other.
+    mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
     const descriptor = openLogFile(path);
     this.#bytes = fstatSync(descriptor).size;
     this.#writer = new BestEffortWriter(descriptor, { ownsDescriptor: true, isDeferred });

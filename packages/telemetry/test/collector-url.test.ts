@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { prepareCollectorUrl } from "../src/collector-url.js";
+import { parseCollector, prepareCollectorUrl } from "../src/collector-url.js";
+
+const placeOf = (address: string) => parseCollector(address, { isTls: false }).place;
 
 describe("prepareCollectorUrl", () => {
   it.each([
@@ -9,15 +11,18 @@ describe("prepareCollectorUrl", () => {
     ["[::1]:1", "http://[::1]:1"],
     ["dns:///collector:1", "http://collector:1"],
     ["http://collector", "http://collector:4317"],
+    ["https://collector", "http://collector:443"],
+    ["http://collector:80", "https://collector:80"],
+    ["collector:1/v1/traces", "http://collector:1"],
     ["unix:/run/otel.sock", "unix:///run/otel.sock"],
   ])("turns %s into %s", (address, url) => {
-    expect(prepareCollectorUrl(address, {})).toBe(url);
+    expect(prepareCollectorUrl(placeOf(address), {})).toBe(url);
   });
 
   it("exempts a collector that Go reaches directly, and hands over the proxy of another", () => {
     const environment = { HTTPS_PROXY: "ann:p%40ss@proxy:3128" };
-    prepareCollectorUrl("localhost:4317", environment);
-    prepareCollectorUrl("collector.test:4317", environment);
+    prepareCollectorUrl(placeOf("localhost:4317"), environment);
+    prepareCollectorUrl(placeOf("collector.test:4317"), environment);
     expect(environment).toMatchObject({
       grpc_proxy: "http://ann:p%40ss@proxy:3128",
       no_grpc_proxy: ".invalid,localhost",

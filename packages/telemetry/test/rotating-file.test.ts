@@ -24,6 +24,12 @@ function open(changes: Partial<LogRotation> = {}) {
 }
 
 describe("RotatingFile", () => {
+  it("creates its directory, as in etcd", () => {
+    const { directory, clock, read } = open();
+    new RotatingFile(join(directory, "a/b/etcd.log"), keepAll, { clock }).close();
+    expect(read("a/b/etcd.log")).toBe("");
+  });
+
   it("sets a full file aside under etcd's name, and breaks no line", () => {
     const { directory, read, open: openFile } = open();
     const file = openFile();

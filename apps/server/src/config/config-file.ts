@@ -1,8 +1,8 @@
 import { readSavedText } from "@quorate/common";
-import { type Document, parseDocument, visit, type YAMLParseError } from "yaml";
 import type { GivenSettings } from "./parse-flags.js";
 import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
 import { readPlainValue } from "./plain-value.js";
+import { readYaml } from "./read-yaml.js";
 
 /** Reads a whole file. @throws the system's error, with its `code`. */
 export type ReadFile = (path: string) => Uint8Array;
@@ -41,38 +41,12 @@ export function parseConfigFile(path: string, readFile: ReadFile): ParsedFile {
     return { kind: "invalid", error: fileError(path, error) };
   }
   const saved = readSavedText(bytes);
-  if (saved.kind === "unreadable") {
-    return { kind: "invalid", error: `error converting YAML to JSON: yaml: ${saved.reason}` };
-  }
-  // A line may end with a carriage return alone, and a comment in the first one would swallow all others.
-  const document = parseDocument(saved.text.replaceAll(/\r\n?/g, "\n"), {
-    version: "1.1",
-    uniqueKeys: false,
-    logLevel: "silent",
-  });
-  const [syntaxError] = document.errors;
-  if (syntaxError !== undefined)
-    return { kind: "invalid", error: `error converting YAML to JSON: yaml: ${yamlReason(syntaxError)}` };
-  let root: unknown;
-  try {
-    root = document.toJS() ?? {};
-  } catch (error) {
-    // Aliases are resolved only now: one may lack its anchor.
-    return { kind: "invalid", error: `error converting YAML to JSON: yaml: ${(error as Error).message}` };
-  }
-  if (typeOf(root) !== "object") return wrongType(typeOf(root), "Go value of type embed.configYAML");
-  return readSettings(root as Readonly<Record<string, unknown>>, withSourceText(document));
-}
-
-/** The document with each number, date and boolean as its original text. */
-function withSourceText(document: Document): unknown {
-  const copy = document.clone();
-  visit(copy, {
-    Scalar: (location, scalar) => {
-      if (location !== "key" && scalar.value !== null && typeof scalar.value !== "string") scalar.value = scalar.source;
-    },
-  });
-  return copy.toJS();
+  const document = saved.kind === "unreadable" ? saved.reason : readYaml(saved.text);
+  if (typeof document === "string")
+    return { kind: "invalid", error: `error converting YAML to JSON: yaml: ${document}` };
+  const { typed, written } = document;
+  if (typeOf(typed) !== "object") return wrongType(typeOf(typed), "Go value of type embed.configYAML");
+  return readSettings(typed as Readonly<Record<string, unknown>>, written);
 }
 
 /** @param writtenRoot the same document with each scalar as its original text, for values of an unexpected type. */
@@ -196,21 +170,6 @@ function typeOf(json: unknown): string {
   if (Array.isArray(json)) return "array";
   if (typeof json === "boolean") return "bool";
   return typeof json;
-}
-
-/**
- * Translates the most common YAML errors to the messages of etcd's parser. Its scanner counts lines from one and its
- * parser from zero, and neither names the first line. Other errors keep our parser's message.
- */
-function yamlReason(syntaxError: YAMLParseError): string {
-  const line = syntaxError.linePos?.[0].line ?? 1;
-  const at = (number: number): string => (line === 1 ? "" : `line ${number}: `);
-  if (syntaxError.code === "TAB_AS_INDENT") return `${at(line)}found character that cannot start any token`;
-  if (syntaxError.code === "BAD_INDENT" || syntaxError.code === "MISSING_CHAR") {
-    return `${at(line - 1)}did not find expected node content`;
-  }
-  const [text = ""] = syntaxError.message.split("\n");
-  return `${at(line)}${text.replace(/ at line \d+, column \d+:?$/, "").toLowerCase()}`;
 }
 
 const reasons: Readonly<Record<string, string>> = {

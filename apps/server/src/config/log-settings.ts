@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import type { LogFormat, LogLevel } from "@quorate/telemetry";
 import { logLevels, type LogRotation } from "@quorate/telemetry/internal";
 import { parseLogRotation } from "./log-rotation.js";
@@ -19,11 +20,11 @@ export const defaultLogSettings: LogSettings = { level: "info", format: "json", 
 export type ParsedLogSettings =
   | { kind: "log"; log: LogSettings }
   | { kind: "invalid"; error: string }
-  | { kind: "panic"; text: string };
+  | { kind: "panic"; text: string; advice: string };
 
 const rotationError = "--log-outputs requires a single file path when --log-rotate-config-json is defined";
 /** The values of `--log-outputs` that are not files. */
-const streams: readonly string[] = ["default", "stderr", "stdout", "systemd/journal"];
+export const logStreams: readonly string[] = ["default", "stderr", "stdout", "systemd/journal"];
 
 /** Checks the log settings, in the order of etcd. */
 export function parseLogSettings(settings: Settings): ParsedLogSettings {
@@ -38,24 +39,44 @@ export function parseLogSettings(settings: Settings): ParsedLogSettings {
   if (typeof rotation === "string") return { kind: "invalid", error: rotation };
   const level = parseLevel(settings["log-level"]);
   if (level === undefined)
-    return { kind: "panic", text: `unrecognized level: ${JSON.stringify(settings["log-level"])}` };
+    return {
+      kind: "panic",
+      text: `unrecognized level: ${JSON.stringify(settings["log-level"])}`,
+      advice: `Set --log-level to one of ${logLevels.join(", ")}.`,
+    };
   const format = settings["log-format"] || "json";
   if (format !== "json" && format !== "console") {
     return { kind: "invalid", error: `unknown log format: ${format}, supported values json, console` };
   }
-  const log = { level, format, outputs: outputs.length === 0 ? ["default"] : outputs } as const;
+  const paths = outputs.map(withoutFileScheme);
+  const wrong = outputs[paths.indexOf(undefined)];
+  if (wrong !== undefined) {
+    const reason = "a file URL must have the form file:///path, without a host, a query or a fragment";
+    return { kind: "invalid", error: `open sink ${JSON.stringify(wrong)}: ${reason}` };
+  }
+  const log = { level, format, outputs: paths.length === 0 ? ["default"] : (paths as string[]) } as const;
   return { kind: "log", log: rotation === undefined ? log : { ...log, rotation } };
 }
 
 function parseLevel(name: string): LogLevel | undefined {
   const lower = name === "" ? "info" : name.toLowerCase();
-  return logLevels.find((level) => level === lower);
+  return lower === "warning" ? "warn" : logLevels.find((level) => level === lower);
+}
+
+/** Converts a `file:` URL to its path, and leaves any other output as it is. @returns undefined for an invalid URL. */
+function withoutFileScheme(output: string): string | undefined {
+  if (!/^file:\//i.test(output)) return output;
+  try {
+    return /[?#]/.test(output) ? undefined : fileURLToPath(output);
+  } catch {
+    return undefined;
+  }
 }
 
 /** @returns an error message if the rotation settings are invalid. */
 function readRotation(settings: Settings): LogRotation | string {
   const outputs = settings["log-outputs"];
-  const files = outputs.filter((output) => !streams.includes(output));
+  const files = outputs.filter((output) => !logStreams.includes(output));
   if (files.length > 1 || (outputs.length === 1 && files.length === 0)) return rotationError;
   return parseLogRotation(settings["log-rotation-config-json"]);
 }

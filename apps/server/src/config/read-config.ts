@@ -14,7 +14,7 @@ import { nearestName } from "./nearest-name.js";
 import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
 import { type Source, translateFormer } from "./translate-former.js";
 import { defaultSettings, type SettingName, type Settings } from "./settings.js";
-import { checkStart } from "./start-checks.js";
+import { checkStart, type SettingError } from "./start-checks.js";
 import { flagsText, type Runtime, usageText, versionText } from "./usage.js";
 import { unsetAdvertiseError, validate, settingWarnings } from "./validate.js";
 import { warnWithoutEffect } from "./without-effect.js";
@@ -40,10 +40,15 @@ export type ConfigExit = Readonly<{
   stderr: string;
   log: LogSettings;
   lines: readonly LogLine[];
+  /** Names the wrong setting, where the text for stderr is etcd's and does not. */
+  advice?: string;
 }>;
 
 /** A member is to run; the lines are to be logged first. */
 export type ConfigRun = Readonly<{ kind: "run"; config: Config; lines: readonly LogLine[] }>;
+
+/** The values from which a `Config` was built, with defaults and derived ones, and the settings that were given. */
+export type EffectiveSettings = Readonly<{ settings: Settings }> & Pick<Sources, "given" | "sourceOf">;
 
 /** The settings that were given, where each came from (a flag, a variable or the file), and the lines to log. */
 type Sources = {
@@ -58,6 +63,12 @@ type Sources = {
  * `readFile`.
  */
 export function readConfig(input: ConfigInput): ConfigRun | ConfigExit {
+  const result = readSettings(input);
+  return result.kind === "exit" ? result : { kind: "run", config: result.config, lines: result.lines };
+}
+
+/** Like `readConfig`, and also says which settings the configuration comes from. */
+export function readSettings(input: ConfigInput): (ConfigRun & EffectiveSettings) | ConfigExit {
   const flags = parseFlags(input.argv);
   if (flags.kind === "help") return exitWith({ exitCode: 0, stderr: `${usageText}\n`, stdout: flagsText() });
   if (flags.kind === "usage") return exitWith({ exitCode: 2, stderr: usageOf(flags) });
@@ -125,7 +136,9 @@ function collectSources(input: ConfigInput, flags: GivenSettings): Sources | Con
       defaultLogSettings,
     );
   }
-  return { given, isFromFile: true, sourceOf: () => "file", lines };
+  const sourceOf = (name: AcceptedName): Source =>
+    name !== "migrate-from-etcd" || migrates === undefined ? "file" : flags.has(name) ? "flag" : "variable";
+  return { given, isFromFile: true, sourceOf, lines };
 }
 
 /**
@@ -158,7 +171,11 @@ function collectFromEnvironment(environment: Environment, flags: GivenSettings):
   if (variables.conflict) return exitWith({ exitCode: 1, lines: variables.logs });
   const [error, ...others] = variables.errors;
   if (error !== undefined)
-    return invalidSettings(error, [...variables.logs, ...others.map(additionalErrorLine)], defaultLogSettings);
+    return invalidSettings(
+      error,
+      [...variables.logs, ...others.map((other) => additionalErrorLine({ error: other }))],
+      defaultLogSettings,
+    );
   const sourceOf = (name: AcceptedName): Source => (variables.given.has(name) ? "variable" : "flag");
   return { given: new Map([...flags, ...variables.given]), isFromFile: false, sourceOf, lines: variables.logs };
 }
@@ -169,7 +186,7 @@ function usageOf({ message, more }: Extract<ParsedFlags, { kind: "usage" }>): st
   return `${message}\n${usageText}${rest}`;
 }
 
-function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
+function check(input: ConfigInput, sources: Sources): (ConfigRun & EffectiveSettings) | ConfigExit {
   const { isFromFile } = sources;
   // Former settings are those of etcd 3.4 to 3.6 that 3.7 has renamed or removed.
   const { given, ...former } = translateFormer(sources.given, sources.sourceOf);
@@ -180,7 +197,12 @@ function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
   if (pathProblem !== undefined) return invalidSettings(pathProblem, sources.lines, defaultLogSettings);
   const parsedLog = parseLogSettings(settings);
   if (parsedLog.kind === "panic")
-    return exitWith({ exitCode: 2, stderr: `panic: ${parsedLog.text}\n`, lines: sources.lines });
+    return exitWith({
+      exitCode: 2,
+      stderr: `panic: ${parsedLog.text}\n`,
+      lines: sources.lines,
+      advice: parsedLog.advice,
+    });
   const validationErrors = [
     ...former.errors,
     ...(parsedLog.kind === "invalid" ? [parsedLog.error] : []),
@@ -188,33 +210,36 @@ function check(input: ConfigInput, sources: Sources): ConfigRun | ConfigExit {
   ];
   // These checks come after the validation in etcd, and fail with another log line.
   const start = checkStart(settings, input.readFile);
-  const [error, ...others] = [...validationErrors, ...start.errors];
+  const [first, ...others] = [...validationErrors.map((error) => ({ error })), ...start.errors];
   const log = parsedLog.kind === "log" ? parsedLog.log : defaultLogSettings;
   const lines = [...sources.lines, ...former.lines];
   if (parsedLog.kind === "log")
     lines.push(...settingWarnings(settings, isGiven), ...warnWithoutEffect(settings, isGiven));
   if (validationErrors.length === 0) lines.push(...start.lines);
   // etcd reports only the first error. The others are logged before it, so that the last line is etcd's.
-  lines.push(...others.map((other): LogLine => additionalErrorLine(other)));
-  if (error === undefined && parsedLog.kind === "log") {
+  lines.push(...others.map(additionalErrorLine));
+  if (first === undefined && parsedLog.kind === "log") {
     const completed = withDerivedSettings(settings, input.defaultHost);
     const config = buildConfig(completed.settings, log, input.memoryBytes);
     return {
       kind: "run",
       config: { ...config, bootstrap: { ...config.bootstrap, bootstrapError: former.bootstrapErrors[0] } },
       lines: [...lines, ...completed.lines],
+      settings: completed.settings,
+      given: sources.given,
+      sourceOf: sources.sourceOf,
     };
   }
-  if (validationErrors.length > 0 || start.errors.length === 0) return invalidSettings(error ?? "", lines, log);
+  if (validationErrors.length > 0 || first === undefined) return invalidSettings(first?.error ?? "", lines, log);
   return exitWith({
     exitCode: 1,
     log,
-    lines: [...lines, { level: "fatal", message: "discovery failed", fields: { error } }],
+    lines: [...lines, { level: "fatal", message: "discovery failed", fields: first }],
   });
 }
 
-function additionalErrorLine(error: string): LogLine {
-  return { level: "warn", message: "another setting is wrong, too", fields: { error } };
+function additionalErrorLine(fields: SettingError): LogLine {
+  return { level: "warn", message: "another setting is wrong, too", fields };
 }
 
 /** Merges the given settings over the defaults, and adjusts the two defaults that depend on other settings. */

@@ -12,6 +12,9 @@ import { findKeyProblem, parseTokenConfig, type TokenProblem, unknownJwtOptions 
 /** The lines that a check logs, and the error with which it stops the start, if any. */
 type StartCheck = Readonly<{ lines: readonly LogLine[]; error: string | undefined }>;
 
+/** The fields of a log line about a wrong setting. `advice` names the setting where etcd's `error` does not. */
+export type SettingError = Readonly<{ error: string; advice?: string }>;
+
 const passed: StartCheck = { lines: [], error: undefined };
 const samplingRateMax = 1_000_000;
 const authOptionsError = "auth: invalid auth options";
@@ -25,47 +28,59 @@ type Check = (settings: Settings, readFile: ReadFile) => StartCheck;
 export function checkStart(
   settings: Settings,
   readFile: ReadFile,
-): Readonly<{ lines: readonly LogLine[]; errors: readonly string[] }> {
+): Readonly<{ lines: readonly LogLine[]; errors: readonly SettingError[] }> {
   const lines: LogLine[] = [];
-  const errors: string[] = [];
-  for (const check of checks) {
+  const errors: SettingError[] = [];
+  for (const [check, advice] of checks) {
     const found = check(settings, readFile);
     if (errors.length === 0) lines.push(...found.lines);
-    if (found.error !== undefined) errors.push(found.error);
+    if (found.error !== undefined) errors.push({ error: found.error, ...(advice && { advice }) });
   }
   return { lines, errors };
 }
 
-const checks: readonly Check[] = [
-  checkSuites,
-  warnOfPeerFiles,
-  checkClientListeners,
-  (settings) => {
-    const parsed = parseRetention(settings["auto-compaction-mode"], settings["auto-compaction-retention"]);
-    return typeof parsed === "number" ? passed : failed(parsed.reason);
-  },
-  (settings) => {
-    const rate = settings["distributed-tracing-sampling-rate"];
-    if (!settings["enable-distributed-tracing"] || (rate >= 0 && rate <= samplingRateMax)) return passed;
-    return failed(
-      rate < 0
-        ? "tracing sampling rate must be positive"
-        : `tracing sampling rate must be less than ${samplingRateMax}`,
-    );
-  },
-  warnOfLargeRequests,
-  checkPeerFiles,
-  checkClientFiles,
-  checkAuthToken,
-  checkBcryptCost,
-  (settings) => {
-    const isRefused =
-      settings["listen-metrics-urls"].some((url) => url.scheme === "https") && !hasClientFiles(settings);
-    return isRefused
-      ? failed("client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url")
-      : passed;
-  },
+const checks: readonly (readonly [check: Check, advice?: string])[] = [
+  [checkSuites, "Set --cipher-suites to names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256."],
+  [warnOfPeerFiles],
+  [checkClientListeners],
+  [
+    checkRetention,
+    "Set --auto-compaction-retention to a duration in h, m or s, such as 168h for seven days, or with --auto-compaction-mode=revision to a number of revisions.",
+  ],
+  [checkSamplingRate, `Set --distributed-tracing-sampling-rate to a number from 0 to ${samplingRateMax}.`],
+  [warnOfLargeRequests],
+  [
+    checkPeerFiles,
+    "Correct the TLS settings for peers (--peer-cert-file, --peer-key-file and the like), or their files.",
+  ],
+  [checkClientFiles, "Correct the TLS settings for clients (--cert-file, --key-file and the like), or their files."],
+  [
+    checkAuthToken,
+    "Set --auth-token to simple, or to jwt,sign-method=METHOD,priv-key=FILE with a key for that method.",
+  ],
+  [checkBcryptCost],
+  [checkMetricsListeners],
 ];
+
+function checkRetention(settings: Settings): StartCheck {
+  const parsed = parseRetention(settings["auto-compaction-mode"], settings["auto-compaction-retention"]);
+  return typeof parsed === "number" ? passed : failed(parsed.reason);
+}
+
+function checkSamplingRate(settings: Settings): StartCheck {
+  const rate = settings["distributed-tracing-sampling-rate"];
+  if (!settings["enable-distributed-tracing"] || (rate >= 0 && rate <= samplingRateMax)) return passed;
+  return failed(
+    rate < 0 ? "tracing sampling rate must be positive" : `tracing sampling rate must be less than ${samplingRateMax}`,
+  );
+}
+
+function checkMetricsListeners(settings: Settings): StartCheck {
+  const isRefused = settings["listen-metrics-urls"].some((url) => url.scheme === "https") && !hasClientFiles(settings);
+  return isRefused
+    ? failed("client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url")
+    : passed;
+}
 
 function failed(error: string, lines: readonly LogLine[] = []): StartCheck {
   return { lines, error };

@@ -100,7 +100,8 @@ function translate(
   }
 }
 
-function displayName(name: AcceptedName, source: Source, value?: string): string {
+/** The name of a setting as its source spells it. */
+export function displayName(name: AcceptedName, source: Source, value?: string): string {
   const names = { flag: `--${name}`, variable: variableOf(name), file: syntaxOf(name).fileKey ?? name };
   return value === undefined ? names[source] : `${names[source]}${source === "file" ? ": " : "="}${value}`;
 }

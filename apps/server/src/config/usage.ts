@@ -21,6 +21,9 @@ export const usageText = `Usage:
   etcd --config-file
     Path to the server configuration file. Note that if a configuration file is provided, other command line flags and environment variables will be ignored.
 
+  etcd validate [--environment-file FILE] [--all] [flags]
+    Check the settings without starting a member, and show where each comes from.
+
   etcd gateway
     Run a TCP proxy that forwards connections to available members.
 
@@ -54,7 +57,7 @@ function flagText(name: SettingName): string {
   const effectiveDefault = Object.hasOwn(effectiveDefaults, name)
     ? effectiveDefaults[name as keyof typeof effectiveDefaults]
     : setting.default;
-  return `  --${name} ${defaultText(name, effectiveDefault, setting.file.type)}\n    ${setting.help}`;
+  return `  --${name} '${derivedDefaults[name] ?? valueText(name, effectiveDefault)}'\n    ${setting.help}`;
 }
 
 /** Defaults that follow from other settings. */
@@ -64,13 +67,13 @@ const derivedDefaults: Readonly<Partial<Record<SettingName, string>>> = {
   "initial-cluster": "NAME=INITIAL-ADVERTISE-PEER-URLS",
 };
 
-function defaultText(name: SettingName, value: unknown, type: string): string {
-  if (type === "time.Duration") return `'${formatGoDuration(value as number)}'`;
+/** A setting's value in the syntax of its flag. */
+export function valueText(name: SettingName, value: unknown): string {
+  if (settingOf(name).file.type === "time.Duration") return formatGoDuration(value as number);
   if (Array.isArray(value)) {
-    return `'${value.map((one) => (typeof one === "string" ? one : (one as { text: string }).text)).join(",")}'`;
+    return value.map((one) => (typeof one === "string" ? one : (one as { text: string }).text)).join(",");
   }
-  if (value instanceof Map) return "''";
-  return `'${derivedDefaults[name] ?? String(value)}'`;
+  return value instanceof Map ? [...value].map((pair) => pair.join("=")).join(",") : String(value);
 }
 
 /** Node's version, the platform and the architecture as Node names them, and the number of processors. */

@@ -1,5 +1,6 @@
-import { formatGoDuration } from "@quorate/common/internal";
+import { formatGoDuration, messageOf } from "@quorate/common/internal";
 import { isBindable, joinUrls, type MemberUrl } from "@quorate/datadir/internal";
+import { parseCollector } from "@quorate/telemetry/internal";
 import { findBackupProblem } from "./backup-settings.js";
 import { gateStates } from "./feature-gates.js";
 import { findJoinProblem } from "./join-settings.js";
@@ -152,6 +153,14 @@ const rules: readonly Rule[] = [
     return ms >= exportMinMs
       ? undefined
       : `--metrics-export-interval must be at least 1s (set to ${formatGoDuration(ms)})`;
+  },
+  ({ "metrics-export-address": address }) => {
+    try {
+      if (address !== "") parseCollector(address, { isTls: false });
+      return undefined;
+    } catch (error) {
+      return `--metrics-export-address: ${messageOf(error)}`;
+    }
   },
   (settings) => {
     const { length } = settings["metrics-prefixes"];

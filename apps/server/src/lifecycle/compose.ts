@@ -393,6 +393,7 @@ class ServingMember implements RunningMember {
     this.#checkS3Endpoint(member);
     member.reportReadiness("ready");
     this.#listeners.threads.open("ready");
+    lifecycleLog.ready();
     for (const plan of config.clientListeners) lifecycleLog.servingClients(plan);
     this.#resolveReady();
   }

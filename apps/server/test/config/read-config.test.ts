@@ -412,7 +412,11 @@ max-snapshots: 0
       it(`refuses ${name}`, () => {
         const result = read(argv, readFile === undefined ? {} : { readFile });
         expect(result).toMatchObject({ kind: "exit", exitCode: 1 });
-        expect(result.lines.at(-1)).toEqual({ level: "fatal", message: "discovery failed", fields: { error: reason } });
+        expect(result.lines.at(-1)).toEqual({
+          level: "fatal",
+          message: "discovery failed",
+          fields: { error: reason, advice: expect.stringContaining("cert-file") },
+        });
       });
     }
 
@@ -495,5 +499,56 @@ describe("the instance ID of metrics and traces", () => {
     const { metrics, tracing } = configOf([...exporting, `--distributed-tracing-instance-id=${instanceId}`]);
     const expected = { instanceId, defaultInstanceId: "one" };
     expect([metrics.export, tracing]).toMatchObject([expected, expected]);
+  });
+});
+
+describe("YAML that etcd reads", () => {
+  const fromFile = (text: string): Config => configOf(["--config-file=f"], { readFile: () => Buffer.from(text) });
+
+  // The names are those that etcd 3.7.5 reads from these files.
+  it.each([
+    ['name: "a,\nb"', "a, b"],
+    ["name: 'a,\n\tb'", "a, b"],
+    ['name: "a,\\\nb"', "a,b"],
+    ["name: '{\n  \"m\": 10\n}'", '{ "m": 10 }'],
+    ["name: 'x'#comment", "x"],
+    ["log-outputs: [\n\tstderr,#one\nstdout\n]#two\nname: x", "x"],
+    ["socket-options: {\nreuse-port: yes\n}\nname: x", "x"],
+    ["common: &a\n  name: x\n<<: *a", "x"],
+    ["name: !unknown x", "x"],
+    ["name: x\n---\nname: y", "x"],
+  ])("%j", (text, name) => {
+    expect(fromFile(text).name).toBe(name);
+  });
+
+  it("has Go's numbers and booleans", () => {
+    const { raft } = fromFile(
+      "max-wals: 010\nsnapshot-count: 1_000\nmax-snapshots: 1e1\npre-vote: off\nelection-timeout: 0x400",
+    );
+    expect(raft).toMatchObject({
+      logFilesKept: 8,
+      snapshotCount: 1000,
+      snapshotsKept: 10,
+      isPreVoteOn: false,
+      electionMs: 1024,
+    });
+  });
+
+  it("names the line of an error without quoting it", () => {
+    const { lines } = read(["--config-file=f"], {
+      readFile: () => Buffer.from("name: a\ndiscovery-password: se: cret"),
+    });
+    expect(lines[0]?.fields?.error).toMatch(/yaml: line 2: [a-z ]+$/);
+  });
+});
+
+describe("log settings that etcd takes", () => {
+  it("has the level warning, and files as URLs", () => {
+    const { log } = configOf(["--log-level=WARNING", "--log-outputs=file:///a%20b,FILE://localhost/c,file:/d,stderr"]);
+    expect(log).toMatchObject({ level: "warn", outputs: ["/a b", "/c", "/d", "stderr"] });
+  });
+
+  it.each(["file://a.log", "file:///a?b", "file:///a#b"])("refuses the output %s", (url) => {
+    expect(errorsOf([`--log-outputs=${url}`]).join()).toContain(`open sink "${url}": a file URL must have the form`);
   });
 });

@@ -45,7 +45,13 @@ function recordedForm(lines: readonly LogLine[]): readonly RecordedLine[] {
       const line: RecordedLine = { level, msg: message };
       if (fields === undefined) return line;
       const error = fields.error === undefined ? {} : { error: String(fields.error) };
-      return { ...line, fields: Object.keys(fields).sort(), ...error };
+      return {
+        ...line,
+        fields: Object.keys(fields)
+          .filter((name) => name !== "advice")
+          .sort(),
+        ...error,
+      };
     });
 }
 

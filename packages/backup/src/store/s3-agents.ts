@@ -25,7 +25,10 @@ export function s3Agents(connectTimeoutMs: number): { httpAgent: HttpAgent; http
     const socket = await dial(socketAddress, { proxy, signal });
     const latest = reloadBundle(bundle);
     if (latest !== bundle) [bundle, secureContext] = [latest, undefined];
-    secureContext ??= createSecureContext({ ca: [...systemCaCertificates(), ...(bundle ? [bundle] : [])] });
+    secureContext ??= createSecureContext({
+      ca: [...systemCaCertificates(), ...(bundle ? [bundle] : [])],
+      allowPartialTrustChain: true,
+    });
     const servername = sniNameOf(socketAddress.host);
     return connect({
       socket,

@@ -1,6 +1,6 @@
 // The life cycle of a member's process: it reads the settings, opens the logger, starts the member, and supervises it
 // until a signal or a failure. All access to the OS goes through `ProcessContext`, so tests can simulate the process.
-import { type Clock, CodedError } from "@quorate/common";
+import { type Clock, CodedError, type Logger } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
 import type { Resolve } from "@quorate/datadir/internal";
 import {
@@ -139,17 +139,22 @@ export async function runConfigured(
   const directory = identifyDataDirectory(config.dataDir);
   if (directory.kind === "failure") return fail(processContext, logger, directory);
   writeLines(logger, directory.lines);
-  const tracing = config.tracing === undefined ? undefined : await startTracing(config.tracing, { logger });
+  const tracing = await openTracing(config, logger);
+  if (tracing !== undefined && "kind" in tracing) return fail(processContext, logger, tracing);
   const metrics = createDaemonMetrics(config, processContext.runtime.version);
-  const exportOptions = config.metrics.export;
+  const exportOptions = config.metrics.export && {
+    ...config.metrics.export,
+    metrics,
+    wallMs: () => processContext.clock.wallMs(),
+  };
+  const metricsExport = exportOptions && (await startMetricsExport(exportOptions, { logger }).catch(exportFailure));
+  if (metricsExport !== undefined && "kind" in metricsExport) return fail(processContext, logger, metricsExport);
   const context: StartContext = {
     config,
     logger,
     tracing,
     metrics,
-    metricsExport:
-      exportOptions &&
-      (await startMetricsExport({ ...exportOptions, metrics, wallMs: () => processContext.clock.wallMs() })),
+    metricsExport,
     lifecycleLog: new LifecycleLog(config, { runtime: processContext.runtime, logger }),
     processContext,
     prepare: () => prepareStart(config, { ...processContext, logger }),
@@ -178,6 +183,16 @@ export async function runConfigured(
   isServing = () => processContext.writesLogAsync === true && !isEnding();
   const isReady = await Promise.race([member.ready.then(() => true), member.ended.then(() => false)]);
   if (isReady && !isEnding()) await notifyReady(processContext.notifyInit, { logger, isEnding });
+}
+
+/** Prepares the export of spans, if it is enabled. The collector is not contacted yet. */
+export async function openTracing({ tracing }: Config, logger: Logger): Promise<Tracing | StartFailure | undefined> {
+  return tracing && startTracing(tracing, { logger }).catch(exportFailure);
+}
+
+function exportFailure(error: unknown): StartFailure {
+  const advice = "Correct the collector's address, or the OTEL_EXPORTER_OTLP_* variables.";
+  return fatal("invalid telemetry settings", { error: toError(error).message, advice });
 }
 
 /** Writes the output of a run that starts no member, such as `--help` or invalid settings, and exits. */

@@ -53,6 +53,11 @@ export class LifecycleLog {
     this.#logger.info("now serving peer/client/metrics", { "local-member-id": member, ...this.#urls() });
   }
 
+  /** The etcd module of Testcontainers waits for `"status":"SERVING"`. */
+  ready(): void {
+    this.#logger.info("grpc service status changed", { service: "", status: "SERVING" });
+  }
+
   /** Logged exactly once for each client listener, when it begins to serve. */
   servingClients(plan: ListenerPlan): void {
     const traffic = { combined: "grpc+http", grpcOnly: "grpc", httpOnly: "http" }[plan.accepts];

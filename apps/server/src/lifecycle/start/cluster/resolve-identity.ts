@@ -61,15 +61,24 @@ export type ClusterIdentity = Readonly<{
  * @see etcd 3.7.1, config.VerifyBootstrap, bootstrapNewClusterNoWAL and bootstrapExistingClusterNoWAL.
  */
 export async function resolveIdentity(config: Config, ports: IdentityPorts): Promise<ClusterIdentity | StartFailure> {
+  const cluster = readInitialCluster(config);
+  if ("kind" in cluster) return cluster;
+  return config.bootstrap.isNewCluster
+    ? bootstrapIdentity(config, cluster, ports)
+    : joinIdentity(config, cluster, ports);
+}
+
+/** Parses `--initial-cluster`, and makes the checks of it that need no network. */
+export function readInitialCluster(config: Config): InitialCluster | StartFailure {
   const cluster = parseInitialCluster(config.bootstrap.initialCluster);
   if (typeof cluster === "string") {
     return withAdvice(discoveryFailed(`error setting up initial cluster: ${cluster}`), initialClusterAdvice(config));
   }
-  const missing = findMissingLocalError(cluster, config.name);
-  if (missing !== undefined) return startFailure(missing, initialClusterAdvice(config));
-  return config.bootstrap.isNewCluster
-    ? bootstrapIdentity(config, cluster, ports)
-    : joinIdentity(config, cluster, ports);
+  // For a new cluster, etcd looks for a shared peer URL only after it has compared this member's.
+  const problem =
+    findMissingLocalError(cluster, config.name) ??
+    (config.bootstrap.isNewCluster ? undefined : findDuplicateUrlError(cluster));
+  return problem === undefined ? cluster : startFailure(problem, initialClusterAdvice(config));
 }
 
 async function bootstrapIdentity(
@@ -113,9 +122,6 @@ async function joinIdentity(
   cluster: InitialCluster,
   ports: IdentityPorts,
 ): Promise<ClusterIdentity | StartFailure> {
-  // The error if two members share a peer URL.
-  const shared = findDuplicateUrlError(cluster);
-  if (shared !== undefined) return startFailure(shared, initialClusterAdvice(config));
   const lines: LogLine[] = [];
   const remotes = await retryTimeouts(
     ports.httpGet,

@@ -34,7 +34,8 @@ const globalProcess = {
 /** The modules that the programs have taken in. */
 const bundled = [];
 
-async function bundleProgram(name, { input, start }) {
+/** @param starts maps the name of each start file to the export that it calls. */
+async function bundleProgram(name, { input, starts }) {
   const options = {
     input: { [name]: `${root}dist/${input}` },
     // The client's own transport is not used here, and grpc-js takes as long to load as all the rest together.
@@ -68,8 +69,10 @@ async function bundleProgram(name, { input, start }) {
   const path = `${directory}/${main.fileName}`;
   writeCodeCache(path, `${path}.code`, programParameters);
   const built = { node: `${process.version}-${process.arch}`, checksum: crc32(readFileSync(`${path}.code`)) };
-  const run = `loadProgram("./${main.fileName}", require, ${cache}, ${JSON.stringify(built)}).run();\n`;
-  writeFileSync(`${directory}/${start}`, `${finalText(loader.code)}${run}`);
+  const load = `loadProgram("./${main.fileName}", require, ${cache}, ${JSON.stringify(built)})`;
+  for (const [start, run] of Object.entries(starts)) {
+    writeFileSync(`${directory}/${start}`, `${finalText(loader.code)}${load}.${run}();\n`);
+  }
 }
 
 /** A few lines are not worth a file of their own, which each start would have to find and read. */
@@ -81,8 +84,11 @@ function withHelpers(code, helpers) {
   );
 }
 
-await bundleProgram("quoratectl", { input: "main.js", start: "start.cjs" });
+await bundleProgram("quoratectl", { input: "main.js", starts: { "start.cjs": "run" } });
 // What it imports on use, the S3 SDK and the state machine, gets files of its own.
-await bundleProgram("quorateutl", { input: "offline-main.js", start: "start-offline.cjs" });
+await bundleProgram("quorateutl", {
+  input: "offline-main.js",
+  starts: { "start-offline.cjs": "run", "start-history.cjs": "runHistory" },
+});
 
 writeFileSync(`${directory}/LICENSES.txt`, licencesOf(bundled));

@@ -7,9 +7,18 @@ import { runProcess } from "./process/run-process.js";
 
 /** Runs `quorateutl`. */
 export function run(): void {
-  const problem = findPlatformProblem();
   // `tuneForArchive` adapts the runtime for commands that read a backup archive.
-  if (problem === undefined) return runProcess(offlineProgram, "quorateutl", { tuneForArchive });
+  ifPlatformWorks(() => runProcess(offlineProgram, "quorateutl", { tuneForArchive }));
+}
+
+/** Runs `quoratectl log`, `diff` or `restore` with an archive or a snapshot as the source. */
+export function runHistory(): void {
+  ifPlatformWorks(async () => (await import("./offline/history/program.js")).runHistoryProgram());
+}
+
+function ifPlatformWorks(start: () => void): void {
+  const problem = findPlatformProblem();
+  if (problem === undefined) return start();
   process.stderr.write(`Error: ${problem}\n`);
   process.exitCode = ExitCode.Error;
 }

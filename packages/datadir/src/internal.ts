@@ -3,6 +3,7 @@ export { BoltFileDatabase } from "./bolt-file-database.js";
 export { membershipOf } from "./build-database.js";
 export { confStateFromJson, confStateOf, confStateToJson } from "./conf-state-json.js";
 export { checkFreeSpaceAsync } from "./conversion/free-space.js";
+export { copyKeyHistory } from "./copy-key-history.js";
 export { decodeOrigin, encodeOrigin, writeOrigin } from "./data-origin.js";
 export { checkDigest } from "./database-file.js";
 export { usageMessageOf } from "./database-usage.js";

@@ -58,9 +58,10 @@ export async function collectAssets(work: string): Promise<Record<string, string
     ),
   };
   // The start files of an installation also set up a code cache on the disk.
-  for (const name of ["start.cjs", "start-offline.cjs"]) {
+  for (const name of ["start.cjs", "start-offline.cjs", "start-history.cjs"]) {
     const key = `${commandLineBundle}/${name}`;
-    assets[key] = write(name, `require("${entryOf(key, /^loadProgram\("([^"]+)"/m)}").run();`);
+    const run = name === "start-history.cjs" ? "runHistory" : "run";
+    assets[key] = write(name, `require("${entryOf(key, /^loadProgram\("([^"]+)"/m)}").${run}();`);
   }
   // V8's code cache spares each command the parsing. V8 compiles anew where it does not fit.
   for (const [key, path] of Object.entries(assets).filter(([key]) => key.endsWith(".cjs"))) {

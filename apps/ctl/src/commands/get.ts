@@ -48,7 +48,10 @@ export const get = defineCommand({
   usage: "[options] <key> [range_end]",
   short: "Gets the key or a range of keys",
   group: "Key-value commands",
-  flags: getFlags,
+  flags: {
+    ...getFlags,
+    decode: { kind: "bool", help: "show Kubernetes objects as text (with -w simple)" },
+  },
   async run(context) {
     const { timeoutMs, flags } = context;
     const request = buildRangeRequest(context.args, flags);
@@ -60,7 +63,15 @@ export const get = defineCommand({
     const form = context.globals["write-out"];
     if (flags["count-only"] && form !== "fields") throw onlyFor("--count-only", "fields");
     if (flags["print-value-only"] && form !== "simple") throw onlyFor("print-value-only", "simple");
-    return getForms(response, { valuesOnly: flags["print-value-only"] });
+    if (!flags.decode) return getForms(response, { valuesOnly: flags["print-value-only"] });
+    if (form !== "simple") throw onlyFor("--decode", "simple");
+    const { kubernetesLines } = await import("./history/kubernetes-text.js");
+    for (const pair of response.kvs) {
+      const text = (await kubernetesLines(pair))?.join("\n");
+      const kvs = [text === undefined ? pair : { ...pair, value: Buffer.from(text) }];
+      context.print(getForms({ ...response, kvs }, { valuesOnly: flags["print-value-only"] }));
+    }
+    return undefined;
   },
 });
 

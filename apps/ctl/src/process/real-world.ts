@@ -68,7 +68,8 @@ export function realWorld(programName: string): World {
     exchangeBytes,
     runProgram,
     startJob,
-    runOffline: async (argv) => handOverToOfflineTool(programName, argv),
+    runOffline: async (argv) => handOverToOfflineTool("start-offline.cjs", [programName, ...argv]),
+    loadBackupReader: async () => handOverToOfflineTool("start-history.cjs", process.argv.slice(2)),
     onInterrupt(run, signals = ["SIGINT", "SIGTERM"]) {
       const handled = signals.filter((signal) => signal !== "SIGHUP" || !ignoresSighup());
       for (const signal of handled) process.on(signal, run);

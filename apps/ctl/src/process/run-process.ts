@@ -10,12 +10,12 @@ import { availableMemoryBesideMember } from "./available-memory.js";
  * Runs a program with the arguments of this process, and then exits the process.
  * @param program builds the command tree. It may omit commands that the arguments do not name.
  * @param defaultName the program name to use if the launcher passes none.
- * @param offlinePorts the parts of the I/O interface that only `quorateutl` provides.
+ * @param offlinePorts the parts of the I/O interface that only the bundle of `quorateutl` provides.
  */
 export function runProcess(
   program: (name: string, argv: readonly string[]) => Command,
   defaultName: string,
-  offlinePorts: Pick<World, "tuneForArchive"> = {},
+  offlinePorts: Pick<World, "tuneForArchive" | "loadBackupReader"> = {},
 ): void {
   const { programName, argv } = commandLine(defaultName);
   // The world is the interface through which commands do all their I/O.

@@ -80,6 +80,13 @@ describe("restore", () => {
     expect(run.stdout).toContain("1 restored, 1 deleted, 2 left as they are, in 3 transactions\n");
   });
 
+  it("neither overwrites nor deletes a key with --missing-only", async () => {
+    const alive = { "/etcdserverpb.Lease/LeaseTimeToLive": () => LeaseTimeToLiveResponse.encode({ ID: 77n, TTL: 5n }) };
+    const words = ["restore", "--prefix", "", "--rev=5", "--missing-only", "--include-leased"];
+    const run = await runFake(words, { answers: { ...responses, ...alive } });
+    expect([run.exitCode, run.stdout]).toEqual([0, "restored  c\n1 restored, 0 deleted, 0 left as they are\n"]);
+  });
+
   it("changes nothing with --dry-run", async () => {
     const run = await runFake(["restore", "--prefix", "", "--rev=5", "--dry-run"], { answers: responses });
     expect(writesOf(run)).toEqual([]);
@@ -165,6 +172,12 @@ describe("arguments about the past", () => {
     ["restore a", "restore command needs --rev, the revision to go back to"],
     ["diff a --from=2026-02-30", 'bad --from "2026-02-30", expecting a revision, "2h ago" or 2026-12-18T10:00'],
     ["restore a --rev=2026-12-18", "bad --rev 2026-12-18: it is in the future (without a zone, a time is local time)"],
+    ["restore a --archive=file:///a", "restore command needs --rev, the revision to go back to"],
+    ["restore a --snapshot=a --rev=", "restore command needs --rev, the revision to go back to"],
+    ["restore a --rev=5 --archive=", "--archive is empty"],
+    ["log a --archive=file:///a --snapshot=a", "only one of --archive and --snapshot can be given"],
+    ["log a --timeline=1", "--timeline needs --archive"],
+    ["diff a --from=1 --temp-dir=a", "--temp-dir needs --archive or --snapshot"],
     ["restore a --rev=5 --max-txn-ops=1", "bad --max-txn-ops 1, expecting 2 or more"],
   ];
   for (const [line, message] of refused) {

@@ -16,3 +16,4 @@ export {
 export { isJson, prettyPrintJson } from "./json-text.js";
 export { readKubernetes } from "./kubernetes.js";
 export { decompress, isCompressed } from "./kubernetes-compression.js";
+export { type Field, readFields } from "./protobuf.js";

@@ -13,9 +13,13 @@ export type KubernetesObject = Readonly<{
   annotations: readonly (readonly [ByteString, ByteString])[];
   /** The size of the object in bytes, without its envelope. */
   size: number;
+  /** The fields of the metadata and of the object itself whose meaning is not decoded here. */
+  otherMetadata: readonly Field[];
+  otherFields: readonly Field[];
 }>;
 
 const magic = "k8s\0";
+const decodedMetadata = new Set([1, 3, 5, 8, 11, 12]);
 const empty = "" as ByteString;
 
 /**
@@ -29,7 +33,8 @@ export function readKubernetes(value: ByteString): KubernetesObject | undefined 
   const type = readFields(bytesOf(unknown ?? [], 1) ?? empty);
   const raw = bytesOf(unknown ?? [], 2);
   if (unknown === undefined || type === undefined || raw === undefined) return undefined;
-  const meta = readFields(bytesOf(readFields(raw) ?? [], 1) ?? empty) ?? [];
+  const fields = readFields(raw) ?? [];
+  const meta = readFields(bytesOf(fields, 1) ?? empty) ?? [];
   const text = (number: number): ByteString => bytesOf(meta, number) ?? empty;
   const created = numberOf(readFields(text(8)) ?? [], 1);
   return {
@@ -42,6 +47,8 @@ export function readKubernetes(value: ByteString): KubernetesObject | undefined 
     labels: pairsOf(meta, 11),
     annotations: pairsOf(meta, 12),
     size: raw.length,
+    otherMetadata: meta.filter(({ number }) => !decodedMetadata.has(number)),
+    otherFields: fields.filter(({ number }) => number !== 1),
   };
 }
 

@@ -49,7 +49,12 @@ describe("the history of keys", () => {
     const restoreTo = (moment: string) => run("restore", "--prefix", "jobs/", "--dry-run", `--rev=${moment}`);
     expect(restoreTo("1d ago")).toBe(restoreTo("1"));
     expect(run("diff", "--prefix", "jobs/", "--from=0s ago")).toBe("");
-    expect(log("--prefix", "jobs/", "--limit=2")).toEqual(changes.slice(0, 2));
+    expect(log("--prefix", "jobs/", "--limit=2")).toEqual([
+      ...changes.slice(0, 2),
+      "Older changes are left out, because --limit is 2. Raise it, or pass --rev.",
+    ]);
+    expect(run("log", "--prefix", "jobs/", "--limit=3", "-w=json")).toContain('"more":true');
+    expect(log("--prefix", "jobs/", "--limit=4")).toEqual(changes);
     expect(log("--prefix", "jobs/", "--rev=3..5")).toEqual(changes.slice(1, 3));
     expect(run("diff", "jobs/1", "--from=2", "--to=5")).toBe(
       "--- jobs/1  revision 2\n+++ jobs/1  revision 5\n@@ -1,2 +1,2 @@\n sweep\n-the floor\n+the yard\\x1b[2J\n",

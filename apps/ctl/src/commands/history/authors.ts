@@ -30,8 +30,9 @@ export async function readAuthors(
   return known;
 }
 
-/** Formats the time of a revision, such as "2026-12-18T10:00:05Z". */
+/** Formats the time of a revision, such as "2026-12-18T10:00:05Z". It is empty if the time is unknown. */
 export function timeText({ timeUs }: ChangeNote): string {
+  if (timeUs === 0n) return "";
   return new Date(Number(timeUs / 1000n)).toISOString().replace(/\.\d+/, "");
 }
 

@@ -1,15 +1,10 @@
 // Reads the history of keys with etcd's standard API. Changes come from a watch that starts at a past revision, and
-// progress notifications show when it has caught up. Differences come from range reads at two revisions.
+// progress notifications show when it has caught up.
 import { ClientError, rpcs, type WatchEvent } from "@quorate/client";
-import type { KeyValue, RangeResponse } from "@quorate/proto";
 import type { Session } from "../../connection/session.js";
 import type { World } from "../../world.js";
-import { PairReader } from "./pair-reader.js";
-import { isTooLarge } from "./request-size.js";
 import type { KeySelection } from "./key-selection.js";
 
-/** The maximum number of keys in one range request. */
-const pageKeys = 1_000n;
 /** The maximum number of buffered events. Further events stay in the member's history until they are read. */
 const waitingEventsMax = 1_000;
 /**
@@ -74,89 +69,4 @@ async function reportsProgressEarly(session: Session): Promise<boolean> {
   const { version } = await session.call(rpcs.status, {});
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   return major === 3 && (minor < 4 || (minor === 4 && patch < 25) || (minor === 5 && patch < 8));
-}
-
-/** A key whose `modRevision` differs between two revisions. A side is undefined if the key did not exist there. */
-export type Difference = {
-  readonly key: Uint8Array;
-  readonly from: KeyValue | undefined;
-  readonly to: KeyValue | undefined;
-};
-
-/** The revisions that are compared. */
-export type RevisionPair = { readonly from: bigint; readonly to: bigint };
-
-/** Yields the keys that differ between two revisions, in key order, with values and leases. @throws ClientError */
-export async function* readDifferences(
-  session: Session,
-  selection: KeySelection,
-  revisionPair: RevisionPair,
-  timeoutMs: number,
-): AsyncGenerator<Difference, void> {
-  const reader = new PairReader(session, timeoutMs);
-  const page: Difference[] = [];
-  for await (const difference of readDifferentKeys(session, selection, revisionPair, timeoutMs)) {
-    if (page.push(difference) >= pageKeys) yield* withValues(reader, page.splice(0), revisionPair);
-  }
-  yield* withValues(reader, page, revisionPair);
-}
-
-async function* withValues(
-  reader: PairReader,
-  differences: readonly Difference[],
-  revisionPair: RevisionPair,
-): AsyncGenerator<Difference, void> {
-  const pairs = reader.read(
-    differences.flatMap(({ key, from, to }) => [
-      ...(from === undefined ? [] : [{ key, revision: revisionPair.from }]),
-      ...(to === undefined ? [] : [{ key, revision: revisionPair.to }]),
-    ]),
-  );
-  for (const { key, from, to } of differences) {
-    yield { key, from: from && (await pairs.next()).value, to: to && (await pairs.next()).value };
-  }
-}
-
-/** Like `readDifferences`, but without values. Some servers also omit the leases. */
-async function* readDifferentKeys(
-  session: Session,
-  selection: KeySelection,
-  revisionPair: RevisionPair,
-  timeoutMs: number,
-): AsyncGenerator<Difference, void> {
-  const before = keysAt(session, selection, { revision: revisionPair.from, timeoutMs });
-  const after = keysAt(session, selection, { revision: revisionPair.to, timeoutMs });
-  let from = (await before.next()).value;
-  let to = (await after.next()).value;
-  while (from !== undefined || to !== undefined) {
-    const order = from === undefined ? 1 : to === undefined ? -1 : Buffer.compare(from.key, to.key);
-    const key = (order <= 0 ? from : to)?.key ?? new Uint8Array();
-    const left = order <= 0 ? from : undefined;
-    const right = order >= 0 ? to : undefined;
-    if (left?.modRevision !== right?.modRevision) yield { key, from: left, to: right };
-    if (order <= 0) from = (await before.next()).value;
-    if (order >= 0) to = (await after.next()).value;
-  }
-}
-
-async function* keysAt(
-  session: Session,
-  { range }: KeySelection,
-  { revision, timeoutMs }: { readonly revision: bigint; readonly timeoutMs: number },
-): AsyncGenerator<KeyValue, undefined> {
-  const request = { ...range, revision, limit: pageKeys, keysOnly: true };
-  for (;;) {
-    let response: RangeResponse;
-    try {
-      response = await session.client.call(rpcs.range, request, { timeoutMs });
-    } catch (error) {
-      if (request.limit === 1n || !isTooLarge(error)) throw error;
-      request.limit /= 2n;
-      continue;
-    }
-    yield* response.kvs;
-    const last = response.kvs.at(-1);
-    if (!response.more || last === undefined) return undefined;
-    request.key = Buffer.concat([last.key, Buffer.of(0)]);
-  }
 }

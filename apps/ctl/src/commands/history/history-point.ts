@@ -86,6 +86,6 @@ async function fetchRevisionAt(session: Session, atMs: number, timeoutMs: number
   }
 }
 
-function timeLookupFailure(reason: string): CommandFailure {
+export function timeLookupFailure(reason: string): CommandFailure {
   return new CommandFailure(ExitCode.Error, `${reason}: give a revision`);
 }

@@ -1,7 +1,6 @@
-import type { KeyValue } from "@quorate/proto";
 import { hexId } from "../../output/key-values.js";
-import type { Difference } from "./changes.js";
 import type { ConditionalWrite } from "./conditional-writes.js";
+import { type Difference, hasSameContent } from "./differences.js";
 import { isKubernetesObject } from "./kubernetes-object.js";
 
 /**
@@ -13,13 +12,9 @@ export function writeFor(
   { key, from, to }: Difference,
   options: { readonly ignoresKubernetes: boolean },
 ): ConditionalWrite | undefined {
-  if (from !== undefined && to !== undefined && isSame(from, to)) return undefined;
+  if (from !== undefined && to !== undefined && hasSameContent(from, to)) return undefined;
   const needsOwnRevision = !options.ignoresKubernetes && [from, to].some((pair) => pair && isKubernetesObject(pair));
   return { key, modRevision: from?.modRevision ?? 0n, lease: from?.lease ?? 0n, put: to, needsOwnRevision };
-}
-
-function isSame(one: KeyValue, other: KeyValue): boolean {
-  return one.lease === other.lease && Buffer.compare(one.value, other.value) === 0;
 }
 
 /**

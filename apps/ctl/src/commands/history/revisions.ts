@@ -17,12 +17,7 @@ export async function newestRevision(
   const request = { key: selection.range.key, limit: 1n, keysOnly: true };
   const newest = (await session.call(rpcs.range, request, { timeoutMs })).header?.revision ?? 0n;
   if (revision === undefined) return newest;
-  if (revision > newest) {
-    throw new CommandFailure(
-      ExitCode.Error,
-      `revision ${revision} is a future revision: the current revision is ${newest}`,
-    );
-  }
+  if (revision > newest) throw futureFailure(revision, newest, "current");
   try {
     await session.client.call(rpcs.range, { ...request, revision }, { timeoutMs });
   } catch (error) {
@@ -30,6 +25,12 @@ export async function newestRevision(
     throw compactedFailure(revision, await oldestRevision(session, selection));
   }
   return newest;
+}
+
+/** The error for a revision after the cluster's current one, or after the last one of a backup. */
+export function futureFailure(revision: bigint, newest: bigint, kind: "current" | "last"): CommandFailure {
+  const name = kind === "current" ? "the current revision" : "the last revision of the backup";
+  return new CommandFailure(ExitCode.Error, `revision ${revision} is a future revision: ${name} is ${newest}`);
 }
 
 /** The error for a compacted revision. @param oldest the oldest available revision, if it is known. */

@@ -1,10 +1,21 @@
-import { createHash } from "node:crypto";
 import { isUtf8 } from "node:buffer";
+import type { KeyValue } from "@quorate/proto";
 import { structuredPatch } from "diff";
 import { printableText } from "../../output/printable-text.js";
+import { binarySummary, kubernetesLines } from "./kubernetes-text.js";
 
 /** Texts with more edits than this are treated as binary, because the cost of the diff is quadratic in the edits. */
 const editsMax = 5_000;
+
+/** Like `diffValues`, but Kubernetes objects are decoded, unless that would hide their only difference. */
+export async function diffPairs(from: KeyValue | undefined, to: KeyValue | undefined): Promise<readonly string[]> {
+  const decode = async (pair: KeyValue | undefined) => (pair ? (await kubernetesLines(pair))?.join("\n") : "");
+  const [left, right] = [await decode(from), await decode(to)];
+  const hunks = left === undefined || right === undefined ? undefined : diffTexts(left, right);
+  if (hunks !== undefined && hunks.length > 0) return hunks;
+  // Equal binary values would be shown as two equal hashes.
+  return from && to && Buffer.compare(from.value, to.value) === 0 ? [] : diffValues(from?.value, to?.value);
+}
 
 /**
  * Returns the lines of a unified diff of two values. Binary values are shown by size and hash.
@@ -14,9 +25,7 @@ export function diffValues(from: Uint8Array | undefined, to: Uint8Array | undefi
   const hunks = isText(from) && isText(to) ? diffTexts(textOf(from), textOf(to)) : undefined;
   if (hunks !== undefined) return hunks;
   const summary = (sign: string, value: Uint8Array | undefined) =>
-    value === undefined
-      ? []
-      : [`${sign}${value.length} bytes, sha256 ${createHash("sha256").update(value).digest("hex")}`];
+    value === undefined ? [] : [sign + binarySummary(value)];
   return [...summary("-", from), ...summary("+", to)];
 }
 

@@ -10,6 +10,11 @@ const barColumns = 20;
 const barOf = (fraction: number): string =>
   `[${"#".repeat(Math.floor(fraction * barColumns)).padEnd(barColumns, ".")}] ${String(Math.floor(fraction * 100)).padStart(3)}%`;
 
+export const replayText = (progress: ReplayProgress): string =>
+  progress.kind === "base"
+    ? `reading a base: ${formatGoBytes(progress.bytes)}`
+    : `replaying the log: revision ${progress.revision}`;
+
 /**
  * Shows the progress of a restore or verification on standard error: one changing line on a terminal, otherwise a line
  * for each step and every two seconds. A step is a phase, such as reading a base (a full copy of the database) or
@@ -30,10 +35,7 @@ export class StepProgress {
 
   /** @param fraction the completed fraction of the work, from 0 to 1. If it is given, a progress bar is shown. */
   readonly onReplayProgress = (progress: ReplayProgress, fraction?: number): void => {
-    const text =
-      progress.kind === "base"
-        ? `reading a base: ${formatGoBytes(progress.bytes)}`
-        : `replaying the log: revision ${progress.revision}`;
+    const text = replayText(progress);
     this.show(progress.kind, fraction === undefined ? text : `${barOf(fraction)} ${text}`);
   };
 

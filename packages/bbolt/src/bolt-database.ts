@@ -1,5 +1,8 @@
 import { checkBytes } from "@quorate/common";
-import { asBuffer, type BoltSource, Pages, type TreeRoot, treeRootOf } from "./pages.js";
+import { corrupt } from "./bolt-error.js";
+import type { PackedEntries } from "./packed-entries.js";
+import { asBuffer, type BoltSource, Pages } from "./pages.js";
+import type { TreeRoot } from "./tree-page.js";
 import { TreeWalk } from "./tree-walk.js";
 
 export type { BoltSource } from "./pages.js";
@@ -9,13 +12,18 @@ export type BoltEntry =
   | Readonly<{ kind: "value"; key: Uint8Array; value: Uint8Array }>
   | Readonly<{ kind: "bucket"; key: Uint8Array; bucket: BoltBucket }>;
 
-/** A collection of entries, sorted by key. Iterating holds one page in memory for each level of the tree. */
+/** A collection of entries, sorted by key. Iterating holds one read in memory for each level of the tree. */
 export interface BoltBucket {
   /**
    * All entries, or those from a key on.
    * @throws BoltError "bolt/corrupt" when it reaches a corrupt page.
    */
   entries(from?: Uint8Array): IterableIterator<BoltEntry>;
+  /**
+   * All entries of a bucket without nested buckets, a page at a time.
+   * @throws BoltError "bolt/corrupt", also at a nested bucket.
+   */
+  packedEntries(): IterableIterator<PackedEntries>;
   /**
    * The value of a key; undefined when there is none, or a bucket.
    * @throws BoltError "bolt/corrupt".
@@ -64,10 +72,29 @@ class Bucket implements BoltBucket {
 
   *entries(from?: Uint8Array): IterableIterator<BoltEntry> {
     const walk = new TreeWalk(this.#pages, this.#root);
-    for (const { page, element } of walk.elements(from === undefined ? undefined : asBuffer(from))) {
-      const { key, value, isBucket } = element;
-      if (isBucket) yield { kind: "bucket", key, bucket: new Bucket(this.#pages, treeRootOf(value, page)) };
-      else yield { kind: "value", key, value };
+    for (const { tree, next } of walk.leaves(from === undefined ? undefined : asBuffer(from))) {
+      for (let i = next; i < tree.count; i++) {
+        const key = tree.key(i);
+        if (tree.isBucket(i)) yield { kind: "bucket", key, bucket: new Bucket(this.#pages, tree.bucketRoot(i)) };
+        else yield { kind: "value", key, value: tree.value(i) };
+      }
+    }
+  }
+
+  *packedEntries(): IterableIterator<PackedEntries> {
+    for (const { tree } of new TreeWalk(this.#pages, this.#root).leaves()) {
+      // bbolt leaves no gaps between the entries of a page, but the format allows them.
+      for (let i = 0; i < tree.count; ) {
+        let at = tree.keyStart(i);
+        const offsets = [at];
+        for (; i < tree.count && tree.keyStart(i) === at; i++) {
+          if (tree.isBucket(i)) throw corrupt(tree.page, `element ${i} is a bucket among values`);
+          const valueStart = at + tree.keyBytes(i);
+          at = valueStart + tree.valueBytes(i);
+          offsets.push(valueStart, at);
+        }
+        yield { bytes: tree.bytes, offsets };
+      }
     }
   }
 

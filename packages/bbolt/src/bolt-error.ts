@@ -13,3 +13,7 @@ export type BoltFault =
 
 /** The error class of this package. Errors of the file system are not wrapped. */
 export class BoltError extends CodedError<BoltFault> {}
+
+export function corrupt(page: number, reason: string): BoltError {
+  return new BoltError({ code: "bolt/corrupt", page, reason });
+}

@@ -1,8 +1,10 @@
 import { assert, checkBytes } from "@quorate/common";
 import { BoltError } from "./bolt-error.js";
 import { keyBytesMax, valueBytesMax, writeMeta } from "./layout.js";
+import { compareKeys, type PackedEntries } from "./packed-entries.js";
 import { type BoltSink, PageOutput } from "./page-output.js";
-import { type DeferredValue, TreeBuilder } from "./tree-builder.js";
+import type { DeferredValue } from "./pending-leaf.js";
+import { TreeBuilder } from "./tree-builder.js";
 
 export type { BoltSink } from "./page-output.js";
 
@@ -24,6 +26,7 @@ type OpenBucket = Readonly<{ tree: TreeBuilder; name: Uint8Array }>;
 
 /** The transaction IDs of the two meta pages. bbolt keeps even IDs on page 0 and odd ones on page 1. */
 const transactions = [2, 1] as const;
+const unsorted = "a key does not come behind the last one";
 
 /**
  * Writes a new database in a single pass. Entries must be added in key order, so that each page is written once and
@@ -69,8 +72,39 @@ export class BoltWriter {
     assert(this.#openBuckets.length > 1, "an entry belongs to a bucket");
     const { tree } = this.#top;
     checkKey(key, tree.lastKey);
-    if (value.length > valueBytesMax) throw badEntry(`a value of ${value.length} bytes is too large`);
+    checkValueBytes(value.length);
     tree.add({ key, value, isBucket: false });
+  }
+
+  /**
+   * Like `put` for each entry, but faster, and their bytes may change after the call. With `isLayoutOnly`, only the
+   * offsets are read.
+   * @throws as `put`, and adds no entry then.
+   */
+  putPacked(entries: PackedEntries): void {
+    assert(this.#openBuckets.length > 1, "an entry belongs to a bucket");
+    const { bytes, offsets } = entries;
+    const { tree } = this.#top;
+    const hasBytes = !this.#output.isLayoutOnly;
+    assert(offsets.length % 2 === 1, "each packed entry has two offsets, and the last one an end");
+    assert(!hasBytes || (offsets.at(-1) as number) <= bytes.length, "packed entries lie within their bytes");
+    if (offsets.length === 1) return;
+    if (hasBytes) checkKey(bytes.subarray(offsets[0], offsets[1]), tree.lastKey);
+    for (let i = 0; i + 1 < offsets.length; i += 2) {
+      const start = offsets[i] as number;
+      const end = offsets[i + 1] as number;
+      assert(start >= 0 && start <= end && end <= (offsets[i + 2] as number), "the offsets of packed entries ascend");
+      checkKeyBytes(end - start);
+      checkValueBytes((offsets[i + 2] as number) - end);
+      if (
+        hasBytes &&
+        i > 0 &&
+        compareKeys(bytes, offsets[i - 2] as number, offsets[i - 1] as number, start, end) >= 0
+      ) {
+        throw badEntry(unsorted);
+      }
+    }
+    tree.addPacked(entries);
   }
 
   /** Ends the bucket that was begun last. */
@@ -106,9 +140,17 @@ export class BoltWriter {
 }
 
 function checkKey(key: Uint8Array, last: Uint8Array | undefined): void {
-  if (key.length === 0) throw badEntry("a key is empty");
-  if (key.length > keyBytesMax) throw badEntry(`a key of ${key.length} bytes is too long`);
-  if (last !== undefined && Buffer.compare(last, key) >= 0) throw badEntry("a key does not come behind the last one");
+  checkKeyBytes(key.length);
+  if (last !== undefined && Buffer.compare(last, key) >= 0) throw badEntry(unsorted);
+}
+
+function checkKeyBytes(length: number): void {
+  if (length === 0) throw badEntry("a key is empty");
+  if (length > keyBytesMax) throw badEntry(`a key of ${length} bytes is too long`);
+}
+
+function checkValueBytes(length: number): void {
+  if (length > valueBytesMax) throw badEntry(`a value of ${length} bytes is too large`);
 }
 
 function badEntry(reason: string): BoltError {

@@ -1,5 +1,7 @@
+import { corrupt } from "./bolt-error.js";
 import { PageFlag, pageHeaderBytes, readUint64 } from "./layout.js";
-import { type BoltSource, corrupt, Pages, type TreeRoot, treeRootOf } from "./pages.js";
+import { type BoltSource, Pages } from "./pages.js";
+import type { TreeRoot } from "./tree-page.js";
 import { TreeWalk } from "./tree-walk.js";
 
 /** The totals of a verified file. */
@@ -45,12 +47,14 @@ class PageCheck {
 
   #walk(root: TreeRoot): void {
     const walk = new TreeWalk(this.#pages, root, (page, pages) => this.#markUsed(page, pages));
-    for (const { page, element } of walk.elements(undefined)) {
-      if (element.isBucket) {
-        this.#buckets++;
-        this.#walk(treeRootOf(element.value, page));
-      } else {
-        this.#entries++;
+    for (const { tree } of walk.leaves()) {
+      for (let i = 0; i < tree.count; i++) {
+        if (tree.isBucket(i)) {
+          this.#buckets++;
+          this.#walk(tree.bucketRoot(i));
+        } else {
+          this.#entries++;
+        }
       }
     }
   }

@@ -10,7 +10,7 @@ const blockBytes = 1024 * 1024;
 export class PageOutput {
   readonly pageBytes: number;
   readonly #sink: BoltSink;
-  readonly #isLayoutOnly: boolean;
+  readonly isLayoutOnly: boolean;
   /** Gathers consecutive pages for one write. Its first `#blockUsed` bytes have been handed out. */
   readonly #block = Buffer.alloc(blockBytes);
   #blockUsed = 0;
@@ -20,7 +20,7 @@ export class PageOutput {
   #nextPage = 2;
 
   constructor(sink: BoltSink, pageBytes: number, options: { isLayoutOnly?: boolean | undefined } = {}) {
-    this.#isLayoutOnly = options.isLayoutOnly === true;
+    this.isLayoutOnly = options.isLayoutOnly === true;
     this.#sink = sink;
     this.pageBytes = pageBytes;
   }
@@ -40,7 +40,7 @@ export class PageOutput {
     if (this.#large !== undefined || this.#blockUsed + size > blockBytes) this.flush();
     const page = this.#nextPage;
     this.#nextPage += pages;
-    if (this.#isLayoutOnly) return { page, overflow: pages - 1, buffer: undefined };
+    if (this.isLayoutOnly) return { page, overflow: pages - 1, buffer: undefined };
     if (size > blockBytes) {
       // Written with the next flush, which comes before anything else is handed out.
       this.#large = Buffer.alloc(size);

@@ -1,5 +1,4 @@
 import {
-  bucketFlag,
   bucketHeaderBytes,
   elementBytes,
   elementsMax,
@@ -8,15 +7,14 @@ import {
   writePageHeader,
   writeUint64,
 } from "./layout.js";
+import type { PackedEntries } from "./packed-entries.js";
 import type { PageOutput } from "./page-output.js";
-
-/** A value that writes itself directly into its page, which saves a copy. `writeTo` fills exactly `length` bytes. */
-export type DeferredValue = Readonly<{ length: number; writeTo(target: Uint8Array): void }>;
+import { type DeferredValue, PendingLeaf } from "./pending-leaf.js";
 
 type Leaf = Readonly<{ key: Uint8Array; value: Uint8Array | DeferredValue; isBucket: boolean }>;
 type Branch = Readonly<{ key: Uint8Array; child: number }>;
-/** The page of a level that is being filled. */
-type PendingPage<Element> = { elements: Element[]; bytes: number };
+/** The branch page of a level that is being filled. */
+type PendingBranch = { elements: Branch[]; bytes: number };
 
 /** The minimum number of children of a branch page. */
 const branchElementsMin = 2;
@@ -30,9 +28,9 @@ const leafPagesMax = 16;
  */
 export class TreeBuilder {
   readonly #output: PageOutput;
-  readonly #leaf: PendingPage<Leaf> = { elements: [], bytes: pageHeaderBytes };
+  readonly #leaf = new PendingLeaf();
   /** The levels above the leaves, the lowest first. */
-  readonly #branches: PendingPage<Branch>[] = [];
+  readonly #branches: PendingBranch[] = [];
   #lastKey: Uint8Array | undefined;
   #hasBuckets = false;
 
@@ -46,14 +44,35 @@ export class TreeBuilder {
   }
 
   /** Appends an entry. Its bytes are copied only when its page is written. */
-  add(entry: Leaf): void {
+  add({ key, value, isBucket }: Leaf): void {
     const leaf = this.#leaf;
-    const size = elementBytes + entry.key.length + entry.value.length;
-    if (leaf.elements.length > 0 && this.#endsLeaf(size)) this.#addToBranch(0, this.#writeLeaf());
-    leaf.elements.push(entry);
-    leaf.bytes += size;
-    this.#lastKey = entry.key;
-    this.#hasBuckets ||= entry.isBucket;
+    if (this.#endsLeaf(elementBytes + key.length + value.length)) this.#addToBranch(0, this.#writeLeaf());
+    leaf.addElement(key.length, value.length, isBucket);
+    leaf.addContent(key);
+    leaf.addContent(value);
+    this.#lastKey = key;
+    this.#hasBuckets ||= isBucket;
+  }
+
+  /** Appends at least one entry, with one copy for each page. Their bytes may change after the call. */
+  addPacked({ bytes, offsets }: PackedEntries): void {
+    const leaf = this.#leaf;
+    const hasBytes = !this.#output.isLayoutOnly;
+    let contentStart = offsets[0] as number;
+    for (let i = 0; i + 1 < offsets.length; i += 2) {
+      const start = offsets[i] as number;
+      const valueStart = offsets[i + 1] as number;
+      const end = offsets[i + 2] as number;
+      if (this.#endsLeaf(elementBytes + end - start)) {
+        if (hasBytes) leaf.addContent(bytes.subarray(contentStart, start));
+        this.#addToBranch(0, this.#writeLeaf());
+        contentStart = start;
+      }
+      leaf.addElement(valueStart - start, end - valueStart, false);
+    }
+    if (!hasBytes) return;
+    leaf.copyContent(bytes.subarray(contentStart, offsets.at(-1)));
+    this.#lastKey = new Uint8Array(bytes.subarray(offsets.at(-3), offsets.at(-2)));
   }
 
   /** Finishes the tree, and returns the bucket's value for its parent. As in bbolt, a small bucket is stored inline. */
@@ -61,7 +80,7 @@ export class TreeBuilder {
     const { bytes } = this.#leaf;
     const isInline = this.#branches.length === 0 && !this.#hasBuckets && bytes <= this.#output.pageBytes / 4;
     const value = Buffer.alloc(bucketHeaderBytes + (isInline ? bytes : 0));
-    if (isInline) fillLeaf(value.subarray(bucketHeaderBytes), { id: 0, overflow: 0 }, this.#leaf.elements);
+    if (isInline) this.#leaf.writeTo(value.subarray(bucketHeaderBytes), { id: 0, overflow: 0 });
     else writeUint64(value, 0, this.finish());
     return value;
   }
@@ -79,13 +98,14 @@ export class TreeBuilder {
 
   /** Whether an entry of this size has to begin a new leaf. */
   #endsLeaf(size: number): boolean {
-    const { bytes, elements } = this.#leaf;
+    const { bytes, count } = this.#leaf;
+    if (count === 0) return false;
     const { pageBytes } = this.#output;
     /** The capacity in bytes of the pages that the leaf already occupies. */
     const buffer = Math.ceil(bytes / pageBytes) * pageBytes;
-    if (bytes + size <= buffer) return elements.length === elementsMax;
+    if (bytes + size <= buffer) return count === elementsMax;
     // Like bbolt, it keeps leaves of many small entries to one page: etcd rewrites a whole leaf for each change in it.
-    const isLarge = size > pageBytes / 4 && bytes > elements.length * (pageBytes / 4);
+    const isLarge = size > pageBytes / 4 && bytes > count * (pageBytes / 4);
     return !isLarge || buffer - bytes <= buffer * unusedFractionMax || bytes + size > leafPagesMax * pageBytes;
   }
 
@@ -107,17 +127,16 @@ export class TreeBuilder {
   }
 
   #writeLeaf(): Branch {
-    const { elements, bytes } = this.#leaf;
-    const { page, overflow, buffer } = this.#output.allocate(bytes);
-    if (buffer !== undefined) fillLeaf(buffer, { id: page, overflow }, elements);
-    const key = copyOf(elements[0]?.key);
-    this.#leaf.elements = [];
-    this.#leaf.bytes = pageHeaderBytes;
+    const leaf = this.#leaf;
+    const { page, overflow, buffer } = this.#output.allocate(leaf.bytes);
+    if (buffer !== undefined) leaf.writeTo(buffer, { id: page, overflow });
+    const key = leaf.firstKey();
+    leaf.clear();
     return { key, child: page };
   }
 
   #writeBranch(level: number): Branch {
-    const pending = this.#branches[level] as PendingPage<Branch>;
+    const pending = this.#branches[level] as PendingBranch;
     const { elements } = pending;
     const bytes = elements.reduce((sum, { key }) => sum + elementBytes + key.length, pageHeaderBytes);
     const { page, overflow, buffer } = this.#output.allocate(bytes);
@@ -141,24 +160,3 @@ function fillBranch(buffer: Buffer, header: { id: number; overflow: number }, el
     content += key.length;
   }
 }
-
-function fillLeaf(buffer: Buffer, header: { id: number; overflow: number }, elements: readonly Leaf[]): void {
-  writePageHeader(buffer, { ...header, flags: PageFlag.leaf, count: elements.length });
-  let element = pageHeaderBytes;
-  let content = pageHeaderBytes + elements.length * elementBytes;
-  for (const { key, value, isBucket } of elements) {
-    buffer.writeUInt32LE(isBucket ? bucketFlag : 0, element);
-    buffer.writeUInt32LE(content - element, element + 4);
-    buffer.writeUInt32LE(key.length, element + 8);
-    buffer.writeUInt32LE(value.length, element + 12);
-    buffer.set(key, content);
-    content += key.length;
-    if ("writeTo" in value) value.writeTo(buffer.subarray(content, content + value.length));
-    else buffer.set(value, content);
-    element += elementBytes;
-    content += value.length;
-  }
-}
-
-/** Copies a key for a branch page, so that it does not retain the buffer that it came from. */
-const copyOf = (key: Uint8Array | undefined): Uint8Array => new Uint8Array(key ?? []);

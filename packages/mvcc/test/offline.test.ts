@@ -44,10 +44,11 @@ async function hashesOf(store: Mvcc): Promise<{ hashes: number[]; from: number }
 function rebuild(
   path: string,
   change: (records: Iterable<StoredRecord>) => Iterable<StoredRecord> = (all) => all,
+  cacheBytes?: number,
 ): string {
   const reader = DatabaseReader.open(path);
   const copy = `${scratchDirectory()}/db`;
-  const builder = new DatabaseBuilder(copy);
+  const builder = new DatabaseBuilder(copy, { cacheBytes });
   for (const record of change(reader.records())) builder.add(record);
   builder.setBucket("meta", "colour", bytes("red"));
   builder.finish({ ...reader.facts, finishedCompaction: reader.finishedCompaction } satisfies BuiltState);
@@ -61,9 +62,11 @@ describe("DatabaseReader and DatabaseBuilder", () => {
       fc.asyncProperty(
         fc.array(step, { maxLength: 80, size: "max" }),
         fc.array(step, { maxLength: 20 }),
-        async (before, after) => {
+        // The smaller caches hold a few records, or less than one, in each batch.
+        fc.constantFrom(undefined, 800, 80),
+        async (before, after, cacheBytes) => {
           const { path, hashes, from } = await closedFile(before);
-          const copy = mustOpen({ path: rebuild(path) });
+          const copy = mustOpen({ path: rebuild(path, undefined, cacheBytes) });
           const original = mustOpen({ path });
           try {
             expect(await hashesOf(copy)).toEqual({ hashes, from });
@@ -150,6 +153,7 @@ describe("DatabaseReader and DatabaseBuilder", () => {
     );
     const junk = { main: 3, sub: 0, isDeletion: false, record: bytes("junk") };
     expect(() => rebuild(path, () => [junk])).toThrow(/^mvcc\/bad-record revision=3/);
+    expect(() => rebuild(path, () => [{ ...junk, isDeletion: true }])).toThrow(/it is a deletion without a key/);
   });
 
   it("name the path when there is nothing to read, or something where the new file goes", () => {

@@ -2,19 +2,27 @@ import { assert, type Revision } from "@quorate/common";
 import type { Statement } from "better-sqlite3";
 import { BackendWriter } from "../backend/write/writer.js";
 import { syncFile } from "../backend/file/files.js";
-import { type Connection, openForBuilding } from "../backend/format/schema.js";
+import { readBuckets } from "../backend/format/backend-state.js";
+import { type Connection, isBlankSql, openForBuilding, reopenForBuilding } from "../backend/format/schema.js";
 import type { BucketChange, DataFormat, EntryId } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
-import { blankRecord, keyEndOf, keyLatin1Of, keyOf, parseRecord } from "../record/record.js";
-import { encodeFlushBatch, type BatchChange, FlushBatchPool } from "../record/flush-batch.js";
+import { blankRecord, keyEndOf, parseRecord } from "../record/record.js";
+import { RecordBatch } from "./record-batch.js";
 import type { StoredRecord } from "./stored-record.js";
 
 const cacheBytesDefault = 32 * 1024 * 1024;
 /** The size of a batch of records that are sorted and written together. Larger batches revisit fewer pages. */
 const batchShareOfCache = 1 / 4;
 const batchRecordsMax = 25_000;
-/** The approximate memory of a record in addition to its bytes. */
-const recordOverheadBytes = 200;
+
+type BuilderOptions = Readonly<{
+  /** The size of the page cache, 32 MiB by default. Buffers grow with it. */
+  cacheBytes?: number | undefined;
+  /** 2 by default. */
+  format?: DataFormat | undefined;
+  /** Continues a verified copy of a database instead of creating a file. Its side tables are emptied. */
+  keepsRecords?: boolean | undefined;
+}>;
 
 /** The state of a store apart from its records. */
 export type BuiltState = Readonly<{
@@ -31,47 +39,53 @@ export type BuiltState = Readonly<{
  */
 export class DatabaseBuilder {
   readonly #path: string;
-  readonly #batchBytesMax: number;
   readonly #db: Connection;
   readonly #writer: BackendWriter;
   readonly #latest: Statement;
   readonly #bucketChanges: BucketChange[] = [];
-  /** Reuses the buffers into which batches are encoded. */
-  readonly #memory = new FlushBatchPool();
-  #batch: StoredRecord[] = [];
-  #batchBytes = 0;
+  readonly #batch: RecordBatch;
   #lastRowId = 0;
-  #lastBlankRowId = 0;
-  #last: StoredRecord | undefined;
+  /** Undefined until the records that were kept have been searched. */
+  #lastBlankRowId: number | undefined;
+  /** The position of the last record. */
+  #last: { main: number; sub: number } | undefined;
 
-  /**
-   * @param options `cacheBytes` is the size of the page cache, 32 MiB by default. Buffers grow with it.
-   *   `format` is 2 by default.
-   * @throws MvccError "mvcc/cannot-open" when there is a file already, or none can be made.
-   */
-  constructor(path: string, options: { cacheBytes?: number | undefined; format?: DataFormat | undefined } = {}) {
-    const { cacheBytes = cacheBytesDefault, format } = options;
-    this.#batchBytesMax = cacheBytes * batchShareOfCache;
+  /** @throws MvccError "mvcc/cannot-open" when there is a file already, or none can be made. */
+  constructor(path: string, options: BuilderOptions = {}) {
+    const { cacheBytes = cacheBytesDefault, format, keepsRecords } = options;
+    this.#batch = new RecordBatch(Math.ceil(cacheBytes * batchShareOfCache));
     this.#path = path;
-    this.#db = openForBuilding({ path, pageBytes: 4096, cacheBytes, format });
-    this.#writer = new BackendWriter(this.#db);
-    this.#latest = this.#db.prepare("SELECT seq FROM latest WHERE key = ?").pluck();
+    const db = (keepsRecords ? reopenForBuilding : openForBuilding)({ path, pageBytes: 4096, cacheBytes, format });
+    this.#db = db;
+    this.#writer = new BackendWriter(db);
+    this.#latest = db.prepare("SELECT seq FROM latest WHERE key = ?").pluck();
+    this.#lastRowId = this.#writer.state.lastRowId;
+    this.#last = db.prepare<[], StoredRecord>("SELECT main, sub FROM history ORDER BY seq DESC LIMIT 1").get();
+    this.#lastBlankRowId = keepsRecords ? undefined : 0;
+    for (const { bucket, key } of readBuckets(db)) this.#bucketChanges.push({ bucket, key, value: undefined });
+  }
+
+  /** The revision of the last record, or 1 if there is none. */
+  get revision(): number {
+    return this.#last?.main ?? 1;
   }
 
   /**
-   * Adds the record that comes next. Its bytes must not change any more.
+   * Adds the record that comes next.
    * @throws MvccError "mvcc/bad-record"; SQLite's error (no space).
    */
-  add(record: StoredRecord): void {
-    const { main, sub } = record;
+  add(stored: StoredRecord): void {
+    const { main, sub, isDeletion, record } = stored;
     const last = this.#last;
     if (last !== undefined && (main < last.main || (main === last.main && sub <= last.sub))) {
-      throw this.#badRecord(record, `it comes after revision ${last.main}, change ${last.sub}`);
+      throw this.#badRecord(stored, `it comes after revision ${last.main}, change ${last.sub}`);
     }
-    this.#last = record;
-    this.#batch.push(record);
-    this.#batchBytes += record.record.length + recordOverheadBytes;
-    if (this.#batchBytes >= this.#batchBytesMax || this.#batch.length >= batchRecordsMax) this.#write();
+    const isBlank = record.length === 0;
+    const version = isBlank ? 1 : isDeletion ? 0 : this.#versionOf(stored);
+    const bytes = isBlank ? blankRecord : isDeletion ? this.#keyFieldOf(stored) : record;
+    if (this.#batch.count === batchRecordsMax || !this.#batch.fits(bytes)) this.#write();
+    this.#batch.add(bytes, { revision: main, sub, version, previousRowId: isBlank ? this.#replaceBlank() : 0 });
+    this.#last = { main, sub };
   }
 
   /** Sets an entry of a side table, such as etcd's bucket of leases or members. @param key latin1. */
@@ -82,7 +96,7 @@ export class DatabaseBuilder {
   /** Writes the remaining records and the state, and syncs the file. @throws as `add`. */
   finish(state: BuiltState): void {
     const { applied, revision, compactedRevision, finishedCompaction } = state;
-    assert(revision >= (this.#last?.main ?? 1), "a store's revision is that of its last record, or later");
+    assert(revision >= this.revision, "a store's revision is that of its last record, or later");
     this.#write();
     this.#writer.flush({
       batches: [],
@@ -107,43 +121,34 @@ export class DatabaseBuilder {
     this.#db.close();
   }
 
+  /** All batches are one transaction, which `finish` commits, so that no page is written for each of them. */
   #write(): void {
-    if (this.#batch.length === 0) return;
-    const flushBatch = encodeFlushBatch(this.#changesOf(this.#batch), this.#memory);
-    this.#lastRowId += this.#batch.length;
-    const state = { lastRowId: this.#lastRowId, revision: (this.#batch.at(-1) as StoredRecord).main };
-    this.#writer.flush({ batches: [flushBatch], bucketChanges: [], state });
-    this.#memory.recycle([flushBatch]);
-    this.#batch = [];
-    this.#batchBytes = 0;
+    if (this.#batch.count === 0) return;
+    const firstRowId = this.#lastRowId + 1;
+    this.#lastRowId += this.#batch.count;
+    const batch = this.#batch.take(firstRowId, (key) => (this.#latest.get(key) as number | undefined) ?? 0);
+    const state = { lastRowId: this.#lastRowId, revision: this.revision };
+    this.#writer.flush({ batches: [batch], bucketChanges: [], state, isPart: true });
   }
 
-  /** Assigns each record its row ID, and finds that of the record which it supersedes. */
-  #changesOf(records: readonly StoredRecord[]): BatchChange[] {
-    const rowIds = new Map<string, number>();
-    return records.map((stored, i) => {
-      const { main: revision, sub, isDeletion, record } = stored;
-      const rowId = this.#lastRowId + 1 + i;
-      const location = { memory: record, start: 0, end: record.length, longRecord: undefined, revision, sub };
-      if (record.length === 0) {
-        // etcd indexes empty records, which a restore writes to raise the revision, as versions of the empty key. A
-        // compaction therefore keeps only the last one.
-        const previousRowId = this.#lastBlankRowId;
-        this.#lastBlankRowId = rowId;
-        return { ...location, memory: blankRecord, end: blankRecord.length, previousRowId, version: 1 };
-      }
-      const version = isDeletion ? 0 : this.#versionOf(stored);
-      const key = keyLatin1Of(record);
-      // The first version of a key supersedes nothing, so it needs no lookup.
-      const previousRowId = version === 1 ? 0 : (rowIds.get(key) ?? this.#latestRowIdOf(record));
-      rowIds.set(key, isDeletion ? 0 : rowId);
-      return { ...location, end: isDeletion ? keyEndOf(record) : record.length, previousRowId, version };
-    });
+  /**
+   * etcd indexes empty records, which a restore writes to raise the revision, as versions of the empty key. A
+   * compaction therefore keeps only the last one.
+   * @returns the row of the previous one, or 0.
+   */
+  #replaceBlank(): number {
+    const previousRowId =
+      this.#lastBlankRowId ??
+      (this.#db.prepare(`SELECT ifnull(max(seq), 0) FROM history WHERE ${isBlankSql}`).pluck().get() as number);
+    this.#lastBlankRowId = this.#lastRowId + this.#batch.count + 1;
+    return previousRowId;
   }
 
-  /** The row ID of a key's last written record, or 0 if the key does not exist. */
-  #latestRowIdOf(record: Uint8Array): number {
-    return (this.#latest.get(keyOf(record)) as number | undefined) ?? 0;
+  /** A deletion is stored with nothing but its key. */
+  #keyFieldOf(stored: StoredRecord): Uint8Array {
+    const end = keyEndOf(stored.record);
+    if (end > blankRecord.length && end <= stored.record.length) return stored.record.subarray(0, end);
+    throw this.#badRecord(stored, "it is a deletion without a key");
   }
 
   #versionOf(stored: StoredRecord): number {

@@ -2,6 +2,7 @@ import type { Revision } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
 import { readState } from "../backend/format/backend-state.js";
 import { HistoryScan } from "../backend/query/history-scan.js";
+import { NumberList } from "../backend/query/number-list.js";
 import { isCompressedAt, originalAt } from "../backend/format/record-decoder.js";
 import { trailer } from "../backend/format/record-encoder.js";
 import {
@@ -25,6 +26,7 @@ import type { UsageQuery, UsageReport } from "../record/usage-tally.js";
 
 const cacheBytes = 1024 * 1024;
 const sliceRows = 2000;
+const sliceBytes = 512 * 1024;
 const slabBytes = 256 * 1024;
 const noRecord = new Uint8Array(0);
 
@@ -98,7 +100,7 @@ export class DatabaseReader {
     let count = 0;
     for (let fromRowId = -1, next = 0; next > fromRowId; ) {
       fromRowId = next;
-      const rows = scan.slice(fromRowId, this.#history.endRowId, sliceRows, slabBytes);
+      const rows = scan.slice(fromRowId, this.#history.endRowId, sliceRows, sliceBytes);
       for (const { rowId, main, sub, kind, bytes, start, end } of rows) {
         const isDeletion = kind === rowKind.deletion;
         if (isCompressedAt(bytes, end)) {
@@ -130,10 +132,14 @@ export class DatabaseReader {
       )
       .pluck();
     for (let after = 0; ; ) {
-      const numbers = (slice.get(after, this.#history.endRowId, sliceRows) as string | null)?.split(",");
-      if (numbers === undefined) return;
-      for (let at = 0; at < numbers.length; at += 5) {
-        const [rowId = 0, main = 0, sub = 0, kind, length = 0] = numbers.slice(at, at + 5).map(Number);
+      const text = slice.get(after, this.#history.endRowId, sliceRows) as string | null;
+      if (text === null) return;
+      for (const numbers = new NumberList(text); !numbers.isOver; ) {
+        const rowId = numbers.number();
+        const main = numbers.number();
+        const sub = numbers.number();
+        const kind = numbers.number();
+        const length = numbers.number();
         if (!(rowId > after)) throw corruption(this.#db.name, "the rows of the history are out of order");
         after = rowId;
         yield { main, sub, isDeletion: kind === rowKind.deletion, bytes: length === blankRecord.length ? 0 : length };

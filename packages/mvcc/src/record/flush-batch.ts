@@ -82,7 +82,12 @@ export function writeChangeHeader(view: DataView, at: number, recordBytes: numbe
   view.setUint8(at + 4, version === 0 ? 1 : hasSparseIndexEntry(version) ? 2 : 0);
   view.setUint32(at + 5, change.sub, true);
   view.setFloat64(at + 9, change.revision, true);
-  view.setFloat64(at + 17, change.previousRowId, true);
+  writePreviousRowId(view, at, change.previousRowId);
+}
+
+/** Sets the superseded row in the header at `at`. */
+export function writePreviousRowId(view: DataView, at: number, previousRowId: number): void {
+  view.setFloat64(at + 17, previousRowId, true);
 }
 
 /** Encodes a flush batch. Changes that are adjacent in memory, headers included, take a single copy. */

@@ -140,13 +140,26 @@ export function openForCopy(settings: WriterSettings): Connection {
   return closeOnError(db, () => {
     setPragma(db, "page_size", settings.pageBytes);
     setPragma(db, "auto_vacuum", 2);
-    setPragma(db, "journal_mode", "memory");
-    setPragma(db, "synchronous", 0);
-    setPragma(db, "cache_size", -Math.ceil(settings.cacheBytes / 1024));
-    setPragma(db, "temp_store", 2);
+    setUpForBuilding(db, settings);
     createTables(db, settings.format);
     return db;
   });
+}
+
+/** As `openForBuilding`, for a verified copy of a database. @throws MvccError. */
+export function reopenForBuilding(settings: WriterSettings): Connection {
+  return withOpenErrors(settings.path, () => {
+    const db = new Database(settings.path, { fileMustExist: true });
+    closeOnError(db, () => setUpForBuilding(db, settings));
+    return db;
+  });
+}
+
+function setUpForBuilding(db: Connection, { cacheBytes }: WriterSettings): void {
+  setPragma(db, "journal_mode", "memory");
+  setPragma(db, "synchronous", 0);
+  setPragma(db, "cache_size", -Math.ceil(cacheBytes / 1024));
+  setPragma(db, "temp_store", 2);
 }
 
 /** Opens the database for reading. */

@@ -4,6 +4,8 @@ import type { Connection } from "./schema.js";
 // because pages are partly empty. It describes one file rather than the data, so it has its own table, which copies
 // omit and earlier releases ignore.
 
+export const unusedPagesTableSql = "CREATE TABLE slack(pages)";
+
 export function hasUnusedPagesTable(db: Connection): boolean {
   return db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'slack'").get() !== undefined;
 }

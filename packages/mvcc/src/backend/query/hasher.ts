@@ -1,4 +1,5 @@
 import { crc32c } from "@node-rs/crc32";
+import { tableCrc32c } from "@quorate/common/internal";
 import type { Statement } from "better-sqlite3";
 import type { HashRequest } from "../jobs.js";
 import { blankRecord } from "../../record/record.js";
@@ -11,11 +12,6 @@ import { prepareProbe, rowIdOfRevision } from "./row-id-search.js";
 import { RowIdSet } from "../write/row-id-set.js";
 
 const keyBucket = Buffer.from("key");
-const underscore = 0x5f;
-const deletionMark = 0x74;
-/** Short records are copied into a buffer of this size and hashed together. */
-const inputBytes = 65_536;
-const bufferedRecordBytesMax = 1024;
 const revisionBytes = 17;
 /**
  * The limit for one `advance`, which the store thread runs as one job. A scan reads about 1 MiB at a time, and with
@@ -66,10 +62,10 @@ export class Hasher {
   /** An iterator over the superseded rows. `next` is the first one after the chunks taken so far. */
   #supersededCursor: { readonly rest: Generator<number, undefined>; next: number | undefined } | undefined;
   #hash = emptyHash();
-  /** The chunk being hashed, which follows the rows in `#hash`. Its CRC does not include `#input` yet. */
+  /** The chunk being hashed, which follows the rows in `#hash`. */
   readonly #chunk: HashChunk = { endRowId: 0, crc: 0, bytes: 0, isOutdated: false, isOneRow: false };
-  readonly #input = Buffer.allocUnsafeSlow(inputBytes);
-  #inputEnd = 0;
+  /** The key of a record in etcd, with the mark that only a deletion has. */
+  readonly #recordKey = Buffer.from(`${"\0".repeat(8)}_${"\0".repeat(8)}t`);
 
   /** @param earlier the previous compaction's summary. It is consumed even if this hash never finishes. */
   constructor(
@@ -176,40 +172,30 @@ export class Hasher {
     work.rows += rowsPerScan;
   }
 
-  /** A long record is neither decompressed nor read again: its trailer gives the CRC of the original. */
+  /** A record is neither decompressed nor read again: its trailer gives the CRC of the original. */
   #hashRow({ rowId, main, sub, kind, bytes, start, end }: ScannedRow): void {
-    const [input, chunk] = [this.#input, this.#chunk];
+    const chunk = this.#chunk;
     // A blank record stands for a revision that etcd stored with an empty record, so only the revision is hashed.
     const isBlank = end - start === blankRecord.length;
     const original = !isBlank && isCompressedAt(bytes, end) ? originalAt(bytes, end) : undefined;
-    const rowBytes =
-      revisionBytes + Number(kind === rowKind.deletion) + (isBlank ? 0 : (original?.bytes ?? end - start));
+    const keyBytes = revisionBytes + Number(kind === rowKind.deletion);
+    const recordBytes = isBlank ? 0 : (original?.bytes ?? end - start);
+    const rowBytes = keyBytes + recordBytes;
     if (!(this.summary?.fits(chunk.bytes + rowBytes) ?? chunk.bytes + rowBytes <= chunkBytesMax)) this.#endChunk();
     chunk.isOneRow = chunk.bytes === 0;
     chunk.bytes += rowBytes;
     chunk.endRowId = rowId + 1;
-    if (this.#inputEnd + revisionBytes + 1 + bufferedRecordBytesMax > inputBytes) this.#hashInput();
-    this.#inputEnd = writeRevision(input, this.#inputEnd, main, sub);
-    if (kind === rowKind.deletion) input[this.#inputEnd++] = deletionMark;
+    writeRevision(this.#recordKey, main, sub);
+    chunk.crc = tableCrc32c(this.#recordKey, 0, keyBytes, chunk.crc);
     if (isBlank) return;
-    if (original !== undefined) {
-      this.#hashInput();
-      chunk.crc = combineCrc(chunk.crc, original.crc, original.bytes);
-    } else if (end - start > bufferedRecordBytesMax) {
-      this.#hashInput();
-      const crc = plainCrcAt(bytes, end);
-      chunk.crc =
-        crc === undefined ? crc32c(bytes.subarray(start, end), chunk.crc) : combineCrc(chunk.crc, crc, end - start);
-    } else {
-      input.set(bytes.subarray(start, end), this.#inputEnd);
-      this.#inputEnd += end - start;
-    }
+    const crc = original?.crc ?? plainCrcAt(bytes, end);
+    chunk.crc =
+      crc === undefined ? crc32c(bytes.subarray(start, end), chunk.crc) : combineCrc(chunk.crc, crc, recordBytes);
   }
 
   #endChunk(): void {
     const chunk = this.#chunk;
     if (chunk.bytes === 0) return;
-    this.#hashInput();
     this.#append(chunk);
     chunk.crc = chunk.bytes = 0;
     chunk.isOutdated = false;
@@ -218,11 +204,6 @@ export class Hasher {
   #append(chunk: Readonly<HashChunk>): void {
     this.#hash = combineCrc(this.#hash, chunk.crc, chunk.bytes);
     this.summary?.add(chunk);
-  }
-
-  #hashInput(): void {
-    if (this.#inputEnd > 0) this.#chunk.crc = crc32c(this.#input.subarray(0, this.#inputEnd), this.#chunk.crc);
-    this.#inputEnd = 0;
   }
 
   /** True when the keep set is not empty: a key is live at the revision, or the compaction keeps a deletion made at it. */
@@ -245,12 +226,10 @@ export class Hasher {
   }
 }
 
-/** Main and sub revision, 8 bytes big endian each, with an underscore between them. */
-function writeRevision(out: Buffer, position: number, main: number, sub: number): number {
-  out.writeUInt32BE(Math.floor(main / 0x100000000), position);
-  out.writeUInt32BE(main % 0x100000000, position + 4);
-  out[position + 8] = underscore;
-  out.writeUInt32BE(Math.floor(sub / 0x100000000), position + 9);
-  out.writeUInt32BE(sub % 0x100000000, position + 13);
-  return position + revisionBytes;
+/** Writes the main and the sub revision, 8 bytes big endian each, around the underscore. */
+function writeRevision(out: Buffer, main: number, sub: number): void {
+  out.writeUInt32BE(Math.floor(main / 0x100000000), 0);
+  out.writeUInt32BE(main >>> 0, 4);
+  out.writeUInt32BE(Math.floor(sub / 0x100000000), 9);
+  out.writeUInt32BE(sub >>> 0, 13);
 }

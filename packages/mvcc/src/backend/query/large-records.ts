@@ -19,10 +19,15 @@ export const placeholderBytes = placeholderPrefix.length / 2 + digits;
 /**
  * SQL for the record of the `history` row `h` in a concatenation: the record, or a placeholder if its stored or
  * original `size` is large. A row that fails the condition `isValid` yields a zero byte, which `RecordDecoder` rejects.
+ * @param bytesMax SQL for the size above which a record is large.
  */
-export function recordOrPlaceholderSql({ size }: Pick<RowSql, "size">, isValid: string): string {
+export function recordOrPlaceholderSql(
+  { size }: Pick<RowSql, "size">,
+  isValid: string,
+  bytesMax = String(joinedRecordBytesMax),
+): string {
   return `CASE WHEN (${isValid}) IS NOT 1 THEN x'00'
-    WHEN octet_length(h.record) > ${joinedRecordBytesMax} OR ${size} > ${joinedRecordBytesMax}
+    WHEN octet_length(h.record) > ${bytesMax} OR ${size} > ${bytesMax}
     THEN CAST(x'${placeholderPrefix}' AS TEXT) || printf('%0${digits}d', h.seq) ELSE h.record END`;
 }
 

@@ -37,9 +37,9 @@ export class LeaseIndexCopy {
     this.#add = copy.prepare(`INSERT OR FAIL INTO main.leased SELECT lease, key ${ofKey}`);
   }
 
-  /** Call it for each key with a lease that is copied before `copySlices` runs. */
-  countLeasedKey(): void {
-    this.#missing++;
+  /** Call it with the number of keys with a lease that were copied before `copySlices` runs. */
+  countLeasedKeys(keys: number): void {
+    this.#missing += keys;
   }
 
   /**

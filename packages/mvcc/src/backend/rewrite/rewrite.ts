@@ -8,7 +8,6 @@ import { HistoryScan } from "../query/history-scan.js";
 import type { BackendState } from "../jobs.js";
 import { scannedLength } from "../query/large-records.js";
 import { LeaseIndexCopy } from "./lease-index-copy.js";
-import { rowSqlOf } from "../format/row-checksums.js";
 import { type Connection, formatOf, limitParameter, openForCopy, rowKind } from "../format/schema.js";
 import { sliceBytes, sliceRows, takeSlice } from "./rewrite-slices.js";
 import type { MeasuredRows } from "./size-measurement.js";
@@ -19,7 +18,7 @@ import type { RowIdSet } from "../write/row-id-set.js";
 import { writeUnusedPages } from "../format/unused-pages.js";
 import { type ByteRange, stepLimits, stepsOfRange } from "../file/write-back.js";
 import { WritableFile } from "../file/writable-file.js";
-import { type LatestRow, verifyLatestRow } from "../verify/verify.js";
+import { LatestScan } from "../verify/latest-scan.js";
 
 const cacheBytes = 4 * 1024 * 1024;
 /** A slice also takes the changes that were written since the last one, up to this many. No flush has more. */
@@ -206,18 +205,18 @@ export class Rewrite {
 
   /** Stops at the key that is greatest when it starts, so that it does not chase ascending writes. */
   *#copyLatest(): Generator<void> {
-    const { latest, copyLatest } = this.#sql;
-    const last = this.#source.prepare("SELECT max(key) FROM latest").pluck().get();
-    for (let after: Uint8Array = noKey; ; yield) {
-      const from = after;
-      const count = takeSlice(latest.iterate(from, last, sliceRows), (row: LatestRow) => {
-        verifyLatestRow(this.#source, row, after, !this.#scan.decoder.acceptsUnchecked);
-        if (row[5] !== null) this.#leases.countLeasedKey();
-        after = row[0];
-      });
-      if (count === 0) return;
-      this.#counts.keys += copyLatest.run(from, count).changes;
+    const scan = new LatestScan(this.#source, {
+      needsChecksums: !this.#scan.decoder.acceptsUnchecked,
+      checksLinks: false,
+      lastKey: this.#source.prepare("SELECT max(key) FROM latest").pluck().get(),
+    });
+    for (; ; yield) {
+      const from = scan.after;
+      const count = scan.advance(sliceRows, sliceBytes);
+      if (count === 0) break;
+      this.#counts.keys += this.#sql.copyLatest.run(from, count).changes;
     }
+    this.#leases.countLeasedKeys(scan.leasedKeys);
   }
 
   *#copySparseIndex(): Generator<void> {
@@ -328,15 +327,11 @@ export class Rewrite {
 function prepareStatements(source: Connection, copy: Connection) {
   const insert = (table: string, rows: string): Statement =>
     copy.prepare(`INSERT OR FAIL INTO main.${table} SELECT * FROM source.${table} WHERE ${rows}`);
-  const columns = `key, seq, mod, created, version, CAST(lease AS TEXT), ${rowSqlOf(formatOf(source)).latestChecksum}`;
   const [afterSparseIndexEntry, sparseIndexOrder] = [
     "(key, main, seq) > (?, ?, ?)",
     `ORDER BY key, main, seq ${limitParameter}`,
   ];
   return {
-    latest: source
-      .prepare(`SELECT ${columns} FROM latest l WHERE key > ? AND key <= ? ORDER BY key ${limitParameter}`)
-      .raw(),
     sparseIndexEntries: source
       .prepare(
         `SELECT key, main, seq FROM versions WHERE ${afterSparseIndexEntry} AND key <= ? AND seq <= ? ${sparseIndexOrder}`,

@@ -25,6 +25,8 @@ function rowBytes(blob: string, integers: readonly string[]): string {
  */
 const trailingBytes = `iif(octet_length(record) > 4000, 7, ${integerBytes("size")} + ${integerBytes("checksum")})`;
 
+type MeasuredFile = Pick<BackendSize, "pageBytes" | "pages" | "freePages" | "lastRowId" | "historyRows">;
+
 /** The measured history rows up to `lastRowId`: their bytes, and the pages that they need. */
 export type MeasuredRows = Readonly<{ bytes: number; pages: number; lastRowId: number }>;
 
@@ -46,7 +48,7 @@ export class SizeMeasurement {
   #pages = 6;
 
   /** @param afterRowId limits it to the later rows of the history. Only `rows` has a meaning then. */
-  constructor(db: Connection, size: BackendSize, afterRowId?: number) {
+  constructor(db: Connection, size: MeasuredFile, afterRowId?: number) {
     this.afterRowId = afterRowId;
     this.rows = { bytes: 0, pages: 0, lastRowId: size.lastRowId };
     this.#db = db;
@@ -56,7 +58,7 @@ export class SizeMeasurement {
   }
 
   /** Does one slice. @returns the number of pages that a rewrite would save beyond the free ones, once it is known. */
-  advance(size: BackendSize): number | undefined {
+  advance(size: MeasuredFile): number | undefined {
     // The limit on the pages ends the measurement if a corrupt page leads a scan in a circle.
     if (this.#slices.next().done !== true && this.#pages < 2 * this.#usedPages) return undefined;
     // Rows that were added meanwhile have not been counted, and neither have those that were removed.

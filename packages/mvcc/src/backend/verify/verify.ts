@@ -8,8 +8,8 @@ import { crossCheck } from "./cross-check.js";
 import { reportGarbage } from "../threads/garbage.js";
 import { HistoryScan } from "../query/history-scan.js";
 import { isCompressedAt } from "../format/record-decoder.js";
-import { latestChecksum, leaseFromText, rowSqlOf } from "../format/row-checksums.js";
-import { type Connection, checkSchema, formatOf, limitParameter, rowKind } from "../format/schema.js";
+import { type Connection, checkSchema, limitParameter } from "../format/schema.js";
+import { LatestScan } from "./latest-scan.js";
 
 const historyRowsPerSlice = 4000;
 const indexRowsPerSlice = 500;
@@ -88,40 +88,10 @@ function* verifyHistory(db: Connection, { decodes }: VerifyOptions): Slices<Scru
   return result;
 }
 
-/**
- * A row of `latest`: key, row ID, mod and create revision, version, lease, checksum, and whether its history row
- * matches.
- */
-export type LatestRow = [Uint8Array, number, number, number, number, string | null, number | null, isLinked?: number];
-
-/** Verifies a row of `latest` that follows the key `after`. */
-export function verifyLatestRow(db: Connection, row: LatestRow, after: Uint8Array, needsChecksum: boolean): void {
-  const [key, rowId, modRevision, createRevision, version, lease, checksum, isLinked = 1] = row;
-  if (!areBytes(key) || Buffer.compare(key, after) <= 0) throw inconsistency(db.name, "keys are out of order", after);
-  if (isLinked !== 1) throw inconsistency(db.name, "a key has lost its value", key);
-  const numbers = { rowId, modRevision, createRevision, version, lease: leaseFromText(lease) };
-  if (checksum === null ? needsChecksum : checksum !== latestChecksum(key, 0, key.length, numbers)) {
-    throw inconsistency(db.name, "an index entry does not match its checksum", key);
-  }
-}
-
 function* verifyLatest(db: Connection): Slices<void> {
-  const needsChecksums = db.transaction(() => isConverted(db))();
-  const sql = rowSqlOf(formatOf(db));
-  const rows = db.prepare(
-    `SELECT key, l.seq, mod, created, version, CAST(lease AS TEXT), ${sql.latestChecksum},
-       ${sql.isLatest} AND h.kind <> ${rowKind.deletion}
-     FROM latest l LEFT JOIN history h ON h.seq = l.seq WHERE key > ? ORDER BY key ${limitParameter}`,
-  );
-  let after: Uint8Array = noKey;
-  yield* inSlices(db, rows, {
-    position: () => [after],
-    take: (row) => {
-      verifyLatestRow(db, row as LatestRow, after, needsChecksums);
-      [after] = row as LatestRow;
-      return after.length;
-    },
-  });
+  const scan = new LatestScan(db, { needsChecksums: db.transaction(() => isConverted(db))(), checksLinks: true });
+  const verifySlice = db.transaction(() => scan.advance(indexRowsPerSlice, indexBytesPerSlice));
+  while (verifySlice() > 0) yield historyShare;
 }
 
 type SparseIndexRow = [key: Uint8Array, main: number, seq: number, rowMain: number | null, record: Uint8Array | null];

@@ -1,6 +1,7 @@
-import { BoltDatabase, BoltFile, checkPages } from "@quorate/bbolt";
-import { asDatadirError, DatadirError } from "./datadir-error.js";
+import { BoltDatabase, BoltFile, checkPages, type PackedEntries } from "@quorate/bbolt";
+import { asDatadirError } from "./datadir-error.js";
 import type { BucketEntry, EtcdDatabase } from "./etcd-database.js";
+import type { PackableEntries } from "./packed-records.js";
 
 /** Reads etcd's bbolt file. The file must not be written to meanwhile. */
 export class BoltFileDatabase implements EtcdDatabase {
@@ -39,14 +40,24 @@ export class BoltFileDatabase implements EtcdDatabase {
     return Math.min(1, this.#walkedBytes / this.dataBytes);
   }
 
-  *entries(bucket: string): Generator<BucketEntry> {
+  entries(bucket: string): PackableEntries {
+    return { [Symbol.iterator]: () => this.#entries(bucket), packed: () => this.#packed(bucket) };
+  }
+
+  *#entries(bucket: string): Generator<BucketEntry> {
+    for (const { bytes, offsets } of this.#packed(bucket)) {
+      for (let i = 0; i + 1 < offsets.length; i += 2) {
+        yield [bytes.subarray(offsets[i], offsets[i + 1]), bytes.subarray(offsets[i + 1], offsets[i + 2])];
+      }
+    }
+  }
+
+  *#packed(bucket: string): Generator<PackedEntries> {
     this.#walkedBytes = 0;
     try {
-      for (const entry of this.#database.bucket(bucket)?.entries() ?? []) {
-        if (entry.kind === "value") this.#walkedBytes += entry.key.length + entry.value.length;
-        if (entry.kind === "value") yield [entry.key, entry.value];
-        else
-          throw new DatadirError({ code: "datadir/corrupt", path: this.#path, reason: `a bucket in bucket ${bucket}` });
+      for (const batch of this.#database.bucket(bucket)?.packedEntries() ?? []) {
+        this.#walkedBytes += (batch.offsets.at(-1) as number) - (batch.offsets[0] as number);
+        yield batch;
       }
     } catch (error) {
       throw asDatadirError(error, this.#path);

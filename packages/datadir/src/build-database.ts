@@ -1,12 +1,16 @@
+import { rmSync } from "node:fs";
 import type { MemberId, Revision } from "@quorate/common";
 import { DatabaseBuilder, type DataFormat, type EntryId } from "@quorate/mvcc";
+import { isReusable } from "@quorate/mvcc/internal";
 import { confStateOf, confStateToJson } from "./conf-state-json.js";
-import { compactionOf, type EtcdDatabase, metaNames, parseRecordKey, readMeta } from "./etcd-database.js";
+import { compactionOf, type EtcdDatabase, metaNames, readMeta } from "./etcd-database.js";
+import { copyData, type DatabaseFile } from "./database-file.js";
 import { DatadirError } from "./datadir-error.js";
 import { checkDistinctNames } from "./distinct-names.js";
 import type { Membership } from "./etcd-log/membership.js";
 import { clusterVersionKey } from "./etcd-version.js";
 import { memberFromEtcdJson, type MemberRecord, memberToJson } from "./member-json.js";
+import { packed, RecordCursor } from "./packed-records.js";
 import { sideTablesWhere } from "./side-tables.js";
 
 /** The settings of the new database that do not come from the source. */
@@ -31,6 +35,8 @@ export type OwnDatabaseOptions = Readonly<{
   onProgress?: ((changes: number) => void) | undefined;
 }>;
 
+type BuiltDatabase = { members: readonly MemberRecord[]; revision: Revision; compactedRevision: Revision | undefined };
+
 const progressEvery = 1000;
 /** Revisions are exact below 2^53. The gap lasts for 89 years at 100,000 writes a second. */
 const bumpedRevisionMax = 2 ** 53 - 2 ** 48;
@@ -51,15 +57,48 @@ export function buildOwnDatabase(
   source: EtcdDatabase,
   { from, to }: { from: string; to: string },
   options: OwnDatabaseOptions,
-): { members: readonly MemberRecord[]; revision: Revision; compactedRevision: Revision | undefined } {
+): BuiltDatabase {
   checkDistinctNames(source, from);
-  const builder = new DatabaseBuilder(to, options);
+  return completeDatabase(source, from, new DatabaseBuilder(to, options), options);
+}
+
+/**
+ * Like `buildOwnDatabase`, but copies Quorate's `file` instead of its records, which is several times as fast. The
+ * side tables are converted in the same way.
+ * @param source the view of `file`, to which nobody may write.
+ * @returns undefined, and leaves nothing at `to`, if the file has to be rebuilt.
+ */
+export function copyOwnDatabase(
+  source: DatabaseFile,
+  { file, from, to }: { file: string; from: string; to: string },
+  options: OwnDatabaseOptions,
+): BuiltDatabase | undefined {
+  checkDistinctNames(source, from);
+  copyData(file, to, source.dataBytes);
+  if (isReusable(to)) {
+    const builder = new DatabaseBuilder(to, { ...options, keepsRecords: true });
+    const withoutRecords = {
+      names: source.names,
+      entries: (name: string) => (name === "key" ? [] : source.entries(name)),
+    };
+    return completeDatabase(withoutRecords, from, builder, options);
+  }
+  for (const suffix of ["", "-wal", "-shm"]) rmSync(to + suffix, { force: true });
+  return undefined;
+}
+
+function completeDatabase(
+  source: EtcdDatabase,
+  from: string,
+  builder: DatabaseBuilder,
+  options: OwnDatabaseOptions,
+): BuiltDatabase {
   try {
     const meta = readMeta(source);
-    /** The revision of the new database. */
-    let last = copyRecords(source, from, builder, options.onProgress);
+    copyRecords(source, from, builder, options.onProgress);
     let compacted = compactionOf(meta);
-    last = Math.max(last, compacted ?? 1);
+    /** The revision of the new database. */
+    let last = Math.max(builder.revision, compacted ?? 1);
     if (options.bumpRevision !== undefined) {
       const bumpMax = Math.max(0, bumpedRevisionMax - last);
       if (options.bumpRevision > bumpMax) {
@@ -83,26 +122,25 @@ export function buildOwnDatabase(
   }
 }
 
-/** @returns the revision of the last record; 1 when there is none. */
 function copyRecords(
   source: EtcdDatabase,
   path: string,
   builder: DatabaseBuilder,
   onProgress: OwnDatabaseOptions["onProgress"],
-): number {
-  let last = 1;
+): void {
   let count = 0;
-  for (const [key, record] of source.entries("key")) {
-    const recordId = parseRecordKey(key);
-    if (recordId === undefined) {
-      const reason = `bucket key has an entry that is no record: ${Buffer.from(key).toString("hex").slice(0, 80)}`;
-      throw new DatadirError({ code: "datadir/corrupt", path, reason });
+  for (const batch of packed(source.entries("key"))) {
+    for (const cursor = new RecordCursor(batch); cursor.next(); ) {
+      if (!cursor.isRecord) {
+        const key = Buffer.from(batch.bytes.subarray(cursor.start, cursor.valueStart));
+        const reason = `bucket key has an entry that is no record: ${key.toString("hex").slice(0, 80)}`;
+        throw new DatadirError({ code: "datadir/corrupt", path, reason });
+      }
+      const { main, sub, isDeletion } = cursor.id;
+      builder.add({ main, sub, isDeletion, record: cursor.record() });
+      if (++count % progressEvery === 0) onProgress?.(count);
     }
-    builder.add({ ...recordId, record });
-    last = recordId.main;
-    if (++count % progressEvery === 0) onProgress?.(count);
   }
-  return last;
 }
 
 function copyBuckets(

@@ -1,7 +1,9 @@
 import { createHash } from "node:crypto";
+import type { PackedEntries } from "@quorate/bbolt";
 import type { MemberId } from "@quorate/common";
-import { compactionOf, type EtcdDatabase, parseRecordKey, readMeta, uint64Bytes } from "./etcd-database.js";
+import { compactionOf, type EtcdDatabase, readMeta, uint64Bytes, writeUint64 } from "./etcd-database.js";
 import { memberFilesOf } from "./member-files/member-files.js";
+import { packed, RecordCursor } from "./packed-records.js";
 import { sideTablesWhere } from "./side-tables.js";
 
 /** Identifies the content of a restored database, whichever tool and file format it came from. */
@@ -39,13 +41,31 @@ export function fingerprintOf(database: EtcdDatabase): Fingerprint | undefined {
   for (const bucket of [...dataBuckets, ...settingsBuckets]) {
     const isData = dataBuckets.includes(bucket);
     hash.update(bucket);
-    for (const [key, value] of database.entries(bucket)) {
-      hash.update(uint64Bytes(key.length)).update(key).update(uint64Bytes(value.length)).update(value);
-      if (bucket === "key") revision = Math.max(revision, parseRecordKey(key)?.main ?? 0);
-      if (isData) isEmpty = false;
+    for (const batch of packed(database.entries(bucket))) {
+      hash.update(withLengths(batch));
+      if (isData && batch.offsets.length > 1) isEmpty = false;
+      if (bucket !== "key") continue;
+      for (const cursor = new RecordCursor(batch); cursor.next(); ) {
+        if (cursor.isRecord) revision = Math.max(revision, cursor.id.main);
+      }
     }
   }
   return isEmpty && revision === 1 ? undefined : { digest: hash.digest("hex").slice(0, digestCharacters), revision };
+}
+
+/** The keys and values of a batch, each after its length in eight bytes. */
+function withLengths({ bytes, offsets }: PackedEntries): Uint8Array {
+  const [first, parts] = [offsets[0] as number, offsets.length - 1];
+  const out = Buffer.allocUnsafe((offsets[parts] as number) - first + 8 * parts);
+  // Each part moves from the end of the buffer to its place, which needs no view of it.
+  out.set(bytes.subarray(first, offsets[parts]), 8 * parts);
+  for (let i = 0; i < parts; i++) {
+    const start = (offsets[i] as number) - first;
+    const end = (offsets[i + 1] as number) - first;
+    writeUint64(out, start + 8 * i, end - start);
+    out.copyWithin(start + 8 * (i + 1), start + 8 * parts, end + 8 * parts);
+  }
+  return out;
 }
 
 /** Reads the contents of a member's file `origin`. */

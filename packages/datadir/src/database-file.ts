@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { closeSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, openSync, readSync, statSync, writeFileSync } from "node:fs";
 import { checkPath } from "@quorate/common/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
@@ -16,7 +16,7 @@ export type DatabaseFile = EtcdDatabase & Readonly<{ kind: "etcd" | "quorate"; d
 const digestBytes = 32;
 /** The data of both formats is a multiple of this size, so the file size reveals an appended digest. */
 const alignmentBytes = 512;
-const chunkBytes = 1024 * 1024;
+const chunkBytes = 256 * 1024;
 const sqliteMagic = "SQLite format 3\0";
 
 /**
@@ -78,18 +78,45 @@ export function checkDigest(path: string): void {
     const sizeBytes = statSync(path).size;
     if (!hasDigest(sizeBytes)) throw new DatadirError({ code: "datadir/digest-missing", path });
     const hash = createHash("sha256");
-    const chunk = Buffer.allocUnsafe(chunkBytes);
-    for (let at = 0; at < sizeBytes - digestBytes; ) {
-      const read = readSync(file, chunk, 0, Math.min(chunkBytes, sizeBytes - digestBytes - at), at);
-      if (read === 0) break;
-      hash.update(chunk.subarray(0, read));
-      at += read;
-    }
+    for (const chunk of chunksOf(file, sizeBytes - digestBytes)) hash.update(chunk);
     const expected = Buffer.alloc(digestBytes);
     readSync(file, expected, 0, digestBytes, sizeBytes - digestBytes);
     const found = hash.digest();
     if (!found.equals(expected)) throw new DatadirError({ code: "datadir/digest-mismatch", path, expected, found });
   });
+}
+
+/**
+ * Copies the first `bytes` of a file into a new one that only its owner may read. `copyFile` would take the mode and
+ * the owner from the source.
+ * @throws DatadirError, or the system's error if the copy cannot be created.
+ */
+export function copyData(from: string, to: string, bytes: number): void {
+  const copy = openSync(to, "wx", 0o600);
+  try {
+    withOpenFile(from, (file) => {
+      for (const chunk of chunksOf(file, bytes)) {
+        try {
+          writeFileSync(copy, chunk);
+        } catch (error) {
+          throw asDatadirError(error, to);
+        }
+      }
+    });
+  } finally {
+    closeSync(copy);
+  }
+}
+
+/** Each chunk overwrites the previous one. */
+function* chunksOf(file: number, bytes: number): Generator<Uint8Array> {
+  const chunk = Buffer.allocUnsafe(chunkBytes);
+  for (let at = 0; at < bytes; ) {
+    const read = readSync(file, chunk, 0, Math.min(chunkBytes, bytes - at), at);
+    if (read === 0) return;
+    yield chunk.subarray(0, read);
+    at += read;
+  }
 }
 
 function withOpenFile<T>(path: string, read: (file: number) => T): T {

@@ -1,6 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
-import { type EtcdDatabase, parseRecordKey, readMeta } from "./etcd-database.js";
-import { keyTextOf } from "./record-key.js";
+import { type EtcdDatabase, readMeta } from "./etcd-database.js";
+import { contentOf, packed, RecordCursor } from "./packed-records.js";
 
 /** The result of `snapshot status`. */
 export type DatabaseStatus = Readonly<{
@@ -20,14 +20,15 @@ export function statusOf(database: EtcdDatabase): DatabaseStatus {
   let hash = 0;
   for (const name of database.names) {
     hash = crc32c(Buffer.from(name), hash);
-    for (const [key, value] of database.entries(name)) {
-      hash = crc32c(value, crc32c(key, hash));
+    for (const batch of packed(database.entries(name))) {
+      hash = crc32c(contentOf(batch), hash);
       if (name !== "key") continue;
-      const recordId = parseRecordKey(key);
-      if (recordId === undefined) continue;
-      revision = recordId.main;
-      if (recordId.isDeletion) keys.delete(keyTextOf(value));
-      else keys.add(keyTextOf(value));
+      for (const cursor = new RecordCursor(batch); cursor.next(); ) {
+        if (!cursor.isRecord) continue;
+        revision = cursor.id.main;
+        if (cursor.id.isDeletion) keys.delete(cursor.keyText());
+        else keys.add(cursor.keyText());
+      }
     }
   }
   return { hash, revision, totalKeys: keys.size, storageVersion: readMeta(database).storageVersion };

@@ -42,8 +42,9 @@ function streamEtcdFile(database: QuorateDatabase, request: CopyRequest): void {
     metaPages = chunks;
   };
   const { bytes } = writeBuckets(
-    viewForEtcd(database.withZeroedRecords()),
+    viewForEtcd(database),
     new BoltWriter({ write: keepMetaPages }, { isLayoutOnly: true }),
+    database.recordLayout(),
   );
   const output = new CopyOutput(request, bytes);
   try {
@@ -51,7 +52,7 @@ function streamEtcdFile(database: QuorateDatabase, request: CopyRequest): void {
     const write = (position: number, chunks: readonly Uint8Array[]): void => {
       if (position > 0) for (const chunk of chunks) output.write(chunk);
     };
-    writeBuckets(viewForEtcd(database), new BoltWriter({ write }), database.deferredRecords());
+    writeBuckets(viewForEtcd(database), new BoltWriter({ write }));
   } finally {
     output.close();
   }

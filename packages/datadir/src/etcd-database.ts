@@ -37,23 +37,44 @@ const underscore = 0x5f;
 const deletionMark = 0x74;
 
 /** The key of a record in bucket `key`: main and sub revision, and a mark for deletions. */
-export function recordKey({ main, sub, isDeletion }: Omit<StoredRecord, "record">): Buffer {
-  const key = Buffer.allocUnsafe(isDeletion ? 18 : 17);
-  writeUint64(key, 0, main);
-  key[8] = underscore;
-  writeUint64(key, 9, sub);
-  if (isDeletion) key[17] = deletionMark;
+export function recordKey(id: Omit<StoredRecord, "record">): Buffer {
+  const key = Buffer.allocUnsafe(recordKeyBytes(id));
+  writeRecordKey(key, 0, id);
   return key;
+}
+
+export function recordKeyBytes({ isDeletion }: Pick<StoredRecord, "isDeletion">): number {
+  return isDeletion ? 18 : 17;
+}
+
+/** Writes the `recordKey` at an offset. */
+export function writeRecordKey(out: Buffer, at: number, { main, sub, isDeletion }: Omit<StoredRecord, "record">): void {
+  writeUint64(out, at, main);
+  out[at + 8] = underscore;
+  writeUint64(out, at + 9, sub);
+  if (isDeletion) out[at + 17] = deletionMark;
+}
+
+/** The parts of a `recordKey`. One object serves for many records. */
+export class RecordId {
+  main = 0;
+  sub = 0;
+  isDeletion = false;
+
+  /** Reads the key from `start` to `end`. @returns false if it is no `recordKey`. */
+  parse(bytes: Uint8Array, start: number, end: number): boolean {
+    this.isDeletion = end - start === 18 && bytes[start + 17] === deletionMark;
+    if (end - start !== recordKeyBytes(this) || bytes[start + 8] !== underscore) return false;
+    this.main = readUint64(bytes, start);
+    this.sub = readUint64(bytes, start + 9);
+    return Number.isSafeInteger(this.main) && Number.isSafeInteger(this.sub);
+  }
 }
 
 /** Reads what `recordKey` writes. @returns undefined for anything else. */
 export function parseRecordKey(key: Uint8Array): Omit<StoredRecord, "record"> | undefined {
-  const isDeletion = key.length === 18 && key[17] === deletionMark;
-  if (key[8] !== underscore || (key.length !== 17 && !isDeletion)) return undefined;
-  const bytes = Buffer.from(key.buffer, key.byteOffset, key.length);
-  const main = readUint64(bytes, 0);
-  const sub = readUint64(bytes, 9);
-  return Number.isSafeInteger(main) && Number.isSafeInteger(sub) ? { main, sub, isDeletion } : undefined;
+  const id = new RecordId();
+  return id.parse(key, 0, key.length) ? { ...id } : undefined;
 }
 
 /** A number of eight bytes, big endian, as etcd writes most of its numbers. */
@@ -66,18 +87,20 @@ export function uint64Bytes(value: number): Uint8Array {
 /** Reads what `uint64Bytes` writes; undefined when it is something else. */
 export function parseUint64(bytes: Uint8Array | undefined): number | undefined {
   if (bytes?.length !== 8) return undefined;
-  const value = readUint64(Buffer.from(bytes), 0);
+  const value = readUint64(bytes, 0);
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-function writeUint64(bytes: Buffer, at: number, value: number): void {
+export function writeUint64(bytes: Buffer, at: number, value: number): void {
   assert(Number.isSafeInteger(value) && value >= 0, "a counter is a whole number below 2^53");
   bytes.writeUInt32BE(Math.floor(value / 2 ** 32), at);
   bytes.writeUInt32BE(value >>> 0, at + 4);
 }
 
-function readUint64(bytes: Buffer, at: number): number {
-  return bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
+function readUint64(bytes: Uint8Array, at: number): number {
+  let value = 0;
+  for (let i = at; i < at + 8; i++) value = value * 256 + (bytes[i] as number);
+  return value;
 }
 
 /** The parsed content of the bucket `meta`. */

@@ -12,20 +12,26 @@ export function viewForEtcd(database: EtcdDatabase, minor?: number): EtcdDatabas
   /** The minor version to present. Undefined if the database needs no change. */
   const wanted = minor ?? olderMinorOf(database);
   if (wanted === undefined) return database;
-  const version = Buffer.from(`3.${wanted}.0`);
   return {
     names: database.names,
-    *entries(bucket) {
-      if (bucket === "meta") return yield* metaFor(database, wanted);
-      for (const [key, value] of database.entries(bucket)) {
-        if (bucket === "lease") yield [key, withoutCheckpoint(value)];
-        else if (bucket !== "cluster") yield [key, value];
-        // etcd exits on a cluster version above its own, and would continue a downgrade.
-        else if (Buffer.from(key).toString() === clusterVersionKey) yield [key, version];
-        else if (Buffer.from(key).toString() !== "downgrade") yield [key, value];
-      }
+    entries(bucket) {
+      if (bucket === "meta") return metaFor(database, wanted);
+      if (bucket === "lease") return leasesOf(database);
+      return bucket === "cluster" ? clusterFor(database, wanted) : database.entries(bucket);
     },
   };
+}
+
+function* leasesOf(database: EtcdDatabase): Generator<BucketEntry> {
+  for (const [key, value] of database.entries("lease")) yield [key, withoutCheckpoint(value)];
+}
+
+/** etcd exits on a cluster version above its own, and would continue a downgrade. */
+function* clusterFor(database: EtcdDatabase, minor: number): Generator<BucketEntry> {
+  for (const [key, value] of database.entries("cluster")) {
+    const name = Buffer.from(key).toString();
+    if (name !== "downgrade") yield [key, name === clusterVersionKey ? Buffer.from(`3.${minor}.0`) : value];
+  }
 }
 
 function olderMinorOf(database: EtcdDatabase): number | undefined {

@@ -1,6 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
-import { compactionOf, type EtcdDatabase, parseRecordKey, readMeta } from "./etcd-database.js";
-import { keyTextOf } from "./record-key.js";
+import { compactionOf, type EtcdDatabase, readMeta } from "./etcd-database.js";
+import { packed, RecordCursor } from "./packed-records.js";
 
 /**
  * The hash of a store's history as etcd computes it. As in etcd, `compactRevision` is -1 if there was no compaction.
@@ -22,33 +22,47 @@ export function hashKvOf(database: EtcdDatabase, revision: number | undefined): 
   const compactRevision = compacted ?? -1;
   if (revision !== undefined && revision < compactRevision) return { refusal: "compacted" };
   const upTo = revision ?? Number.POSITIVE_INFINITY;
-  const liveRecordIds = compacted === undefined ? new Set<string>() : liveRecords(database, upTo);
+  const live = compacted === undefined ? new Float64Array(0) : livePositions(database, upTo);
   let hash = crc32c(keyBucket);
   let last = Math.max(1, compactRevision);
-  for (const [key, value] of database.entries("key")) {
-    const recordId = parseRecordKey(key);
-    if (recordId === undefined) continue;
-    last = Math.max(last, recordId.main);
-    if (recordId.main > upTo) break;
-    if (recordId.main <= compactRevision) {
-      if (liveRecordIds.size > 0 && !liveRecordIds.has(`${recordId.main}/${recordId.sub}`)) continue;
-      if (recordId.main === compactRevision && recordId.isDeletion) continue;
+  let [position, nextLive] = [0, 0];
+  for (const batch of packed(database.entries("key"))) {
+    // Adjacent records that count are hashed with one call.
+    let [start, end] = [0, 0];
+    for (const cursor = new RecordCursor(batch); last <= upTo && cursor.next(); position++) {
+      if (!cursor.isRecord) continue;
+      const { main, isDeletion } = cursor.id;
+      last = Math.max(last, main);
+      if (main > upTo) break;
+      if (main <= compactRevision) {
+        if (live[nextLive] === position) nextLive++;
+        else if (live.length > 0 || (main === compactRevision && isDeletion)) continue;
+      }
+      if (cursor.start !== end) {
+        hash = crc32c(batch.bytes.subarray(start, end), hash);
+        start = cursor.start;
+      }
+      end = cursor.end;
     }
-    hash = crc32c(value, crc32c(key, hash));
+    hash = crc32c(batch.bytes.subarray(start, end), hash);
+    if (last > upTo) break;
   }
   if (revision !== undefined && revision > last) return { refusal: "future" };
   return { hash, revision: revision ?? last, compactRevision };
 }
 
-/** The `main/sub` revisions of the records that are live at a revision. */
-function liveRecords(database: EtcdDatabase, upTo: number): Set<string> {
-  const newest = new Map<string, string>();
-  for (const [key, value] of database.entries("key")) {
-    const recordId = parseRecordKey(key);
-    if (recordId === undefined) continue;
-    if (recordId.main > upTo) break;
-    if (recordId.isDeletion) newest.delete(keyTextOf(value));
-    else newest.set(keyTextOf(value), `${recordId.main}/${recordId.sub}`);
+/** The ascending positions, among all entries, of the records that are live at a revision. */
+function livePositions(database: EtcdDatabase, upTo: number): Float64Array {
+  const newest = new Map<string, number>();
+  const positions = (): Float64Array => Float64Array.from(newest.values()).sort();
+  let position = 0;
+  for (const batch of packed(database.entries("key"))) {
+    for (const cursor = new RecordCursor(batch); cursor.next(); position++) {
+      if (!cursor.isRecord) continue;
+      if (cursor.id.main > upTo) return positions();
+      if (cursor.id.isDeletion) newest.delete(cursor.keyText());
+      else newest.set(cursor.keyText(), position);
+    }
   }
-  return new Set(newest.values());
+  return positions();
 }

@@ -1,4 +1,4 @@
-import type { DeferredValue } from "@quorate/bbolt";
+import type { PackedEntries } from "@quorate/bbolt";
 import { type DatabaseFacts, DatabaseReader } from "@quorate/mvcc";
 import { StoredLease } from "@quorate/proto/internal";
 import { confStateFromJson, confStateToEtcdJson } from "./conf-state-json.js";
@@ -12,6 +12,7 @@ import {
   uint64Bytes,
 } from "./etcd-database.js";
 import { memberFromJson, memberToEtcdJson } from "./member-json.js";
+import { type PackableEntries, packLengths, packRecords } from "./packed-records.js";
 
 /** The newest etcd storage version that is written. It is also reported for a database that records none. */
 export const storageVersion = "3.7.0";
@@ -33,40 +34,27 @@ export class QuorateDatabase implements EtcdDatabase {
     }
   }
 
-  *entries(bucket: string): Generator<BucketEntry> {
-    if (bucket === "key") {
-      for (const stored of this.#reader.records()) yield [recordKey(stored), stored.record];
-    } else if (bucket === "meta") {
-      yield* this.#meta();
-    } else {
-      const entries = [...this.#reader.facts.bucket(bucket)].sort(byKey);
-      for (const [key, value] of entries) yield [Buffer.from(key, "latin1"), toEtcdValue(bucket, value)];
-    }
+  entries(bucket: string): Iterable<BucketEntry> | PackableEntries {
+    if (bucket !== "key") return bucket === "meta" ? this.#meta() : this.#sideTable(bucket);
+    return { [Symbol.iterator]: () => this.#records(), packed: () => packRecords(this.#reader.deferredRecords()) };
   }
 
-  /** A view in which each record is replaced by zeros of the same length, so that no record needs to be read. */
-  withZeroedRecords(): EtcdDatabase {
-    return {
-      names: this.names,
-      entries: (bucket) => (bucket === "key" ? this.#zeroedRecords() : this.entries(bucket)),
-    };
-  }
-
-  /** The entries of the bucket `key`, for a `BoltWriter`. Compressed records are decompressed straight into its pages. */
-  *deferredRecords(): Generator<readonly [Uint8Array, Uint8Array | DeferredValue]> {
-    for (const stored of this.#reader.deferredRecords()) yield [recordKey(stored), stored.record];
+  /** The offsets of the bucket `key`, for which no record needs to be read. */
+  recordLayout(): Iterable<PackedEntries> {
+    return packLengths(this.#reader.recordLengths());
   }
 
   close(): void {
     this.#reader.close();
   }
 
-  *#zeroedRecords(): Generator<BucketEntry> {
-    let zeros = new Uint8Array(0);
-    for (const stored of this.#reader.recordLengths()) {
-      if (stored.bytes > zeros.length) zeros = new Uint8Array(2 * stored.bytes);
-      yield [recordKey(stored), zeros.subarray(0, stored.bytes)];
-    }
+  *#records(): Generator<BucketEntry> {
+    for (const stored of this.#reader.records()) yield [recordKey(stored), stored.record];
+  }
+
+  *#sideTable(bucket: string): Generator<BucketEntry> {
+    const entries = [...this.#reader.facts.bucket(bucket)].sort(byKey);
+    for (const [key, value] of entries) yield [Buffer.from(key, "latin1"), toEtcdValue(bucket, value)];
   }
 
   *#meta(): Generator<BucketEntry> {

@@ -2,12 +2,12 @@ import { KeyValue } from "@quorate/proto";
 
 const keyTag = 0x0a;
 
-/** The key of an encoded mvccpb.KeyValue, as latin1 text. */
-export function keyTextOf(record: Uint8Array): string {
-  const length = record[1];
+/** The key of the encoded mvccpb.KeyValue from `start` to `end`, as latin1 text. */
+export function keyTextOf(bytes: Uint8Array, start = 0, end = bytes.length): string {
+  const length = bytes[start + 1] as number;
   // Fast path: in nearly all records, the key is the first field and its length fits into one byte.
-  if (record[0] === keyTag && length !== undefined && length < 0x80) {
-    return Buffer.from(record.buffer, record.byteOffset + 2, length).toString("latin1");
+  if (bytes[start] === keyTag && length < 0x80 && start + 2 + length <= end && Buffer.isBuffer(bytes)) {
+    return bytes.toString("latin1", start + 2, start + 2 + length);
   }
-  return Buffer.from(KeyValue.decode(record).key).toString("latin1");
+  return Buffer.from(KeyValue.decode(bytes.subarray(start, end)).key).toString("latin1");
 }

@@ -1,13 +1,20 @@
 import type { Clock, ClusterId, Logger, LogIndex, MemberId, Revision, Term } from "@quorate/common";
 import { hasForeignLog } from "@quorate/mvcc/internal";
-import { buildOwnDatabase } from "./build-database.js";
+import { buildOwnDatabase, copyOwnDatabase } from "./build-database.js";
 import { confStateOf } from "./conf-state-json.js";
-import { checkDigest, openDatabaseFile } from "./database-file.js";
-import { checkStorageVersion, type EtcdDatabase, readMeta } from "./etcd-database.js";
+import { checkDigest, type DatabaseFile, endsWithDigest, openDatabaseFile } from "./database-file.js";
+import { checkStorageVersion, readMeta } from "./etcd-database.js";
 import { makeMember } from "./make-member.js";
 import { type MemberPaths, writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
-import { checkStructure, mismatchedWalAdvice, lacksSqliteWal, lockSource, readablePath } from "./snapshot-source.js";
+import {
+  checkStructure,
+  hasSqliteWal,
+  mismatchedWalAdvice,
+  lacksSqliteWal,
+  lockSource,
+  readablePath,
+} from "./snapshot-source.js";
 
 /** How a snapshot becomes a member. */
 export type RestoreOptions = Readonly<{
@@ -53,8 +60,10 @@ export async function restoreSnapshot(options: RestoreOptions, ports: Ports): Pr
     const readable = readablePath(snapshot, () => paths.scratch);
     if (options.skipsDigest) checkStructure(snapshot, readable);
     const source = openDatabaseFile(readable);
+    // A file without a digest comes from a data directory, where a member may still be writing to it.
+    const file = endsWithDigest(readable) ? readable : undefined;
     try {
-      const restored = await writeMember(source, paths, options, ports);
+      const restored = await writeMember({ source, file }, paths, options, ports);
       if (mayBeStale) {
         ports.logger.warn(
           "restored a database without its -wal file; it may lack the last writes of a member that did not stop cleanly",
@@ -88,9 +97,10 @@ export function restoreBuiltDatabase(
   ports: Ports,
 ): Promise<Restored> {
   return makeMember(options, ports, async (paths) => {
-    const source = openDatabaseFile(await work.build(paths.scratch));
+    const file = await work.build(paths.scratch);
+    const source = openDatabaseFile(file);
     const bumpRevision = work.bumpRevision?.() ?? options.bumpRevision;
-    const restored = await writeMember(source, paths, { ...options, bumpRevision }, ports).finally(() =>
+    const restored = await writeMember({ source, file }, paths, { ...options, bumpRevision }, ports).finally(() =>
       source.close(),
     );
     await work.confirm();
@@ -98,8 +108,9 @@ export function restoreBuiltDatabase(
   });
 }
 
+/** `file` is the path of `source`, if nobody writes to it. */
 async function writeMember(
-  source: EtcdDatabase,
+  { source, file }: Readonly<{ source: DatabaseFile; file: string | undefined }>,
   { database, log }: MemberPaths,
   options: Omit<RestoreOptions, "skipsDigest">,
   ports: Ports,
@@ -109,11 +120,11 @@ async function writeMember(
   // A bootstrap writes one log entry for each initial member. They count as applied here, so that all members of the
   // new cluster start from the same index.
   const applied = { index: members.length as LogIndex, term: firstTerm };
-  const restored = buildOwnDatabase(
-    source,
-    { from: snapshot, to: database },
-    { applied, membership: { members, removed: [] }, bumpRevision, onProgress },
-  );
+  const paths = { from: snapshot, to: database };
+  const settings = { applied, membership: { members, removed: [] }, bumpRevision, onProgress };
+  const mayCopy = source.kind === "quorate" && file !== undefined && !hasSqliteWal(file);
+  const copied = mayCopy ? copyOwnDatabase(source, { ...paths, file }, settings) : undefined;
+  const restored = copied ?? buildOwnDatabase(source, paths, settings);
   const snapshotRecord = { ...applied, confState: confStateOf(members) };
   const hardState = { term: firstTerm, vote: undefined, commit: applied.index };
   await writeLog(log, { member, cluster, snapshotRecord, entries: [], hardState }, ports);

@@ -1,4 +1,4 @@
-import { accessSync, constants, copyFileSync, existsSync, statSync } from "node:fs";
+import { accessSync, constants, copyFileSync, existsSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { findCorruption, hasForeignLog } from "@quorate/mvcc/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
@@ -93,9 +93,10 @@ export function checkIntegrity(path: string, readable: string): void {
  * An empty one proves nothing: reading the database creates it.
  */
 export function lacksSqliteWal(path: string): boolean {
-  return (
-    isQuorateDatabase(path) &&
-    !endsWithDigest(path) &&
-    (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) === 0
-  );
+  return isQuorateDatabase(path) && !endsWithDigest(path) && !hasSqliteWal(path);
+}
+
+/** True if some of a database's changes may be in its `-wal` file. SQLite keeps that beside the target of a link. */
+export function hasSqliteWal(path: string): boolean {
+  return (statSync(`${realpathSync(path)}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0;
 }

@@ -1,5 +1,6 @@
-import { BoltFile, BoltWriter, type DeferredValue } from "@quorate/bbolt";
+import { BoltFile, BoltWriter, type PackedEntries } from "@quorate/bbolt";
 import type { EtcdDatabase } from "./etcd-database.js";
+import { packed } from "./packed-records.js";
 
 /**
  * Writes a database as etcd keeps it, a bbolt file, in bounded memory.
@@ -21,11 +22,11 @@ export function writeEtcdFile(database: EtcdDatabase, path: string): void {
 export function writeBuckets(
   database: EtcdDatabase,
   writer: BoltWriter,
-  records?: Iterable<readonly [key: Uint8Array, value: Uint8Array | DeferredValue]>,
+  records?: Iterable<PackedEntries>,
 ): { bytes: number } {
   for (const name of database.names) {
     writer.beginBucket(name);
-    for (const [key, value] of (name === "key" && records) || database.entries(name)) writer.put(key, value);
+    for (const batch of (name === "key" && records) || packed(database.entries(name))) writer.putPacked(batch);
     writer.endBucket();
   }
   return writer.finish();

@@ -90,7 +90,8 @@ describe("a snapshot for etcd that is streamed", () => {
     putMany(store, 300);
     await store.whenCompacted();
     await expect(digestOf(stream)).rejects.toThrow(/reads slowly.* a spill file needs/);
-    expect(copies()).toEqual([]);
+    // Number 0 is the file of a defragmentation, which may have begun since.
+    expect(copies().filter((name) => !name.startsWith("db.backup-0."))).toEqual([]);
   });
 
   it("gives the only thread to a scrub and another copy while its reader pauses, and stays whole", async () => {

@@ -10,7 +10,7 @@ const field = { remainingBytes: 2, blob: 3 } as const;
 
 /** etcd's chunk size. A large snapshot uses larger chunks, since each message costs as much as 30 kB of data. */
 const chunkBytes = 32_768;
-const largeSnapshot = { fromBytes: 256 * 1024 * 1024, chunkBytes: 262_144 } as const;
+const largeSnapshot = { fromBytes: 16 * 1024 * 1024, chunkBytes: 262_144 } as const;
 /**
  * Limits the data sent in one event loop iteration, since a fast client and a ready copy would never make the sender
  * yield. It may yield after `bytesMin`. A busy thread has few iterations, so the sender runs for a third of the time

@@ -47,5 +47,5 @@ export function hashedSnapshot(snapshot: (side: Side) => Promise<string>): Floor
     });
     return hashing + (await nodeStart.measure(side));
   };
-  return { name: "Node's start and the file's SHA-256", measure };
+  return { name: "Node's start, the file's SHA-256", measure };
 }

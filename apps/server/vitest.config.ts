@@ -26,7 +26,7 @@ export default sharedConfig({
     "test/lifecycle/start/advice/{rejections,remedies}.test.ts",
     "test/lifecycle/start/{beginnings,foreign-files,identity,leftovers,outcomes,ownership,peer-paths,processes,s3-endpoint,signals,start-errors}.test.ts",
     "test/embed/{cluster,host-process}.test.ts",
-    "test/lifecycle/process/{start-cost,without-quorum}.test.ts",
+    "test/lifecycle/process/{debugging,start-cost,without-quorum}.test.ts",
     // Much data, or long histories.
     "test/lifecycle/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
     "test/core/snapshot/overlaps.test.ts",

@@ -29,7 +29,7 @@ function groupOf({ functionName }, place) {
   if (natives[functionName] !== undefined) return natives[functionName];
   const package_ = /\/packages\/([^/]+)\/(?:dist|src)\//.exec(place.url)?.[1];
   if (package_ !== undefined) return `packages/${package_}`;
-  const part = /\/apps\/server\/dist\/([^/]+)\//.exec(place.url)?.[1];
+  const part = /\/apps\/server\/src\/([^/]+)\//.exec(place.url)?.[1];
   if (part !== undefined) return `apps/server/${part}`;
   const dependency = /\/node_modules\/\.pnpm\/[^/]+\/node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(place.url)?.[1];
   if (dependency !== undefined) return dependency;
@@ -42,7 +42,7 @@ function nameOf(callFrame) {
   const place = placeOf(callFrame);
   const file = place.url
     .replace(root, "")
-    .replace("/dist/", "/")
+    .replace(/\/(dist|src)\//, "/")
     .replace(/^.*\/node_modules\//, "");
   return `${callFrame.functionName || "(anonymous)"} ${file}:${place.line}`;
 }

@@ -1,6 +1,7 @@
 // The bundler set-up of the server, the command lines and the single executable.
 import { type InputOptions, type OutputChunk, type OutputOptions, rolldown } from "rolldown";
 import { loadWhenUsed } from "./load-when-used.ts";
+import { typescriptMaps } from "./typescript-maps.ts";
 
 /**
  * Bundles for Node, as CommonJS. As ES modules the same files take a thread 30 ms more, and each
@@ -8,7 +9,8 @@ import { loadWhenUsed } from "./load-when-used.ts";
  * @param output with `dir` the files are also written there, with their source maps.
  */
 export async function bundle(input: InputOptions, output: OutputOptions = {}): Promise<OutputChunk[]> {
-  const build = await rolldown({ platform: "node", ...input });
+  const plugins = [input.plugins, output.sourcemap === true && typescriptMaps];
+  const build = await rolldown({ platform: "node", ...input, plugins });
   try {
     const options: OutputOptions = { format: "cjs", comments: false, ...output };
     const result = await (output.dir === undefined ? build.generate(options) : build.write(options));

@@ -26,5 +26,6 @@ export function placesOf(code, map) {
     if (!isNext) runs.push(index + 1, source, line);
     expected = { source, line: line + 1 };
   });
-  return { sources, runs };
+  // Differences between neighbouring runs are shorter than line numbers, and a member keeps most of these files in memory.
+  return { sources, runs: runs.map((value, at) => value - (runs[at - 3] ?? 0)) };
 }

@@ -46,7 +46,7 @@ function stackText(one: Frame | undefined): string {
   return one === undefined ? "" : `${one.name}\n\t${one.path}:${one.line}`;
 }
 
-/** The directory of the package and the file: `wal/segment.js` for `.../packages/wal/dist/segment.js`. */
+/** The directory of the package and the file: `wal/segment.ts` for `.../packages/wal/src/segment.ts`. */
 function shortPath(path: string): string {
   const parts = path.split("/").filter((part) => part !== "dist" && part !== "src");
   const root = Math.max(parts.lastIndexOf("packages"), parts.lastIndexOf("apps"));

@@ -64,10 +64,15 @@ function stackHeaderOf(error: unknown): string {
   }
 }
 
-/** Parses the table beside a bundled file. A broken or absent one leaves traces as they are. */
+/**
+ * Parses the table beside a bundled file, which stores each run as its difference from the previous one. A broken or
+ * absent table leaves traces as they are.
+ */
 export function parseLineMap(bytes: Uint8Array | undefined): LineMap | undefined {
   try {
-    return JSON.parse(new TextDecoder().decode(bytes?.slice())) as LineMap;
+    const { sources, runs } = JSON.parse(new TextDecoder().decode(bytes?.slice())) as LineMap & { runs: number[] };
+    for (let at = 3; at < runs.length; at++) runs[at] = (runs[at] as number) + (runs[at - 3] as number);
+    return { sources, runs };
   } catch {
     return undefined;
   }

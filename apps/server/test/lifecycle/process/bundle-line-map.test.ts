@@ -98,7 +98,7 @@ describe("the bundled daemon", () => {
       .map((line) => JSON.parse(line) as { msg: string; caller: string });
     const running = records.find(({ msg }) => msg === "Running: ");
     const [, file = "", line = ""] = /^server\/(.+):(\d+)$/.exec(running?.caller ?? "") ?? [];
-    const source = readFileSync(join(fileURLToPath(new URL("../../../dist", import.meta.url)), file), "utf8");
+    const source = readFileSync(join(fileURLToPath(new URL("../../../src", import.meta.url)), file), "utf8");
     expect(source.split("\n")[Number(line) - 1]).toContain('logger.info("Running: "');
   });
 });

@@ -34,7 +34,7 @@ export default sharedConfig({
     "test/origin/{start-decisions,running-decisions,search}.test.ts",
     "test/features/backup/faulty-target.test.ts",
     "test/features/diagnosis/link-faults.test.ts",
-    "test/cluster/{migrating,catch-up,diagnostics,change-times,masking-latency}.test.ts",
+    "test/cluster/{migrating,catch-up,diagnostics,change-times,masking-latency,slow-request-traces}.test.ts",
     // These measure the memory of their own process, so they cannot share it with other files.
     "test/ports/memory-locked-file.test.ts",
     "test/lifecycle/process/real-runtime.test.ts",

@@ -3,7 +3,7 @@ import { productSources, type Repository } from "./repository.ts";
 
 /** Source that starts a span, sets an attribute, or builds attributes or events for another file. */
 const tracingSource =
-  /startSpan\(|new OperationSpans\(|setAttributes?\(|#(telemetry|spans)\.start\(|class RpcConventions|function lineOf\(/;
+  /startSpan\(|new OperationSpans\(|setAttributes?\(|#(telemetry|spans)\.start\(|startPastWait\(|: InternalOperation \{|function memberAttributes\(|class RpcConventions|function lineOf\(/;
 const dottedName = "[a-z]+(?:\\.[a-z][a-z_-]*)+";
 
 /** One line for each name of a span or attribute that only the source or only the page's tables have. */

@@ -223,6 +223,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["default", "certificates", 40, script("certificates", "compare"), ["@tests-certificates", "tests/certificates/go/**"], { needs: ["go"] }],
   ["default", "client", 30, `node scripts/ci/with-member.mjs ${realMember}`, client],
   ["default", "s3", 45, vitest("backup", "test/store/s3-server.test.ts"), ["@backup"], { needs: ["weed", "minio"] }],
+  ["slow", "noisy-traces", 150, vitest("tests-chaos", "test/noisy-traces.test.ts"), chaos, alone],
   ["slow", "store-outages", 120, `unshare -m ${vitest("backup", "test/store/outages.test.ts")}`, ["@backup"], { needs: ["weed", "minio", "fuse"] }],
   ["default", "kubernetes-swap", 30, script("programs", "kubernetes-swap"), programs, { needs: ["kubernetes", "etcd", "openssl"] }],
   ["default", "systemd", 10, node("systemd.ts"), [...system, "docs/deploy.md"], deployed("systemd", "cgroup-v1")],

@@ -38,6 +38,11 @@ export class LeaseSpans {
     });
   }
 
+  /** The `lease.grant` spans of those leases that have one, for the span of their expiry to link to. */
+  grantsOf(ids: readonly LeaseId[]): SpanContext[] {
+    return this.#grants.size === 0 ? [] : ids.flatMap((id) => this.#grants.get(id) ?? []);
+  }
+
   /** `lease.revoke` around `Lessor.revoke`, with the same `keyCount`. */
   revoke<T extends { keys: readonly Uint8Array[] }>(
     parent: SpanContext,

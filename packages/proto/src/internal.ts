@@ -38,6 +38,7 @@ export {
   StoredLease,
   TraceSpan,
   TraceSummary,
+  WatchTraces,
   WitnessCondition,
   WitnessRecord,
 } from "./gen/quoratepb.js";

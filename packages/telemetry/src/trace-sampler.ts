@@ -21,6 +21,10 @@ const million = 1_000_000;
 const sampledRootKey = createContextKey("quorate: this request was chosen as the root of a trace");
 const sampledRootContext = ROOT_CONTEXT.setValue(sampledRootKey, true);
 const always = new AlwaysOnSampler();
+/** These are rare, and their traces matter most when no request gets through. */
+const rareSpans: ReadonlySet<string> = new Set(["raft.election", "core.repair", "core.alarm"]);
+/** These start their own traces, but follow the sampling decision of the stream or the grant that they link to. */
+const linkedSpans: ReadonlySet<string> = new Set(["core.keep-alive", "core.lease-expiry"]);
 
 /**
  * Samples by the configured rate, or as `OTEL_TRACES_SAMPLER` says. OpenTelemetry's SDK reads that variable only in
@@ -56,11 +60,9 @@ export class TraceSampler implements Sampler {
 
   shouldSample(...span: Parameters<Sampler["shouldSample"]>): SamplingResult {
     const [context, , name, kind, , links] = span;
-    // Elections and repairs of a member's data are rare, and their traces matter most when no request gets through.
-    const isRare = (name === "raft.election" || name === "core.repair") && (this.#isParentBased || this.#ratio > 0);
-    // A lease renewal is a trace of its own, but follows the sampling decision of the stream that it links to.
-    const isKeptRenewal = name === "core.keep-alive" && links.some((link) => isSampled(link.context));
-    if (isRare || isKeptRenewal || context.getValue(sampledRootKey) === true) return always.shouldSample();
+    const isRare = rareSpans.has(name) && (this.#isParentBased || this.#ratio > 0);
+    const followsLink = linkedSpans.has(name) && links.some((link) => isSampled(link.context));
+    if (isRare || followsLink || context.getValue(sampledRootKey) === true) return always.shouldSample();
     return (kind === SpanKind.SERVER && !this.#isParentBased ? this.#byRatio : this.#byParent).shouldSample(...span);
   }
 

@@ -1,4 +1,4 @@
-import { ROOT_CONTEXT, type TextMapGetter } from "@opentelemetry/api";
+import { type Attributes, ROOT_CONTEXT, type TextMapGetter } from "@opentelemetry/api";
 import { getNumberFromEnv, W3CTraceContextPropagator } from "@opentelemetry/core";
 import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { type Logger, preciseTracer, RealClock } from "@quorate/common";
@@ -21,10 +21,18 @@ const headers: TextMapGetter<HeaderSource> = { get: (source, name) => source(nam
 /** The part of tracing that needs the exporter; `startTracing` loads it. */
 export async function startExport(options: TracingOptions, logger: Logger): Promise<Tracing> {
   const sampler = new TraceSampler(options.samplingPerMillion, logger);
+  let attributeSource: ((attributes: Attributes) => Attributes) | undefined;
   const provider = new TracerProvider({
     sampler,
     resource: serviceResource(options),
     spanProcessors: [
+      {
+        onStart() {},
+        onEnding: (span) => void span.setAttributes(attributeSource?.(span.attributes) ?? {}),
+        onEnd() {},
+        async forceFlush() {},
+        async shutdown() {},
+      },
       new BatchSpanProcessor({
         exporter: await openSpanExporter(options.address, logger),
         maxQueueSize: batchSetting("MAX_QUEUE_SIZE", queueMax),
@@ -41,6 +49,9 @@ export async function startExport(options: TracingOptions, logger: Logger): Prom
       Object.assign(preciseTracer(provider.getTracer(name), clock), { sample: sampler.sample.bind(sampler) }),
     propagator,
     contextOf: (get) => propagator.extract(ROOT_CONTEXT, get, headers),
+    addAttributes(source) {
+      attributeSource = source;
+    },
     flush: () => provider.forceFlush(),
     // An unreachable collector must not keep a member from stopping. Losing its spans is acceptable.
     shutdown: () => provider.shutdown().catch(() => {}),

@@ -1,4 +1,4 @@
-import type { Context, TextMapPropagator } from "@opentelemetry/api";
+import type { Attributes, Context, TextMapPropagator } from "@opentelemetry/api";
 import type { SamplingTracer } from "@quorate/common";
 
 /** The destination and sampling rate of spans. These options take precedence over the `OTEL_*` variables. */
@@ -28,6 +28,8 @@ export interface Tracing {
    * @param get gives a header by its lower-case name.
    */
   contextOf(get: (name: string) => string | undefined): Context;
+  /** Sets the function that gives further attributes to each sampled span when it ends. It gets those that the span has. */
+  addAttributes(source: (attributes: Attributes) => Attributes): void;
   /** Exports the spans that have ended so far. */
   flush(): Promise<void>;
   /** Sends what is left, then stops. Resolves also when the collector cannot be reached. */

@@ -33,4 +33,5 @@ export { type ProgramExit, type ProgramOptions, ProgramProcess } from "./program
 export { prepareS3Target } from "./s3-target.js";
 export { serveModelStore } from "./serve-model-store.js";
 export { runSoak, type SoakStep, soakOptions } from "./soak.js";
+export { type Coverage, coverageGoal, coverageOf, type TimedSpan } from "./span-coverage.js";
 export { eventually, type PollOptions, until } from "./until.js";

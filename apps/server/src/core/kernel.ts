@@ -45,7 +45,10 @@ import { packageTracer } from "./tracing/package-tracer.js";
 import { ElectionWaitTracer } from "./peers/election-wait-tracer.js";
 import { ProposalSpans } from "./tracing/proposal-spans.js";
 import { ReadSpans } from "./tracing/read-spans.js";
+import { RequestWaits } from "./tracing/request-waits.js";
 import { StageRecorder } from "./tracing/stages.js";
+import { TracedEntries } from "./tracing/traced-entries.js";
+import { TracedRevisions } from "./tracing/traced-revisions.js";
 import type { Watch } from "./watch/watch-streams.js";
 import type { RequestIds } from "./wire/request-ids.js";
 import { ClaimKeeper } from "./witness/claim-keeper.js";
@@ -82,6 +85,7 @@ export type Kernel = CoreParts &
     headers: ResponseHeaders;
     spans: ProposalSpans;
     readSpans: ReadSpans;
+    tracedRevisions: TracedRevisions;
     electionWaitTracer: ElectionWaitTracer;
     /** Records when each request passes each stage, to explain slow ones. */
     stages: StageRecorder;
@@ -144,15 +148,16 @@ export function openKernel(
   };
   const inputQueue = new InputQueue(ports);
   const progress = new ApplyProgress(state.mvcc.applied, ports);
-  const requests = new PendingRequests(emit);
+  const requests = new PendingRequests(emit, ports.tracer && new RequestWaits(ports));
   const headers = new ResponseHeaders({ state, progress });
+  const stages = new StageRecorder(ports);
+  const entries = new TracedEntries(stages, ports);
   const spans = new ProposalSpans(
     ports.tracer,
-    { proposer: requestIds.proposer, clock: ports.clock, verboseTracer: ports.verboseTracer },
+    { proposer: requestIds.proposer, clock: ports.clock, verboseTracer: ports.verboseTracer, entries },
     { id: member, tracer: packageTracer(ports, "raft") },
   );
-  const readSpans = new ReadSpans(ports, spans.raft);
-  const stages = new StageRecorder(ports);
+  const readSpans = new ReadSpans(ports, spans);
   const queueWaits = new QueueWaits(stages, ports);
   const scheduler = new Scheduler(schedulingOf(options), { ...ports, recordWait: queueWaits.record });
 
@@ -194,7 +199,7 @@ export function openKernel(
   const publishMember = new PublishMember({ state, proposals, leadership }, options, ports);
   const deletionGuard = new DeletionGuard({ state, requests }, ports);
   const leaseExpiry = openLeaseExpiry(
-    { state, raft, log, progress, proposals, spans, leaderLease, deletions: deletionGuard },
+    { state, raft, log, progress, proposals, leaderLease, deletions: deletionGuard },
     options,
     ports,
   );
@@ -242,6 +247,7 @@ export function openKernel(
     headers,
     spans,
     readSpans,
+    tracedRevisions: new TracedRevisions(),
     electionWaitTracer: new ElectionWaitTracer(
       { raft, spans, readSpans, stages, peerRequests, otherMembers, leaders: memberConditions.leaderHistory },
       ports,

@@ -15,6 +15,7 @@ import type { WriteRequest } from "./propose/write-queue.js";
 import { openRequestParts, type RequestParts } from "./request-parts.js";
 import { scheduleRequest } from "./schedule/request-queue.js";
 import { startChildSpan } from "./tracing/child-span.js";
+import { isSampled } from "./tracing/sampled.js";
 
 /** The most heartbeat intervals between two ticks of an idle member without peers. */
 const idleHeartbeatsMax = 5;
@@ -168,6 +169,11 @@ export class MemberCore implements CoreLink {
   /** Receives a message from the API layer. */
   send(message: ToCore): void {
     this.#kernel.flows.observer?.received(message);
+    const { waits } = this.#kernel.requests;
+    if (waits !== undefined && "trace" in message && message.trace !== undefined && isSampled(message.trace)) {
+      if (message.kind !== "watch-request")
+        waits.arrived(message.serial, message.trace, { needsLeader: needsLeader(message) });
+    }
     this.#schedule(message);
   }
 
@@ -257,6 +263,9 @@ export class MemberCore implements CoreLink {
         return this.#moveLeader(message);
       case "raise-no-space":
         return this.#requestParts.spaceAlarm.raise();
+      case "lock-wait":
+      case "lock-wait-end":
+        return this.#traceLockWait(message);
       case "pull":
         return this.#kernel.requests.pull(message.serial);
       case "cancel":
@@ -375,6 +384,14 @@ export class MemberCore implements CoreLink {
     if (route.permission !== "admin" || !this.#requestParts.adminCheck.deferToLeader(message, schedule)) handle();
   }
 
+  #traceLockWait({ kind, serial, revision }: Extract<ToCore, { kind: "lock-wait" | "lock-wait-end" }>): void {
+    const { requests, tracedRevisions } = this.#kernel;
+    const cause = tracedRevisions.find(revision)?.apply;
+    if (kind === "lock-wait") return requests.waits?.begin(serial, "core.wait-lock", cause);
+    requests.waits?.end(serial, cause);
+    requests.waits?.finished(serial);
+  }
+
   #moveLeader({ serial, to, trace }: Extract<ToCore, { kind: "move-leader" }>): void {
     const span = startChildSpan(this.#kernel.ports.tracer, "core.move-leader", trace);
     // The request is recorded as the reason for the next leader change, unless the transfer fails.
@@ -415,4 +432,10 @@ export class MemberCore implements CoreLink {
       heartbeatMs * (isAlone && isIdle && hasMemory ? Math.min(Math.ceil(electionTicks / 2), idleHeartbeatsMax) : 1)
     );
   }
+}
+
+function needsLeader(message: ToCore): boolean {
+  if ("serializable" in message) return !message.serializable;
+  if (message.kind === "member-list") return message.linearizable;
+  return message.kind !== "rpc" && message.kind !== "lease-list" && message.kind !== "lock-wait";
 }

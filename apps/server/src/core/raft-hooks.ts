@@ -21,6 +21,7 @@ import type { CatchUp } from "./snapshot/catch-up.js";
 import type { LogCompaction } from "./snapshot/log-compaction.js";
 import type { ElectionWaitTracer } from "./peers/election-wait-tracer.js";
 import type { ProposalSpans } from "./tracing/proposal-spans.js";
+import type { RequestWaits } from "./tracing/request-waits.js";
 import type { ClaimKeeper } from "./witness/claim-keeper.js";
 
 type RaftHookDependencies = Readonly<{
@@ -29,6 +30,7 @@ type RaftHookDependencies = Readonly<{
   progress: ApplyProgress;
   spans: ProposalSpans;
   electionWaitTracer: ElectionWaitTracer;
+  requestWaits: RequestWaits | undefined;
   readIndexQueue: ReadIndexQueue;
   leadership: Leadership;
   leaderLease: LeaderLease;
@@ -77,6 +79,7 @@ export class RaftHooks {
     const { leadership, leaderLease, heartbeats, leaseExpiry, readIndexQueue, spans, proposals, apiStateReporter } =
       this.#dependencies;
     const isNewLeader = leadership.update(softState);
+    this.#dependencies.requestWaits?.leaderChanged({ hasLeader: softState.leader !== undefined });
     heartbeats.leaderChanged(leadership);
     leaderLease.leaderChanged();
     if (!leadership.isLeader) leaseExpiry.follow();

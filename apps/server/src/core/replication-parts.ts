@@ -104,6 +104,7 @@ export function openReplicationParts(
       progress,
       spans,
       electionWaitTracer: kernel.electionWaitTracer,
+      requestWaits: kernel.requests.waits,
       readIndexQueue,
       leadership,
       leaderLease,

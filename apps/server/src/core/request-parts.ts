@@ -68,7 +68,7 @@ export function openRequestParts(
   const { member } = state;
 
   const memory = new ResponseMemory(options, ports);
-  const pacer = new ResponsePacer({ memory, scheduler, mvcc: state.mvcc }, ports);
+  const pacer = new ResponsePacer({ memory, scheduler, mvcc: state.mvcc, waits: requests.waits }, ports);
   const responses = { requests, memory, pacer };
   const access = new Access(state, (path) => features.routeOf(path).permission);
   const admission = new Admission({ access, readIndexQueue, features, progress, requests, requesters, core }, options);
@@ -141,7 +141,18 @@ export function openRequestParts(
     ports,
   );
   const watches = new WatchStreams(
-    { watchHub, state, headers, access, memory, pacer, scheduler, flows, emit },
+    {
+      watchHub,
+      state,
+      headers,
+      access,
+      memory,
+      pacer,
+      scheduler,
+      flows,
+      emit,
+      tracedRevisions: kernel.tracedRevisions,
+    },
     { limits: options.limits, ...schedulingOf(options) },
     ports,
   );

@@ -23,6 +23,7 @@ import { checkGeneratedCertificate } from "../api/listen/generated-peer-certific
 import { peerTlsOf } from "../api/listen/peer-tls.js";
 import { hasPeerUrls } from "./member/force-new-cluster.js";
 import type { Member } from "./member/member.js";
+import { memberAttributes } from "./member/member-attributes.js";
 import type { MemberPorts } from "./member/member-options.js";
 import { openTokens } from "./member/open-tokens.js";
 import { exemplarsOf } from "../metrics/call-metrics.js";
@@ -468,6 +469,7 @@ class ServingMember implements RunningMember {
 
   #connect(self: Readonly<{ member: MemberId; cluster: ClusterId }>, state: MemberState): GrpcPeerNetwork {
     const { config, logger, metrics } = this.#context;
+    this.#context.tracing?.addAttributes((span) => memberAttributes(state, span));
     const options = this.#networkOptions(self);
     const ports = { ...this.#ports, logger, meter: createMeter(metrics) };
     const nativeNetwork = (this.#ports.createNetwork ?? createPeerNetwork)(options, ports);

@@ -19,6 +19,8 @@ const failedWritesMax = 3;
 /** `compacted` is the compaction whose rows have to be gone; -1 for none. */
 type Request = Readonly<{
   compacted: number;
+  /** Ends the span of its wait for the start of its job. */
+  endWait(): void;
   parent: SpanContext | undefined;
   resolve: () => void;
   reject: (error: Error) => void;
@@ -38,10 +40,13 @@ export class Defragmentations {
     this.#parts = parts;
   }
 
-  /** @param compacted the store's compaction revision, which has been flushed. */
-  request(compacted: number | undefined, parent?: SpanContext): Promise<void> {
+  /**
+   * @param compacted the store's compaction revision, which has been flushed.
+   * @param endWait is called when a job begins whose span is a child of `parent`.
+   */
+  request(compacted: number | undefined, parent?: SpanContext, endWait = (): void => {}): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#requests.push({ compacted: compacted ?? -1, parent, resolve, reject });
+      this.#requests.push({ compacted: compacted ?? -1, parent, endWait, resolve, reject });
       this.#start();
     });
   }
@@ -72,7 +77,11 @@ export class Defragmentations {
     // The last compaction whose rows the new file lacks. It is set when copying begins.
     let covered: number | undefined;
     const task = new Defragmentation(this.#parts, {
-      parent: () => this.#requests.find(({ parent }) => parent !== undefined)?.parent,
+      parent: () => {
+        const request = this.#requests.find(({ parent }) => parent !== undefined);
+        request?.endWait();
+        return request?.parent;
+      },
       mayBegin: () =>
         covered !== undefined ||
         this.#failedWrites >= failedWritesMax ||

@@ -90,7 +90,9 @@ export class Scans {
     const fileUse = { kind: "reader", revision: compacted ?? 0 } as const;
     const release = owner.hold(fileUse);
     let span: Span | undefined;
+    const endWait = telemetry.startWait(parent);
     const begin = (): HashRequest => {
+      endWait();
       span = telemetry.start("mvcc.hash", { "mvcc.revision": upTo }, { parent });
       return { upTo, compacted, finished: compactions.finished, isCompaction: false };
     };
@@ -104,6 +106,7 @@ export class Scans {
       telemetry.fail(span, error as Error);
       throw error;
     } finally {
+      endWait();
       lock.release(fileUse);
       release(); // This wakes the scheduler, for the next hash too.
     }

@@ -38,6 +38,15 @@ export class MvccTelemetry {
     return this.#tracer?.startSpan(name, options, cause.parent && trace.setSpanContext(ROOT_CONTEXT, cause.parent));
   }
 
+  /** A request waits until its job may begin. @returns the function that ends the wait, and may be called again. */
+  startWait(parent: SpanContext | undefined): () => void {
+    let span = parent && this.#tracer?.startSpan("mvcc.wait", {}, trace.setSpanContext(ROOT_CONTEXT, parent));
+    return () => {
+      span?.end();
+      span = undefined;
+    };
+  }
+
   end(span: Span | undefined, result: BackendResult | undefined): void {
     if (span === undefined) return;
     if (result !== undefined) span.setAttribute("mvcc.work_ms", result.workMs);

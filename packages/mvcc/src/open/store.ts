@@ -697,10 +697,15 @@ export class Store
 
   async defragment(parent?: SpanContext): Promise<void> {
     const compacted = this.#compacted;
-    await this.flush();
-    if (this.#failure !== undefined) throw this.#failure;
-    await this.#defragmentations.request(compacted, parent);
-    await this.#oldFileFreed;
+    const endWait = this.#telemetry.startWait(parent);
+    try {
+      await this.flush();
+      if (this.#failure !== undefined) throw this.#failure;
+      await this.#defragmentations.request(compacted, parent, endWait);
+    } finally {
+      endWait();
+    }
+    await this.#oldFileFreed?.finally(this.#telemetry.startWait(parent));
   }
 
   /** @see MvccOptions.preloadBytes */

@@ -28,6 +28,8 @@ import { responseHeaderBlock, isPlainOk, trailerFields, trailersOnlyBlock } from
 export interface ExchangeHost {
   /** Converts a handler's exception to a status. Rethrows assertion failures, which must end the process. */
   failureOf(error: unknown, route: RouteWithHandler): Status;
+  /** Called when the single request of a call with a span is complete. */
+  onTracedRequest(span: Span): void;
   /** Called when a call ends. Undefined unless tracing or an `onHandled` listener is configured. */
   readonly onEnded: ((exchange: Exchange, code: number, response?: readonly Uint8Array[]) => void) | undefined;
 }
@@ -259,6 +261,7 @@ export class Exchange implements StreamConsumer, MessageSink, WheelEntry, UnaryC
   /** Runs the handler of a call with one request message. */
   private dispatch(message: Uint8Array): void {
     this.isDispatched = true;
+    if (this.span !== undefined) this.host.onTracedRequest(this.span);
     if (this.reader === undefined) this.countReceived(message);
     this.dropMessage();
     if (message.length > throttledWindowBytes) {

@@ -1,3 +1,4 @@
+import type { Span } from "@opentelemetry/api";
 import type { Logger } from "@quorate/common";
 import type { Application } from "../http2/application.js";
 import type { RequestHead } from "../http2/request-head.js";
@@ -62,6 +63,8 @@ export class GrpcApplication implements Application, ExchangeHost {
     const exchange = new Exchange(stream, head, target.route, this);
     stream.consumer = exchange;
     this.options.tracing?.begin(exchange);
+    if (exchange.span !== undefined && (exchange.kind === "unary" || exchange.kind === "server-stream"))
+      this.options.tracing?.awaitRequest(exchange.span);
     if (this.options.services.hasInterceptors) {
       try {
         const rejection = this.options.services.runInterceptors(exchange);
@@ -72,6 +75,10 @@ export class GrpcApplication implements Application, ExchangeHost {
     }
     if (!exchange.isOver) exchange.begin();
     return exchange;
+  }
+
+  onTracedRequest(span: Span): void {
+    this.options.tracing?.requestReceived(span);
   }
 
   failureOf(error: unknown, route: RouteWithHandler): Status {

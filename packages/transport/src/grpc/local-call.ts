@@ -86,7 +86,7 @@ export class LocalCaller {
     this.tracing =
       ports.tracer === undefined
         ? undefined
-        : new CallTracing({ tracesRoots: options.tracesRoots === true }, { tracer: ports.tracer });
+        : new CallTracing({ tracesRoots: options.tracesRoots === true }, { tracer: ports.tracer, clock: ports.clock });
   }
 
   /**

@@ -7,7 +7,7 @@ import {
   SpanStatusCode,
   trace,
 } from "@opentelemetry/api";
-import type { SamplingTracer } from "@quorate/common";
+import type { Clock, SamplingTracer } from "@quorate/common";
 import { type Context, RpcConventions } from "@quorate/common/internal";
 import type { CallInfo } from "./call.js";
 import type { Route } from "./registry.js";
@@ -18,6 +18,9 @@ export interface TracedCall extends Pick<CallInfo, "metadata" | "peer"> {
   readonly route: Route;
   span: Span | undefined;
 }
+
+/** A request that arrives faster than this after its headers gets no `transport.receive` span. */
+const receiveMsMin = 5;
 
 /** The codes that mark a server span as an error, according to OpenTelemetry's RPC conventions. */
 export const serverFailures: ReadonlySet<number> = new Set([
@@ -38,8 +41,12 @@ export class CallTracing {
   private readonly tracer: SamplingTracer;
   private readonly conventions = new RpcConventions(process.env);
   private readonly tracesRoots: boolean;
+  private readonly clock: Pick<Clock, "wallMs">;
+  /** The spans of the calls whose request is not complete yet, and since when on the wall clock. */
+  private readonly receiving = new WeakMap<Span, number>();
 
-  constructor(options: { tracesRoots: boolean }, ports: { tracer: SamplingTracer }) {
+  constructor(options: { tracesRoots: boolean }, ports: { tracer: SamplingTracer; clock: Pick<Clock, "wallMs"> }) {
+    this.clock = ports.clock;
     this.tracer = ports.tracer;
     this.tracesRoots = options.tracesRoots;
   }
@@ -62,9 +69,22 @@ export class CallTracing {
     );
   }
 
+  /** The call's one request follows its headers. A large one can wait for the client, the network or memory. */
+  awaitRequest(span: Span): void {
+    this.receiving.set(span, this.clock.wallMs());
+  }
+
+  requestReceived(span: Span): void {
+    const startTime = this.receiving.get(span);
+    this.receiving.delete(span);
+    if (startTime === undefined || this.clock.wallMs() - startTime < receiveMsMin) return;
+    this.tracer.startSpan("transport.receive", { startTime }, trace.setSpan(ROOT_CONTEXT, span)).end();
+  }
+
   end(call: TracedCall, code: number): void {
     const { span } = call;
     if (span === undefined) return;
+    this.requestReceived(span);
     span.setAttributes(this.conventions.status(code));
     if (code !== Code.OK) span.setAttribute("error.type", this.conventions.errorType(code));
     if (serverFailures.has(code)) span.setStatus({ code: SpanStatusCode.ERROR });

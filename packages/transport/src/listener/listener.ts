@@ -255,7 +255,9 @@ class PortListener implements Listener {
       http: http === undefined ? undefined : new HttpApplication(http, ports, httpCalls),
       isHttpOnly: options.accepts === "httpOnly",
       tracing:
-        tracer === undefined ? undefined : new CallTracing({ tracesRoots: options.tracesRoots === true }, { tracer }),
+        tracer === undefined
+          ? undefined
+          : new CallTracing({ tracesRoots: options.tracesRoots === true }, { tracer, clock: ports.clock }),
       onHandled: options.onHandled,
       logger,
     });

@@ -20,6 +20,7 @@ const sampled = `00-${traceId}-b7ad6b7169203331-01`;
 function begin(
   tracesRoots: boolean,
   sampling: Pick<SamplingTracer, "sample"> = {},
+  clock = { wallMs: () => 0 },
 ): {
   peer: RawPeer;
   exporter: InMemorySpanExporter;
@@ -41,7 +42,7 @@ function begin(
   services.bidi("/t.S/Stream", () => {});
   const tracing = new CallTracing(
     { tracesRoots },
-    { tracer: Object.assign(provider.getTracer("transport"), sampling) },
+    { tracer: Object.assign(provider.getTracer("transport"), sampling), clock },
   );
   const application = new GrpcApplication({
     services,
@@ -193,4 +194,13 @@ it("lets a tracer that samples by itself overrule the caller's decision", () => 
   const { peer, exporter } = begin(true, { sample: (parent) => (parent === undefined ? ROOT_CONTEXT : undefined) });
   peer.send(traced(1, "/t.S/Echo", sampled), traced(3, "/t.S/Refuse"));
   expect(exporter.getFinishedSpans().map(({ name }) => name)).toEqual(["t.S/Refuse"]);
+});
+
+it("gives the wait for a request's bytes a span", () => {
+  let nowMs = Date.now();
+  const { peer, exporter } = begin(true, {}, { wallMs: () => nowMs });
+  peer.send(callHeaders(1, "/t.S/Echo"));
+  nowMs += 200;
+  peer.send(frame(0, 1, 1, grpcMessage(Buffer.from("x"))));
+  expect(exporter.getFinishedSpans().map(({ name }) => name)).toEqual(["transport.receive", "t.S/Echo"]);
 });

@@ -91,6 +91,7 @@ export class ApiLayer {
   /** Retains the traces of slow and failed calls. */
   readonly recorder: CallRecorder;
   readonly tracer: Tracer | undefined;
+  readonly clock: Clock;
   readonly #calls = new IdMap<PendingCall>();
   readonly #largeResponses: LargeResponses;
   readonly #chunkReaders = new IdMap<ChunkReader>();
@@ -114,7 +115,8 @@ export class ApiLayer {
     this.link = parts.link;
     this.ids = parts.ids;
     this.responseBounds = responseBoundsOf(options);
-    this.#largeResponses = new LargeResponses(parts.link, this.responseBounds);
+    this.#largeResponses = new LargeResponses(parts.link, this.responseBounds, ports);
+    this.clock = ports.clock;
     this.tracer = ports.tracer;
     this.recorder = new CallRecorder(parts.memory, ports);
     this.failover = new ClientFailover(this, ports);
@@ -230,7 +232,11 @@ export class ApiLayer {
   }
 
   /** @param client.reauthenticates the client logs in again and resumes its watches if the stream is ended. */
-  openWatch(stream: number, client: { caller: Caller; reauthenticates: boolean }, reader: WatchReader): void {
+  openWatch(
+    stream: number,
+    client: { caller: Caller; reauthenticates: boolean; wantsTraces: boolean },
+    reader: WatchReader,
+  ): void {
     this.#watchReaders.set(stream, reader);
     this.link.send({ kind: "watch-open", stream, ...client });
   }

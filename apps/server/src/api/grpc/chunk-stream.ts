@@ -1,6 +1,7 @@
 import { type ErrorDetail, publicError } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
 import type { ApiLayer } from "./api-layer.js";
+import { SendSpan } from "./send-span.js";
 
 function fail(call: StreamCall, errorDetail: ErrorDetail): void {
   const { status, message } = publicError(errorDetail);
@@ -14,24 +15,44 @@ function fail(call: StreamCall, errorDetail: ErrorDetail): void {
  * @param sendRequest sends the request to the core, under the given request ID.
  */
 function open(api: ApiLayer, call: StreamCall, sendRequest: (serial: number) => void): void {
+  let span: SendSpan | undefined;
+  const endSpan = (): void => {
+    span?.end();
+    span = undefined;
+  };
+  const pull = (): void => {
+    span?.resumed();
+    api.link.send({ kind: "pull", serial });
+  };
   const serial = api.registerChunkReader({
     chunk: (parts, isLast) => {
       if (call.isOver) return;
+      span ??= SendSpan.start(api, call);
       const isWritable = call.sendParts(parts);
-      if (isLast) call.end();
-      else if (isWritable) api.link.send({ kind: "pull", serial });
-      else call.onDrain(() => api.link.send({ kind: "pull", serial }));
+      if (isLast) {
+        endSpan();
+        call.end();
+      } else if (isWritable) pull();
+      else {
+        span?.blocked();
+        call.onDrain(pull);
+      }
     },
     fail: (errorDetail) => {
+      endSpan();
       if (!call.isOver) fail(call, errorDetail);
     },
   });
   // Lets the member end this stream during an outage.
   api.failover.streams.track(call, (errorDetail) => {
+    endSpan();
     api.cancelChunkReader(serial);
     fail(call, errorDetail);
   });
-  call.onCancel(() => api.cancelChunkReader(serial));
+  call.onCancel(() => {
+    endSpan();
+    api.cancelChunkReader(serial);
+  });
   sendRequest(serial);
 }
 

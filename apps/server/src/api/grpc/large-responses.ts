@@ -1,9 +1,11 @@
 import { lengthOf } from "@quorate/state-machine";
 import type { UnaryCall } from "@quorate/transport";
 import type { CoreLink } from "../../core/contract/core-link.js";
+import type { WaitPorts } from "../../core/tracing/wait-span.js";
+import { SendSpan } from "./send-span.js";
 
 /** A call whose response can be sent in chunks. */
-export type ChunkedResponseCall = Pick<UnaryCall, "isOver" | "peer" | "sendPiece" | "onDrain" | "onCancel">;
+export type ChunkedResponseCall = Pick<UnaryCall, "isOver" | "peer" | "span" | "sendPiece" | "onDrain" | "onCancel">;
 
 /**
  * The large responses of one connection: the bytes that are buffered or requested, and the responses that wait to pull.
@@ -17,6 +19,7 @@ type LargeResponse = {
   /** The size of the chunk that is buffered or requested, which counts toward the connection's limit. */
   bytes: number;
   remainingBytes: number;
+  readonly span: SendSpan | undefined;
 };
 
 /** The size that is reserved for a chunk until it arrives. */
@@ -29,11 +32,13 @@ const expectedBytesMax = 1_048_576;
  */
 export class LargeResponses {
   readonly #link: CoreLink;
+  readonly #ports: WaitPorts;
   readonly #connectionBytesMax: number;
   readonly #connections = new WeakMap<object, Connection>();
   readonly #responses = new Map<number, LargeResponse>();
 
-  constructor(link: CoreLink, options: { responseBytes: number }) {
+  constructor(link: CoreLink, options: { responseBytes: number }, ports: WaitPorts) {
+    this.#ports = ports;
     this.#link = link;
     this.#connectionBytesMax = options.responseBytes / 4;
   }
@@ -51,8 +56,9 @@ export class LargeResponses {
     const response = this.#responses.get(serial) ?? this.#begin(call, serial, onEnded);
     response.remainingBytes = remainingBytes;
     this.#setHeldBytes(response, lengthOf(parts));
-    if (response.bytes === 0 || call.sendPiece(parts, remainingBytes)) this.#drained(response, onEnded);
-    else this.#pullWaiting(response.connection);
+    if (response.bytes === 0 || call.sendPiece(parts, remainingBytes)) return this.#drained(response, onEnded);
+    response.span?.blocked();
+    this.#pullWaiting(response.connection);
   }
 
   /** True from the first chunk of a response until its last one has been written. */
@@ -65,6 +71,7 @@ export class LargeResponses {
     const response = this.#responses.size === 0 ? undefined : this.#responses.get(serial);
     if (response === undefined) return;
     this.#responses.delete(serial);
+    response.span?.end();
     response.connection.waiting.delete(response);
     this.#setHeldBytes(response, 0);
     this.#pullWaiting(response.connection);
@@ -72,7 +79,8 @@ export class LargeResponses {
 
   #begin(call: ChunkedResponseCall, serial: number, onEnded: () => void): LargeResponse {
     const connection = this.#connections.get(call.peer) ?? { bytes: 0, waiting: new Set<LargeResponse>() };
-    const response: LargeResponse = { serial, connection, bytes: 0, remainingBytes: 0 };
+    const span = SendSpan.start(this.#ports, call);
+    const response: LargeResponse = { serial, connection, bytes: 0, remainingBytes: 0, span };
     this.#connections.set(call.peer, connection);
     this.#responses.set(serial, response);
     call.onDrain(() => this.#drained(response, onEnded));
@@ -84,6 +92,7 @@ export class LargeResponses {
     if (!this.#responses.has(response.serial)) return;
     if (response.remainingBytes === 0) return onEnded();
     this.#setHeldBytes(response, 0);
+    response.span?.blocked();
     response.connection.waiting.add(response);
     this.#pullWaiting(response.connection);
   }
@@ -92,6 +101,7 @@ export class LargeResponses {
     for (const response of connection.waiting) {
       if (connection.bytes >= this.#connectionBytesMax) return;
       connection.waiting.delete(response);
+      response.span?.resumed();
       this.#setHeldBytes(response, Math.min(response.remainingBytes, expectedBytesMax));
       this.#link.send({ kind: "pull", serial: response.serial });
     }

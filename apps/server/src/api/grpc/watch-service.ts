@@ -9,6 +9,9 @@ import type { Routes } from "./failover/rejectable-routes.js";
 import { tryAnotherMember } from "./failover/rejections.js";
 import { retryBehaviorOf } from "./failover/retry-behavior.js";
 
+/** With this metadata key, a client asks for a `quoratepb.WatchTraces` in the responses of its stream. */
+const watchTracesKey = "quorate-watch-traces";
+
 /**
  * Registers the Watch service. The watchers live in the core, the part of a member that runs Raft and apply; this side
  * relays requests and responses in order. For flow control it reports how many bytes it has written, and the core sends
@@ -38,7 +41,11 @@ class WatchStream {
     this.#reportBytes = watchStreamBytesMin(api.responseBounds) / 2;
     api.openWatch(
       this.#streamId,
-      { caller: callerOf(api, call), reauthenticates: reauthenticatesPerStream(call) },
+      {
+        caller: callerOf(api, call),
+        reauthenticates: reauthenticatesPerStream(call),
+        wantsTraces: call.metadata.get(watchTracesKey) !== undefined,
+      },
       {
         message: (parts, remainingBytes) => this.#send(parts, remainingBytes),
         end: (errorDetail) => {

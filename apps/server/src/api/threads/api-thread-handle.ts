@@ -1,10 +1,11 @@
 import { Worker } from "node:worker_threads";
-import type { Clock, Timer } from "@quorate/common";
+import type { Clock, SpanContext, Timer, Tracer } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
 import type { FromCore, ApiState } from "../../core/contract/core-link.js";
 import { isSameService } from "../../core/contract/service-level.js";
 import { ResponsePacker } from "./packed-responses.js";
 import type { FromApiThread, ApiThreadData, ToApiThread } from "./thread-messages.js";
+import { ThreadWaits, type ThreadWaitsMessage } from "./thread-waits.js";
 
 /**
  * When run from source, as in tests, the worker loads the built file, because Node does not resolve `.js` imports to
@@ -22,6 +23,8 @@ const threadFile = new URL(
 const youngGeneration = { mebibytesMax: 24, shareOfLimit: 1 / 48 };
 /** A state update that is not urgent waits up to this long, to be batched with other messages. */
 const stateDelayMs = 100;
+/** The most sampled requests that are remembered until their responses. A cancelled one gets no response. */
+const tracedMax = 10_000;
 
 /**
  * The main thread's handle on one API thread, a worker that serves clients. It starts the worker, and batches the
@@ -31,6 +34,9 @@ export class ApiThreadHandle {
   readonly #worker: Worker;
   readonly #clock: Clock;
   readonly #responses = new ResponsePacker();
+  readonly #waits: ThreadWaits;
+  /** The spans of the sampled requests that have no response yet, by serial. */
+  readonly #traced = new Map<number, SpanContext>();
   #sentState: ApiState | undefined;
   #pendingState: Extract<FromCore, { kind: "state" }> | undefined;
   #stateTimer: Timer | undefined;
@@ -41,10 +47,16 @@ export class ApiThreadHandle {
   /** `failed` is called if the thread ends without having been asked to. */
   constructor(
     data: ApiThreadData,
-    ports: { clock: Clock; receive: (message: FromApiThread) => void; failed: (error: Error) => void },
+    ports: {
+      clock: Clock;
+      tracer: Tracer | undefined;
+      receive: (message: FromApiThread) => void;
+      failed: (error: Error) => void;
+    },
   ) {
     const name = `front ${data.threadSlot.threadIndex}`;
     this.#clock = ports.clock;
+    this.#waits = new ThreadWaits(ports);
     const affordableMebibytes = Math.floor((data.config.memory.limitBytes / 2 ** 20) * youngGeneration.shareOfLimit);
     const maxYoungGenerationSizeMb = Math.min(youngGeneration.mebibytesMax, affordableMebibytes);
     this.#worker = new Worker(threadFile, { workerData: data, name, resourceLimits: { maxYoungGenerationSizeMb } });
@@ -72,10 +84,25 @@ export class ApiThreadHandle {
     } else {
       this.#packPendingState();
       this.#responses.add(message);
+      if (this.#traced.size > 0 && "serial" in message) this.#traceResponse(message.serial);
     }
     if (this.#isFlushScheduled) return;
     this.#isFlushScheduled = true;
     queueMicrotask(() => this.flush());
+  }
+
+  /** These sampled requests are in the next batch from the thread. */
+  traceRequests(message: ThreadWaitsMessage): void {
+    this.#waits.received(message);
+    for (const { serial, trace } of message.waits) this.#traced.set(serial, trace);
+    while (this.#traced.size > tracedMax) this.#traced.delete(this.#traced.keys().next().value as number);
+  }
+
+  #traceResponse(serial: number): void {
+    const trace = this.#traced.get(serial);
+    if (trace === undefined) return;
+    this.#traced.delete(serial);
+    this.#waits.sending(serial, trace);
   }
 
   /** Posts the queued messages. */
@@ -83,6 +110,8 @@ export class ApiThreadHandle {
     this.#isFlushScheduled = false;
     this.#packPendingState();
     if (this.#responses.isEmpty || this.#isEnding) return;
+    const waits = this.#waits.take();
+    if (waits !== undefined) this.#worker.postMessage(waits);
     // Takes the packed responses, and starts a new batch.
     const packed = this.#responses.onMessage();
     this.#worker.postMessage(packed, [packed]);

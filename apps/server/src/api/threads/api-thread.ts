@@ -32,6 +32,8 @@ import { PendingCalls } from "./pending-calls.js";
 import { RemoteTraceStore } from "./remote-trace-store.js";
 import { RemotePages } from "./remote-pages.js";
 import type { FromApiThread, ApiThreadData, ToApiThread } from "./thread-messages.js";
+import { ThreadWaits } from "./thread-waits.js";
+import { ifSampled } from "../../core/tracing/sampled.js";
 
 /**
  * The calls that may wait before a thread pauses flooding connections: one for each `limitBytesEach` of the memory
@@ -65,6 +67,7 @@ class ApiThread {
     cancel: (id) => this.#post({ kind: "page-gone", id }),
   });
   #tracing: Tracing | undefined;
+  #waits: ThreadWaits | undefined;
   #clientServer: ClientServer | undefined;
   #api: ApiLayer | undefined;
   /** Serves range requests on this thread, from a read replica of the store. */
@@ -96,6 +99,8 @@ class ApiThread {
     const { config, plans, connectionLimit } = this.#data;
     this.#tracing =
       config.tracing === undefined ? undefined : await startTracing(config.tracing, { logger: this.#logger });
+    this.#waits =
+      this.#tracing && new ThreadWaits({ clock: this.#clock, tracer: this.#tracing.tracer("@quorate/server") });
     this.#clientServer = new ClientServer(config, {
       clock: this.#clock,
       random: new RealRandom(),
@@ -127,6 +132,8 @@ class ApiThread {
       return;
     }
     switch (message.kind) {
+      case "waits":
+        return this.#waits?.received(message);
       case "join":
         return this.#attach(message);
       case "open":
@@ -207,6 +214,9 @@ class ApiThread {
     this.#pendingCalls.onRequest(message);
     if (message.kind === "cancel") this.#scheduler.writesDequeued();
     this.#requests.add(message);
+    if (this.#waits === undefined || !("trace" in message) || message.kind === "watch-request") return;
+    const trace = ifSampled(message.trace);
+    if (trace !== undefined) this.#waits.sending(message.serial, trace);
   }
 
   #scheduleFlush(): void {
@@ -219,6 +229,8 @@ class ApiThread {
     this.#localReads?.flush();
     this.#isFlushScheduled = false;
     if (this.#requests.isEmpty) return;
+    const waits = this.#waits?.take();
+    if (waits !== undefined) this.#post(waits);
     const packed = this.#requests.take();
     this.#port.postMessage(packed, [packed]);
   };

@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/common";
+import type { Tracer, Clock } from "@quorate/common";
 import type { AppLogger, Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family } from "@quorate/telemetry/internal";
 import type { ConnectionRoom, HttpHandler } from "@quorate/transport";
@@ -20,6 +20,7 @@ import type { FromApiThread, PageRequest, ThreadTotals } from "./thread-messages
 type ApiThreadsPorts = Readonly<{
   clock: Clock;
   logger: AppLogger;
+  tracer?: Tracer | undefined;
   metrics: Metrics;
   /** Handles the HTTP requests on a client port that are not RPCs, such as `/health`. */
   pages: HttpHandler;
@@ -191,6 +192,7 @@ export class ApiThreads {
           },
           {
             clock: this.#ports.clock,
+            tracer: this.#ports.tracer,
             receive: (message) => this.#receive(thread, message),
             failed: (error) => thread.failed(error),
           },
@@ -218,6 +220,8 @@ export class ApiThreads {
       return;
     }
     switch (message.kind) {
+      case "waits":
+        return thread.handle.traceRequests(message);
       case "listening":
         return thread.listening(message.failure);
       case "line":

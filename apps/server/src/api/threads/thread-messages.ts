@@ -12,6 +12,7 @@ import type { StartFailure } from "../../failure/start-failure.js";
 import type { LoadPeriod } from "../../features/usage/load-period.js";
 import type { Readiness } from "../grpc/health-service.js";
 import type { ClientLoad } from "../../metrics/collect-traffic.js";
+import type { ThreadWaitsMessage } from "./thread-waits.js";
 
 /** The `workerData` of an API thread. */
 export type ApiThreadData = Readonly<{
@@ -54,6 +55,7 @@ export type PageResponse =
 /** Messages from the main thread to an API thread. An `ArrayBuffer` is a batch of the core's responses. */
 export type ToApiThread =
   | ArrayBuffer
+  | ThreadWaitsMessage
   /**
    * The member is open, and the thread can connect to its core. `store` says where its read replica finds the database.
    */
@@ -75,6 +77,7 @@ export type ToApiThread =
 /** Messages from an API thread to the main thread. An `ArrayBuffer` is a batch of requests to the core. */
 export type FromApiThread =
   | ArrayBuffer
+  | ThreadWaitsMessage
   | { kind: "listening"; failure: StartFailure | undefined }
   /** A formatted line for the log, and its metadata. */
   | { kind: "line"; line: string; facts: LineFacts | undefined }

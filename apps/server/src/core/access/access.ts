@@ -88,6 +88,13 @@ export class Access {
     return this.#findRejectionOf(identified.identity, request);
   }
 
+  /** Returns the error for a caller without the root role. Call it only while `isEnabled`. */
+  findAdminRejection(caller: Caller, trace: SpanContext | undefined): ErrorDetail | undefined {
+    const identified = this.identify(caller, trace);
+    if ("errorDetail" in identified) return identified.errorDetail;
+    return checkPermission(this.#state, { identity: identified.identity, trace }, findRoleRejection, "admin" as const);
+  }
+
   /** Checks a write, and adds the caller's identity to its entry. Call it only while `isEnabled`. */
   sign(entry: Uint8Array, caller: Caller, trace?: SpanContext): { entry: Uint8Array } | { errorDetail: ErrorDetail } {
     const identified = this.identify(caller, ifSampled(trace));
@@ -114,10 +121,11 @@ export class Access {
     return () => {
       if (!this.isEnabled || this.revision === admittedAtRevision) return undefined;
       if (request.kind !== "propose") return this.findRejection(request);
-      const identified = this.identify(request.caller);
+      const trace = ifSampled(request.trace);
+      const identified = this.identify(request.caller, trace);
       return "errorDetail" in identified
         ? identified.errorDetail
-        : this.#findEntryRejection(identified.identity, request.entry, undefined);
+        : this.#findEntryRejection(identified.identity, request.entry, trace);
     };
   }
 

@@ -93,6 +93,8 @@ export class Admission {
       case "abandon":
       case "give-up":
       case "raise-no-space":
+      case "lock-wait":
+      case "lock-wait-end":
       // Another thread requests the latest changes of the store, to serve a read itself.
       case "store-news":
         return message;
@@ -200,12 +202,14 @@ export class Admission {
    * after an election timeout, because this member may be partitioned or the token forged.
    */
   #deferForToken(message: ToCore, caller: Caller): boolean {
-    const { access, progress, core } = this.#dependencies;
+    const { access, progress, core, requests } = this.#dependencies;
     const index = access.entryToAwait(caller, progress.applied.index);
     if (index === undefined || this.#waiting >= waitingMax) return false;
     this.#waiting++;
+    if ("serial" in message) requests.waits?.begin(message.serial, "core.wait-token");
     const resume = (): void => {
       this.#waiting--;
+      if ("serial" in message) requests.waits?.end(message.serial);
       // If the token is still unknown, the message resumes with an empty token, which is invalid and causes no second
       // wait.
       const isKnown = access.entryToAwait(caller, progress.applied.index) === undefined;

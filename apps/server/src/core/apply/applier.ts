@@ -154,7 +154,13 @@ export class Applier {
         },
         onCorruption: (error) => this.#handleCorruption(error),
         hasBufferSpace: () => !mvcc.isHeadFull(),
-        onBufferSpace: (run) => mvcc.onHeadDrained(run),
+        onBufferSpace: (run) => {
+          const flushed = dependencies.spans.entries.awaitingFlush();
+          mvcc.onHeadDrained(() => {
+            flushed();
+            run();
+          });
+        },
         applied: (entry) => {
           dependencies.progress.backlog = this.#queue.backlog;
           dependencies.hooks.applied(entry);
@@ -258,7 +264,7 @@ export class Applier {
     const applying = { entry, view, context, span, revisionBefore, bufferedBefore, isOverQuota };
     if (isAwaited) this.#dependencies.forwarded.delete(view.serial);
     if (view.field === EntryField.compaction) {
-      this.#dependencies.watches.compacting(CompactionRequest.decode(entry.data, view.start, view.end));
+      this.#dependencies.watches.compacting(CompactionRequest.decode(entry.data, view.start, view.end), trace);
     }
     const rejection = etcdOverrides?.rejection;
     const outcome = rejection === undefined ? applyRequest(state, entry.data, view, context) : reject(rejection);
@@ -336,13 +342,13 @@ export class Applier {
         this.#dependencies.leaseKeys.committed(committed);
       } else observe.changedLarge?.(committed);
       changes.changed(view, context, revisionBefore, committed.revision, nowMs + tookMs);
-      if (span === undefined || watches.streamCount === 0) watches.publish(committed);
-      else span.watch((delivered) => watches.publish(committed, delivered));
+      if (span === undefined) watches.publish(committed);
+      else watches.publishTraced(committed, revisionBefore, span.context);
       if (watches.streamCount > 0) stages.delivered(nowMs + tookMs);
     }
     span?.end({ committed });
     if (isAuthField(view.field)) {
-      watches.permissionsChanged();
+      watches.permissionsChanged(span?.context);
       logAuthChange(this.#ports.logger, entry.data, view, this.#requesterOf(applying));
     } else if (view.field === EntryField.alarm) {
       this.#alarmLog.applied(state.alarms, this.#requesterOf(applying));

@@ -23,6 +23,7 @@ export function whenCompacted(
   const { start, end, serial } = entry.view;
   if (!CompactionRequest.decode(entry.data, start, end).physical) return respond();
   requests.register(serial, ownerWithoutTimeout);
+  requests.waits?.begin(serial, "core.wait-compaction");
   mvcc.whenCompacted().then(respond, (error: unknown) => {
     // The compaction itself is applied. Either a snapshot has replaced the file with the old rows, or they will be
     // deleted once the disk has free space.

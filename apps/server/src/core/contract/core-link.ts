@@ -59,8 +59,15 @@ export type ToCore =
   | { kind: "give-up"; serial: number; waitedMs: number }
   /** A write has exceeded the quota, so the core should raise the `NOSPACE` alarm. */
   | { kind: "raise-no-space" }
-  /** `reauthenticates`: if the stream is ended, its client gets a new token and resumes its watches. */
-  | { kind: "watch-open"; stream: number; caller: Caller; reauthenticates?: boolean }
+  /** A sampled lock or campaign waits for the key that `revision` has created. The core knows that revision's trace. */
+  | { kind: "lock-wait"; serial: number; revision: number; trace: SpanContext }
+  /** That wait is over. `revision` has deleted the key, unless it is 0. */
+  | { kind: "lock-wait-end"; serial: number; revision: number }
+  /**
+   * `reauthenticates`: if the stream is ended, its client gets a new token and resumes its watches.
+   * `wantsTraces`: its client has asked for the trace contexts of its events.
+   */
+  | { kind: "watch-open"; stream: number; caller: Caller; reauthenticates?: boolean; wantsTraces?: boolean }
   | { kind: "watch-request"; stream: number; request: Uint8Array; trace: SpanContext | undefined }
   /** Flow control: the API layer has written this many bytes of the stream to its socket. */
   | { kind: "watch-drained"; stream: number; bytes: number }

@@ -1,5 +1,6 @@
 import { IdMap } from "@quorate/common";
 import type { ErrorDetail } from "@quorate/state-machine";
+import type { RequestWaits } from "../tracing/request-waits.js";
 import type { FromCore } from "./core-link.js";
 
 /** The component that is processing a request. It receives the request's cancellation, flow control and timeout. */
@@ -22,12 +23,15 @@ export interface RequestOwner {
  * core's work for a get. When one is cancelled or times out, `MemberCore` searches for it instead.
  */
 export class PendingRequests {
+  /** Records in a sampled request's trace what it waits for. Undefined without tracing. */
+  readonly waits: RequestWaits | undefined;
   readonly #owners = new IdMap<RequestOwner>();
   readonly #permissionChecks = new IdMap<() => ErrorDetail | undefined>();
   readonly #emit: (message: FromCore) => void;
 
-  constructor(emit: (message: FromCore) => void) {
+  constructor(emit: (message: FromCore) => void, waits?: RequestWaits) {
     this.#emit = emit;
+    this.waits = waits;
   }
 
   /** Registers a request, or passes it to its next owner. */
@@ -111,6 +115,7 @@ export class PendingRequests {
   }
 
   #end(serial: number): void {
+    this.waits?.finished(serial);
     if (this.#owners.size > 0) this.#owners.delete(serial);
     if (this.#permissionChecks.size > 0) this.#permissionChecks.delete(serial);
   }

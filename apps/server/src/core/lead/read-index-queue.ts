@@ -160,9 +160,11 @@ export class ReadIndexQueue {
 
   /** Handles a ReadIndex response. Its batch, and all earlier ones, may be served once `index` is applied. */
   handleReadState({ context, index }: ReadState): void {
-    if (this.#assignReadIndex(context, index)) this.applied();
-    else this.#observe.readIndexSlow();
-    if (this.#spans?.isIdle === false) this.#traceApplyWaits(this.#spans);
+    const spans = this.#spans?.isIdle === false ? this.#spans : undefined;
+    if (!this.#assignReadIndex(context, index)) this.#observe.readIndexSlow();
+    else if (spans === undefined) this.applied();
+    else spans.releasing(() => this.applied());
+    if (spans !== undefined) this.#traceApplyWaits(spans);
   }
 
   #traceApplyWaits(spans: ReadSpans): void {
@@ -195,9 +197,10 @@ export class ReadIndexQueue {
   leaderChanged({ retries = false } = {}): void {
     if (retries) {
       const newest = this.#waiting.at(-1);
-      if (newest !== undefined)
-        this.#inputQueue.stepNow({ kind: "read-index", context: this.#contextOf(newest.number) });
-      return;
+      if (newest === undefined) return;
+      const context = this.#contextOf(newest.number);
+      this.#spans?.readIndexRepeated(context);
+      return this.#inputQueue.stepNow({ kind: "read-index", context });
     }
     const unconfirmed = this.#removeBatches(({ index }) => index === undefined);
     if (unconfirmed.some((read) => read.isBackground !== true)) this.#observe.readIndexFailed();

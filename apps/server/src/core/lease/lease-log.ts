@@ -8,7 +8,7 @@ import { type CoreObserver, type CoreOptions, electionTimeoutMs } from "../contr
 import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { LeaderLease } from "../lead/leader-lease.js";
 import type { Proposals } from "../propose/proposals.js";
-import type { ProposalSpans } from "../tracing/proposal-spans.js";
+import { describeExpiry } from "../tracing/internal-operations.js";
 import { etcdLeaseEntries } from "./etcd-lease-entries.js";
 import { UnappliedRevocations } from "./unapplied-revocations.js";
 
@@ -24,7 +24,6 @@ type Dependencies = Readonly<{
   log: MemoryLog;
   progress: ApplyProgress;
   proposals: Proposals;
-  spans: ProposalSpans;
   leaderLease: LeaderLease;
   /** Selects the leases whose keys can be deleted with the free space on the disk. */
   deletions: Readonly<{ leasesThatFit(leases: readonly LeaseId[]): readonly LeaseId[] }>;
@@ -58,13 +57,11 @@ export function reportCommitted(expiry: LeaseExpiry, entries: readonly Entry[], 
 class RaftLeaseLog implements LeaseLog {
   readonly #dependencies: Dependencies;
   readonly #ports: Ports;
-  readonly #spans: ProposalSpans;
   readonly #revocations: UnappliedRevocations;
 
   constructor(dependencies: Dependencies, ports: Ports) {
     this.#dependencies = dependencies;
     this.#ports = ports;
-    this.#spans = dependencies.spans;
     this.#revocations = new UnappliedRevocations(dependencies);
   }
 
@@ -143,7 +140,8 @@ class RaftLeaseLog implements LeaseLog {
       term: BigInt(term),
       seenIndex: BigInt(appliedIndex),
     });
-    const span = expired.length > 0 ? this.#spans.start("core.lease-expiry", attributes) : undefined;
-    return proposals.proposeInternal(EntryField.leaseWork, work, span).serial;
+    const grants = state.leaseSpans?.grantsOf(expired) ?? [];
+    const operation = expired.length > 0 ? describeExpiry(expired.length, grants) : undefined;
+    return proposals.proposeInternal(EntryField.leaseWork, work, operation).serial;
   }
 }

@@ -90,6 +90,7 @@ export class LeaseRequests {
 
   /** As in etcd, the list comes from the local state, but only after everything known to be committed is applied. */
   #listLeases(request: LeaseRequest): void {
+    this.#requests.waits?.begin(request.serial, "core.wait-applied");
     this.#progress.whenCaughtUp(applyWaitMs, (isApplied) => {
       if (!isApplied) return this.#requests.fail(request.serial, { code: "server/timed-out-apply" });
       // The scheduler charges the time spent on the list to `account`, which names the caller's flow and this request.
@@ -172,7 +173,9 @@ export class LeaseRequests {
     const lists = request.kind === "lease-list" ? this.#leaseLists : this.#keyLists;
     const account = { flow: this.#flows.of(caller), request };
     this.#requests.register(serial, { cancel: () => lists.remove(serial), timeOut: () => {} });
+    this.#requests.waits?.begin(serial, "core.queue");
     lists.add(serial, account.flow, (done) => {
+      this.#requests.waits?.end(serial);
       build(account, (listResult) => {
         done("errorDetail" in listResult ? 0 : lengthOf(listResult.result));
         if ("errorDetail" in listResult) this.#requests.fail(serial, listResult.errorDetail);

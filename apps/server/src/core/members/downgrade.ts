@@ -103,6 +103,7 @@ export class Downgrade implements RequestOwner {
 
   #afterReadIndex({ serial, trace }: DowngradeRequest, run: () => void): void {
     const read: WaitingRead = {
+      serial,
       serve: () => {
         const errorDetail = this.#dependencies.requests.recheckPermission(serial);
         if (errorDetail !== undefined) read.reject(errorDetail);

@@ -115,6 +115,7 @@ export class PromoteLearner implements RequestOwner {
       return requests.fail(serial, { code: leader === undefined ? "server/no-leader" : "server/timed-out" });
     }
     const retry = (nextTrace: SpanContext | undefined): void => {
+      requests.waits?.begin(serial, "core.wait-leader");
       const waitMs = Math.min(this.#options.raft.heartbeatMs, remainingMs);
       const timer = clock.after(waitMs, () => {
         this.#retries.delete(serial);
@@ -158,6 +159,7 @@ export class PromoteLearner implements RequestOwner {
       this.#retries.delete(serial);
       if (leadership.leader !== leader) return retry(trace);
       forwarded.markSent(serial);
+      requests.waits?.begin(serial, "core.ask");
       void send();
     });
   }
@@ -169,13 +171,15 @@ export class PromoteLearner implements RequestOwner {
     trace: SpanContext | undefined,
     onOutcome: (outcome: Outcome) => void,
   ): void {
-    const { progress, changeMembers } = this.#dependencies;
+    const { progress, changeMembers, requests } = this.#dependencies;
     const end = (outcome: Outcome): void => {
       const rejectionMessage = outcome.kind === "refused" ? publicError(outcome.errorDetail).message : undefined;
       this.#ports.observe.learnerPromoted(rejectionMessage);
       onOutcome(outcome);
     };
+    requests.waits?.begin(serial, "core.wait-applied");
     progress.whenCaughtUp(applyWaitMs, (isApplied) => {
+      requests.waits?.end(serial);
       const errorDetail: ErrorDetail | undefined = isApplied
         ? this.#checkPromotable(learner)
         : { code: "server/timed-out-apply" };

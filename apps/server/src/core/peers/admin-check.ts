@@ -1,14 +1,16 @@
-import { type ErrorDetail, rejectionOf, type MemberState } from "@quorate/state-machine";
+import type { ErrorDetail, MemberState } from "@quorate/state-machine";
 import type { Access } from "../access/access.js";
 import type { Caller, ClientRequest } from "../contract/core-link.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { PendingRequests } from "../contract/pending-requests.js";
 import type { Leadership } from "../lead/leadership.js";
+import { ifSampled } from "../tracing/sampled.js";
+import { decodeTrace, encodeTrace } from "./message-batch.js";
 import type { OtherMembers } from "./other-members.js";
 import { PeerRequestKind, type PeerRequests } from "./peer-requests.js";
 
 type Dependencies = Readonly<{
-  state: Pick<MemberState, "auth" | "member">;
+  state: Pick<MemberState, "member">;
   access: Access;
   progress: Pick<ApplyProgress, "applied">;
   requests: PendingRequests;
@@ -19,9 +21,14 @@ type Dependencies = Readonly<{
 
 /**
  * Sent as JSON. `applied` is the follower's applied index. `token` is included only if the follower cannot resolve it
- * to a user.
+ * to a user. `trace` is the hexadecimal context of a sampled call, which older leaders ignore.
  */
-type AdminCheckRequest = Readonly<{ applied: number; user?: string | undefined; token?: string | undefined }>;
+type AdminCheckRequest = Readonly<{
+  applied: number;
+  user?: string | undefined;
+  token?: string | undefined;
+  trace?: string | undefined;
+}>;
 /** `fault` is the error with which the leader rejects the caller, if it does. */
 type AdminCheckResponse = Readonly<{ fault?: ErrorDetail | undefined }>;
 
@@ -50,7 +57,11 @@ export class AdminCheck {
     const { state, leadership, otherMembers, requests } = this.#dependencies;
     const { leader } = leadership;
     if (caller.isMember || leader === undefined || leader === state.member) return false;
-    const request = encode(this.#buildRequest(caller));
+    const sampled = ifSampled(trace);
+    const request = encode({
+      ...this.#buildRequest(caller),
+      trace: sampled && Buffer.from(encodeTrace(sampled)).toString("hex"),
+    });
     void otherMembers
       .requestAll<AdminCheckResponse>(PeerRequestKind.adminCheck, request, { decode }, { members: [leader], trace })
       .then(([found]) => {
@@ -71,12 +82,9 @@ export class AdminCheck {
       : { applied, user: identified.identity?.user };
   }
 
-  #checkAsLeader({ applied, user, token }: AdminCheckRequest): ErrorDetail | undefined {
-    const { state, access, progress } = this.#dependencies;
+  #checkAsLeader({ applied, user, token, trace = "" }: AdminCheckRequest): ErrorDetail | undefined {
+    const { access, progress } = this.#dependencies;
     if (!access.isEnabled || progress.applied.index <= applied) return undefined;
-    const identified = access.identify({ token, certificateName: user });
-    return "errorDetail" in identified
-      ? identified.errorDetail
-      : rejectionOf(state.auth.authorizeAdmin(identified.identity));
+    return access.findAdminRejection({ token, certificateName: user }, decodeTrace(Buffer.from(trace, "hex")));
   }
 }

@@ -451,7 +451,6 @@ export class PeerMessenger implements PeerReceiver {
       ...bytes,
     );
     if (hasEntries(message)) this.#dependencies.links?.entriesSent(outbox.to, length);
-    if (spans.isIdle) return;
     const traces = spans.sending(message, outbox.to);
     if (traces !== undefined) parts.push(encodeTraces(traces));
   }

@@ -102,6 +102,7 @@ export class Logins implements RequestOwner {
     const { requests, readIndexQueue } = this.#dependencies;
     if (this.#pending.size >= loginsMax) return requests.fail(request.serial, { code: "auth/too-many-logins" });
     const readIndexWait: WaitingRead = {
+      serial: request.serial,
       serve: () => this.#compare(login),
       // Clients give up watches when they cannot log in during an election. So the login retries with the next leader,
       // which is all that the client could do itself.

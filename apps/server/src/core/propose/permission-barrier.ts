@@ -4,7 +4,7 @@ import type { ReadIndexQueue, WaitingRead } from "../lead/read-index-queue.js";
 
 type Dependencies = Readonly<{
   readIndexQueue: Pick<ReadIndexQueue, "wait" | "remove">;
-  requests: Pick<PendingRequests, "hasPermissionCheck" | "recheckPermission">;
+  requests: Pick<PendingRequests, "hasPermissionCheck" | "recheckPermission" | "waits">;
   fail(serial: number, errorDetail: ErrorDetail): void;
 }>;
 
@@ -28,6 +28,7 @@ export class PermissionBarrier {
     if (!requests.hasPermissionCheck(serial)) return send();
     const onReadIndex = (readErrorDetail?: ErrorDetail): void => {
       if (!this.#waiting.delete(serial) || !requests.hasPermissionCheck(serial)) return;
+      requests.waits?.end(serial);
       if (readErrorDetail?.code === "server/leader-changed") return this.pass(serial, send);
       const errorDetail = readErrorDetail ?? requests.recheckPermission(serial);
       if (errorDetail === undefined) send();
@@ -35,6 +36,7 @@ export class PermissionBarrier {
     };
     const read: WaitingRead = { isBackground: true, serve: onReadIndex, reject: onReadIndex };
     this.#waiting.set(serial, read);
+    requests.waits?.begin(serial, "core.wait-permissions");
     readIndexQueue.wait(read);
   }
 

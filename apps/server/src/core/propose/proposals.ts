@@ -1,5 +1,4 @@
 import type { Clock, MemberId, SpanContext, Timer } from "@quorate/common";
-import type { Span } from "@quorate/common/internal";
 import type { ConfChange, RaftFault, RaftNode } from "@quorate/raft";
 import { encodeEntry, type ErrorDetail, type RequestId } from "@quorate/state-machine";
 import type { CoreObserver } from "../contract/core-options.js";
@@ -8,6 +7,7 @@ import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { PendingRequests } from "../contract/pending-requests.js";
 import type { Leadership } from "../lead/leadership.js";
 import type { ReadIndexQueue } from "../lead/read-index-queue.js";
+import { describeInternal } from "../tracing/internal-operations.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
 import { stampConfChange } from "../wire/conf-change-id.js";
 import type { RequestIds } from "../wire/request-ids.js";
@@ -99,11 +99,12 @@ export class Proposals {
    * Proposes an internal request for which no client waits: expired leases, checkpoints, alarms, the member's name.
    * @param field the request type, a value of `EntryField`.
    * @param request the encoded request.
-   * @param rootSpan a span that ends when the entry is applied.
+   * @param operation describes the root span of its trace, which ends when the entry is applied.
    */
-  proposeInternal(field: number, request: Uint8Array, rootSpan?: Span): RequestId {
+  proposeInternal(field: number, request: Uint8Array, operation = describeInternal(field, request)): RequestId {
     const { ids, inputQueue, spans } = this.#dependencies;
     const id = ids.nextId();
+    const rootSpan = operation && spans.start(operation);
     if (rootSpan !== undefined) spans.proposedInternal(id.serial, rootSpan);
     inputQueue.push({ kind: "propose", data: encodeEntry(field, request, id), proposalId: id.serial });
     return id;

@@ -247,7 +247,7 @@ export class WriteQueue implements RequestOwner {
 
   #fillWindow(): void {
     if (this.#queue.size === 0) return void this.#queue.peek();
-    const { requests, waits } = this.#dependencies;
+    const { requests } = this.#dependencies;
     const nowMs = this.#clock.monotonicMs();
     let rejectedCostMs = 0;
     for (let ticket = this.#queue.peek(); ticket !== undefined; ticket = this.#queue.peek()) {
@@ -255,9 +255,8 @@ export class WriteQueue implements RequestOwner {
       const write = ticket.item;
       // Rejected writes do not fill the window, so a long series of them is spread over event loop iterations.
       if (rejectedCostMs >= this.#windowMsMin) return this.#scheduleFill();
-      this.cancel(write.request.serial);
+      this.#dequeue(ticket, nowMs);
       if (write.propose === undefined) requests.unregister(write.request.serial);
-      waits.record(write, write.sinceMs, nowMs);
       if (!this.#propose(write, nowMs)) rejectedCostMs += write.costMs;
       this.#queue.charge(ticket, write.costMs);
       if (this.#inFlightBytes > overdueBytesMax) this.#overdueUntilMs = Number.NEGATIVE_INFINITY;
@@ -277,16 +276,19 @@ export class WriteQueue implements RequestOwner {
 
   cancel(serial: number): void {
     const ticket = this.#tickets.get(serial);
-    if (ticket === undefined) return;
-    this.#tickets.delete(serial);
+    if (ticket !== undefined) this.#dequeue(ticket, this.#clock.monotonicMs());
+  }
+
+  #dequeue(ticket: Ticket<QueuedWrite>, nowMs: number): void {
+    const write = ticket.item;
+    this.#tickets.delete(write.request.serial);
     this.#queue.remove(ticket);
-    this.#queuedBytes -= ticket.item.request.entry.length + callBytes;
+    this.#queuedBytes -= write.request.entry.length + callBytes;
     this.#dependencies.scheduler.writesDequeued();
+    this.#dependencies.waits.record(write, write.sinceMs, nowMs);
   }
 
   timeOut(serial: number, waitedMs: number): void {
-    const write = this.#tickets.get(serial)?.item;
-    if (write !== undefined) this.#dependencies.waits.record(write, write.sinceMs, this.#clock.monotonicMs());
     this.cancel(serial);
     this.#dependencies.proposals.timedOutUnproposed(serial, waitedMs);
   }

@@ -6,6 +6,7 @@ import type { CorePorts } from "../contract/core-options.js";
 import type { ErrorDetail } from "@quorate/state-machine";
 import type { Ticket } from "../schedule/fair-queue.js";
 import type { WorkAccount, Queued, Scheduler } from "../schedule/scheduler.js";
+import type { RequestWaits, ResponsePhase } from "../tracing/request-waits.js";
 import { AdmissionSlots } from "./admission-slots.js";
 import { describeClient } from "./describe-client.js";
 import type { ResponseMemory } from "./response-memory.js";
@@ -82,6 +83,7 @@ export class ResponsePacer {
   readonly #store: MemberStore;
   readonly #ports: PacerPorts;
   readonly #scheduler: Scheduler;
+  readonly #waits: RequestWaits | undefined;
   /** Jobs whose next step is queued in the scheduler, and jobs whose next step waits for memory. */
   readonly #scheduled = new Map<PacedJob, Ticket<Queued>>();
   readonly #awaitingMemory = new Set<PacedJob>();
@@ -102,12 +104,14 @@ export class ResponsePacer {
       memory: ResponseMemory;
       scheduler: Scheduler;
       mvcc: MemberStore;
+      waits: RequestWaits | undefined;
     },
     ports: PacerPorts,
   ) {
     this.#memory = dependencies.memory;
     this.#scheduler = dependencies.scheduler;
     this.#store = dependencies.mvcc;
+    this.#waits = dependencies.waits;
     this.#ports = ports;
   }
 
@@ -130,6 +134,7 @@ export class ResponsePacer {
       this.#idleSlotTimer ??= this.#ports.clock.after(slotIdleMsMax, () => this.#freeIdleSlots());
     }
     if (!mayProceed) {
+      this.#trace(job, "slot");
       this.#holdRevision(job);
       (job.isCostly === true ? this.#costlySlots : this.#transactionSlots).wait(job, () =>
         this.schedule(job, { sends }),
@@ -142,6 +147,7 @@ export class ResponsePacer {
   /** Like `schedule`, after `wait` has called back. */
   scheduleAfter(wait: Wait, job: PacedJob, next: { sends: boolean }): void {
     this.#awaitingReader.add(job);
+    this.#trace(job, "disk");
     wait(() => {
       if (this.#awaitingReader.delete(job)) this.schedule(job, next);
     });
@@ -165,6 +171,7 @@ export class ResponsePacer {
 
   /** The job continues when its client has read what was sent. */
   awaitClient(job: PacedJob): void {
+    this.#trace(job, "client");
     this.#awaitingClient.set(job, this.#ports.clock.monotonicMs());
     this.#holdRevision(job);
   }
@@ -202,12 +209,19 @@ export class ResponsePacer {
     this.#memoryRetryTimer?.cancel();
   }
 
+  #trace({ account: { request } }: PacedJob, phase: ResponsePhase): void {
+    if (this.#waits !== undefined && request !== undefined && "serial" in request)
+      this.#waits.responding(request.serial, phase);
+  }
+
   #enqueue(job: PacedJob, sends: boolean): void {
     if (this.#scheduled.has(job) || this.#awaitingMemory.has(job)) return;
+    this.#trace(job, "queue");
     const run = (): void => {
       const mayRun = !sends || this.#maySend();
       // `#maySend` may have closed this job's connection to free memory.
       if (!this.#scheduled.delete(job)) return;
+      this.#trace(job, mayRun ? "work" : "memory");
       if (mayRun) return this.run(job);
       this.#awaitingMemory.add(job);
       this.#awaitMemory();

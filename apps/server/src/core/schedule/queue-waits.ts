@@ -2,10 +2,9 @@ import { ROOT_CONTEXT, type Tracer, trace } from "@opentelemetry/api";
 import type { Clock } from "@quorate/common";
 import { ifSampled } from "../tracing/sampled.js";
 import type { StageRecorder } from "../tracing/stages.js";
+import { waitMsMin } from "../tracing/wait-span.js";
 import type { WorkAccount } from "./scheduler.js";
 
-/** A shorter wait is just the rest of an event loop iteration. */
-const waitMsMin = 1;
 /** A large response is built in steps, and waits before each. Only the first waits get spans. */
 const spansMax = 64;
 

@@ -166,6 +166,7 @@ export class Scheduler {
 
   cancel(ticket: Ticket<Queued>): void {
     this.#queue.remove(ticket);
+    this.#recordWait(ticket.item.task, ticket.item.sinceMs, this.#clock.monotonicMs());
   }
 
   get mayApply(): boolean {

@@ -22,6 +22,7 @@ export class FollowerSpans {
   #acknowledging: Span[] = [];
   /** The commit index, if it has advanced since messages were last sent; otherwise 0. */
   #committed = 0;
+  #applied = 0;
 
   constructor(tracer: VerboseTracer) {
     this.#tracer = tracer;
@@ -79,6 +80,7 @@ export class FollowerSpans {
 
   /** The entry's apply here belongs to another member's trace. */
   willApply(index: number, parent: Context): void {
+    if (index <= this.#applied) return;
     if (this.#toApply.size >= trackedMax) this.#toApply.delete(this.#toApply.keys().next().value as number);
     this.#toApply.set(index, parent);
   }
@@ -88,8 +90,13 @@ export class FollowerSpans {
    * @returns the parent for the span of the apply.
    */
   applying(index: LogIndex): Context | undefined {
-    const parent = this.#toApply.get(index);
-    for (const earlier of [...this.#toApply.keys()]) if (earlier <= index) this.#toApply.delete(earlier);
+    // An entry that a quorum has stored without this member can be applied before it is on disk here.
+    const parent = this.#toApply.get(index) ?? this.#tracked.get(index)?.parent;
+    this.#applied = index;
+    for (const earlier of this.#toApply.keys()) {
+      if (earlier > index) break;
+      this.#toApply.delete(earlier);
+    }
     return parent;
   }
 

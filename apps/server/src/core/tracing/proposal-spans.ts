@@ -5,6 +5,9 @@ import { decodeConfChange, type Entry, type RaftInput, type RaftMessage, RaftSpa
 import { viewEntry } from "@quorate/state-machine";
 import { readConfChange } from "../wire/conf-change-id.js";
 import { FollowerSpans } from "./follower-spans.js";
+import type { InternalOperation } from "./internal-operations.js";
+import type { TracedEntries } from "./traced-entries.js";
+import { startPastWait } from "./wait-span.js";
 import type { WaitingRequest } from "./waiting-request.js";
 import { isSampled } from "./sampled.js";
 import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
@@ -20,6 +23,8 @@ type TracedEntry = {
   replicate: Span | undefined;
   /** When it was proposed, on the wall clock. */
   readonly sinceMs: number;
+  /** When this member learned of its commit, on the wall clock. */
+  committedMs: number | undefined;
   index: number;
   isPersisted: boolean;
 };
@@ -32,8 +37,8 @@ const noLinks: readonly SpanContext[] = [];
 /** Requests traced at once. With more, the oldest are not traced any further. */
 const tracedMax = 10_000;
 
-/** The number of watchers that received an entry's events, and the spans of their traced streams. */
-export type DeliveryStats = { watchers: number; readonly streams: SpanContext[] };
+/** Nobody reports the loss of an internal or abandoned proposal, so one that is not committed by then is dropped. */
+const lostAfterMs = 60_000;
 
 /** A traced entry while it is applied. */
 export interface ApplySpan {
@@ -41,8 +46,6 @@ export interface ApplySpan {
   readonly context: SpanContext;
   /** The span of the call, if this member responds to it. */
   readonly call: SpanContext | undefined;
-  /** Runs the delivery to watchers under a span of its own. */
-  watch(deliver: (delivered: DeliveryStats) => void): void;
   /** @param outcome the error code of a rejected entry, or its changes. */
   end(outcome: { errorDetail: string } | { committed: Committed | LargeCommit | undefined }): void;
 }
@@ -52,14 +55,18 @@ export interface ApplySpan {
  * empty map and returns.
  *
  * docs/tracing.md shows the tree of a put. Raft, the WAL and the store make most of it; this class
- * gives them their parents, carries trace contexts between members, and adds `core.apply` and
- * `core.watch`. With a verbose tracer, which is for spans that repeat those of the packages, it also adds
+ * gives them their parents, carries trace contexts between members, and adds `core.wait-applied` and
+ * `core.apply`. With a verbose tracer, which is for spans that repeat those of the packages, it also adds
  * `core.propose`, `core.replicate` and the spans of `FollowerSpans`, which then are the parents of the WAL's and the
  * other members' spans.
  */
 export class ProposalSpans {
   /** Creates Raft's spans. */
   readonly raft: RaftSpans<Key> | undefined;
+  readonly entries: TracedEntries;
+  /** When the driver last took a `Ready` while a request was traced, on the wall clock. Raft's spans end then. */
+  readyMs = 0;
+  #commit = 0;
   readonly #tracer: Tracer | undefined;
   readonly #verbose: VerboseTracer;
   readonly #bySerial = new Map<Key, TracedEntry>();
@@ -71,7 +78,12 @@ export class ProposalSpans {
   /** @param options `proposer`: the number that this member puts into its request ids. */
   constructor(
     tracer: Tracer | undefined,
-    options: { proposer: number; clock: Pick<Clock, "wallMs">; verboseTracer?: VerboseTracer | undefined },
+    options: {
+      proposer: number;
+      clock: Pick<Clock, "wallMs">;
+      verboseTracer?: VerboseTracer | undefined;
+      entries: TracedEntries;
+    },
     raft?: { id: MemberId; tracer: Tracer | undefined },
   ) {
     const keyOf = (entry: Pick<Entry, "kind" | "data">): Key => this.#keyOf(entry);
@@ -81,6 +93,7 @@ export class ProposalSpans {
     this.#verbose = options.verboseTracer ?? withoutVerboseSpans;
     this.#follower = tracer && new FollowerSpans(this.#verbose);
     this.#proposer = options.proposer;
+    this.entries = options.entries;
     this.#clock = options.clock;
   }
 
@@ -89,23 +102,28 @@ export class ProposalSpans {
     return this.#bySerial.size === 0 && this.#follower?.isIdle !== false && this.raft?.isIdle !== false;
   }
 
-  /** This member's own requests that are not applied yet. */
+  /** This member's own requests that are not committed yet. */
   get waitingRequests(): WaitingRequest[] {
-    return [...this.#bySerial.values()].filter(({ key }) => typeof key === "number");
+    return [...this.#bySerial.values()].filter(
+      ({ key, committedMs }) => typeof key === "number" && committedMs === undefined,
+    );
   }
 
   /** These inputs are about to be stepped. */
   stepping(inputs: readonly RaftInput[]): void {
+    if (this.#bySerial.size > 0 && inputs.some(({ kind }) => kind === "tick")) this.#dropLost();
     if (this.raft === undefined || this.raft.isIdle) return;
     for (const input of inputs) this.raft.input(input);
   }
 
   /** The driver has taken this `Ready`. */
   ready(ready: Ready): void {
+    if (this.#tracer !== undefined && !this.isIdle) this.readyMs = this.#clock.wallMs();
     this.raft?.ready(ready);
   }
 
   stop(): void {
+    for (const [key, { root }] of this.#bySerial) if (root !== undefined) this.dropped(key, "raft/stopped");
     this.raft?.stop();
   }
 
@@ -114,18 +132,25 @@ export class ProposalSpans {
    * @returns the spans they belong to, by position, or undefined when none is traced.
    */
   sending(message: RaftMessage, to: MemberId): ReadonlyMap<number, SpanContext> | undefined {
-    if (message.kind === "read-index") {
+    if (this.#tracer === undefined) return undefined;
+    if (message.kind === "read-index" && !this.isIdle) {
       const contexts = this.raft?.readContexts(message.context) ?? [];
       return contexts.length === 0 ? undefined : new Map(contexts.entries());
     }
-    if (this.#bySerial.size === 0 || (message.kind !== "append" && message.kind !== "propose")) return undefined;
+    if (message.kind !== "append" && message.kind !== "propose") return undefined;
+    // A follower that is behind gets entries after their commit, and its watchers belong to their traces too.
+    const firstIndex = message.kind === "append" ? message.entries[0]?.index : undefined;
+    const isLate = firstIndex !== undefined && firstIndex <= this.entries.newestIndex;
+    if (this.#bySerial.size === 0 && !isLate) return undefined;
     let traces: Map<number, SpanContext> | undefined;
     for (let position = 0; position < message.entries.length; position++) {
       const entry = message.entries[position] as Pick<Entry, "kind" | "data">;
-      const traced = this.#bySerial.get(this.#keyOf(entry));
-      if (traced === undefined) continue;
+      const traced = this.#bySerial.size === 0 ? undefined : this.#bySerial.get(this.#keyOf(entry));
+      const late = isLate ? this.entries.requestOf(firstIndex + position) : undefined;
+      const parent = traced === undefined ? late : this.#remoteParentOf(traced, message.kind, to);
+      if (parent === undefined) continue;
       traces ??= new Map();
-      traces.set(position, this.#remoteParentOf(traced, message.kind, to));
+      traces.set(position, parent);
     }
     return traces;
   }
@@ -150,16 +175,19 @@ export class ProposalSpans {
    * @param by on a leader, the member whose acknowledgement completed the quorum.
    */
   committed(commit: LogIndex, by: MemberId | undefined): void {
+    this.#commit = commit;
     if (this.isIdle) return;
     this.#follower?.committed(commit);
     for (const [index, traced] of this.#byIndex) {
-      if (index > commit) continue;
+      if (index > commit || traced.committedMs !== undefined) continue;
+      traced.committedMs = this.readyMs;
       if (by !== undefined) traced.replicate?.setAttribute("raft.quorum.member", by.toString(16));
       traced.replicate?.end();
       if (typeof traced.key !== "string") continue;
       endPropose(traced);
       this.#take(traced.key); // The proposer responds to the client. This member only applies the entry.
       this.#follower?.willApply(index, traced.parent);
+      this.entries.set(index, { request: contextOf(traced.parent) });
     }
   }
 
@@ -209,6 +237,7 @@ export class ProposalSpans {
       const traced = this.#bySerial.get(this.#keyOf(entry));
       if (traced === undefined) continue;
       traced.index = entry.index;
+      if (entry.index <= this.#commit && typeof traced.key === "number") traced.committedMs = this.readyMs;
       traced.propose.setAttribute("raft.index", entry.index).setAttribute("raft.term", entry.term);
       this.#byIndex.set(entry.index, traced);
       // A forwarded entry has come back from the leader, and its write belongs to the replication.
@@ -242,12 +271,12 @@ export class ProposalSpans {
     if (parent === undefined) return undefined;
     if (traced !== undefined) endPropose(traced);
     traced?.replicate?.end();
-    const tracer = this.#tracer;
-    const span = tracer.startSpan("core.apply", { attributes: { "raft.index": index } }, parent);
+    if (traced !== undefined) this.#traceApplyWait(traced);
+    const span = this.#tracer.startSpan("core.apply", { attributes: { "raft.index": index } }, parent);
+    this.entries.set(index, { request: contextOf(parent), apply: span.spanContext() });
     return {
       context: span.spanContext(),
       call: traced && trace.getSpanContext(traced.parent),
-      watch: (deliver) => watchUnder(tracer, trace.setSpan(parent, span), deliver),
       end: (outcome) => {
         if ("errorDetail" in outcome) span.setAttribute("error.type", outcome.errorDetail);
         else if (outcome.committed !== undefined) setCommitAttributes(span, outcome.committed);
@@ -262,6 +291,7 @@ export class ProposalSpans {
     this.raft?.dropped(serial, errorDetail);
     const traced = this.#take(serial);
     if (traced === undefined) return;
+    this.#traceApplyWait(traced);
     traced.replicate?.end();
     traced.propose.setAttribute("error.type", errorDetail);
     endPropose(traced);
@@ -274,15 +304,33 @@ export class ProposalSpans {
   }
 
   /** Starts the root span of an internal operation. */
-  start(name: "core.lease-expiry", attributes: Readonly<Record<string, number>>): Span | undefined {
-    return this.#tracer?.startSpan(name, { root: true, attributes });
+  start({ name, attributes, causes = [] }: InternalOperation): Span | undefined {
+    return this.#tracer?.startSpan(name, { root: true, attributes, links: causes.map((context) => ({ context })) });
+  }
+
+  #traceApplyWait({ parent, index, committedMs }: TracedEntry): void {
+    if (committedMs === undefined) return;
+    const ports = { clock: this.#clock, tracer: this.#tracer };
+    const span = startPastWait(ports, "core.wait-applied", contextOf(parent), committedMs);
+    if (span === undefined) return;
+    this.entries.explainWait(span, committedMs);
+    span.setAttribute("raft.index", index).end();
+  }
+
+  #dropLost(): void {
+    const nowMs = this.#clock.wallMs();
+    for (const [key, { sinceMs, committedMs }] of this.#bySerial) {
+      if (nowMs - sinceMs < lostAfterMs) return;
+      // A committed entry is never applied if a snapshot has covered it.
+      if (committedMs === undefined || nowMs - committedMs >= 10 * lostAfterMs) this.dropped(key, "raft/no-response");
+    }
   }
 
   #propose(key: Key, parent: Context, root: Span | undefined): void {
     if (this.#tracer === undefined) return;
     if (this.#bySerial.size >= tracedMax) this.dropped(this.#bySerial.keys().next().value as Key, "core/untraced");
     const propose = this.#verbose.startSpan("core.propose", {}, parent);
-    this.raft?.proposed(key, trace.getSpanContext(parent) as SpanContext);
+    this.raft?.proposed(key, contextOf(parent));
     const sinceMs = this.#clock.wallMs();
     this.#bySerial.set(key, {
       key,
@@ -291,6 +339,7 @@ export class ProposalSpans {
       root,
       sinceMs,
       replicate: undefined,
+      committedMs: undefined,
       index: 0,
       isPersisted: false,
     });
@@ -335,11 +384,6 @@ function endPropose(traced: TracedEntry): void {
   traced.propose.end();
 }
 
-function watchUnder(tracer: Tracer, parent: Context, deliver: (delivered: DeliveryStats) => void): void {
-  const span = tracer.startSpan("core.watch", {}, parent);
-  const delivered: DeliveryStats = { watchers: 0, streams: [] };
-  deliver(delivered);
-  span.setAttribute("watch.watchers", delivered.watchers);
-  for (const context of new Set(delivered.streams)) span.addLink({ context });
-  span.end();
+function contextOf(parent: Context): SpanContext {
+  return trace.getSpanContext(parent) as SpanContext;
 }

@@ -1,7 +1,8 @@
 import { ROOT_CONTEXT, type Span, type SpanContext, type Tracer, trace } from "@opentelemetry/api";
 import type { Clock, LogIndex } from "@quorate/common";
-import type { RaftSpans } from "@quorate/raft";
 import type { ErrorDetail } from "@quorate/state-machine";
+import type { ProposalSpans } from "./proposal-spans.js";
+import { startPastWait } from "./wait-span.js";
 import type { WaitingRequest } from "./waiting-request.js";
 import { isSampled } from "./sampled.js";
 import { type VerboseTracer, withoutVerboseSpans } from "./verbose-spans.js";
@@ -17,7 +18,9 @@ export type ReadSpan = Readonly<{
 }>;
 
 /** A read that may not be served yet. `applyWaitSpan` starts once its read index is known. */
-type Waiting = WaitingRequest & { readonly span: Span; applyWaitSpan: Span | undefined };
+type Waiting = WaitingRequest & { readonly span: Span; applyWaitSpan: Span | undefined; indexKnownMs: number };
+
+type Shared = Pick<ProposalSpans, "raft" | "entries" | "readyMs">;
 
 /**
  * Spans of reads, under the call's server span: `core.wait-applied` while a read waits for this
@@ -32,16 +35,18 @@ export class ReadSpans {
   readonly #waiting = new Map<number, Waiting>();
   /** The waiting reads for which no ReadIndex request has been sent yet. */
   readonly #unrequested = new Map<number, SpanContext>();
-  readonly #raft: Pick<RaftSpans, "readRequested" | "traceSingleVoterRead"> | undefined;
+  readonly #shared: Shared | undefined;
+  /** Set while the reads are served that a ReadIndex response has released at once. */
+  #releasedMs: number | undefined;
 
   constructor(
     ports: { clock: Pick<Clock, "wallMs">; tracer?: Tracer | undefined; verboseTracer?: VerboseTracer | undefined },
-    raft?: Pick<RaftSpans, "readRequested" | "traceSingleVoterRead">,
+    shared?: Shared,
   ) {
     this.#tracer = ports.tracer;
     this.#verbose = ports.verboseTracer ?? withoutVerboseSpans;
     this.#clock = ports.clock;
-    this.#raft = raft;
+    this.#shared = shared;
   }
 
   /** True when no traced read waits. */
@@ -60,32 +65,60 @@ export class ReadSpans {
     if (this.#waiting.size >= tracedMax) return;
     const parent = trace.setSpanContext(ROOT_CONTEXT, caller);
     const span = this.#verbose.startSpan("core.read-index", {}, parent);
-    this.#waiting.set(serial, { parent, sinceMs: this.#clock.wallMs(), span, applyWaitSpan: undefined });
+    this.#waiting.set(serial, {
+      parent,
+      sinceMs: this.#clock.wallMs(),
+      span,
+      applyWaitSpan: undefined,
+      indexKnownMs: 0,
+    });
     this.#unrequested.set(serial, span.spanContext());
   }
 
   /** The reads that have come since the last ReadIndex request share this one. */
   readIndexRequested(context: Uint8Array): void {
     if (this.#unrequested.size === 0) return;
-    this.#raft?.readRequested(context, [...this.#unrequested.values()]);
+    for (const [serial, parent] of this.#unrequested) this.#traceQueue(parent, this.#waiting.get(serial)?.sinceMs);
+    this.#shared?.raft?.readRequested(context, [...this.#unrequested.values()]);
     this.#unrequested.clear();
+  }
+
+  /** The request is repeated for a new leader. The spans of the earlier ones have ended with the old leader. */
+  readIndexRepeated(context: Uint8Array): void {
+    const parents = [...this.#waiting]
+      .filter(([serial, { applyWaitSpan }]) => applyWaitSpan === undefined && !this.#unrequested.has(serial))
+      .map(([, { span }]) => span.spanContext());
+    if (parents.length > 0) this.#shared?.raft?.readRequested(context, parents);
+  }
+
+  /** Runs `serve`, which serves the reads whose index has arrived and is applied. Each waits for those before it. */
+  releasing(serve: () => void): void {
+    this.#releasedMs = this.#shared?.readyMs;
+    serve();
+    this.#releasedMs = undefined;
+  }
+
+  #traceQueue(parent: SpanContext, sinceMs: number | undefined): void {
+    if (sinceMs === undefined) return;
+    startPastWait({ clock: this.#clock, tracer: this.#tracer }, "core.queue", parent, sinceMs)?.end();
   }
 
   /** The only voter knows the read index without a request. */
   singleVoterRead(index: LogIndex): void {
     if (this.#unrequested.size === 0) return;
-    for (const parent of this.#unrequested.values()) this.#raft?.traceSingleVoterRead(parent, index);
+    for (const parent of this.#unrequested.values()) this.#shared?.raft?.traceSingleVoterRead(parent, index);
     this.#unrequested.clear();
   }
 
   /** The read's index is known, and this member has not applied it yet. */
   awaitingApply(serial: number, index: LogIndex): void {
     const waiting = this.#waiting.get(serial);
-    if (waiting === undefined) return;
+    if (waiting === undefined || waiting.applyWaitSpan !== undefined) return;
     const parent = trace.setSpan(ROOT_CONTEXT, waiting.span);
-    waiting.applyWaitSpan ??= this.#tracer?.startSpan(
+    waiting.indexKnownMs = Math.max(waiting.sinceMs, this.#shared?.readyMs ?? this.#clock.wallMs());
+    waiting.applyWaitSpan = this.#tracer?.startSpan(
       "core.wait-applied",
-      { attributes: { "raft.index": index } },
+      { attributes: { "raft.index": index }, startTime: waiting.indexKnownMs },
       parent,
     );
   }
@@ -94,8 +127,12 @@ export class ReadSpans {
   endWait(serial: number): void {
     if (this.#waiting.size === 0) return;
     const waiting = this.#waiting.get(serial);
-    waiting?.applyWaitSpan?.end();
-    waiting?.span.end();
+    if (waiting === undefined) return;
+    const { span, applyWaitSpan, sinceMs, indexKnownMs } = waiting;
+    if (applyWaitSpan !== undefined) this.#shared?.entries.explainWait(applyWaitSpan, indexKnownMs);
+    else this.#traceQueue(span.spanContext(), this.#releasedMs && Math.max(this.#releasedMs, sinceMs));
+    applyWaitSpan?.end();
+    span.end();
     this.#waiting.delete(serial);
     this.#unrequested.delete(serial);
   }

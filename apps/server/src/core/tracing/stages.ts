@@ -48,6 +48,8 @@ const entriesKept = 65_536;
 const requestsKept = 16_384;
 /** WAL writes and commit advances that are remembered. */
 const batchesKept = 8192;
+/** A search for the entry that has delayed a request looks at no more than these. */
+const searchedMax = 2048;
 const noWatchers = -1;
 /** The slowest sync is kept for each interval of this length in the last minute. */
 const intervalMs = 5000;
@@ -214,6 +216,26 @@ export class StageRecorder {
       committed: this.#findCommit(index),
       applied: isKept && atMs > 0 ? { atMs, tookMs, watchMs: watchMs < 0 ? undefined : watchMs } : undefined,
     };
+  }
+
+  /**
+   * Of the `count` entries that were applied in the last `periodMs`, the one that took the largest part of that time.
+   * If apply has finished no entry in that period, it is the next one.
+   */
+  slowestApply(periodMs: number): Readonly<{ index: number; ms: number; count: number }> | undefined {
+    const sinceMs = this.#clock.monotonicMs() - periodMs;
+    const slowest = { index: this.#lastApplied + 1, ms: periodMs, count: 0 };
+    for (let index = this.#lastApplied; index > Math.max(0, this.#lastApplied - searchedMax); index--) {
+      const slot = index & (entriesKept - 1);
+      const atMs = this.#appliedMs[slot] as number;
+      const endMs = atMs + (this.#applyTookMs[slot] as number) + Math.max(0, this.#watchMs[slot] as number);
+      if (endMs < sinceMs) break;
+      const ms = endMs - Math.max(atMs, sinceMs);
+      if (slowest.count++ > 0 && ms <= slowest.ms) continue;
+      slowest.index = index;
+      slowest.ms = ms;
+    }
+    return this.#lastApplied === 0 ? undefined : slowest;
   }
 
   /** The interruptions that ticks have detected, and the slow WAL writes. */

@@ -32,8 +32,9 @@ import type { ResponsePacer } from "../respond/pacer.js";
 import type { ResponseMemory } from "../respond/response-memory.js";
 import type { Flow, Flows, WatcherObserver } from "../schedule/flows.js";
 import type { Scheduler } from "../schedule/scheduler.js";
-import type { DeliveryStats } from "../tracing/proposal-spans.js";
+import type { TracedRevisions } from "../tracing/traced-revisions.js";
 import { CompactionGrace } from "./compaction-grace.js";
+import { DeliverySpans } from "./delivery-spans.js";
 import { LargeDelivery } from "./large-delivery.js";
 import { ProgressRequests } from "./progress-requests.js";
 import { StreamCatchUp } from "./stream-catch-up.js";
@@ -101,6 +102,8 @@ type Stream = {
   readonly sink: WatchSink<Watch>;
   /** The call's span, when it is traced. */
   trace: SpanContext | undefined;
+  /** Its client has asked for the trace contexts of its events. */
+  readonly wantsTraces: boolean;
   nextId: bigint;
   inFlightBytes: number;
   /** Since when the stream has had a backlog of which the client has read nothing. */
@@ -154,8 +157,9 @@ export class WatchStreams {
   readonly #deliveryBytes: number;
   /** What is left of the budget for delivering an entry to its watchers. Finite only while an entry is published. */
   #deliveryBytesLeft = Number.POSITIVE_INFINITY;
-  /** Counts the watchers that get the entry being published, if that entry is traced. */
-  #delivered: DeliveryStats | undefined;
+  readonly #spans: DeliverySpans;
+  /** The trace of the last compaction, if it was sampled. */
+  #compaction: ReturnType<DeliverySpans["causeOf"]>;
   readonly #catchUp: StreamCatchUp<Watch>;
   /** Delays the physical compaction for watchers that still need the compacted revisions. */
   readonly #grace: CompactionGrace<Watch>;
@@ -172,6 +176,7 @@ export class WatchStreams {
       pacer: ResponsePacer;
       scheduler: Scheduler;
       flows: Flows;
+      tracedRevisions: TracedRevisions;
       emit(message: FromCore): void;
     },
     options: { limits: Limits } & Pick<SchedulingOptions, "deliveryBytes">,
@@ -181,6 +186,7 @@ export class WatchStreams {
     >,
   ) {
     this.#onCorruption = ports.onCorruption;
+    this.#spans = new DeliverySpans(parts.tracedRevisions, ports);
     this.#memory = parts.memory;
     this.#pacer = parts.pacer;
     this.#scheduler = parts.scheduler;
@@ -234,7 +240,7 @@ export class WatchStreams {
     }
   }
 
-  #open({ stream: id, caller, reauthenticates }: Extract<ToCore, { kind: "watch-open" }>): void {
+  #open({ stream: id, caller, reauthenticates, wantsTraces = false }: Extract<ToCore, { kind: "watch-open" }>): void {
     const isFull = (): boolean => this.#isFull(stream);
     const stream: Stream = {
       id,
@@ -255,6 +261,7 @@ export class WatchStreams {
         failed: (watcher, error) => this.#failed(watcher.handle, error),
       },
       trace: undefined,
+      wantsTraces,
       nextId: 0n,
       inFlightBytes: 0,
       unreadSinceMs: undefined,
@@ -343,21 +350,30 @@ export class WatchStreams {
     return unreadSinceMs === undefined || !this.#isFull(stream) ? 0 : this.#clock.monotonicMs() - unreadSinceMs;
   }
 
-  /** A compaction is about to be applied. */
-  compacting(request: CompactionRequest): void {
+  /** A compaction is about to be applied. @param trace the span of that apply. */
+  compacting(request: CompactionRequest, trace: SpanContext | undefined): void {
+    const isValid = request.revision > (this.#mvcc.compactedRevision ?? 0) && request.revision <= this.#mvcc.revision;
+    if (isValid) this.#compaction = this.#spans.causeOf(trace);
     this.#grace.begin(Number(request.revision) as Revision);
   }
 
-  /**
-   * Delivers an entry's changes to the synced watchers. Watchers on full streams catch up later.
-   * @param delivered is filled in, for an entry that is traced.
-   */
-  publish(committed: Committed | LargeCommit, delivered?: DeliveryStats): void {
-    this.#delivered = delivered;
+  /** Like `publish`, for a sampled entry. @param trace the span of its apply. */
+  publishTraced(committed: Committed | LargeCommit, revisionBefore: number, trace: SpanContext): void {
+    const publish = (): void => this.publish(committed);
+    const hasStreams = this.#streams.size > 0;
+    this.#spans.applied(
+      { first: revisionBefore + 1, last: committed.revision },
+      trace,
+      hasStreams ? publish : undefined,
+    );
+    if (!hasStreams) publish();
+  }
+
+  /** Delivers an entry's changes to the synced watchers. Watchers on full streams catch up later. */
+  publish(committed: Committed | LargeCommit): void {
     this.#deliveryBytesLeft = this.#deliveryBytes;
     this.#watchHub.publish(committed);
     this.#deliveryBytesLeft = Number.POSITIVE_INFINITY;
-    this.#delivered = undefined;
     if ("changes" in committed) this.#catchUp.applied(committed.changes);
     this.#progressRequests.published();
   }
@@ -370,9 +386,11 @@ export class WatchStreams {
   /**
    * Users, roles or permissions may have changed. Cancels every watcher whose user may no longer read all its keys,
    * before the next change is delivered. etcd checks only when a watcher is created.
+   * @param trace the span of the entry's apply.
    */
-  permissionsChanged(): void {
+  permissionsChanged(trace?: SpanContext): void {
     if (!this.#access.hasChanged()) return;
+    const cause = this.#spans.causeOf(trace);
     for (const stream of this.#streams.values()) {
       const watches = [...stream.watches.values()];
       // Watchers that were added while authentication was disabled belong to the same user as the others.
@@ -384,8 +402,9 @@ export class WatchStreams {
       for (const watch of watches) {
         if (watch.watcher === undefined) continue;
         const rejection = this.#access.findRevocationReason(stream.caller, user, this.#watchHub.rangeOf(watch.watcher));
-        if (rejection !== undefined)
-          this.#end(watch, this.#responseEncoder.ended(watch.id, this.#mvcc.revision, rejection));
+        if (rejection === undefined) continue;
+        this.#spans.cancelled(stream, cause, "auth/permission-denied");
+        this.#end(watch, this.#responseEncoder.ended(watch.id, this.#mvcc.revision, rejection));
       }
     }
   }
@@ -536,12 +555,17 @@ export class WatchStreams {
     watch.hasSentEvents = true;
     watch.nextRevision = batch.lastRevision + 1;
     watch.observer?.sent(batch.byteLength);
-    if (this.#delivered !== undefined) recordDelivery(this.#delivered, stream);
     const { revision } = batch;
-    if (this.#isFragmented(watch, batch)) this.#sendFragments(watch, revision, batch.parts, { isLast: true });
-    else {
-      for (const events of splitBatch(batch, messageLimit))
-        this.#send(stream, [this.#responseEncoder.header(revision), watch.idField, events]);
+    const isTraced = this.#spans.isTracedFrom(batch.firstRevision);
+    if (this.#isFragmented(watch, batch)) {
+      const traces = isTraced ? this.#spans.delivering(stream, batch, batch.bytes) : undefined;
+      this.#sendFragments(watch, revision, batch.parts, { isLast: true, traces });
+      return true;
+    }
+    for (const events of splitBatch(batch, messageLimit)) {
+      const parts = [this.#responseEncoder.header(revision), watch.idField, events];
+      const traces = isTraced ? this.#spans.delivering(stream, batch, events) : undefined;
+      this.#send(stream, traces === undefined ? parts : [...parts, traces]);
     }
     return true;
   }
@@ -563,7 +587,9 @@ export class WatchStreams {
     watch.hasSentEvents = true;
     watch.nextRevision = batch.firstRevision + 1;
     watch.observer?.sent(batch.byteLength);
-    const prefix = [this.#responseEncoder.header(revision), watch.idField];
+    const { firstRevision } = batch;
+    const traces = this.#spans.delivering(stream, { firstRevision, lastRevision: firstRevision });
+    const prefix = [this.#responseEncoder.header(revision), watch.idField, ...(traces ? [traces] : [])];
     const bytesMin = this.#inFlightBytesMin;
     stream.largeDelivery = new LargeDelivery({ pacer: this.#pacer, memory: this.#memory }, batch, {
       account: stream,
@@ -572,7 +598,7 @@ export class WatchStreams {
         return stream.inFlightBytes < bytesMin;
       },
       send: (events, remainingBytes) => {
-        if (isFragmented) this.#sendFragments(watch, revision, events, { isLast: remainingBytes === 0 });
+        if (isFragmented) this.#sendFragments(watch, revision, events, { isLast: remainingBytes === 0, traces });
         else this.#send(stream, [...prefix.splice(0), joined(events)], remainingBytes);
       },
       ended: (errorDetail) => this.#largeEnded(stream, errorDetail),
@@ -607,12 +633,12 @@ export class WatchStreams {
     return watch.fragment && batch.count > 1 && batch.byteLength + messageOverheadBytes >= this.#fragmentBytes;
   }
 
-  /** Splits events over messages below the bound, at least one in each. */
+  /** Splits events over messages below the bound, at least one in each. The last fragment carries `traces`. */
   #sendFragments(
     watch: Watch,
     revision: Revision,
     events: readonly Uint8Array[],
-    { isLast }: { isLast: boolean },
+    { isLast, traces }: { isLast: boolean; traces: Uint8Array | undefined },
   ): void {
     let parts: Uint8Array[] = [];
     let bytes = messageOverheadBytes;
@@ -620,7 +646,7 @@ export class WatchStreams {
       const { id, idField, stream } = watch;
       const prefix = isFragment
         ? [this.#responseEncoder.fragmentPrefix(id, revision)]
-        : [this.#responseEncoder.header(revision), idField];
+        : [this.#responseEncoder.header(revision), idField, ...(traces ? [traces] : [])];
       this.#send(stream, [...prefix, ...parts]);
       parts = [];
       bytes = messageOverheadBytes;
@@ -634,6 +660,7 @@ export class WatchStreams {
   }
 
   #compacted(watch: Watch, compacted: Revision): void {
+    this.#spans.cancelled(watch.stream, this.#compaction, "mvcc/compacted");
     this.#sendOrHold(watch.stream, [this.#responseEncoder.compacted(watch.id, compacted)]);
   }
 
@@ -696,9 +723,4 @@ export class WatchStreams {
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {
   return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
-}
-
-function recordDelivery(delivered: DeliveryStats, stream: Stream): void {
-  delivered.watchers += 1;
-  if (stream.trace !== undefined) delivered.streams.push(stream.trace);
 }

@@ -70,7 +70,10 @@ export function openBackupFeature(
     backup,
     routes: routesOf(backupRpcs, {
       status: unaryHandler(kernel, BackupResponse, status),
-      now: unaryHandler(kernel, BackupResponse, backUpNow),
+      now: (call) => {
+        kernel.requests.waits?.begin(call.serial, "core.wait-backup");
+        unaryHandler(kernel, BackupResponse, backUpNow)(call);
+      },
     }),
     start: () => backup?.start(),
     applied: () => backup?.applied(),

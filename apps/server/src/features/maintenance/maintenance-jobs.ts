@@ -173,7 +173,9 @@ export class MaintenanceJobs implements RequestOwner {
 
   async #defragment(serial: number, trace?: SpanContext): Promise<void> {
     const { state, requests, apiStateReporter } = this.#dependencies;
+    requests.waits?.begin(serial, "core.wait-applied");
     await this.#catchUp();
+    requests.waits?.end(serial);
     if (this.#isStopped) return;
     const rejection = requests.recheckPermission(serial);
     if (rejection !== undefined) return requests.fail(serial, rejection);

@@ -56,9 +56,14 @@ export type OpenMigration = (
  */
 export class Migration implements Feature<keyof typeof migrationRpcs>, LogGuard {
   readonly routes = routesOf(migrationRpcs, {
-    status: ({ serial, request }) =>
-      this.#work ? this.#work.status(serial, request.compareHashes) : this.#statusWhenIdle(serial),
-    finish: ({ serial, trace }) => (this.#work ? this.#work.finish(serial, trace) : this.#finishWhenIdle(serial)),
+    status: ({ serial, request }) => {
+      this.#dependencies.requests.waits?.begin(serial, "core.wait-migration");
+      return this.#work ? this.#work.status(serial, request.compareHashes) : this.#statusWhenIdle(serial);
+    },
+    finish: ({ serial, trace }) => {
+      this.#dependencies.requests.waits?.begin(serial, "core.wait-migration");
+      return this.#work ? this.#work.finish(serial, trace) : this.#finishWhenIdle(serial);
+    },
   });
   /** The entries that this member has applied as an older etcd release does. Backups need them for a replay. */
   readonly departures: EtcdDeviationLog;

@@ -88,11 +88,14 @@ export class WitnessMembership {
       changeMembers.cancel(serial);
     };
     requests.register(serial, { isAbandonable: true, cancel });
+    requests.waits?.begin(serial, "core.wait-witness");
     void planning.then((plan) => {
+      requests.waits?.end(serial);
       if (!isWanted) return;
       if ("fault" in plan) return requests.fail(serial, plan.fault);
       const applied = async (outcome: Readonly<{ kind: "done" } | { errorDetail: ErrorDetail }>): Promise<void> => {
         if ("errorDetail" in outcome) return requests.fail(serial, outcome.errorDetail);
+        requests.waits?.begin(serial, "core.wait-witness");
         const response = await respond();
         if (isWanted) requests.respond(serial, [headers.current(), response]);
       };

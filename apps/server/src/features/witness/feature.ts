@@ -20,7 +20,10 @@ export function openWitnessFeature(
     routes: routesOf(witnessRpcs, {
       add: (call) => attach.add(call),
       remove: (call) => attach.remove(call),
-      status: unaryHandler(kernel, WitnessStatusResponse, async () => ({ response: await status.check() })),
+      status: (call) => {
+        kernel.requests.waits?.begin(call.serial, "core.wait-witness");
+        unaryHandler(kernel, WitnessStatusResponse, async () => ({ response: await status.check() }))(call);
+      },
     }),
     start: () => {},
   };

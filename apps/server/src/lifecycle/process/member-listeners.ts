@@ -104,7 +104,16 @@ export class MemberListeners {
       connectionLimit,
       observeClient,
     });
-    this.threads = new ApiThreads(config, { ...ports, logger, metrics, pages, connectionLimit, fatal, recordClient });
+    this.threads = new ApiThreads(config, {
+      ...ports,
+      tracer: tracing?.tracer("@quorate/server"),
+      logger,
+      metrics,
+      pages,
+      connectionLimit,
+      fatal,
+      recordClient,
+    });
   }
 
   /** @throws StartFailureError. */

@@ -5,6 +5,7 @@ import type { Entry, RaftMessage } from "@quorate/raft";
 import { encodeEntry, EntryField } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
 import { ProposalSpans } from "../../../src/core/tracing/proposal-spans.js";
+import { TracedEntries } from "../../../src/core/tracing/traced-entries.js";
 
 const here = 7;
 const peer = 2n as MemberId;
@@ -13,7 +14,9 @@ function buildSpans() {
   const exporter = new InMemorySpanExporter();
   const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
   const tracer = provider.getTracer("test");
-  const spans = new ProposalSpans(tracer, { proposer: here, clock: { wallMs: () => 0 }, verboseTracer: tracer });
+  const clock = { wallMs: () => 0 };
+  const entries = new TracedEntries({ slowestApply: () => undefined }, { clock });
+  const spans = new ProposalSpans(tracer, { proposer: here, clock, verboseTracer: tracer, entries });
   const ended = (): string[] => exporter.getFinishedSpans().map(({ name }) => name);
   return { spans, ended };
 }

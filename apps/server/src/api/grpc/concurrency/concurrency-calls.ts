@@ -30,7 +30,6 @@ export type ConcurrencyHandler = (client: LocalClient, signal: AbortSignal) => P
 export class ConcurrencyCalls {
   readonly #api: ApiLayer;
   readonly #caller: LocalCaller;
-  readonly #clock: Clock;
   /** Limits the calls that may block, and divides that limit among clients. */
   readonly #blockingShare: FairShare;
   readonly #nonBlockingShare: FairShare;
@@ -38,7 +37,6 @@ export class ConcurrencyCalls {
 
   constructor(api: ApiLayer, ports: { clock: Clock; logger: Logger }, options: { waitingMax?: number } = {}) {
     this.#api = api;
-    this.#clock = ports.clock;
     const bounds = {
       shareBytes: () => api.limits.heapShareBytes,
       hasPressure: () => api.state.hasMemoryPressure,
@@ -111,7 +109,7 @@ export class ConcurrencyCalls {
     };
     this.#api.addStream(stream);
     call.onCancel(() => controller.abort("gone" satisfies AbortReason));
-    handler(new LocalClient(this.#caller, call, this.#api.recorder.recordSteps(call), this.#clock), controller.signal)
+    handler(new LocalClient(this.#caller, call, this.#api.recorder.recordSteps(call), this.#api), controller.signal)
       .catch((error: unknown) => {
         if (!(error instanceof RejectedError)) throw error;
         // In etcd these services are clients of their own server, and forward its error messages without their codes.

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "@quorate/common";
+import type { Timer } from "@quorate/common";
 import {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -13,6 +13,8 @@ import {
 } from "@quorate/proto";
 import { Code, type LocalCall, type LocalCaller, Metadata, type Status } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
+import { ifSampled } from "../../../core/tracing/sampled.js";
+import type { ApiLayer } from "../api-layer.js";
 import type { CallSteps, RequestSummary } from "../call-steps.js";
 import { failoverHeader } from "../failover/retry-behavior.js";
 
@@ -51,10 +53,15 @@ export class LocalClient {
   readonly #clientCall: CallInfo;
   /** Records each internal call for the trace of the client's call. */
   readonly #steps: CallSteps;
-  readonly #clock: Clock;
+  readonly #api: Pick<ApiLayer, "clock" | "ids" | "link">;
 
-  constructor(caller: LocalCaller, clientCall: CallInfo, steps: CallSteps, clock: Clock) {
-    this.#clock = clock;
+  constructor(
+    caller: LocalCaller,
+    clientCall: CallInfo,
+    steps: CallSteps,
+    api: Pick<ApiLayer, "clock" | "ids" | "link">,
+  ) {
+    this.#api = api;
     this.#steps = steps;
     this.#caller = caller;
     this.#clientCall = clientCall;
@@ -72,6 +79,20 @@ export class LocalClient {
     return (
       await this.#unaryCall("Lease/LeaseGrant", LeaseGrantRequest.encode({ TTL: ttlSeconds }), LeaseGrantResponse)
     ).ID;
+  }
+
+  /**
+   * Adds the wait for another contender to the trace of a sampled call.
+   * @param createRevision of the contender's key.
+   * @returns the function to call afterwards, with the revision that has deleted that key, or else 0.
+   */
+  traceWait(createRevision: bigint): ((deleteRevision: bigint) => void) | undefined {
+    const trace = ifSampled(this.#clientCall.span?.spanContext());
+    if (trace === undefined) return undefined;
+    const { ids, link } = this.#api;
+    const serial = ids.next();
+    link.send({ kind: "lock-wait", serial, revision: Number(createRevision), trace });
+    return (deleteRevision) => link.send({ kind: "lock-wait-end", serial, revision: Number(deleteRevision) });
   }
 
   /** The call is never cancelled, because the caller must learn its outcome. @throws RejectedError. */
@@ -108,7 +129,7 @@ export class LocalClient {
       message: (parts) => {
         const response = WatchResponse.decode(Buffer.concat(parts));
         if (!response.canceled) return onResponse(response);
-        if (response.created) retryTimer = this.#clock.after(rejectedWatchMs, end);
+        if (response.created) retryTimer = this.#api.clock.after(rejectedWatchMs, end);
         else end();
         return true;
       },

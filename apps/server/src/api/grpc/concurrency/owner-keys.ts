@@ -132,7 +132,9 @@ async function waitForOlder(
     });
     const predecessor = kvs[0];
     if (predecessor === undefined) return;
-    await untilDeleted(client, { key: predecessor.key, after: header?.revision ?? 0n }, signal);
+    const endWait = client.traceWait(predecessor.createRevision);
+    const deleteRevision = await untilDeleted(client, { key: predecessor.key, after: header?.revision ?? 0n }, signal);
+    endWait?.(deleteRevision);
   }
 }
 
@@ -155,17 +157,20 @@ export function prefixRange(name: Uint8Array): { key: Uint8Array; rangeEnd: Uint
   return { key: prefixOf(name), rangeEnd: Buffer.concat([name, Buffer.from("0")]) }; // "0" follows "/"
 }
 
-/** Also returns when the watch ends for any other reason, so the caller has to read again. */
+/** @returns the revision of the deletion, or 0 if the watch has ended for any other reason. The caller has to read again. */
 async function untilDeleted(
   client: LocalClient,
   { key, after }: { key: Uint8Array; after: bigint },
   signal: AbortSignal,
-): Promise<void> {
+): Promise<bigint> {
+  let deleted: KeyValue | undefined;
   const watch = client.watch({ key, startRevision: after + 1n }, ({ events }) => {
-    if (events.some(({ type }) => type === EventType.DELETE)) watch.close();
+    deleted ??= events.find(({ type }) => type === EventType.DELETE)?.kv;
+    if (deleted !== undefined) watch.close();
     return true;
   });
   await waitForWatchEnd(watch, signal);
+  return deleted?.modRevision ?? 0n;
 }
 
 /** Waits until a watch has ended, and closes it when the signal aborts. */

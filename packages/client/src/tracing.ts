@@ -29,6 +29,7 @@ type OperationName =
   | "client.campaign"
   | "client.proclaim"
   | "client.resign"
+  | "client.wait-lock"
   | "client.transact"
   | "client.hold";
 
@@ -65,6 +66,17 @@ export function detached<T>(work: () => T): T {
   return context.with(ROOT_CONTEXT, work);
 }
 
+/** Runs `work` in the trace of the write that has caused a watch event, if the event has one. */
+export function inEventTrace<T>(event: { traceContext?: Context } | undefined, work: () => T): T {
+  return event?.traceContext === undefined ? work() : context.with(event.traceContext, work);
+}
+
+/** Links a span to the trace of the write that has caused a watch event, if the event has one. */
+export function linkToEvent(span: Span, { traceContext }: { traceContext?: Context }): void {
+  const cause = traceContext && trace.getSpanContext(traceContext);
+  if (cause !== undefined) span.addLink({ context: cause });
+}
+
 /** A link to the active span, or undefined if there is none. */
 export function linkToCaller(): Link | undefined {
   const caller = trace.getSpanContext(context.active());
@@ -84,14 +96,17 @@ export function startCall(tracer: Tracer, path: string, links: Link[] = []): Tra
     },
     parent,
   );
-  return { span, headers: headersOf(trace.setSpan(parent, span)) };
+  const headers = headersOf(trace.setSpan(parent, span));
+  // Only an application with an SDK has a valid span, and can continue the traces of the writes that it watches.
+  if (method === "Watch" && isSpanContextValid(span.spanContext())) headers.set("quorate-watch-traces", "1");
+  return { span, headers };
 }
 
 /**
  * The W3C trace headers of a context. The application's propagator writes whatever it was configured to, such as
  * baggage. The trace context is passed on even without a propagator.
  */
-function headersOf(active: Context): ReadonlyMap<string, string> {
+function headersOf(active: Context): Map<string, string> {
   const headers = new Map<string, string>();
   propagation.inject(active, headers, setter);
   const span = trace.getSpanContext(active);

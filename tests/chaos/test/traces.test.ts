@@ -1,3 +1,4 @@
+import { ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import { type Client, createClient } from "@quorate/client";
 import { expect, it } from "vitest";
@@ -46,10 +47,13 @@ async function rolesIn(cluster: ChaosCluster) {
   return { leader, asked, other, roleOf };
 }
 
+/** A request has these only if it has had to wait, which depends on the machine's load. */
+const waits = /^(core\.(queue|respond|wait-(applied|permissions|thread|token))|transport\.receive)$/;
+
 /** Every span below `root` as a line, children under their parents, siblings in alphabetical order. */
 function treeOf(spans: readonly ExportedSpan[], root: Root, roleOf: (at: string) => string): string[] {
   return spans
-    .filter(({ traceId, parentId }) => traceId === root.traceId && parentId === root.spanId)
+    .filter(({ traceId, parentId, name }) => traceId === root.traceId && parentId === root.spanId && !waits.test(name))
     .map((span) => [`${span.name} @${roleOf(span.at)}`, ...treeOf(spans, span, roleOf).map((line) => `  ${line}`)])
     .sort((a, b) => (a.join() < b.join() ? -1 : 1))
     .flat();
@@ -60,7 +64,7 @@ async function expectTree(collector: SpanCollector, root: Root, roleOf: (at: str
   await collector.waitFor((spans) => treeOf(spans, root, roleOf).join() === tree.join(), 20_000);
   expect(treeOf(collector.spans, root, roleOf)).toEqual(tree);
   const spans = collector.spans.filter(({ traceId }) => traceId === root.traceId);
-  expect(spans.filter(({ spanId }) => spanId !== root.spanId)).toHaveLength(tree.length);
+  expect(spans.filter(({ spanId, name }) => spanId !== root.spanId && !waits.test(name))).toHaveLength(tree.length);
   return spans;
 }
 
@@ -164,6 +168,30 @@ it.each([[[]], [["--front-threads=1"]]])("traces transactions and renewals at a 
   for (const renewal of renewals) await expectTree(collector, renewal, roleOf, tree);
   expect(collector.spans.filter((span) => span.traceId === stream.traceId)).toEqual([stream]);
   expectTimes(collector.spans);
+});
+
+it("follows a put to the consumer of a watch at another member, and names the members", async () => {
+  using collector = await SpanCollector.start();
+  await using cluster = await startTraced(collector, 0);
+  const { leader, asked, other } = await rolesIn(cluster);
+  const exporter = new InMemorySpanExporter();
+  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  await using consumer = createClient({ endpoints: other.process.clientUrl, namespace: "k" }, { tracer });
+  const watch = consumer.text.watch("ey");
+  await watch.ready;
+  const { traceId } = await traced(asked, put);
+  for await (const event of watch) {
+    expect(trace.getSpanContext(event.traceContext ?? ROOT_CONTEXT)?.traceId).toBe(traceId);
+    break;
+  }
+  const handling = exporter.getFinishedSpans().find(({ name }) => name === "client.watch-event");
+  const find = (name: string) => collector.spans.find((span) => span.traceId === traceId && span.name === name);
+  await collector.waitFor(() => find("core.watch") !== undefined && find("raft.forward") !== undefined);
+  expect(find("core.watch")).toMatchObject({ at: other.name, spanId: handling?.parentSpanContext?.spanId });
+  expect(Object.fromEntries(find("raft.forward")?.attributes ?? [])).toMatchObject({
+    "raft.member.name": asked.name,
+    "raft.leader.name": leader.name,
+  });
 });
 
 it("exports the span names of 0.1.0 with --distributed-tracing-verbose, and samples by the rate", async () => {

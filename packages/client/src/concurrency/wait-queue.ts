@@ -3,8 +3,9 @@ import { bytes, type Bytes, prefixed, text, toBytes } from "../codec.js";
 import type { Leases } from "../lease/leases.js";
 import { Keyspace, type KeyspacePorts } from "../kv/keyspace.js";
 import { prefix, type Span } from "../span.js";
-import { detached } from "../tracing.js";
+import { detached, linkToEvent, traced } from "../tracing.js";
 import type { WatchOptions } from "../watch/watch.js";
+import type { WatchEvent } from "../watch/watch-event.js";
 
 const watchRetryMs = 1_000;
 const finalErrorCodes: ReadonlySet<ErrorCode> = new Set(["client/closed", "etcd/permission-denied"]);
@@ -51,7 +52,11 @@ export class WaitQueue {
       const [predecessor] = before.entries;
       if (predecessor === undefined) break;
       beforeWaiting?.();
-      await this.waitForEvent(predecessor.key, { startRevision: before.header.revision + 1n, only: "delete", signal });
+      const options = { startRevision: before.header.revision + 1n, only: "delete", signal } as const;
+      await traced(this.#ports.caller.ports.tracer, "client.wait-lock", async (span) => {
+        const release = await this.waitForEvent(predecessor.key, options);
+        if (release !== undefined) linkToEvent(span, release);
+      });
     }
     const { entries, header } = await this.keyspace.read(queueKey.key, { signal, keysOnly: true });
     if (entries[0]?.createRevision !== queueKey.createRevision) throw lockLostError(queueKey.key);
@@ -97,19 +102,22 @@ export class WaitQueue {
     }
   }
 
-  /** Waits for the first event. @returns false if the start revision has been compacted. */
-  async waitForEvent(target: string | Span<string>, options: WatchOptions): Promise<boolean> {
+  /** Waits for the first event. @returns undefined if the start revision has been compacted. */
+  async waitForEvent(
+    target: string | Span<string>,
+    options: WatchOptions,
+  ): Promise<WatchEvent<string, Uint8Array> | undefined> {
     // A member that is cut off from the leader would stay silent about the event.
     const watch = this.keyspace.watch(target, { ...options, hasLeader: options.hasLeader ?? true });
     try {
-      for await (const _event of watch) return true;
+      for await (const event of watch) return event;
     } catch (error) {
       // After a compaction, the caller reads the queue again.
       if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
     } finally {
       watch.cancel();
     }
-    return false;
+    return undefined;
   }
 }
 

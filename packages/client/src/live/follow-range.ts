@@ -6,6 +6,7 @@ import type { Header } from "../kv/header.js";
 import type { KeyspacePorts } from "../kv/keyspace.js";
 import { readPages } from "../kv/pages.js";
 import type { Span } from "../span.js";
+import { inEventTrace } from "../tracing.js";
 import { Watch } from "../watch/watch.js";
 import type { WatchEvent } from "../watch/watch-event.js";
 
@@ -75,7 +76,7 @@ export async function followRange(
       checkCluster(listed, header);
       for (const [revision, group] of Map.groupBy(events, (event) => event.revision)) {
         caller.checkActive(given.signal);
-        sink.changed(revision, group);
+        inEventTrace(group[0], () => sink.changed(revision, group));
       }
     }
   } catch (error) {

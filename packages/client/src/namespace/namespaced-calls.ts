@@ -27,6 +27,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from "@quorate/proto";
+import { WatchTraces } from "@quorate/proto/internal";
 import type { Namespace } from "./namespace.js";
 
 type Rewrite = (message: Uint8Array) => Uint8Array;
@@ -62,7 +63,16 @@ export function namespacedWatch(namespace: Namespace): KeyRewriter {
     request: rewriting(WatchRequest, ({ requestUnion }) => {
       if (requestUnion?.kind === "createRequest") namespace.addToWatch(requestUnion.value);
     }),
-    response: rewriting(WatchResponse, (response) => namespace.removeFromEvents(response)),
+    response: keepingTraces(rewriting(WatchResponse, (response) => namespace.removeFromEvents(response))),
+  };
+}
+
+/** etcd's `WatchResponse` lacks the field with the trace contexts, so encoding it again would lose them. */
+function keepingTraces(rewrite: Rewrite): Rewrite {
+  const onlyTraces = rewriting(WatchTraces, () => {});
+  return (bytes) => {
+    const [response, traces] = [rewrite(bytes), onlyTraces(bytes)];
+    return response === bytes || traces.length === 0 ? response : Buffer.concat([response, traces]);
   };
 }
 

@@ -1,3 +1,4 @@
+import type { Context } from "@opentelemetry/api";
 import { type Event, Event_EventType } from "@quorate/proto";
 import { ClientError } from "../client-error.js";
 import { type Codecs, decodeKey, type Entry, entryOf } from "../kv/entry.js";
@@ -13,12 +14,16 @@ export type WatchEvent<K, V> =
       readonly isCreate: boolean;
       readonly entry: Entry<K, V>;
       readonly previous: Entry<K, V> | undefined;
+      /** Continues the trace of the write, if that was sampled. Pass it to OpenTelemetry's `context.with`. */
+      readonly traceContext?: Context;
     }
   | {
       readonly type: "delete";
       readonly key: K;
       readonly revision: bigint;
       readonly previous: Entry<K, V> | undefined;
+      /** Continues the trace of the write, if that was sampled. Pass it to OpenTelemetry's `context.with`. */
+      readonly traceContext?: Context;
     };
 
 /** Receives the error of a key or value that a codec refuses. */

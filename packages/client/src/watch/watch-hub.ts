@@ -1,3 +1,4 @@
+import type { Tracer } from "@opentelemetry/api";
 import { type Event, ProtoError, WatchRequest, WatchResponse } from "@quorate/proto";
 import type { StreamOptions } from "../call-options.js";
 import type { Caller } from "../caller.js";
@@ -5,6 +6,7 @@ import { ClientError, errorOfReason } from "../client-error.js";
 import { type Header, headerOf } from "../kv/header.js";
 import { PersistentStream } from "../persistent-stream.js";
 import { streamPaths } from "../rpc.js";
+import { type EventTraces, readEventTraces } from "./event-traces.js";
 import { ProgressRequests } from "./progress-requests.js";
 import type { Watcher } from "./watcher.js";
 
@@ -35,6 +37,10 @@ export class WatchHub {
       onMessage: (message) => this.#receive(message),
       onBroken: (error, isFinal) => this.#onBroken(error, isFinal),
     });
+  }
+
+  get tracer(): Tracer {
+    return this.#caller.ports.tracer;
   }
 
   /** The number of active watchers. */
@@ -129,8 +135,10 @@ export class WatchHub {
 
   #receive(message: Uint8Array): void {
     let response: WatchResponse;
+    let traces: EventTraces | undefined;
     try {
       response = WatchResponse.decode(message);
+      traces = readEventTraces(message);
     } catch (error) {
       if (!(error instanceof ProtoError)) throw error;
       this.#stream.restart(this.#badResponse("a response is not a WatchResponse", error));
@@ -138,7 +146,7 @@ export class WatchHub {
     }
     if (response.created) this.#onCreated(response);
     else if (response.watchId === -1n && !response.canceled) this.#onStreamProgress(response);
-    else this.#deliver(response);
+    else this.#deliver(response, traces);
   }
 
   #onCreated(response: WatchResponse): void {
@@ -170,7 +178,7 @@ export class WatchHub {
     if (response.events.length > 0) this.#deliver(response);
   }
 
-  #deliver(response: WatchResponse): void {
+  #deliver(response: WatchResponse, traces?: EventTraces): void {
     const watcher = this.#byId.get(response.watchId);
     if (watcher === undefined) return; // cancelled by us a moment ago
     if (response.canceled) {
@@ -185,7 +193,7 @@ export class WatchHub {
     }
     const header = headerOf(response);
     if (response.events.length === 0 && !response.fragment) watcher.progress(header);
-    else watcher.receive(response.events as readonly Event[], { header, isFragment: response.fragment });
+    else watcher.receive(response.events as readonly Event[], { header, isFragment: response.fragment }, traces);
     if (watcher.isFull && !watcher.isSuspended) this.suspend(watcher);
   }
 

@@ -11,6 +11,7 @@ import { streamPaths } from "../rpc.js";
 import { type Span, wireRange } from "../span.js";
 import { StatusCode } from "../status-code.js";
 import { decodeEvents, type OnBadValue, type WatchEvent } from "./watch-event.js";
+import { type EventTraces, traceEvents } from "./event-traces.js";
 import type { WatchHub } from "./watch-hub.js";
 import { Watcher, type WatcherSink } from "./watcher.js";
 
@@ -47,7 +48,11 @@ export type WatchBatch<K, V> = {
   readonly header: Header;
 };
 
-type RawBatch = { readonly events: readonly Event[]; readonly header: Header };
+type RawBatch = {
+  readonly events: readonly Event[];
+  readonly header: Header;
+  readonly traced: { readonly traces: EventTraces; readonly receivedMs: number } | undefined;
+};
 
 /** What a watch needs of its client. `hub` multiplexes the client's watches on one stream. */
 export type WatchPorts = { readonly hub: WatchHub; readonly clock: Clock; readonly timeoutMs: number };
@@ -90,10 +95,10 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
     const isFull = () => this.#bufferedEvents > bufferedMax;
     const sink: WatcherSink = {
       started: (revision) => this.#started.resolve(revision),
-      batch: (events, header) => {
+      batch: (events, header, traces) => {
         this.#bufferedEvents += events.length;
         if (events.length > 0) this.#unfinished.add(firstRevision(events));
-        this.#queue.push({ events, header });
+        this.#queue.push({ events, header, traced: traces && { traces, receivedMs: ports.clock.nowMs() } });
       },
       failed: (error) => {
         this.#started.reject(error);
@@ -156,10 +161,17 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
   }
 
   async *#batches(): AsyncGenerator<WatchBatch<K, V>, void, undefined> {
-    for await (const { events: raw, header } of this.#queue) {
+    for await (const { events: raw, header, traced } of this.#queue) {
       const { events, failure } = decodeEvents(raw, this.#codecs, this.#onBadValue);
-      // A batch without events reports progress, so none is made of events that were left out.
-      if (events.length > 0 || raw.length === 0) yield { events, header };
+      const { hub, clock } = this.#ports;
+      const spans =
+        traced && traceEvents(hub.tracer, events, { ...traced, bufferedMs: clock.nowMs() - traced.receivedMs });
+      try {
+        // A batch without events reports progress, so none is made of events that were left out.
+        if (events.length > 0 || raw.length === 0) yield { events: spans?.events ?? events, header };
+      } finally {
+        spans?.end();
+      }
       if (failure !== undefined) {
         this.#unfinished.clear();
         this.#unfinished.add(failure.revision);

@@ -2,6 +2,7 @@ import type { Event, WatchCreateRequest } from "@quorate/proto";
 import { WatchCreateRequest as createRequestCodec } from "@quorate/proto";
 import type { ClientError } from "../client-error.js";
 import type { Header } from "../kv/header.js";
+import type { EventTraces } from "./event-traces.js";
 
 /** What a watcher asks for, apart from where it begins. */
 export type WatcherRequest = Pick<
@@ -14,7 +15,7 @@ export interface WatcherSink {
   /** Once, when the first member has created the watch. */
   started(revision: bigint): void;
   /** Whole revisions, each event once, in order. No events: all up to the header's revision has been delivered. */
-  batch(events: readonly Event[], header: Header): void;
+  batch(events: readonly Event[], header: Header, traces?: EventTraces): void;
   /** The watch has failed and ended. */
   failed(error: ClientError): void;
   /** Too much is waiting to be read. */
@@ -94,7 +95,11 @@ export class Watcher {
   }
 
   /** Buffers the fragments of a response, and delivers the events when the last one has arrived. */
-  receive(events: readonly Event[], part: { readonly header: Header; readonly isFragment: boolean }): void {
+  receive(
+    events: readonly Event[],
+    part: { readonly header: Header; readonly isFragment: boolean },
+    traces?: EventTraces,
+  ): void {
     for (const event of events) {
       if ((event.kv?.modRevision ?? 0n) >= this.#nextRevision) this.#fragments.push(event);
     }
@@ -103,7 +108,7 @@ export class Watcher {
     this.#fragments = [];
     // A response holds all events of its revisions, so the watch can resume at the next revision.
     this.#nextRevision = (completeEvents[completeEvents.length - 1]?.kv?.modRevision ?? 0n) + 1n;
-    this.#sink.batch(completeEvents, part.header);
+    this.#sink.batch(completeEvents, part.header, traces);
   }
 
   /** The member says that this watcher has everything up to the header's revision. */

@@ -33,12 +33,26 @@ export function printJson(page: OutputWriter, value: JsonValue): void {
   } else {
     let separator = "";
     page.text("{");
-    for (const [name, one] of Object.entries(value)) {
-      printJson(page.text(`${separator}${jsonString(name)}:`), one);
+    for (const name in value) {
+      printJson(page.text(separator).text(labelOf(name)), value[name] as JsonValue);
       separator = ",";
     }
     page.text("}");
   }
+}
+
+/** The elements of a long list repeat a few names. Names can also come from data, so only this many are remembered. */
+const labelsMax = 256;
+const labels = new Map<string, string>();
+
+/** `"name":` */
+function labelOf(name: string): string {
+  let label = labels.get(name);
+  if (label === undefined) {
+    label = `${jsonString(name)}:`;
+    if (labels.size < labelsMax) labels.set(name, label);
+  }
+  return label;
 }
 
 export function jsonText(value: JsonValue): string {

@@ -4,6 +4,8 @@ import { quoteGoBytes } from "@quorate/common/internal";
 const writeBytes = 64 * 1024;
 /** A long value is converted to text in slices of this size, which base64 needs to be a multiple of three. */
 const sliceBytes = 12 * 1024;
+/** Up to this length, a loop copies ASCII text faster than a call of Node's encoder. */
+const shortTextMax = 24;
 
 /**
  * A buffered writer for command output. Short output takes one write, and long output is never held completely in
@@ -11,7 +13,9 @@ const sliceBytes = 12 * 1024;
  */
 export class OutputWriter {
   readonly #write: ((bytes: Uint8Array) => void) | undefined;
-  #parts: (string | Uint8Array)[] = [];
+  /** The size of the last allocation. It starts small, because `watch` makes a writer for each event. */
+  #capacity = 256;
+  #buffer = Buffer.allocUnsafe(this.#capacity);
   #length = 0;
 
   /** @param write receives the flushed output. Without it, the writer keeps everything for `toBytes`. */
@@ -21,9 +25,14 @@ export class OutputWriter {
 
   /** Appends text without a line break. */
   text(text: string): this {
-    const last = this.#parts.at(-1);
-    if (typeof last === "string") this.#parts[this.#parts.length - 1] = last + text;
-    else this.#parts.push(text);
+    if (text.length > shortTextMax) return this.#encodeText(text);
+    const buffer = this.#reserve(text.length);
+    const start = this.#length;
+    for (let i = 0; i < text.length; i++) {
+      const code = text.charCodeAt(i);
+      if (code > 127) return this.#encodeText(text);
+      buffer[start + i] = code;
+    }
     return this.#afterAppend(text.length);
   }
 
@@ -35,7 +44,7 @@ export class OutputWriter {
   bytes(bytes: Uint8Array): this {
     for (let at = 0; at < bytes.length; at += writeBytes) {
       const slice = bytes.length > writeBytes ? bytes.subarray(at, at + writeBytes) : bytes;
-      this.#parts.push(slice);
+      this.#reserve(slice.length).set(slice, this.#length);
       this.#afterAppend(slice.length);
     }
     return this;
@@ -69,15 +78,33 @@ export class OutputWriter {
 
   /** Returns the buffered output that has not been flushed. */
   toBytes(): Uint8Array {
-    return Buffer.concat(this.#parts.map((part) => (typeof part === "string" ? Buffer.from(part) : part)));
+    return this.#buffer.subarray(0, this.#length);
   }
 
   flush(): void {
     if (this.#write === undefined) return;
     const bytes = this.toBytes();
-    this.#parts = [];
+    // The receiver may keep the bytes, so their memory is not used again.
+    this.#buffer = this.#buffer.subarray(this.#length);
     this.#length = 0;
     this.#write(bytes);
+  }
+
+  #encodeText(text: string): this {
+    // A UTF-16 code unit takes at most three bytes.
+    const bytesMax = text.length <= writeBytes ? 3 * text.length : Buffer.byteLength(text);
+    return this.#afterAppend(this.#reserve(bytesMax).write(text, this.#length));
+  }
+
+  /** @returns the buffer, with space for so many more bytes. */
+  #reserve(bytes: number): Buffer {
+    if (this.#length + bytes > this.#buffer.length) {
+      this.#capacity = Math.max(2 * this.#length + bytes, Math.min(2 * this.#capacity, 2 * writeBytes));
+      const larger = Buffer.allocUnsafe(this.#capacity);
+      larger.set(this.toBytes());
+      this.#buffer = larger;
+    }
+    return this.#buffer;
   }
 
   #afterAppend(length: number): this {

@@ -58,3 +58,20 @@ it("prints nothing of a response that is cut short", async () => {
   const run = await runFake(["get", "k"], { answers: { [rpcs.range.path]: () => encoded.subarray(0, -20) } });
   expect([run.exitCode, run.stdout, run.stderr]).toEqual([1, "", expect.stringContaining("is not a")]);
 });
+
+it.each([false, true])("keeps texts and bytes of any length in order, flushing: %s", (flushes) => {
+  const writes: Uint8Array[] = [];
+  const page = new OutputWriter(flushes ? (bytes) => writes.push(bytes) : undefined);
+  const characters = Array.from(text.toString());
+  const lengths = [...Array.from({ length: 300 }, (_, i) => i), 30_000, 1, 60_000, 2];
+  const parts = lengths.flatMap((length) => {
+    const mixed = characters.slice(0, length).join("");
+    return [`${"ascii".repeat(length % 5)}${mixed}`, noise(3 * length + 1), "€".repeat(length), "\n"];
+  });
+  for (const part of parts) {
+    if (typeof part === "string") page.text(part);
+    else page.bytes(part);
+  }
+  const expected = Buffer.concat(parts.map((part) => Buffer.from(part)));
+  expect(Buffer.concat([...writes, page.toBytes()]).equals(expected)).toBe(true);
+});

@@ -1,7 +1,7 @@
 import { ClientError, prefix, type Rpc, rpcs, type WatchEvent } from "@quorate/client";
 import { splitEndpoints } from "@quorate/client/internal";
 import { prefixEnd } from "@quorate/common/internal";
-import type { RequestOp } from "@quorate/proto";
+import type { KeyValue, RequestOp } from "@quorate/proto";
 import { CommandFailure } from "../command-failure.js";
 import { noTimeout, type Session } from "../connection/session.js";
 import { ExitCode } from "../exit-codes.js";
@@ -14,6 +14,7 @@ import type { World } from "../world.js";
 import { badArguments } from "./message-forms.js";
 
 const pageKeys = 1_000n;
+const concurrentPuts = 32;
 const reportEveryMs = 30_000;
 
 const mirrorFlags = {
@@ -139,15 +140,26 @@ class Mirror {
       const request = { key, rangeEnd, revision, limit: pageKeys };
       const response = await this.#call(this.#from, rpcs.range, request);
       if (revision === 0n) revision = response.header?.revision ?? 0n;
-      for (const one of response.kvs) {
-        const put = { key: this.#renamed(one.key), value: one.value };
-        await this.#call(this.#to, rpcs.put, put);
-        this.#copied += 1;
-      }
+      await this.#copyPairs(response.kvs);
       const last = response.kvs.at(-1);
       if (!response.more || last === undefined) return revision;
       key = Buffer.concat([last.key, Buffer.of(0)]);
     }
+  }
+
+  /** Each key gets a revision of its own, as with etcdctl. The puts overlap, so that they share round trips and syncs. */
+  async #copyPairs(pairs: readonly KeyValue[]): Promise<void> {
+    // The writers share a generator, so the first one that fails ends it for all.
+    const remaining = (function* () {
+      yield* pairs;
+    })();
+    const write = async (): Promise<void> => {
+      for (const { key, value } of remaining) {
+        await this.#call(this.#to, rpcs.put, { key: this.#renamed(key), value });
+        this.#copied += 1;
+      }
+    };
+    await Promise.all(Array.from({ length: concurrentPuts }, write));
   }
 
   /** Writes the changes of each revision in one transaction, or in several if they exceed --max-txn-ops. */

@@ -1,5 +1,5 @@
 // pnpm bench interfaces --peer PATH [--rows a,b] [--list] [--keys 200000] [--large-keys 1000000] [--value-bytes 300]
-//                       [--seconds 1] [--turns 3] [--json FILE]
+//                       [--seconds 0.8] [--turns 3] [--json FILE]
 //
 // The JSON gateway, WebSocket, TLS, both proxies, locks, elections, tokens and the commands on one member, beside etcd.
 // Commands that etcd lacks are timed with a tenth of the keys and with all.
@@ -27,7 +27,7 @@ const { values } = parseArgs({
     keys: text("200000"),
     "large-keys": text("1000000"),
     "value-bytes": text("300"),
-    seconds: text("1"),
+    seconds: text("0.8"),
     turns: text("3"),
     json: { type: "string" },
   },
@@ -96,8 +96,8 @@ function contendersOf(row: Row): Contender[] {
 
 async function measure(row: Row): Promise<Result> {
   const { kind, id, name, goal } = row;
-  // The first turn of a load warms the member up, and does not count.
-  const warmUps = kind === "load" ? 1 : 0;
+  // The first turns of a load warm the member up, and do not count.
+  const warmUps = kind === "load" ? Math.min(2, settings.turns) : 0;
   const all: number[][] = await inTurns(contendersOf(row), warmUps + settings.turns, (one: Contender) => one.sample());
   const [first = [], second = [], floorSamples = []] = all.map((samples) => samples.slice(warmUps));
   const floor = "floor" in row ? { floor: { name: row.floor.name, samples: floorSamples } } : {};

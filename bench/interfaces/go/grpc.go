@@ -53,18 +53,20 @@ func watchHistory() float64 {
 	})
 }
 
-// watchLive puts a key, and waits until each of -clients watchers has the event. It counts the events.
+// watchLive puts ten keys at once, and waits until each of -clients watchers has their events. It counts the events.
 func watchLive() float64 {
+	const writers = 10
 	client, value := dial(), valueAt(0)
 	watchers := make([]clientv3.WatchChan, *clients)
 	for index := range watchers {
 		watchers[index] = client.Watch(ctx, "/live/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
 		eventsIn(watchers[index])
 	}
-	return float64(*clients) * repeat(1, func(int) {
-		result(client.Put(ctx, "/live/key", value))
+	return float64(writers**clients) * repeat(1, func(int) {
+		inParallel(writers, func(writer int) { result(client.Put(ctx, fmt.Sprint("/live/", writer), value)) })
 		for _, watcher := range watchers {
-			for eventsIn(watcher) == 0 {
+			for events := 0; events < writers; {
+				events += eventsIn(watcher)
 			}
 		}
 	})

@@ -91,6 +91,7 @@ func dial() *clientv3.Client {
 
 // repeat runs the operation in each of the callers until -seconds have passed, and returns the operations a second.
 func repeat(callers int, operation func(caller int)) float64 {
+	inParallel(callers, operation) // This opens the connections, so it does not count.
 	var completed atomic.Int64
 	elapsed := timed(func() {
 		end := time.Now().Add(time.Duration(*seconds * float64(time.Second)))

@@ -357,7 +357,7 @@ export class BackendView {
   }
 
   *#latestKeys(span: Latin1Span, rows: number): Generator<Uint8Array> {
-    for (const found of this.keys(span, rows)) yield encodeKeyRecord(this.#slab, bytesFromLatin1(found.key), found);
+    for (const found of this.keys(span, rows)) yield encodeKeyRecord(this.#slab, found.key, found);
   }
 
   *#latest(span: Latin1Span, options: WalkOptions): Generator<Uint8Array> {

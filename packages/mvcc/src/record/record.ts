@@ -71,15 +71,20 @@ function writeLease(out: Uint8Array, position: number, lease: bigint): number {
   return at;
 }
 
-/** Encodes a put. Key and value are copied; the result is a view into the slab. */
-export function encodeRecord(slab: ByteSlab, key: Uint8Array, value: Uint8Array, numbers: RecordMetadata): Uint8Array {
+/** Encodes a put. Key and value are copied; the result is a view into the slab. A string key is latin1. */
+export function encodeRecord(
+  slab: ByteSlab,
+  key: Uint8Array | string,
+  value: Uint8Array,
+  numbers: RecordMetadata,
+): Uint8Array {
   const record = slab.take(recordBytesOf(key, value, numbers));
   writeRecord(record, 0, key, value, numbers);
   return record;
 }
 
 /** Bytes that `writeRecord` writes. */
-export function recordBytesOf(key: Uint8Array, value: Uint8Array, numbers: RecordMetadata): number {
+export function recordBytesOf(key: Uint8Array | string, value: Uint8Array, numbers: RecordMetadata): number {
   const { lease } = numbers;
   const length = prefixLength(key, value.length, numbers) + value.length;
   return lease === undefined ? length : length + 1 + leaseLength(lease);
@@ -89,7 +94,7 @@ export function recordBytesOf(key: Uint8Array, value: Uint8Array, numbers: Recor
 export function writeRecord(
   out: Uint8Array,
   start: number,
-  key: Uint8Array,
+  key: Uint8Array | string,
   value: Uint8Array,
   numbers: RecordMetadata,
 ): void {
@@ -118,7 +123,7 @@ export function encodeLongRecord(
 }
 
 /** Bytes before the value. */
-function prefixLength(key: Uint8Array, valueBytes: number, numbers: RecordMetadata): number {
+function prefixLength(key: Uint8Array | string, valueBytes: number, numbers: RecordMetadata): number {
   const { createRevision, modRevision, version } = numbers;
   let length = keyFieldBytes(key);
   length += 3 + varintLength(createRevision) + varintLength(modRevision) + varintLength(version);
@@ -129,7 +134,7 @@ function prefixLength(key: Uint8Array, valueBytes: number, numbers: RecordMetada
 function writePrefix(
   out: Uint8Array,
   start: number,
-  key: Uint8Array,
+  key: Uint8Array | string,
   valueBytes: number,
   numbers: RecordMetadata,
 ): number {
@@ -303,7 +308,7 @@ function findField(record: Uint8Array, wanted: number, from: number, to: number)
 /** The record of a key without its value. */
 export function encodeKeyRecord(
   slab: ByteSlab,
-  key: Uint8Array,
+  key: Uint8Array | string,
   numbers: Readonly<{ createRevision: number; modRevision: number; version: number; lease: LeaseId | undefined }>,
 ): Uint8Array {
   const [createRevision, modRevision] = [numbers.createRevision as Revision, numbers.modRevision as Revision];

@@ -2,8 +2,10 @@ import { batchRecordBytes, putRecord, recordBytes, recordDataBytesMax, RecordTyp
 import type { WalBatch, WalSnapshot } from "./wal.js";
 import { WalError } from "./wal-error.js";
 
-/** The initial size of a batch buffer, to which it shrinks again after a burst. */
+/** The size to which a batch buffer shrinks after a burst. */
 export const batchBufferBytes = 1 << 20;
+/** The size of a new buffer. A lightly loaded log never needs more. */
+const initialBytes = 64 << 10;
 /** A buffer that has grown over this is dropped after use. */
 const keptBytesMax = 8 << 20;
 
@@ -25,7 +27,7 @@ export class BatchBuffer {
   constructor(options: { pendingBytesMax: number }, allocate: AllocateBytes) {
     this.#allocate = allocate;
     this.#pendingBytesMax = options.pendingBytesMax;
-    this.#bytes = allocate(batchBufferBytes);
+    this.#bytes = allocate(initialBytes);
   }
 
   /** The underlying memory, of which `[0, used)` is valid. */

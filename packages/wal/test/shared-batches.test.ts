@@ -144,6 +144,7 @@ describe("BatchBuffer", () => {
   it("doubles up to its limit, and counts every kind of record", () => {
     const { buffer, lengths, upTo } = buildBuffer(5 * mib);
     buffer.add({ entries: [upTo(mib)], mustSync: true });
+    expect(lengths.splice(0, 1)).toEqual([64 * 1024]);
     expect(lengths).toEqual([mib]);
     buffer.addSnapshot(upTo(mib + 24));
     buffer.addMetadata(upTo(2 * mib + 8).data);

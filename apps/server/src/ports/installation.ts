@@ -13,10 +13,8 @@ type Source = Uint8Array | Readonly<{ descriptor: number; bytes: number }> | str
 
 /** The key of the environment data through which worker threads inherit the files. */
 const key = "quorate/installed-files";
-/**
- * Files of this size are kept open instead of in memory. That applies to about fifteen, which have most of the bytes.
- */
-const keepOpenBytesMin = 128 * 1024;
+/** Files of this size are kept open instead of in memory. That applies to about thirty, which have most of the bytes. */
+const keepOpenBytesMin = 48 * 1024;
 /**
  * A name with a content hash. Only such a script may be kept open, since an upgrade cannot write different code into
  * it.

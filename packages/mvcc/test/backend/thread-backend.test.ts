@@ -61,6 +61,19 @@ describe("openThreadBackend", () => {
     expect(peakBytes).toBeLessThan(20 << 20);
   });
 
+  it("returns the garbage of its start when it releases its pages", async () => {
+    const started = once(process, "worker");
+    const { body } = openBackend();
+    await run(body, { kind: "checkpoint" });
+    const [worker] = await started;
+    const heapBytes = async (): Promise<number> => (await worker.getHeapStatistics()).total_physical_size;
+    const bytesAtStart = await heapBytes();
+    await run(body, { kind: "release-pages" });
+    await run(body, { kind: "checkpoint" }); // The thread collects after it has responded.
+    expect(await heapBytes()).toBeLessThan(bytesAtStart - 2 ** 20);
+    await body.close();
+  });
+
   it("can be closed while its thread starts", async () => {
     const { body, failures } = openBackend();
     body.run(

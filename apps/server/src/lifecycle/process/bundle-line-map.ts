@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
  * each run of consecutive lines: its first line in the bundle, an index into `sources`, and its first line there. Index
  * -1 marks code that the bundler has generated.
  */
-export type LineMap = Readonly<{ sources: readonly string[]; runs: readonly number[] }>;
+export type LineMap = Readonly<{ sources: readonly string[]; runs: ArrayLike<number> }>;
 
 /** @param line 1-based. @returns the source position of a bundled line, or undefined for generated code. */
 export function originalPosition(lineMap: LineMap, line: number): { source: string; line: number } | undefined {
@@ -72,7 +72,8 @@ export function parseLineMap(bytes: Uint8Array | undefined): LineMap | undefined
   try {
     const { sources, runs } = JSON.parse(new TextDecoder().decode(bytes?.slice())) as LineMap & { runs: number[] };
     for (let at = 3; at < runs.length; at++) runs[at] = (runs[at] as number) + (runs[at - 3] as number);
-    return { sources, runs };
+    // Each log line names its caller, so the tables stay in memory. An array would take twice as much.
+    return { sources, runs: Int32Array.from(runs) };
   } catch {
     return undefined;
   }

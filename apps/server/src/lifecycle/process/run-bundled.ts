@@ -16,6 +16,8 @@ export type Loader = Readonly<{ prestarted: Pick<PrestartedThreads, "start">; sa
  * @param embedded the asset keys of the files in the single executable, which has checked its addons itself.
  */
 export function runBundled(file: string, embedded?: ReadonlyMap<string, string>): void {
+  // The addons' allocator would ask for a huge page of 2 MiB for each of them. It reads this variable when it loads.
+  process.env.MIMALLOC_ALLOW_THP ??= "0";
   // The installed files are held in memory, so that an upgrade that replaces them cannot affect this process.
   const { codeCache, requireExternal, prestarted } = openBundle(
     import.meta.dirname,

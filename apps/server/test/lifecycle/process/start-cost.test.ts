@@ -1,5 +1,5 @@
 // What keeps a start cheap enough for a startup probe under a small CPU limit. `bench` measures the CPU time itself.
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkoutLauncher, MemberProcess, until } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
@@ -39,6 +39,12 @@ describe("a start", () => {
     const flagsAt = events.indexOf("flag --expose-gc");
     const threadsIn = (part: string[]) => part.filter((event) => event === "thread").length;
     expect([threadsIn(events.slice(0, flagsAt)), threadsIn(events.slice(flagsAt))]).toEqual([2, 0]);
+  });
+
+  it("takes no huge pages for its addons", async () => {
+    await using member = await MemberProcess.launch({ binary: checkoutLauncher });
+    // The setting of the host decides whether a request for them would have an effect, so this checks the opt-out.
+    expect(readFileSync(`/proc/${member.pid}/status`, "utf8")).toMatch(/^THP_enabled:\s+0$/m);
   });
 
   it("keeps the functions that it has compiled for the next start", async () => {

@@ -7,6 +7,8 @@ const collectEveryBytes = 2 * 1024 * 1024;
 let unreportedBytes = 0;
 /** The least memory that this thread's buffers have taken since its last full collection. */
 let liveBytes = Number.POSITIVE_INFINITY;
+/** The memory of this thread's heap and buffers after `releaseGarbage` last collected. */
+let releasedToBytes = 0;
 
 /** Counts buffers that a worker thread reads once and drops, and collects them every few megabytes. */
 export function reportGarbage(bytes: number): void {
@@ -23,4 +25,19 @@ export function boundGarbage(bytesMax: number): void {
   if (bytes - liveBytes < bytesMax) return;
   collectGarbage("all");
   liveBytes = getHeapStatistics().external_memory;
+}
+
+/**
+ * Returns a worker thread's garbage and free heap pages to the system, if its memory has grown by `bytesMin` since it
+ * last did. The first call always does, because a start leaves several megabytes.
+ */
+export function releaseGarbage(bytesMin: number): void {
+  if (threadBytes() - releasedToBytes < bytesMin) return;
+  collectGarbage("all-and-shrink");
+  releasedToBytes = threadBytes();
+}
+
+function threadBytes(): number {
+  const { total_physical_size: heap, external_memory: buffers } = getHeapStatistics();
+  return heap + buffers;
 }

@@ -5,7 +5,7 @@ import { BackendExecutor } from "../executor.js";
 import { failureKindOf, withSystemCause } from "../failures.js";
 import { checkIdentities } from "../file/file-identity.js";
 import { replaceFile } from "../file/files.js";
-import { boundGarbage } from "./garbage.js";
+import { boundGarbage, releaseGarbage } from "./garbage.js";
 import type { WriterSettings } from "../format/schema.js";
 import type { FromThread, SerializedError, ThreadStart, ToThread } from "./thread-backend.js";
 
@@ -44,7 +44,8 @@ port.on("message", (message: ToThread) => {
   } catch (error) {
     respond({ kind: "failed", error: serializeError(error) });
   }
-  boundGarbage(message.job.kind === "release-pages" ? Math.min(garbageBytesMax, releasedBytesMin) : garbageBytesMax);
+  if (message.job.kind === "release-pages") releaseGarbage(Math.min(garbageBytesMax, releasedBytesMin));
+  boundGarbage(garbageBytesMax);
 });
 
 function open(start: ThreadStart): BackendExecutor {

@@ -9,29 +9,24 @@ const delayMsMax = 5;
 const forwardedWriteWindowMs = 100;
 
 type Append = Extract<RaftMessage, { kind: "append" }>;
-type Response = Extract<RaftMessage, { kind: "append-response" }>;
 
 /**
- * Delays two kinds of message to one peer, because the next message of the same kind would supersede them: an empty
- * append that only carries the commit index, and an acknowledgement that repeats the previous one. During consecutive
- * writes, each write then costs the peer one message instead of two.
+ * Delays a commit notification to one peer, which is an empty append that only carries the commit index, because the
+ * next append would supersede it. During consecutive writes, each write then costs the peer one message instead of two.
  *
- * A repeated acknowledgement gets the longest delay, since it tells the leader nothing new. A commit index is delayed
- * only while recent appends suggest that another will follow in time, because the peer's watchers would otherwise get
- * their events late. That delay grows with the commit latency, next to which it is hardly noticeable.
+ * It is delayed only while recent appends suggest that another will follow in time, because the peer's watchers would
+ * otherwise get their events late. That delay grows with the commit latency, next to which it is hardly noticeable.
  */
 export class MessageCoalescer {
-  /** `#append` and `#response` are the messages that are being delayed. */
+  /** The commit notification that is being delayed. */
   #append: Append | undefined;
-  #response: Response | undefined;
-  /** The last entry that was sent to the peer, and the last one that was acknowledged to it. */
+  /** The last entry that was sent to the peer. */
   #sent: Readonly<{ term: Term; index: LogIndex }> | undefined;
-  #acknowledged: Readonly<{ term: Term; index: LogIndex }> | undefined;
   #delayMs = delayMsMin;
   /** The entry whose commit latency is being measured, and when it was sent. */
   #timedIndex = 0;
   #timedMs = 0;
-  /** When the delayed messages must be sent. */
+  /** When the delayed message must be sent. */
   #dueMs = 0;
   /** When an append without entries was last sent undelayed. */
   #commitSentMs = Number.NEGATIVE_INFINITY;
@@ -39,10 +34,10 @@ export class MessageCoalescer {
   #isNextAppendLikely = false;
 
   get isEmpty(): boolean {
-    return this.#append === undefined && this.#response === undefined;
+    return this.#append === undefined;
   }
 
-  /** The time until the delayed messages are due. */
+  /** The time until the delayed message is due. */
   remainingMs(nowMs: number): number {
     return this.#dueMs - nowMs;
   }
@@ -56,15 +51,13 @@ export class MessageCoalescer {
    * Examines an outgoing message, and drops a delayed one that it supersedes. @returns true if the message is delayed.
    */
   tryDelay(message: RaftMessage, nowMs: number): boolean {
-    if (message.kind === "append") return this.#tryDelayAppend(message, nowMs);
-    return message.kind === "append-response" && this.#tryDelayResponse(message, nowMs);
+    return message.kind === "append" && this.#tryDelayAppend(message, nowMs);
   }
 
-  /** Removes and returns the delayed messages. */
+  /** Removes and returns the delayed message, if there is one. */
   release(): readonly RaftMessage[] {
-    const messages = [this.#append, this.#response].filter((message) => message !== undefined);
+    const messages = this.#append === undefined ? [] : [this.#append];
     this.#append = undefined;
-    this.#response = undefined;
     return messages;
   }
 
@@ -100,18 +93,5 @@ export class MessageCoalescer {
     }
     this.#commitSentMs = nowMs;
     return false;
-  }
-
-  #tryDelayResponse(message: Response, nowMs: number): boolean {
-    const { term, index, rejection } = message;
-    const wasWaiting = this.#response !== undefined;
-    this.#response = undefined;
-    if (rejection !== undefined) return false;
-    const isDuplicate = this.#acknowledged?.term === term && this.#acknowledged.index === index;
-    this.#acknowledged = { term, index };
-    if (!isDuplicate) return false;
-    this.#response = message;
-    if (!wasWaiting) this.#dueMs = nowMs + delayMsMax;
-    return true;
   }
 }

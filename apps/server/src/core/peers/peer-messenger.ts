@@ -13,6 +13,7 @@ import type {
 import type { HeldInput } from "../propose/held-proposals.js";
 import type { Proposals } from "../propose/proposals.js";
 import type { ProposalSpans } from "../tracing/proposal-spans.js";
+import { AcknowledgementFilter } from "./acknowledgement-filter.js";
 import type { Capabilities } from "./capabilities.js";
 import { OldPeers } from "./old-peers.js";
 import type { DirectRoute, RoutedNetwork } from "./direct-route.js";
@@ -99,8 +100,9 @@ type PeerOutbox = {
   mayHaveLostBatches: boolean;
   resentAtMs: number;
   readonly duplicateFilter: DuplicateFilter;
-  /** Delays messages that the next one is likely to supersede. */
+  /** Delays a commit notification that the next append is likely to supersede. */
   readonly coalescer: MessageCoalescer;
+  readonly acknowledgements: AcknowledgementFilter;
 };
 
 /**
@@ -259,7 +261,9 @@ export class PeerMessenger implements PeerReceiver {
     if (messages.some(({ message }) => hasEntries(message)))
       this.#dependencies.links?.entriesReceived(from, bytes.length);
     const inputs: RaftInput[] = [];
+    const { acknowledgements } = this.#outboxOf(from);
     for (const { from: origin, message, traces } of messages) {
+      acknowledgements.received(message);
       if (message.kind === "append-response" && message.rejection === undefined)
         this.#dependencies.links?.entriesAcknowledged(from, message.index);
       if (message.kind === "propose" && "isReturned" in message) {
@@ -352,6 +356,7 @@ export class PeerMessenger implements PeerReceiver {
     if (from !== this.#dependencies.member) return this.#write(outbox, message, from);
     if (message.kind === "propose" && outbox.duplicateFilter.incarnation !== 0)
       return this.#writeProposals(outbox, message);
+    if (outbox.acknowledgements.isRedundant(message)) return;
     const nowMs = this.#clock.monotonicMs();
     if (outbox.coalescer.tryDelay(message, nowMs)) this.#releaseAfter(outbox.coalescer.remainingMs(nowMs));
     else this.#write(outbox, message);
@@ -495,6 +500,7 @@ export class PeerMessenger implements PeerReceiver {
         resentAtMs: Number.NEGATIVE_INFINITY,
         duplicateFilter: new DuplicateFilter(),
         coalescer: new MessageCoalescer(),
+        acknowledgements: new AcknowledgementFilter(),
       };
       this.#outboxes.set(member, outbox);
     }

@@ -14,11 +14,6 @@ const write = (index: number, term = 1): RaftMessage => ({
 const commit = (index: number, term = 1): RaftMessage => ({
   ...{ kind: "append", term: term as Term, previous: id(index, term), entries: [], commit: index as LogIndex },
 });
-const taken = (index: number, term = 1): RaftMessage => ({
-  kind: "append-response",
-  ...id(index, term),
-  rejection: undefined,
-});
 
 /** One write has followed the other at once. */
 function hurried(): MessageCoalescer {
@@ -73,9 +68,6 @@ describe("MessageCoalescer", () => {
     const told = (committed: number): RaftMessage => ({ ...commit(3), commit: committed as LogIndex }) as RaftMessage;
     expect([postponed.tryDelay(told(2), 1000), postponed.tryDelay(told(3), 1000.8)]).toEqual([true, true]);
     expect(postponed.remainingMs(1000.8)).toBeCloseTo(0.2);
-    expect([postponed.tryDelay(taken(5), 2000), postponed.tryDelay(taken(5), 2000)]).toEqual([false, true]);
-    expect(postponed.tryDelay(taken(5), 2000.8)).toBe(true);
-    expect(postponed.remainingMs(2000.8)).toBeCloseTo(4.2);
   });
 
   it("takes writes for hurried that follow within the time that the last one took", () => {
@@ -101,19 +93,5 @@ describe("MessageCoalescer", () => {
     const postponed = hurried();
     expect(postponed.tryDelay(commit(1), 1000)).toBe(false); // behind what was sent
     expect(postponed.tryDelay(commit(2, 2), 1000)).toBe(false); // another term
-  });
-
-  it("has an acknowledgement wait that says nothing new", () => {
-    const postponed = new MessageCoalescer();
-    const refused: RaftMessage = {
-      kind: "append-response",
-      ...id(5),
-      rejection: { hint: 3 as LogIndex, hintTerm: 1 as Term },
-    };
-    const isWaiting = [taken(5), taken(5), taken(6), taken(6, 2), refused, taken(6, 2)].map((message) =>
-      postponed.tryDelay(message, 0),
-    );
-    expect(isWaiting).toEqual([false, true, false, false, false, true]);
-    expect(postponed.release()).toEqual([taken(6, 2)]);
   });
 });

@@ -220,44 +220,49 @@ describe("PeerMessenger", () => {
     },
   );
 
-  it("sends what waits for company with the next message, or a moment later without", async () => {
+  /** A leader whose writes follow each other, so that it delays the commit notification of each by 1 ms. */
+  function busyLeader() {
     const { mail, sent, clock } = buildMail(one);
-    const taken = fromOne(two, {
-      kind: "append-response",
-      term: 1 as Term,
-      index: 5 as LogIndex,
-      rejection: undefined,
-    });
-    const put = (...envelopes: Envelope[]): number => {
-      mail.enqueue(envelopes);
+    /** @returns the number of batches that leave at once. */
+    const send = (to: MemberId, message: RaftMessage): number => {
+      const before = sent.length;
+      mail.enqueue([fromOne(to, message)]);
       mail.flush();
-      return sent.length;
+      return sent.length - before;
     };
-    expect(put(taken)).toBe(1);
-    expect(put(taken)).toBe(1);
+    const write = (to: MemberId, index: number): number[] => {
+      const id = (at: number) => ({ index: at as LogIndex, term: 1 as Term });
+      const after = (at: number) =>
+        ({ kind: "append", term: 1 as Term, previous: id(at), commit: id(at).index }) as const;
+      return [
+        send(to, { ...after(index - 1), entries: [{ ...id(index), kind: "normal", data: new Uint8Array(1) }] }),
+        send(to, { ...after(index), entries: [] }),
+      ];
+    };
+    for (const to of [two, three]) expect(write(to, 1)).toEqual([1, 1]);
+    return { sent, clock, send, write };
+  }
+
+  it("sends what waits for company with the next message, or a moment later without", async () => {
+    const { sent, clock, send, write } = busyLeader();
+    expect(write(two, 2)).toEqual([1, 0]);
+    expect(send(two, heartbeat)).toBe(2); // it is urgent, and has a frame of its own
+    expect(write(three, 2)).toEqual([1, 0]);
+    sent.length = 0;
     await clock.advance(10);
-    expect(sent.length).toBe(2);
-    expect(put(taken)).toBe(2);
-    expect(put(fromOne(two, heartbeat))).toBe(4); // it is urgent, and has a frame of its own
-    await clock.advance(10);
-    expect(sent.length).toBe(4);
+    expect(sent.map(({ to }) => to)).toEqual([three]);
   });
 
   it("lets what began to wait later wait as long", async () => {
-    const { mail, sent, clock } = buildMail(one);
-    const taken = (index: number): void => {
-      const ids = { term: 1 as Term, index: index as LogIndex };
-      mail.enqueue([fromOne(two, { kind: "append-response", ...ids, rejection: undefined })]);
-      mail.flush();
-    };
-    for (const index of [5, 5]) taken(index);
-    await clock.advance(4.9);
-    for (const index of [6, 6]) taken(index);
-    expect(sent.length).toBe(2);
-    await clock.advance(4.8);
-    expect(sent.length).toBe(2);
+    const { sent, clock, write } = busyLeader();
+    write(two, 2);
+    await clock.advance(0.9);
+    write(three, 2);
+    sent.length = 0;
+    await clock.advance(0.8);
+    expect(sent.map(({ to }) => to)).toEqual([two]);
     await clock.advance(0.3);
-    expect(sent.length).toBe(3);
+    expect(sent.map(({ to }) => to)).toEqual([two, three]);
   });
 
   it("sends what a turn has for a member as one frame, and entries for all out of the same bytes", () => {

@@ -6,7 +6,7 @@ import type { Wal } from "@quorate/wal";
  * How long a new commit index waits for an entry to share its WAL write, in milliseconds. A member without peers waits
  * longer, because it commits its whole log at startup anyway.
  */
-const flushDelaysMs = { withPeers: 20, alone: 500 };
+const flushDelaysMs = { withPeers: 200, alone: 500 };
 
 /**
  * Writes the commit index to the WAL lazily. Raft does not need it to be durable: a restarted member begins at the

@@ -297,7 +297,7 @@ export class Driver {
       this.#isReadConfirmationScheduled = false;
       if (this.#isStopped || !this.#raft.hasHopefulReads) return;
       this.#dependencies.inputQueue.stepNow({ kind: "confirm-reads" });
-      this.#scheduleReadConfirmation();
+      if (this.#raft.hasHopefulReads) this.#scheduleReadConfirmation();
     });
   }
 

@@ -21,11 +21,11 @@ describe("CommitIndexWriter", () => {
   it("writes the last commit index alone when no entry comes", async () => {
     const { record, written, clock } = buildRecord();
     for (const commit of [5, 6, 7]) record.postpone(state(commit));
-    await clock.advance(19);
+    await clock.advance(199);
     expect(written).toEqual([]);
     await clock.advance(1);
     expect(written).toEqual([7]);
-    await clock.advance(100);
+    await clock.advance(1000);
     expect(written).toEqual([7]);
   });
 
@@ -36,7 +36,7 @@ describe("CommitIndexWriter", () => {
     record.postpone(state(6));
     expect(record.takePending(state(7))).toEqual(state(7));
     expect(record.takePending(undefined)).toBeUndefined();
-    await clock.advance(100);
+    await clock.advance(1000);
     expect(written).toEqual([]);
   });
 
@@ -45,7 +45,7 @@ describe("CommitIndexWriter", () => {
     record.postpone(state(5));
     record.stop();
     record.postpone(state(6));
-    await clock.advance(100);
+    await clock.advance(1000);
     expect(written).toEqual([5]);
   });
 
@@ -54,9 +54,9 @@ describe("CommitIndexWriter", () => {
     for (let commit = 1; commit <= 30; commit++) {
       record.takePending(undefined);
       record.postpone(state(commit));
-      await clock.advance(3);
+      await clock.advance(40);
     }
-    await clock.advance(16);
+    await clock.advance(159);
     expect(written).toEqual([]);
     await clock.advance(1);
     expect(written).toEqual([30]);

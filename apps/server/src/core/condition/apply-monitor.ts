@@ -1,8 +1,10 @@
 import type { Clock, Term, Timer } from "@quorate/common";
 import type { RaftNode } from "@quorate/raft";
-import type { ReadIndexQueue, WaitingRead } from "../lead/read-index-queue.js";
+import { distantPast, type ReadIndexQueue, type Timestamp, type WaitingRead } from "../lead/read-index-queue.js";
 
 const probeEveryMs = 500;
+/** A probe that is due this soon is sent now, which saves a timer. */
+const probeSlackMs = 50;
 /** A member records the time of a change only if the change was committed at most this long ago. */
 export const lagMaxMs = 1_500;
 const confirmTimeoutMs = 2_000;
@@ -10,13 +12,8 @@ const confirmTimeoutMs = 2_000;
 type ApplyMonitorDependencies = Readonly<{
   /** `singleVoterReadIndex` is defined while this member leads and needs no other voter to confirm a read. */
   raft: Pick<RaftNode, "singleVoterReadIndex" | "isLeader" | "term">;
-  readIndexQueue: Pick<ReadIndexQueue, "wait" | "remove">;
+  readIndexQueue: Pick<ReadIndexQueue, "wait" | "remove" | "caughtUpAt">;
 }>;
-
-/** A time on both clocks, because the monotonic one stands still while a machine is suspended. */
-type Timestamp = Readonly<{ monotonicMs: number; wallMs: number }>;
-
-const distantPast: Timestamp = { monotonicMs: Number.NEGATIVE_INFINITY, wallMs: Number.NEGATIVE_INFINITY };
 
 /**
  * Detects whether this member applies changes as they are committed, or catches up on old ones.
@@ -24,13 +21,13 @@ const distantPast: Timestamp = { monotonicMs: Number.NEGATIVE_INFINITY, wallMs: 
  *
  * The evidence is a read index, requested twice a second: once it is served, every entry that is
  * applied later was committed after the request. That covers every cause of lag alike: a restart, a
- * pause, a partition, a slow link or a slow disk.
+ * pause, a partition, a slow link or a slow disk. The read index of any other read replaces a probe.
  */
 export class ApplyMonitor {
   readonly #dependencies: ApplyMonitorDependencies;
   readonly #clock: Clock;
-  /** Everything that was committed at this moment is applied. */
-  #caughtUpAt = distantPast;
+  /** When the last served probe began. The only voter serves it without a ReadIndex request. */
+  #probedAt = distantPast;
   /** The last moment at which this member did not lead. */
   #lastNonLeaderAt = distantPast;
   #isProbing = false;
@@ -42,9 +39,12 @@ export class ApplyMonitor {
   }
 
   start(): void {
-    this.#timer = this.#clock.after(probeEveryMs, () => this.start(), "coarse");
-    if (!this.#dependencies.raft.isLeader) this.#lastNonLeaderAt = this.#now();
-    this.#probe();
+    const { raft, readIndexQueue } = this.#dependencies;
+    const remainingMs = readIndexQueue.caughtUpAt.monotonicMs + probeEveryMs - this.#clock.monotonicMs();
+    const isDue = remainingMs < probeSlackMs;
+    this.#timer = this.#clock.after(isDue ? probeEveryMs : remainingMs, () => this.start(), "coarse");
+    if (!raft.isLeader) this.#lastNonLeaderAt = this.#now();
+    if (isDue) this.#probe();
   }
 
   stop(): void {
@@ -54,8 +54,9 @@ export class ApplyMonitor {
 
   /** Whether an entry of this term that is applied now was committed at most `lagMaxMs` ago. */
   isTimely(term: Term, monotonicMs: number, wallMs: number): boolean {
-    if (isRecent(this.#caughtUpAt, monotonicMs, wallMs)) return true;
-    const { raft } = this.#dependencies;
+    const { raft, readIndexQueue } = this.#dependencies;
+    if (isRecent(readIndexQueue.caughtUpAt, monotonicMs, wallMs)) return true;
+    if (isRecent(this.#probedAt, monotonicMs, wallMs)) return true;
     if (raft.singleVoterReadIndex !== undefined) return true;
     // No ReadIndex is served during an election, but the entries of a leader's own term are newer than that election.
     return raft.isLeader && term === raft.term && isRecent(this.#lastNonLeaderAt, monotonicMs, wallMs);
@@ -86,7 +87,7 @@ export class ApplyMonitor {
       isBackground: true,
       serve: () => {
         this.#isProbing = false;
-        this.#caughtUpAt = requestedAt;
+        this.#probedAt = requestedAt;
         if (this.#clock.monotonicMs() - requestedAt.monotonicMs > probeEveryMs) this.#probe();
       },
       reject: ({ code }) => {

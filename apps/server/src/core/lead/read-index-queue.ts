@@ -23,10 +23,16 @@ export interface WaitingRead {
   reject(errorDetail: ErrorDetail): void;
 }
 
+/** A time on both clocks, because the monotonic one stands still while a machine is suspended. */
+export type Timestamp = Readonly<{ monotonicMs: number; wallMs: number }>;
+
+export const distantPast: Timestamp = { monotonicMs: Number.NEGATIVE_INFINITY, wallMs: Number.NEGATIVE_INFINITY };
+
 /** The reads of one event loop iteration, which share one ReadIndex request. `index` is set by its response. */
 type Batch = {
   readonly number: number;
   readonly reads: WaitingRead[];
+  readonly requestedAt: Timestamp;
   index: LogIndex | undefined;
   /** Its reads are in the lookup table `#locations`. This is unrelated to `index`. */
   isIndexed: boolean;
@@ -67,6 +73,7 @@ export class ReadIndexQueue {
   #size = 0;
   #lastBatchNumber = 0;
   #hasCaughtUp = false;
+  #caughtUpAt = distantPast;
   /** The timer keeps running when all reads are served, because setting one for each read would cost more. */
   #retryTimer: Timer | undefined;
   #retryAtMs = 0;
@@ -108,6 +115,11 @@ export class ReadIndexQueue {
   /** Whether this member has applied everything that was committed when it started. The first served read proves it. */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp;
+  }
+
+  /** When the ReadIndex of the last served batch was requested. Everything that was committed by then is applied. */
+  get caughtUpAt(): Timestamp {
+    return this.#caughtUpAt;
   }
 
   /**
@@ -183,6 +195,7 @@ export class ReadIndexQueue {
       if (batch.index === undefined || batch.index > index) return;
       this.#waiting.shift();
       this.#hasCaughtUp = true;
+      this.#caughtUpAt = batch.requestedAt;
       this.#release(batch);
       this.#asTask(() => {
         for (const read of batch.reads) read.serve();
@@ -249,13 +262,15 @@ export class ReadIndexQueue {
   #requestReadIndex(): void {
     if (this.#nextBatchReads.length === 0) return;
     const number = ++this.#lastBatchNumber;
-    if (this.#waiting.length === 0) this.#retryAtMs = this.#clock.monotonicMs() + retryMs;
-    this.#waiting.push({ number, reads: this.#nextBatchReads, index: undefined, isIndexed: false });
+    const requestedAt = { monotonicMs: this.#clock.monotonicMs(), wallMs: this.#clock.wallMs() };
+    if (this.#waiting.length === 0) this.#retryAtMs = requestedAt.monotonicMs + retryMs;
+    this.#waiting.push({ number, reads: this.#nextBatchReads, requestedAt, index: undefined, isIndexed: false });
     this.#nextBatchReads = [];
     const context = this.#contextOf(number);
     this.#spans?.readIndexRequested(context);
     this.#inputQueue.stepNow({ kind: "read-index", context });
-    this.#retryTimer ??= this.#clock.after(retryMs, () => this.#retryReadIndex());
+    // Most requests have their response by then. A timer that needs its own wake-up is set only for the others.
+    this.#retryTimer ??= this.#clock.after(retryMs / 2, () => this.#retryReadIndex(), "coarse");
   }
 
   /**

@@ -211,7 +211,7 @@ export class WriteQueue implements RequestOwner {
   /** A write has been applied. Those that were proposed before it and have not been applied are lost. */
   applied(write: QueuedWrite, elapsedMs: number, nowMs: number, applyBusyMs: number): void {
     // A write over a range may be applied in many steps, and only the last could be corrected for preemption.
-    const applyMs = write.request.coversRange ? elapsedMs : this.#dependencies.scheduler.workTime(elapsedMs, nowMs);
+    const applyMs = write.request.coversRange ? elapsedMs : this.#dependencies.scheduler.workTime(elapsedMs);
     const { flow, request } = write;
     if (request.coversRange !== true) {
       flow.lastWriteMs = Math.min(applyMs, outlierFactor * Math.max(flow.keyWriteMs, flow.lastWriteMs, entryCostMs));

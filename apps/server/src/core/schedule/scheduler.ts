@@ -204,7 +204,7 @@ export class Scheduler {
 
   #charge(account: WorkAccount, untilMs: number, msMin: number): void {
     const elapsedMs = Math.max(untilMs - this.#sinceMs, 0);
-    const ms = Math.max(this.workTime(elapsedMs, untilMs), msMin);
+    const ms = Math.max(this.workTime(elapsedMs), msMin);
     this.#clientMs += Math.max(elapsedMs, msMin);
     this.#chargedMs += ms;
     this.onWork?.(account, ms);

@@ -27,7 +27,7 @@ export type Plane = Readonly<{
   probeUrls: readonly string[];
   alignLeader(): Promise<void>;
 }>;
-type Place = Readonly<{ directory: string; cleanup: AsyncDisposableStack }>;
+export type Place = Readonly<{ directory: string; cleanup: AsyncDisposableStack }>;
 
 const probeEverySeconds = { readyz: 1, livez: 10, metrics: 30 };
 
@@ -36,18 +36,21 @@ export async function startPlane(binary: string, scenario: Scenario, cleanup: As
   const directory = mkdtempSync(join(tmpdir(), "quorate-control-plane-"));
   cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
   makeCertificates(directory, { isRsa: true });
-  const probeUrls: string[] = [];
-  while (probeUrls.length < scenario.members) probeUrls.push(`http://127.0.0.1:${await findFreePort()}`);
-  const members = await startStore(binary, scenario, probeUrls, { directory, cleanup });
+  const { members, probeUrls } = await startStore(binary, scenario, { directory, cleanup });
   // As with kubeadm, the API server uses one member.
   const api = await startKubernetes(members.slice(0, 1), { directory, cleanup });
-  for (const [path, seconds] of Object.entries(probeEverySeconds))
-    for (const url of probeUrls) cleanup.use(setInterval(() => probe(`${url}/${path}`, api.failures), 1000 * seconds));
+  startProbes(probeUrls, api.failures, cleanup);
   return { api, members, probeUrls, alignLeader: () => leadFromFirst(members, directory) };
 }
 
+/** Probes and scrapes each member until `cleanup`, and adds each failure to `failures`. */
+export function startProbes(urls: readonly string[], failures: string[], cleanup: AsyncDisposableStack): void {
+  for (const [path, seconds] of Object.entries(probeEverySeconds))
+    for (const url of urls) cleanup.use(setInterval(() => probe(`${url}/${path}`, failures), 1000 * seconds));
+}
+
 /** A follower has a higher latency and a lower cost, so chance must not decide which kind the API server uses. */
-async function leadFromFirst(members: readonly MemberProcess[], cwd: string): Promise<void> {
+export async function leadFromFirst(members: readonly MemberProcess[], cwd: string): Promise<void> {
   if (members.length === 1) return;
   const tls = [
     "--cacert=authority.crt",
@@ -79,14 +82,15 @@ export function kubeadmFlags(directory: string): string[] {
   ];
 }
 
-async function startStore(
+export async function startStore(
   binary: string,
-  { limits }: Scenario,
-  probeUrls: readonly string[],
+  { members: size, limits }: Pick<Scenario, "members" | "limits">,
   { directory, cleanup }: Place,
-): Promise<readonly MemberProcess[]> {
+): Promise<Pick<Plane, "members" | "probeUrls">> {
+  const probeUrls: string[] = [];
+  while (probeUrls.length < size) probeUrls.push(`http://127.0.0.1:${await findFreePort()}`);
   const cluster = new Cluster({
-    size: probeUrls.length,
+    size,
     scheme: "https",
     peerScheme: "https",
     flags: kubeadmFlags(directory),
@@ -99,7 +103,7 @@ async function startStore(
   });
   const { members } = cleanup.use(await cluster.prepare());
   for (const member of members) member.start();
-  return members;
+  return { members, probeUrls };
 }
 
 export async function startKubernetes(

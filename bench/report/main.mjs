@@ -25,6 +25,7 @@ export function makeReport() {
     bench: currentResults(full, optional("headline")),
     goClient: goClient?.date > full.date ? goClient : full,
     planes: Object.keys(scenarios).map((name) => results(`control-plane-${name}`)),
+    light: optional("control-plane-light"),
     release: results("release"),
     connections: results("connections"),
     churn: results("connection-churn"),

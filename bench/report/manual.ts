@@ -1,5 +1,6 @@
 // docs/performance.md: the main results, their method and the known weak points.
 import { type ChurnRun, churnText, type ConnectionsRun, connectionsText } from "../connections/report.ts";
+import { type LightRun, lightText } from "../control-plane/light/report.ts";
 import { type PlaneRun, planeText } from "../control-plane/report.ts";
 import { type InterfacesRun, interfacesText } from "../interfaces/report.ts";
 import { type LatencyRun, latencyText } from "../latency/report.ts";
@@ -51,6 +52,7 @@ const method = `## Method
 
 export function makeManual(data: {
   planes: readonly PlaneRun[];
+  light?: LightRun;
   goClient: Run;
   latency?: LatencyRun;
   interfaces?: InterfacesRun;
@@ -67,6 +69,7 @@ export function makeManual(data: {
 }): string {
   const sections = [
     planeText(data.planes),
+    ...(data.light ? [lightText(data.light)] : []),
     goText(data.goClient),
     ...(data.latency ? [latencyText(data.latency)] : []),
     ...(data.interfaces ? [interfacesText(data.interfaces)] : []),

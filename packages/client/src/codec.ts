@@ -1,5 +1,6 @@
+import { isDeepStrictEqual } from "node:util";
 import { checkBytes, checkType } from "@quorate/common";
-import { invalidArgument, isBytes, parseJsonText, withCode } from "@quorate/common/internal";
+import { decodeJson, encodeJson, isBytes, withCode } from "@quorate/common/internal";
 import { checked } from "./checks.js";
 
 /** Bytes as a caller may give them: text stands for its UTF-8 form. */
@@ -63,22 +64,30 @@ export const bytes: Codec<Uint8Array> = {
 };
 
 /**
- * Values as JSON text.
+ * Values as JSON text. A value that would not be read back the same is refused, such as a `Set`, `NaN` or a `Date`.
  * @param check turns the parsed value into a `T` or throws: pass the `parse` of a schema to trust nothing that others wrote.
+ * It checks written values too, and one that it rebuilds exactly, such as a `Date` from its text, is accepted.
  */
 export function json<T = unknown>(check?: (value: unknown) => T): Codec<T> {
-  return {
-    encode(value) {
-      const encoded: string | undefined = checked("client/bad-value", () => JSON.stringify(value));
-      return encoder.encode(
-        encoded ?? checked("client/bad-value", () => invalidArgument("a value", "JSON data", value)),
-      );
-    },
-    decode(value) {
-      const parsed: unknown = parseJsonText(strictDecoder.decode(value));
-      return check === undefined ? (parsed as T) : check(parsed);
-    },
+  const decode = (encoded: Uint8Array): T =>
+    check === undefined ? (decodeJson(encoded) as T) : check(decodeJson(encoded));
+  const encodeIfRebuilt = (value: T): Uint8Array | undefined => {
+    try {
+      const encoded = encoder.encode(JSON.stringify(value));
+      return isDeepStrictEqual(decode(encoded), value) ? encoded : undefined;
+    } catch {
+      return undefined; // The caller goes on to find out what is wrong.
+    }
   };
+  const encode = (value: T): Uint8Array => {
+    if (check === undefined) return encodeJson(value, "value");
+    const rebuilt = encodeIfRebuilt(value);
+    if (rebuilt !== undefined) return rebuilt;
+    const encoded = encodeJson(value, "value");
+    decode(encoded);
+    return encoded;
+  };
+  return { encode: (value) => checked("client/bad-value", () => encode(value)), decode };
 }
 
 /** A key codec that adds the prefix `start` when it encodes, and removes it when it decodes. */

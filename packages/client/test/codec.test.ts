@@ -37,6 +37,14 @@ describe("json", () => {
     });
     expect(onlyNumbers.decode(onlyNumbers.encode(7))).toBe(7);
     expect(() => onlyNumbers.decode(utf8('"7"'))).toThrow("not a number");
+    expect(() => onlyNumbers.encode("7" as never)).toThrow("not a number");
+  });
+
+  it("accepts a value that its check rebuilds, and no other that JSON changes", () => {
+    const dates = json((value) => new Date(value as string));
+    expect(dates.decode(dates.encode(new Date(5)))).toEqual(new Date(5));
+    expect(() => json((value) => value).encode(new Date(5))).toThrow("instance of Date");
+    expect(() => json(() => new Set()).encode(new Set([1]))).toThrow("instance of Set");
   });
 });
 

@@ -20,7 +20,9 @@ it("refuses wrong arguments before it sends anything", async () => {
     "must be a string, but is undefined": () => client.text.delete(prefix(undefined)),
     "lone surrogate": () => client.text.put("a", "\ud800"),
     "must be a Uint8Array, but is a string": () => client.bytes.put(Buffer.from("a"), "text"),
-    "must be JSON data": () => client.keyspace({ key: text, value: json() }).put("a", undefined),
+    "value is undefined": () => client.keyspace({ key: text, value: json() }).put("a", undefined),
+    "value.admins is an instance of Set": () =>
+      client.keyspace({ key: text, value: json() }).put("a", { admins: new Set() }),
   });
   const endpoints = member.url;
   await expectRejections("client/bad-option", {

@@ -14,7 +14,7 @@ export {
 export { assertNever } from "./assert.js";
 export { ByteSlab } from "./byte-slab.js";
 export { copyBytes, equalBytes, prefixEnd } from "./bytes.js";
-export { messageOf, parseJsonText, systemCodeOf, toError, withCode } from "./coded-error.js";
+export { describeErrorDetail, messageOf, parseJsonText, systemCodeOf, toError, withCode } from "./coded-error.js";
 export { consoleErrorLogger } from "./console-logger.js";
 export { conversionGrowthMax, quotaForConverted } from "./converted-size.js";
 export { type EtcdDifference, etcdDifference, etcdDifferences, fixedIn } from "./etcd-differences.js";
@@ -36,6 +36,7 @@ export { grpcCodes } from "./grpc-codes.js";
 export { tableCrc32c } from "./crc32c-table.js";
 export { formatId } from "./format-id.js";
 export { interruptible } from "./interruptible.js";
+export { decodeJson, encodeJson } from "./json.js";
 export type { MetricLabels } from "./meter.js";
 export {
   canonicalAddress,
@@ -71,6 +72,7 @@ export { FileLocks, type Unlock } from "./system/file-locks.js";
 export { copyOwnerAndMode, inheritOwner, inheritOwnerInBackground } from "./system/ownership.js";
 export { findDirectoryProblem, findPathFlagProblem, findPathProblem } from "./system/path-encoding.js";
 export { ifAvailable, loadSystemCalls, type SystemCall, type SystemCalls } from "./system/system-calls.js";
+export { isolatedThreadOptions } from "./system/thread-options.js";
 export { ifV8Has, v8Features } from "./system/v8-features.js";
 export { type TlsFile, TlsFileError, type TlsFileErrorDetail, systemCaCertificates } from "./tls-files.js";
 export { certificatesIn, whyClientCertificateFails } from "./tls/certificate-problems.js";

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { inspect } from "node:util";
 import { type HostPort, splitHostPort, withCode } from "@quorate/common/internal";
-import { type Codec, guardCodec } from "./codec.js";
+import { type Codec, commandCodec, guardCodec, jsonCodec } from "./codec.js";
 import { adaptMachine, type Machine, type RecordMachine } from "./machine.js";
 import { check, ReplicaError } from "./replica-error.js";
 import { peerIdOf } from "./member-list.js";
@@ -90,7 +90,8 @@ export function resolveSettings(options: ReplicaOptions<unknown, unknown, unknow
     const given = options[key];
     const isCodec = typeof given?.encode === "function" && typeof given.decode === "function";
     check(given === undefined || isCodec, `${key} must have the functions encode and decode`);
-    return guardCodec(given);
+    if (given !== undefined) return guardCodec(given);
+    return key === "codec" ? commandCodec : jsonCodec;
   };
   return {
     directory: resolve(directory),

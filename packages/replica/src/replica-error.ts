@@ -39,6 +39,8 @@ export class ReplicaError extends CodedError<ReplicaFault> {
     super({ code, outcome }, cause === undefined ? undefined : { cause });
     this.message = cause === undefined ? message : `${message}: ${messageOf(cause)}`;
     this.outcome = outcome;
+    // The stack begins with the message, and is what Node prints for an uncaught error.
+    Error.captureStackTrace(this, ReplicaError);
   }
 }
 

@@ -142,8 +142,8 @@ it.each<[string, () => unknown]>([
   ["options.timeoutMs must be a number", () => on(client(), "unary", method, 1, { timeoutMs: "1" })],
   ["options.signal.addEventListener must be a function", () => on(client(), "unary", method, 1, { signal: null })],
   ["a serialized message must be", () => on(client(), "unary", { ...method, requestSerialize: () => "text" })],
-  ["a message must be a JSON value", () => method.requestSerialize(nothing)],
-  ['"a" in a message must be a JSON value', () => method.requestSerialize({ a: new Map() })],
+  ["JSON cannot represent the message", () => method.requestSerialize(nothing)],
+  ["message.a is an instance of Map", () => method.requestSerialize({ a: new Map() })],
 ])("refuses an argument with '%s' (%#)", async (message, run) => {
   const rejection = { code: "argument/invalid", message: expect.stringContaining(message) };
   await expect(async () => run()).rejects.toMatchObject(rejection);

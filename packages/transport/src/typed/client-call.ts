@@ -1,8 +1,9 @@
 import { checkType, type Clock, type SocketPlace } from "@quorate/common";
 import { checkNumber, checkOptionNames, copyBytes, interruptible } from "@quorate/common/internal";
 import type { CallChannel } from "../calls/call-channel.js";
-import { type MetadataValue, toMetadata } from "../grpc/metadata.js";
+import { Metadata, type MetadataValue, toMetadata } from "../grpc/metadata.js";
 import { Code } from "../grpc/status.js";
+import type { HeaderField } from "../hpack/header-field.js";
 import type { CallSpans } from "./call-spans.js";
 import { GrpcError } from "./grpc-error.js";
 import { ReceiveQueue } from "./receive-queue.js";
@@ -16,6 +17,8 @@ export type GrpcCallOptions = Readonly<{
   timeoutMs?: number | undefined;
   /** Cancels the call, which then fails with the signal's reason. */
   signal?: AbortSignal | undefined;
+  /** Receives the trailers when the server has ended the call, also with an error. If it throws, the call fails. */
+  onTrailers?: ((trailers: Metadata) => void) | undefined;
 }>;
 
 /** What all calls of one client share. */
@@ -33,8 +36,9 @@ export function startCall<Request, Response>(
   input: Readonly<{ request: Request }> | Readonly<{ requests: Messages<Request> }>,
   options: GrpcCallOptions = {},
 ): AsyncGenerator<Response> {
-  checkOptionNames(options, ["metadata", "timeoutMs", "signal"]);
-  const { timeoutMs, signal } = options;
+  checkOptionNames(options, ["metadata", "timeoutMs", "signal", "onTrailers"]);
+  const { timeoutMs, signal, onTrailers } = options;
+  if (onTrailers !== undefined) checkType(onTrailers, "options.onTrailers", "function");
   if (timeoutMs !== undefined) checkNumber(timeoutMs, "options.timeoutMs");
   if (signal !== undefined) checkType(signal?.addEventListener, "options.signal.addEventListener", "function");
   // The call is already aborted, so this sends nothing. It only closes the source of requests, as a later abort would.
@@ -75,7 +79,12 @@ export function startCall<Request, Response>(
     { path: method.path, metadata, timeoutMs },
     {
       message: (message) => receiveQueue.push(message),
-      ended({ code, message }) {
+      ended({ code, message }, trailers) {
+        try {
+          if (trailers !== undefined) onTrailers?.(metadataOf(trailers));
+        } catch (error) {
+          return cancel(Code.Canceled, { error });
+        }
         const status = Number.isSafeInteger(code) && code > 0 ? code : Code.Unknown;
         receiveQueue.end(code === Code.OK ? {} : { error: new GrpcError(status, message) });
         finish(code);
@@ -108,4 +117,10 @@ export function startCall<Request, Response>(
     }
   };
   return interruptible(receiveQueue.read(decode), () => cancel(Code.Canceled));
+}
+
+/** Leaves out the fields of the protocol. A response that consists only of trailers has those of headers too. */
+function metadataOf(trailers: readonly HeaderField[]): Metadata {
+  const own = trailers.filter(({ name }) => !/^(:|(content-type|grpc-status|grpc-message)$)/.test(name));
+  return Metadata.fromWire(own.map(({ name, value }) => [name, value]));
 }

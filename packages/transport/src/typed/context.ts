@@ -10,6 +10,8 @@ export interface GrpcContext {
   readonly peer: PeerInfo;
   /** Aborts when the call ends before the handler does: by cancellation, deadline, disconnection or shutdown. */
   readonly signal: AbortSignal;
+  /** The time until the client's deadline, or undefined if it has set none. Pass it on as the `timeoutMs` of a call. */
+  remainingMs(): number | undefined;
   /** Adds to the metadata that precedes the first response. A repeated name keeps its last value. */
   setHeaders(headers: Readonly<Record<string, MetadataValue>>): void;
   /** Adds to the metadata that accompanies the status, also if the call fails. A repeated name keeps its last value. */

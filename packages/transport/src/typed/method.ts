@@ -1,6 +1,5 @@
 import { checkBytes, checkType } from "@quorate/common";
-import { invalidArgument, parseJsonText, withCode } from "@quorate/common/internal";
-import { toJsonText } from "./json-text.js";
+import { decodeJson, encodeJson, invalidArgument, withCode } from "@quorate/common/internal";
 import type { CallKind } from "../grpc/call.js";
 
 /**
@@ -33,12 +32,12 @@ export type CalledMethod<Request, Response> = Omit<
 
 /**
  * A method whose messages are JSON, or empty for `void`. The types are not checked at run time, so a handler validates its request.
- * A message with an object that JSON would turn into `{}`, such as a `Map` or a promise, is refused.
+ * A message that would not arrive the same, such as one with a `Map`, a `Date` or `NaN`, is refused.
  */
 export function jsonMethod<Request, Response>(path: string): GrpcMethod<Request, Response> {
   const serialize = (message: unknown): Buffer =>
-    Buffer.from(message === undefined ? "" : toJsonText(message, "a message"));
-  const deserialize = <T>(bytes: Buffer): T => (bytes.length === 0 ? undefined : parseJsonText(bytes.toString())) as T;
+    Buffer.from(message === undefined ? "" : encodeJson(message, "message"));
+  const deserialize = <T>(bytes: Buffer): T => (bytes.length === 0 ? undefined : decodeJson(bytes)) as T;
   return {
     path,
     requestSerialize: serialize,

@@ -1,5 +1,5 @@
 import { context } from "@opentelemetry/api";
-import type { Logger } from "@quorate/common";
+import type { Clock, Logger } from "@quorate/common";
 import { interruptible, withCode } from "@quorate/common/internal";
 import type { StreamCall } from "../grpc/call.js";
 import { reportFailure } from "../grpc/handler-failure.js";
@@ -19,6 +19,7 @@ export type AnyHandler = (input: never, context: GrpcContext) => unknown;
 type Ports = Readonly<{
   span: CallSpan;
   logger: Logger;
+  clock: Pick<Clock, "monotonicMs">;
   /** Delays the handlers of a connection that produce responses faster than it can send them. */
   pacer: ResponsePacer;
   interceptors: readonly GrpcInterceptor[];
@@ -139,6 +140,10 @@ export class ServedCall<Request, Response> {
       // Node creates the signal on first use, which most handlers never pay for.
       get signal() {
         return cancellation.signal;
+      },
+      remainingMs: () => {
+        const { deadlineMs } = this.#call;
+        return deadlineMs === undefined ? undefined : Math.max(0, deadlineMs - this.#ports.clock.monotonicMs());
       },
       setHeaders: (headers) => {
         if (this.#hasResponded)

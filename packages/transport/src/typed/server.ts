@@ -97,7 +97,14 @@ export function createGrpcServer(
         // One class implements the calls of all kinds.
         const exchange = call as Exchange;
         const pacer = ResponsePacer.of(exchange.stream.connection);
-        const served = new ServedCall(exchange, method, { span: spans.server(call), logger, pacer, interceptors });
+        const { clock } = listenerPorts;
+        const served = new ServedCall(exchange, method, {
+          span: spans.server(call),
+          logger,
+          clock,
+          pacer,
+          interceptors,
+        });
         call.context = served;
         return handlers.track(method.path, () => served.run(handler, message));
       };

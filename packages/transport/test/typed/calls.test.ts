@@ -5,7 +5,7 @@ import { PassThrough } from "node:stream";
 import { Client, credentials, Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import { AssertionError } from "@quorate/common";
 import { expect, it, onTestFinished } from "vitest";
-import { Code, createGrpcClient, createGrpcServer, GrpcError, jsonMethod } from "../../src/index.js";
+import { Code, createGrpcClient, createGrpcServer, GrpcError, jsonMethod, type Metadata } from "../../src/index.js";
 import { collect, method, rawMethod, serve } from "./support.js";
 
 const noise = (outputLength: number): Buffer =>
@@ -81,7 +81,7 @@ it("reports messages that cannot be decoded or encoded", async () => {
   await expect(client.unary(rawMethod, Buffer.from("{"))).rejects.toMatchObject({ status: Code.InvalidArgument });
   await expect(client.unary(method, "")).rejects.toMatchObject({ status: Code.Internal });
   await expect(client.unary(ping, "")).rejects.toThrow("the response cannot be decoded");
-  expect(errors).toEqual([expect.stringContaining("a JSON value")]);
+  expect(errors).toEqual([expect.stringContaining("JSON cannot represent")]);
 });
 
 it("delivers the responses before a failure", async () => {
@@ -265,4 +265,30 @@ it("delivers no buffered response after an abort", async () => {
   await collect(client.serverStream(method, ""));
   abort.abort(new Error("stop"));
   await expect(responses.next()).rejects.toThrow("stop");
+});
+
+it("shows a handler its deadline, and the client the trailers of a success and of a failure", async () => {
+  const remaining: (number | undefined)[] = [];
+  const { client } = await serve((server) =>
+    server.unary(rawMethod, (request, { remainingMs, setTrailers }) => {
+      remaining.push(remainingMs());
+      setTrailers({ "cost-bin": request });
+      if (request.length > 1) throw new GrpcError(Code.NotFound, "no");
+      return request;
+    }),
+  );
+  const seen: unknown[] = [];
+  const onTrailers = (trailers: Metadata) => seen.push(...trailers.entries());
+  await client.unary(rawMethod, Buffer.of(1), { onTrailers, timeoutMs: 3_600_000 });
+  await expect(client.unary(rawMethod, Buffer.of(1, 2), { onTrailers })).rejects.toMatchObject({
+    status: Code.NotFound,
+  });
+  expect(seen).toEqual([
+    ["cost-bin", Buffer.of(1)],
+    ["cost-bin", Buffer.of(1, 2)],
+  ]);
+  expect(remaining.map((ms) => ms && Math.round(ms / 3_600_000))).toEqual([1, undefined]);
+  await expect(client.unary(rawMethod, Buffer.of(1), { onTrailers: () => JSON.parse("{") })).rejects.toThrow(
+    SyntaxError,
+  );
 });

@@ -8,7 +8,6 @@ import { emptyMetadata } from "../../src/grpc/metadata.js";
 import { CallSpans } from "../../src/typed/call-spans.js";
 import { startCall } from "../../src/typed/client-call.js";
 import { ReceiveQueue } from "../../src/typed/receive-queue.js";
-import { toJsonText } from "../../src/typed/json-text.js";
 import { ResponsePacer } from "../../src/typed/response-pacer.js";
 import { RunningHandlers } from "../../src/typed/running-handlers.js";
 import { sendAll } from "../../src/typed/send-all.js";
@@ -102,12 +101,6 @@ it("running handlers are awaited until the last has ended, without a timer left"
     await settle();
   }
   expect([await waited, clock.pending]).toEqual([[], 0]);
-});
-
-it("JSON text keeps empty objects beside other values, and names a whole message that is opaque", () => {
-  const kept = [{}, null, [], new Uint8Array(0), Object.assign(new Map(), { a: 1 }), "{}", () => {}];
-  expect(toJsonText(kept, "m")).toBe('[{},null,[],{},{"a":1},"{}",null]');
-  expect(() => toJsonText(new Set(), "m")).toThrow(/^m must be a JSON value/);
 });
 
 it("a source is closed once, leaves no listener, and passes on the failure of a stream", async () => {
@@ -215,6 +208,7 @@ describe("a served call", () => {
     const served = new ServedCall(exchange, method, {
       span: spans.server(exchange),
       logger: ports.logger,
+      clock: { monotonicMs: () => 0 },
       pacer: buildPacer().pacer,
       interceptors,
     });

@@ -133,7 +133,7 @@ it("cancels a handler that its interceptor gives up, and still tracks it", async
   expect(errors).toEqual([expect.stringContaining(method.path)]);
 });
 
-it("refuses JSON messages that would lose their content, and no others", () => {
+it("refuses JSON messages that would not arrive the same, and no others", () => {
   const { requestSerialize, responseSerialize } = jsonMethod(method.path);
   for (const value of [
     new Map([[1, 2]]),
@@ -143,19 +143,13 @@ it("refuses JSON messages that would lose their content, and no others", () => {
     /a/,
     [1].values(),
     new ArrayBuffer(1),
-  ]) {
-    expect(() => requestSerialize(value)).toThrow("a message must be a JSON value");
-    expect(() => responseSerialize([{ users: value }])).toThrow('"users" in a message');
-  }
-  const kept = [
-    {},
-    "{}",
     new Date(0),
-    new (class {})(),
-    Object.create(null),
     Buffer.of(1),
-    { a: undefined },
-    Object.assign(new Map(), { toJSON: () => ({}) }),
-  ];
+    Number.NaN,
+  ]) {
+    expect(() => requestSerialize(value)).toThrow("JSON cannot represent the message");
+    expect(() => responseSerialize([{ users: value }])).toThrow("message[0].users is");
+  }
+  const kept = [{}, "{}", { a: undefined }];
   expect(String(requestSerialize(kept))).toBe(JSON.stringify(kept));
 });

@@ -45,5 +45,69 @@ export type AuthFault =
   /** Enabling needs user root to have the role root. */
   | { code: "auth/root-role-missing" };
 
-/** A call was rejected, and changed nothing. */
-export class AuthError extends CodedError<AuthFault> {}
+/** The user and the role that an error concerns. */
+export type AuthNames = Readonly<{ user?: string | undefined; role?: string | undefined }>;
+
+/** A call was rejected, and changed nothing. Only its message has names. */
+export class AuthError extends CodedError<AuthFault> {
+  constructor(fault: AuthFault, options?: ErrorOptions, names: AuthNames = {}) {
+    super(fault, options, describe(fault, names));
+  }
+}
+
+function describe(fault: AuthFault, { user, role }: AuthNames): string {
+  const theUser = user === undefined ? "the user" : `the user ${JSON.stringify(user)}`;
+  const theRole = role === undefined ? "the role" : `the role ${JSON.stringify(role)}`;
+  switch (fault.code) {
+    case "auth/no-credentials":
+      return "the request has no credentials";
+    case "auth/invalid-token":
+      return "the token is unknown, revoked or expired";
+    case "auth/old-revision":
+      return "users or roles have changed since the caller was identified";
+    case "auth/permission-denied":
+      return `${theUser} does not have this permission`;
+    case "auth/not-enabled":
+      return "authentication is not enabled";
+    case "auth/login-failed":
+      return "the user name or the password is wrong";
+    case "auth/no-password-user":
+      return `${theUser} has no password, and can log in only with a certificate`;
+    case "auth/password-too-long":
+      return `the password has ${fault.bytes} bytes, and the limit is ${fault.bytesMax}`;
+    case "auth/too-many-logins":
+      return "too many passwords are waiting to be checked";
+    case "auth/bcrypt-failed":
+      return "the bcrypt library has failed";
+    case "auth/cannot-sign":
+      return "tokens cannot be signed without a private key";
+    case "auth/no-tokens":
+      return "tokens are switched off";
+    case "auth/invalid-key":
+      return `the key for tokens cannot be used: ${fault.reason}`;
+    case "auth/user-name-empty":
+      return "the name of a user must not be empty";
+    case "auth/user-exists":
+      return `${theUser} already exists`;
+    case "auth/user-not-found":
+      return `${theUser} does not exist`;
+    case "auth/role-name-empty":
+      return "the name of a role must not be empty";
+    case "auth/role-exists":
+      return `${theRole} already exists`;
+    case "auth/role-not-found":
+      return `${theRole} does not exist`;
+    case "auth/role-not-granted":
+      return `${theUser} does not have ${theRole}`;
+    case "auth/permission-not-granted":
+      return `${theRole} has no permission on exactly these keys`;
+    case "auth/invalid-range":
+      return `the range of a permission for ${theRole} is empty, or begins with an empty key`;
+    case "auth/root-protected":
+      return `the user "root" and its role "root" cannot be removed while authentication is enabled`;
+    case "auth/root-user-missing":
+      return `authentication cannot be enabled without a user "root"`;
+    case "auth/root-role-missing":
+      return `authentication cannot be enabled until the user "root" has the role "root"`;
+  }
+}

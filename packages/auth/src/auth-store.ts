@@ -1,6 +1,6 @@
 import { checkInteger, checkType, compareBytes, type LogIndex } from "@quorate/common";
 import { checkNumber, copyBytes, withCode } from "@quorate/common/internal";
-import { AuthError, type AuthFault } from "./auth-error.js";
+import { AuthError, type AuthFault, type AuthNames } from "./auth-error.js";
 import { allowed, type Decision, rejections } from "./decision.js";
 import { checkRange, equalRanges, isGrantable, type KeyRange, mapKeys, startOf } from "./key-range.js";
 import { noTokens } from "./no-tokens.js";
@@ -100,14 +100,14 @@ export class AuthStore {
     checkType(name, "name", "string");
     if (passwordHash !== undefined) checkType(passwordHash, "passwordHash", "string");
     if (name === "") throw authError("auth/user-name-empty");
-    if (this.#users.has(name)) throw authError("auth/user-exists");
+    if (this.#users.has(name)) throw authError("auth/user-exists", { user: name });
     return this.#recordChange([this.#setUser({ name, passwordHash, roles: [] })]);
   }
 
   /** @throws AuthError "auth/root-protected", "auth/user-not-found". */
   deleteUser(name: string): readonly AuthRecord[] {
     if (this.#isEnabled && name === rootName) throw authError("auth/root-protected");
-    if (!this.#users.delete(name)) throw authError("auth/user-not-found");
+    if (!this.#users.delete(name)) throw authError("auth/user-not-found", { user: name });
     this.#tokens.revokeUserTokens(name);
     return this.#recordChange([{ kind: "user", name, user: undefined }]);
   }
@@ -140,7 +140,7 @@ export class AuthStore {
   revokeRole(name: string, role: string): readonly AuthRecord[] {
     if (this.#isEnabled && name === rootName && role === rootName) throw authError("auth/root-protected");
     const user = this.#mustFindUser(name);
-    if (!user.roles.includes(role)) throw authError("auth/role-not-granted");
+    if (!user.roles.includes(role)) throw authError("auth/role-not-granted", { user: name, role });
     return this.#recordChange([this.#setUser(withoutRole(user, role))]);
   }
 
@@ -148,14 +148,14 @@ export class AuthStore {
   addRole(name: string): readonly AuthRecord[] {
     checkType(name, "name", "string");
     if (name === "") throw authError("auth/role-name-empty");
-    if (this.#roles.has(name)) throw authError("auth/role-exists");
+    if (this.#roles.has(name)) throw authError("auth/role-exists", { role: name });
     return this.#recordChange([this.#setRole({ name, grants: [] })]);
   }
 
   /** Deletes a role and revokes it from all users. @throws AuthError "auth/root-protected", "auth/role-not-found". */
   deleteRole(name: string): readonly AuthRecord[] {
     if (this.#isEnabled && name === rootName) throw authError("auth/root-protected");
-    if (!this.#roles.delete(name)) throw authError("auth/role-not-found");
+    if (!this.#roles.delete(name)) throw authError("auth/role-not-found", { role: name });
     const holders = this.userNames().map((user) => this.#users.get(user) as User);
     const changed = holders.filter((user) => user.roles.includes(name)).map((user) => withoutRole(user, name));
     return this.#recordChange([{ kind: "role", name, role: undefined }, ...changed.map((user) => this.#setUser(user))]);
@@ -170,7 +170,7 @@ export class AuthStore {
   grantPermission(name: string, grant: Grant, { keepsInvalid = false } = {}): readonly AuthRecord[] {
     checkInteger(grant?.access, "grant.access (a value of Access)");
     checkRange(grant.range);
-    if (!keepsInvalid && !isGrantable(grant.range)) throw authError("auth/invalid-range");
+    if (!keepsInvalid && !isGrantable(grant.range)) throw authError("auth/invalid-range", { role: name });
     const role = this.#mustFindRole(name);
     const owned = { access: grant.access, range: mapKeys(grant.range, copyBytes) };
     const grants = [...role.grants];
@@ -192,7 +192,7 @@ export class AuthStore {
     checkRange(range);
     const role = this.#mustFindRole(name);
     const grants = role.grants.filter((grant) => !equalRanges(grant.range, range));
-    if (grants.length === role.grants.length) throw authError("auth/permission-not-granted");
+    if (grants.length === role.grants.length) throw authError("auth/permission-not-granted", { role: name });
     return this.#recordChange([this.#setRole({ name, grants })]);
   }
 
@@ -206,7 +206,7 @@ export class AuthStore {
     if (!this.#isEnabled) throw authError("auth/not-enabled");
     const user = this.#users.get(name);
     if (user === undefined) throw authError("auth/login-failed");
-    if (user.passwordHash === undefined) throw authError("auth/no-password-user");
+    if (user.passwordHash === undefined) throw authError("auth/no-password-user", { user: name });
     return user.passwordHash;
   }
 
@@ -375,13 +375,13 @@ export class AuthStore {
 
   #mustFindUser(name: string): User {
     const user = this.#users.get(name);
-    if (user === undefined) throw authError("auth/user-not-found");
+    if (user === undefined) throw authError("auth/user-not-found", { user: name });
     return user;
   }
 
   #mustFindRole(name: string): Role {
     const role = this.#roles.get(name);
-    if (role === undefined) throw authError("auth/role-not-found");
+    if (role === undefined) throw authError("auth/role-not-found", { role: name });
     return role;
   }
 }
@@ -397,8 +397,8 @@ function checkRequest(identity: Identity, access: "read" | "write", range: KeyRa
   checkRange(range);
 }
 
-function authError(code: PlainCode): AuthError {
-  return new AuthError({ code });
+function authError(code: PlainCode, names?: AuthNames): AuthError {
+  return new AuthError({ code }, undefined, names);
 }
 
 function withoutRole(user: User, role: string): User {

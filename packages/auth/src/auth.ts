@@ -1,6 +1,9 @@
 /** One key, or all keys with a prefix. The empty prefix selects every key. */
 export type AuthKeys = string | Uint8Array | Readonly<{ prefix: string | Uint8Array }>;
 
+/** A permission of a role. Keys that are UTF-8 are strings, also if they were granted as bytes. */
+export type AuthPermission = Readonly<{ access: "read" | "write" | "readWrite"; keys: AuthKeys }>;
+
 /** Options of `createAuth`. */
 export type AuthOptions = Readonly<{
   /** The result of an earlier `save`. Without it there are no users and no roles. */
@@ -36,8 +39,12 @@ export interface Auth {
   users(): { name: string; roles: string[] }[];
   /** The names of the added roles, sorted. */
   roles(): string[];
+  /** The permissions of a role, sorted by key. @throws AuthError "auth/role-not-found". */
+  permissions(role: string): AuthPermission[];
   /** @returns a token. @throws AuthError "auth/login-failed" for a wrong password and for an unknown user alike. */
   login(user: string, password: string): Promise<string>;
+  /** Ends one login. @returns false if the token was unknown. */
+  revokeToken(token: string): boolean;
   /** Logs the user out everywhere. */
   revokeTokens(user: string): void;
   /** The user of a token, or undefined if the token is missing or invalid. */

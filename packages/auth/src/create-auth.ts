@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { checkType, type Clock, type LogIndex, type Random, RealClock, RealRandom, type Tracer } from "@quorate/common";
 import {
   checkArray,
@@ -11,12 +12,12 @@ import {
   withCode,
 } from "@quorate/common/internal";
 import { OperationSpans } from "@quorate/common/internal/tracing";
-import type { Auth, AuthKeys, AuthOptions } from "./auth.js";
+import type { Auth, AuthKeys, AuthOptions, AuthPermission } from "./auth.js";
 import { AuthError, type AuthFault } from "./auth-error.js";
 import { AuthStore } from "./auth-store.js";
 import { equalRanges, type KeyRange, prefixRange } from "./key-range.js";
 import { findPasswordError, Passwords } from "./passwords.js";
-import { Access, type AuthRecord, rootName } from "./records.js";
+import { Access, type AuthRecord, type Grant, type Role, rootName } from "./records.js";
 import { makeNonce, SimpleTokens } from "./simple-tokens.js";
 
 type AuthPorts = Readonly<{ clock?: Pick<Clock, "monotonicMs">; random?: Pick<Random, "integer">; tracer?: Tracer }>;
@@ -67,6 +68,12 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
     return store.login({ user, revision: store.revision, nonce, index: 0 as LogIndex });
   }
 
+  function mustFindRole(role: string): Role {
+    const found = store.role(role);
+    if (found === undefined) throw new AuthError({ code: "auth/role-not-found" }, undefined, { role });
+    return found;
+  }
+
   function identify(token: string | null | undefined) {
     if (token === undefined || token === null) return undefined;
     checkType(token, "token", "string");
@@ -92,7 +99,7 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
     addRole(role) {
       // The role `root` is built in and allows everything, whereas the caller expects a new role to have no
       // permissions.
-      if (role === rootName) throw new AuthError({ code: "auth/role-exists" });
+      if (role === rootName) throw new AuthError({ code: "auth/role-exists" }, undefined, { role });
       store.addRole(role);
     },
     deleteRole: (role) => void store.deleteRole(role),
@@ -110,8 +117,7 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
       checkArray(given.roles ?? [], "options.roles");
       const roles = [...(given.roles ?? [])];
       const passwordHash = await hash(password);
-      if (roles.some((role) => role !== rootName && store.role(role) === undefined))
-        throw new AuthError({ code: "auth/role-not-found" });
+      for (const role of roles) if (role !== rootName) mustFindRole(role);
       store.addUser(user, passwordHash);
       for (const role of roles) store.grantRole(user, role);
     },
@@ -121,8 +127,15 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
     revokeRole: (user, role) => void store.revokeRole(user, role),
     users: () => store.userNames().map((name) => ({ name, roles: [...(store.user(name)?.roles ?? [])] })),
     roles: () => [...store.roleNames()],
+    permissions: (role) =>
+      role === rootName ? [{ access: "readWrite", keys: { prefix: "" } }] : mustFindRole(role).grants.map(permissionOf),
     login: (user, password) => spans.run("auth.login", () => login(user, password)),
+    revokeToken(token) {
+      checkType(token, "token", "string");
+      return tokens.revoke(token);
+    },
     revokeTokens(user) {
+      // The message has no name, because the argument may be a token by mistake.
       if (store.user(user) === undefined) throw new AuthError({ code: "auth/user-not-found" });
       tokens.revokeUserTokens(user);
     },
@@ -130,7 +143,7 @@ export function createAuth(options: AuthOptions = {}, ports: AuthPorts = {}): Au
     can: (token, access, keys) => findDenial(token, access, keys) === undefined,
     enforce(token, access, keys) {
       const denial = findDenial(token, access, keys);
-      if (denial !== undefined) throw new AuthError(denial);
+      if (denial !== undefined) throw new AuthError(denial, undefined, { user: identify(token)?.user });
     },
     save: () => JSON.stringify(store.records()),
   };
@@ -140,4 +153,12 @@ function rangeOf(keys: AuthKeys): KeyRange {
   if (typeof keys === "string" || isBytes(keys)) return { kind: "key", key: toBytes(keys, "keys") };
   if (keys?.prefix === undefined) invalidArgument("keys", "a key or { prefix }", keys);
   return prefixRange(keys.prefix);
+}
+
+/** The inverse of `rangeOf`, which makes only single keys and prefixes. */
+function permissionOf({ access, range }: Grant): AuthPermission {
+  const shown = (key: Uint8Array) => (isUtf8(key) ? Buffer.from(key).toString() : new Uint8Array(key));
+  const name = access === Access.read ? "read" : access === Access.write ? "write" : "readWrite";
+  if (range.kind === "key") return { access: name, keys: shown(range.key) };
+  return { access: name, keys: { prefix: equalRanges(range, prefixRange("")) ? "" : shown(range.start) } };
 }

@@ -1,4 +1,4 @@
-export type { Auth, AuthKeys, AuthOptions } from "./auth.js";
+export type { Auth, AuthKeys, AuthOptions, AuthPermission } from "./auth.js";
 export { AuthError, type AuthFault } from "./auth-error.js";
 export { AuthSpans } from "./auth-spans.js";
 export { AuthStore } from "./auth-store.js";

@@ -78,6 +78,11 @@ export class SimpleTokens implements TokenProvider {
     return index === undefined ? undefined : (Number(index) as LogIndex);
   }
 
+  /** @returns false if the token was unknown. */
+  revoke(token: string): boolean {
+    return this.#tokens.delete(token);
+  }
+
   revokeUserTokens(user: string): void {
     for (const [text, token] of this.#tokens) if (token.identity.user === user) this.#tokens.delete(text);
   }

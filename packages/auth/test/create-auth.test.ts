@@ -118,3 +118,23 @@ it("records outcomes in spans, and no secrets", async () => {
     ["auth.permission", { "auth.allowed": false, "error.type": "auth/permission-denied" }],
   ]);
 });
+
+it("revokes one token, lists a role's permissions, and names the user or role in its errors", async () => {
+  const auth = createAuth({ passwordCost: 4 });
+  auth.addRole("reader");
+  const permissions = [
+    { access: "read", keys: { prefix: "" } },
+    { access: "write", keys: "ä" },
+    { access: "readWrite", keys: { prefix: Uint8Array.of(0xff) } },
+  ] as const;
+  for (const { access, keys } of permissions) auth.grantPermission("reader", access, keys);
+  expect(createAuth({ saved: auth.save() }).permissions("reader")).toEqual(permissions);
+  await auth.addUser("ann", "secret", { roles: ["reader"] });
+  const [laptop, phone] = [await auth.login("ann", "secret"), await auth.login("ann", "secret")];
+  expect([auth.revokeToken(laptop), auth.revokeToken(laptop)]).toEqual([true, false]);
+  expect([auth.userOf(laptop), auth.userOf(phone)]).toEqual([undefined, "ann"]);
+  expect(() => auth.permissions("writer")).toThrow('auth/role-not-found: the role "writer" does not exist');
+  expect(() => auth.grantRole("bob", "reader")).toThrow('the user "bob" does not exist');
+  expect(() => auth.revokeRole("ann", "root")).toThrow('the user "ann" does not have the role "root"');
+  expect(() => auth.enforce(phone, "write", "a")).toThrow('the user "ann" does not have this permission');
+});

@@ -12,8 +12,27 @@ export type BoltFault =
   | { code: "bolt/bad-entry"; reason: string };
 
 /** The error class of this package. Errors of the file system are not wrapped. */
-export class BoltError extends CodedError<BoltFault> {}
+export class BoltError extends CodedError<BoltFault> {
+  constructor(fault: BoltFault, options?: ErrorOptions) {
+    super(fault, options, describe(fault));
+  }
+}
 
 export function corrupt(page: number, reason: string): BoltError {
   return new BoltError({ code: "bolt/corrupt", page, reason });
+}
+
+function describe(fault: BoltFault): string {
+  switch (fault.code) {
+    case "bolt/not-a-database":
+      return `the file is not a bbolt database: ${fault.reason}`;
+    case "bolt/newer-version":
+      return `the file has version ${fault.version}, and this release reads version ${fault.supported}`;
+    case "bolt/truncated":
+      return `the file has ${fault.foundBytes} of ${fault.expectedBytes} bytes`;
+    case "bolt/corrupt":
+      return `page ${fault.page} is corrupt: ${fault.reason}`;
+    case "bolt/bad-entry":
+      return `an entry cannot be written: ${fault.reason}`;
+  }
 }

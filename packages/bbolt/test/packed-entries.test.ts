@@ -80,7 +80,7 @@ describe("packedEntries", () => {
 
   it("refuses a nested bucket", () => {
     const file = write((writer) => [writer.beginBucket("inner"), writer.endBucket()]);
-    expect(() => batchesOf(file)).toThrow(/^bolt\/corrupt .*a bucket among values/);
+    expect(() => batchesOf(file)).toThrow(/^bolt\/corrupt: .*a bucket among values/);
   });
 
   it("reads consecutive pages together, in reads of at most 64 KiB", () => {

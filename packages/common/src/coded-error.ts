@@ -3,7 +3,7 @@ export type CodedFault = { readonly code: string };
 
 /**
  * The base of each package's error class. Callers identify an error by `code`, never by its message or identity. The
- * message is for people, and consists of the code and the other fields of the error's detail.
+ * message is for people.
  */
 export class CodedError<Detail extends CodedFault> extends Error {
   /** The same as `fault.code`. */
@@ -11,8 +11,9 @@ export class CodedError<Detail extends CodedFault> extends Error {
   /** The error's detail: its code and the fields that belong to that code. */
   readonly fault: Detail;
 
-  constructor(fault: Detail, options?: ErrorOptions) {
-    super(describeErrorDetail(fault), options);
+  /** @param sentence follows the code in the message. Default: the other fields of the detail. */
+  constructor(fault: Detail, options?: ErrorOptions, sentence?: string) {
+    super(sentence === undefined ? describeErrorDetail(fault) : `${fault.code}: ${sentence}`, options);
     this.name = new.target.name;
     this.code = fault.code;
     this.fault = fault;

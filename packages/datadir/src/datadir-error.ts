@@ -34,7 +34,11 @@ export type DatadirFault =
   | { code: "datadir/io"; path: string; reason: string };
 
 /** The one error class of this package. `fault.code` tells the cases apart. */
-export class DatadirError extends CodedError<DatadirFault> {}
+export class DatadirError extends CodedError<DatadirFault> {
+  constructor(fault: DatadirFault, options?: ErrorOptions) {
+    super(fault, options, describe(fault));
+  }
+}
 
 /** The detail of a file error from another package. */
 type ForeignErrorDetail = Readonly<{ code: string; reason?: string }> & Readonly<Record<string, unknown>>;
@@ -85,4 +89,45 @@ function systemErrorDetail(error: Error, path: string): DatadirFault | undefined
   const code = systemCodeOf(error);
   if (code === undefined) return undefined;
   return code === "ENOENT" ? { code: "datadir/missing", path } : { code: "datadir/io", path, reason: error.message };
+}
+
+function describe(fault: DatadirFault): string {
+  switch (fault.code) {
+    case "datadir/not-a-database":
+      return `${fault.path} is not a database of etcd or Quorate: ${fault.reason}`;
+    case "datadir/corrupt":
+      return `${fault.path} is corrupt: ${fault.reason}`;
+    case "datadir/missing":
+      return `${fault.path} does not exist`;
+    case "datadir/in-use":
+      return `${fault.path} is in use by ${fault.process > 0 ? `process ${fault.process}` : "another process"}`;
+    case "datadir/digest-missing":
+      return `the snapshot ${fault.path} has no digest`;
+    case "datadir/digest-mismatch":
+      return `the snapshot ${fault.path} does not match its digest`;
+    case "datadir/not-empty":
+      return `the directory ${fault.path} is not empty`;
+    case "datadir/exists":
+      return `${fault.path} already exists`;
+    case "datadir/busy":
+      return `another restore or import is working in ${fault.path}`;
+    case "datadir/changed":
+      return `${fault.path} was changed while it was read`;
+    case "datadir/v2-keys":
+      return `${fault.path} has ${fault.count} keys of etcd's v2 API, such as ${fault.examples.join(", ")}`;
+    case "datadir/newer":
+      return `${fault.path} was written by a newer release: ${fault.version}`;
+    case "datadir/log-mismatch":
+      return `the log and the database in ${fault.path} do not match: ${fault.reason}`;
+    case "datadir/untranslatable":
+      return `a log entry cannot be translated: ${fault.reason}`;
+    case "datadir/no-space":
+      return `${fault.path} needs ${fault.neededBytes} bytes, and ${fault.freeBytes} are free`;
+    case "datadir/over-quota":
+      return `${fault.path} would take ${fault.bytes} bytes, which leaves too little of the quota of ${fault.quotaBytes}`;
+    case "datadir/bump-too-large":
+      return `the revision ${fault.revision} of ${fault.path} can be raised by at most ${fault.bumpMax}`;
+    case "datadir/io":
+      return `an operation on ${fault.path} has failed: ${fault.reason}`;
+  }
 }

@@ -72,7 +72,7 @@ describe("readEtcdLog", () => {
   it.each<[string, RegExp, (path: string) => void]>([
     [
       "a changed byte",
-      /^datadir\/corrupt path=.*wal reason=a record is damaged/,
+      /^datadir\/corrupt: .*wal is corrupt: a record is damaged/,
       (path) => {
         const bytes = readFileSync(path);
         bytes[bytes.indexOf("one")] = 0x4f;
@@ -91,8 +91,8 @@ describe("readEtcdLog", () => {
   });
 
   it("says what is missing", () => {
-    expect(() => readEtcdLog("/nowhere/wal", 0)).toThrow("datadir/missing path=/nowhere/wal");
-    expect(() => readEtcdLog(scratchDirectory(), 0)).toThrow(/^datadir\/missing path=.*\*\.wal/);
+    expect(() => readEtcdLog("/nowhere/wal", 0)).toThrow("/nowhere/wal does not exist");
+    expect(() => readEtcdLog(scratchDirectory(), 0)).toThrow(/^datadir\/missing: .*\*\.wal/);
   });
 });
 

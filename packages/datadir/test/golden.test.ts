@@ -129,7 +129,7 @@ describe("restoreSnapshot", () => {
     const text = readFileSync(goldenPath).toString("latin1");
     writeFileSync(path, text.replaceAll("storageVersion3.7.0", "storageVersion3.8.0"), "latin1");
     const options = { ...optionsFor(path), skipsDigest: true };
-    await expect(restoreSnapshot(options, ports)).rejects.toThrow(/^datadir\/newer .*version=3\.8\.0/);
+    await expect(restoreSnapshot(options, ports)).rejects.toThrow(/^datadir\/newer: .*newer release: 3\.8\.0/);
   });
 
   it("warns of a member's database that was copied without its -wal file", async () => {
@@ -210,7 +210,7 @@ describe("restoreSnapshot", () => {
     bytes.fill(0xff, 20 * 4096, 22 * 4096);
     writeFileSync(path, bytes);
     const options = { ...optionsFor(path), skipsDigest: true };
-    await expect(restoreSnapshot(options, ports)).rejects.toThrow(/^datadir\/corrupt path=.*damaged/);
+    await expect(restoreSnapshot(options, ports)).rejects.toThrow(/^datadir\/corrupt: .*damaged/);
     expect(readdirSync(options.dataDir)).toEqual([]);
   });
 });

@@ -72,7 +72,7 @@ describe("importEtcd", () => {
       data: Buffer.from(JSON.stringify({ Root: { Children: { 0: { Children: tree } } } })),
     });
     const path = `${options.from.dataDir}/member/snap/0000000000000002-${(applied - 3).toString(16).padStart(16, "0")}.snap`;
-    await expect(importEtcd(options, ports)).rejects.toThrow(/^datadir\/corrupt .*it names the members/);
+    await expect(importEtcd(options, ports)).rejects.toThrow(/^datadir\/corrupt: .*it names the members/);
     writeFileSync(path, SnappbSnapshot.encode({ crc: crc32c(data), data }));
     await importEtcd(options, ports);
     const database = openDatabaseFile(`${options.to.dataDir}/member/snap/db`);
@@ -183,27 +183,27 @@ describe("importEtcd", () => {
   it.each<[string, RegExp, (options: ImportOptions) => void, Changes]>([
     [
       "a log that goes on too late",
-      /^datadir\/log-mismatch .*the database ends with entry 620, the log goes on with entry 625/,
+      /^datadir\/log-mismatch: .*the database ends with entry 620, the log goes on with entry 625/,
       () => {},
       { first: applied + 5 },
     ],
-    ["a committed entry that is nowhere", /^datadir\/log-mismatch .*entry 621 is committed/, () => {}, { later: [] }],
+    ["a committed entry that is nowhere", /^datadir\/log-mismatch: .*entry 621 is committed/, () => {}, { later: [] }],
     [
       "a second learner that etcd 3.6 may have refused",
-      /^datadir\/log-mismatch .*entry 622 adds a further learner/,
+      /^datadir\/log-mismatch: .*entry 622 adds a further learner/,
       () => {},
       { later: [addLearner, confChange(learn, 10, urls("y"))] },
     ],
     [
       "a later version of etcd",
-      /^datadir\/newer .*version=3\.8\.0/,
+      /^datadir\/newer: .*newer release: 3\.8\.0/,
       () => {},
       { meta: { [hex("storageVersion")]: hex("3.8.0") } },
     ],
-    ["no database", /^datadir\/missing path=.*snap\/db/, ({ from }) => void removeDatabase(from.dataDir), {}],
+    ["no database", /^datadir\/missing: .*snap\/db/, ({ from }) => void removeDatabase(from.dataDir), {}],
     [
       "a database cut short",
-      /^datadir\/corrupt .*it is cut short/,
+      /^datadir\/corrupt: .*it is cut short/,
       ({ from }) => truncateSync(`${from.dataDir}/member/snap/db`, 50_000),
       {},
     ],

@@ -73,7 +73,7 @@ describe("makeMember", () => {
       await write(paths);
       throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
     };
-    await expect(makeMember(targetIn(root, "w"), ports, failing)).rejects.toThrow(/^datadir\/io .*no space/);
+    await expect(makeMember(targetIn(root, "w"), ports, failing)).rejects.toThrow(/^datadir\/io: .*no space/);
     expect(readdirSync(root, { recursive: true })).toEqual(["d"]);
   });
 

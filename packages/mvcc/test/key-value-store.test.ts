@@ -22,7 +22,7 @@ describe("openKeyValueStore", () => {
     ]);
     expect(store.list().map(({ value }) => value)).toEqual(["keep"]);
     expect(store.list("a/", { revision: 3 })).toHaveLength(2);
-    await store.compact(6);
+    for (const revision of [6, 6, 5, -1]) expect(await store.compact(revision)).toBe(store.revision);
     expect(() => store.get("a/1", { revision: 5 })).toThrow("mvcc/compacted");
     await expect(store.compact(99)).rejects.toThrow("mvcc/future-revision");
   });

@@ -149,18 +149,18 @@ describe("DatabaseReader and DatabaseBuilder", () => {
       { kind: "put", key: "b" },
     ]);
     expect(() => rebuild(path, (all) => [...all].reverse())).toThrow(
-      /^mvcc\/bad-record revision=2 change=0 reason=it comes after/,
+      /^mvcc\/bad-record: change 0 of revision 2 is invalid: it comes after/,
     );
     const junk = { main: 3, sub: 0, isDeletion: false, record: bytes("junk") };
-    expect(() => rebuild(path, () => [junk])).toThrow(/^mvcc\/bad-record revision=3/);
+    expect(() => rebuild(path, () => [junk])).toThrow(/^mvcc\/bad-record: .*revision 3/);
     expect(() => rebuild(path, () => [{ ...junk, isDeletion: true }])).toThrow(/it is a deletion without a key/);
   });
 
   it("name the path when there is nothing to read, or something where the new file goes", () => {
     const path = `${scratchDirectory()}/db`;
-    expect(() => DatabaseReader.open(path)).toThrow(/^mvcc\/cannot-open path=/);
+    expect(() => DatabaseReader.open(path)).toThrow(/^mvcc\/cannot-open: /);
     writeFileSync(path, "mine");
-    expect(() => new DatabaseBuilder(path)).toThrow(/^mvcc\/cannot-open path=.*there is a file already/);
+    expect(() => new DatabaseBuilder(path)).toThrow(/^mvcc\/cannot-open: .*there is a file already/);
     expect(() => DatabaseReader.open(path)).toThrow(/^mvcc\/foreign-file/);
   });
 });

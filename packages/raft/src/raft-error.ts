@@ -66,4 +66,39 @@ export type RaftFault =
   | { code: "raft/snapshot-out-of-date"; index: LogIndex; existing: LogIndex; term: Term };
 
 /** The one error class of this package. */
-export class RaftError extends CodedError<RaftFault> {}
+export class RaftError extends CodedError<RaftFault> {
+  constructor(fault: RaftFault, options?: ErrorOptions) {
+    super(fault, options, describe(fault));
+  }
+}
+
+function describe(fault: RaftFault): string {
+  switch (fault.code) {
+    case "raft/proposal-dropped":
+      return `the proposal was dropped: ${fault.reason}`;
+    case "raft/conf-change-refused":
+      return `the configuration change was refused: ${fault.reason}`;
+    case "raft/read-dropped":
+      return `the read was dropped: ${fault.reason}`;
+    case "raft/not-leader":
+      return "this member is not the leader";
+    case "raft/step-unknown-peer":
+      return `the message ${fault.message} comes from member ${fault.from}, which is not in the configuration`;
+    case "raft/step-local":
+      return `the message ${fault.message} claims to come from this member itself`;
+    case "raft/invalid-conf-change":
+      return `the configuration change is invalid: ${fault.reason}`;
+    case "raft/invalid-options":
+      return `the options are invalid: ${fault.problem}`;
+    case "raft/malformed":
+      return `the ${fault.subject} is malformed at offset ${fault.offset}: ${fault.problem}`;
+    case "raft/log-lost":
+      return `this member has acknowledged entry ${fault.acknowledged}, but its log ends at ${fault.lastIndex}`;
+    case "raft/compacted":
+      return `entry ${fault.index} is compacted, and the log begins at ${fault.firstIndex}`;
+    case "raft/unavailable":
+      return `entry ${fault.index} is beyond the log, which ends at ${fault.lastIndex}`;
+    case "raft/snapshot-out-of-date":
+      return `the snapshot at index ${fault.index} is not newer than the one at ${fault.existing}`;
+  }
+}

@@ -319,6 +319,6 @@ describe("the codec", () => {
 
   it("refuses a forwarded conf change that a leader could not read", () => {
     const garbled: RaftMessage = { kind: "propose", entries: [{ kind: "conf-change", data: new Uint8Array([1]) }] };
-    expect(() => decodeMessage(encodeMessage(garbled))).toThrow("raft/malformed subject=conf change");
+    expect(() => decodeMessage(encodeMessage(garbled))).toThrow("the conf change is malformed");
   });
 });

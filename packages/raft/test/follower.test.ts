@@ -142,7 +142,7 @@ describe("a member that lost what it had acknowledged", () => {
     const member = buildFollower([1, 1], 0);
     const message = { kind: "heartbeat", term: term(1), commit: at(9), read: undefined } as const;
     expect(() => member.node.step({ kind: "message", from: id(1), message })).toThrow(
-      "raft/log-lost acknowledged=9 lastIndex=2",
+      "acknowledged entry 9, but its log ends at 2",
     );
   });
 });

@@ -29,7 +29,7 @@ describe("resolveSettings", () => {
   ] as const) {
     it(`refuses options for which this does not hold: ${problem}`, () => {
       const given: RaftOptions = { id: id(1), start, ...options };
-      expect(() => resolveSettings(given)).toThrow(`raft/invalid-options problem=${problem}`);
+      expect(() => resolveSettings(given)).toThrow(`the options are invalid: ${problem}`);
     });
   }
 

@@ -148,7 +148,7 @@ describe("applyConfChange", () => {
     const cluster = buildCluster();
     const impossible = jointly("auto");
     expect(() => cluster.member(2).node.step({ kind: "conf-change-applied", change: impossible })).toThrow(
-      "raft/invalid-conf-change reason=can't leave a non-joint config",
+      "can't leave a non-joint config",
     );
   });
 });

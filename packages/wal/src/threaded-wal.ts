@@ -1,5 +1,5 @@
 import type { Logger, LogIndex } from "@quorate/common";
-import { checkNumber, withCode } from "@quorate/common/internal";
+import { checkNumber, isolatedThreadOptions, withCode } from "@quorate/common/internal";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { logSpaceChange } from "./disk-space.js";
 import { checkAppend, checkSnapshot } from "./check-arguments.js";
@@ -140,7 +140,13 @@ export class ThreadedWal implements Wal {
 
   #startThread(workerData: WalThreadData): Worker {
     const resourceLimits = { maxYoungGenerationSizeMb };
-    const worker = new Worker(threadFile, { workerData, transferList: [workerData.port], name: "wal", resourceLimits });
+    const worker = new Worker(threadFile, {
+      ...isolatedThreadOptions(),
+      workerData,
+      transferList: [workerData.port],
+      name: "wal",
+      resourceLimits,
+    });
     worker.on("message", (message: FromWalThread) => this.#receive(message));
     worker.on("error", (error) =>
       this.#fail(error instanceof Error ? error : withCode("wal/thread-failed", new Error(String(error)))),

@@ -33,7 +33,11 @@ export type WalFault =
   | { code: "wal/lock-failed"; path: string; reason: string };
 
 /** The one error class of this package. */
-export class WalError extends CodedError<WalFault> {}
+export class WalError extends CodedError<WalFault> {
+  constructor(fault: WalFault, options?: ErrorOptions) {
+    super(fault, options, describe(fault));
+  }
+}
 
 /** Wraps an operating system error in a `WalError`. */
 export function ioError(operation: string, file: string, cause: unknown): WalError {
@@ -49,4 +53,37 @@ export function removedError(file: string): WalError {
     "the WAL file or its directory was removed, renamed, replaced or unmounted while it was in use; " +
     "put it back before the next start, or else replace the member or restore a snapshot";
   return new WalError({ code: "wal/removed", file, reason });
+}
+
+function describe(fault: WalFault): string {
+  switch (fault.code) {
+    case "wal/corrupt":
+      return `the WAL file ${fault.file} is corrupt at offset ${fault.offset}: ${fault.reason}`;
+    case "wal/foreign":
+      return `${fault.file} was not written by this log${fault.reason === undefined ? "" : `: ${fault.reason}`}`;
+    case "wal/newer-version":
+      return `the WAL file ${fault.file} has version ${fault.version}, and this release reads versions up to ${fault.supported}`;
+    case "wal/missing-segment":
+      return `segment ${fault.sequence} of the WAL is missing next to ${fault.file}`;
+    case "wal/no-space":
+      return `the operation "${fault.operation}" on ${fault.file} has failed: the disk is full`;
+    case "wal/io":
+      return `the operation "${fault.operation}" on ${fault.file} has failed: ${fault.reason}`;
+    case "wal/removed":
+      return `${fault.file} is gone: ${fault.reason}`;
+    case "wal/thread-ended":
+      return `the WAL thread has ended: ${fault.reason}`;
+    case "wal/too-much-pending":
+      return `${fault.pendingBytes} bytes are waiting for the disk, and the limit is ${fault.pendingBytesMax}`;
+    case "wal/closed":
+      return "the log is closed, or has failed earlier";
+    case "wal/gap":
+      return `index ${fault.index} does not fit the log, whose next index is ${fault.expectedAtMost}`;
+    case "wal/locked":
+      return `${fault.path} is locked: ${fault.reason}`;
+    case "wal/lock-aborted":
+      return `the wait for the lock ${fault.path} was aborted`;
+    case "wal/lock-failed":
+      return `the lock ${fault.path} cannot be taken: ${fault.reason}`;
+  }
 }

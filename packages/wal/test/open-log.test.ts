@@ -88,13 +88,13 @@ it("reports an entry that was damaged after it was written, instead of ending ea
   expect(() => shown(log)).toThrow("entry 2 is damaged");
   expect(() => shown(log)).toThrow(expect.objectContaining({ fault: expect.objectContaining(fault) }));
   rmSync(directory, { recursive: true });
-  expect(() => shown(log)).toThrow(`wal/io file=${directory} operation=read reason=ENOENT`);
+  expect(() => shown(log)).toThrow(`the operation "read" on ${directory} has failed: ENOENT`);
 });
 
 it("refuses a log that openWal created, whose entries may have been replaced", async () => {
   const directory = temporaryDirectory();
   await (await mustOpen({ directory })).wal.close();
-  await expect(openLog(directory)).rejects.toThrow(/^wal\/foreign .*open it with openWal/);
+  await expect(openLog(directory)).rejects.toThrow(/^wal\/foreign: .*open it with openWal/);
   await (await mustOpen({ directory })).wal.close();
 });
 

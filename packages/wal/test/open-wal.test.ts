@@ -164,7 +164,7 @@ for (const thread of [false, true]) {
     it("refuses entries that leave a gap", async () => {
       const { wal } = await mustOpen({ directory: `${temporaryDirectory()}/wal`, thread });
       expect(() => wal.append({ entries: [buildEntry(2)], mustSync: true }, () => {})).toThrow(
-        "wal/gap expectedAtMost=1 index=2",
+        "index 2 does not fit the log, whose next index is 1",
       );
       expect(() => wal.append({ entries: [buildEntry(1), buildEntry(1)], mustSync: true }, () => {})).toThrow(
         "wal/gap",

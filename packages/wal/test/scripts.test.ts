@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import type { LogIndex } from "@quorate/common";
+import { describeErrorDetail } from "@quorate/common/internal";
 import { runScripts, type ScriptRunner, SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit";
 import { describe } from "vitest";
 import { type Recovered, type Wal, WalError } from "../src/index.js";
@@ -20,7 +21,7 @@ class LogScript implements ScriptRunner {
     try {
       return await this.#carryOut(command, words);
     } catch (error) {
-      if (error instanceof WalError) return `refused ${error.message}`;
+      if (error instanceof WalError) return `refused ${describeErrorDetail(error.fault)}`;
       throw error;
     }
   }

@@ -189,9 +189,9 @@ it("accepts the entry after a snapshot, but none that would leave a gap", async 
   wal.saveSnapshot(buildEntry(9), () => {});
   append(10);
   const reset = { entries: [buildEntry(5)], reset: buildEntry(5), mustSync: true };
-  expect(() => wal.append(reset, () => {})).toThrow("wal/gap expectedAtMost=6 index=5");
+  expect(() => wal.append(reset, () => {})).toThrow("index 5 does not fit the log, whose next index is 6");
   wal.append({ ...reset, entries: [] }, () => {});
-  expect(() => append(7)).toThrow("wal/gap expectedAtMost=6 index=7");
+  expect(() => append(7)).toThrow("index 7 does not fit the log, whose next index is 6");
 });
 
 describe("SegmentLog", () => {

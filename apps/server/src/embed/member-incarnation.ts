@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { isolatedThreadOptions } from "@quorate/common/internal";
 import { leaveDeletedDirectory } from "../ports/working-directory.js";
 import { MemberError } from "./member-error.js";
 import type { FromThread, RaftView, ThreadData, ThreadFailure, ToThread } from "./messages.js";
@@ -41,9 +42,9 @@ export class MemberIncarnation {
   }
 
   #startThread(): Worker {
-    // The application's preloaded modules and its coverage collection stay out of the thread.
-    const { NODE_OPTIONS: _options, NODE_V8_COVERAGE: _coverage, ...env } = process.env;
-    const execArgv = ["--disable-warning=ExperimentalWarning"];
+    const { env, execArgv } = isolatedThreadOptions();
+    // The application's coverage collection stays out of the thread too.
+    delete env.NODE_V8_COVERAGE;
     leaveDeletedDirectory();
     const worker = new Worker(threadFile, { workerData: this.#data, name: `quorate ${this.#name}`, env, execArgv });
     let isRestarting = false;

@@ -1,6 +1,6 @@
 import { Worker } from "node:worker_threads";
 import type { MemberId } from "@quorate/common";
-import { withCode } from "@quorate/common/internal";
+import { isolatedThreadOptions, withCode } from "@quorate/common/internal";
 import { DatadirError, type DatadirFault } from "../datadir-error.js";
 import type { ConversionProgress, InPlaceTarget } from "./convert-in-place.js";
 import type { EtcdSnapshot } from "./snapshot-from-etcd.js";
@@ -46,7 +46,12 @@ export async function convertInThread<C extends Conversion>(
   { signal, onProgress }: { signal?: AbortSignal; onProgress?: (progress: ConversionProgress) => void } = {},
 ): Promise<ConversionResults[C["kind"]]> {
   signal?.throwIfAborted();
-  const worker = new Worker(workerUrl, { workerData: conversion, name: "conversion", resourceLimits });
+  const worker = new Worker(workerUrl, {
+    ...isolatedThreadOptions(),
+    workerData: conversion,
+    name: "conversion",
+    resourceLimits,
+  });
   const stop = (): void => void worker.terminate();
   signal?.addEventListener("abort", stop, { once: true });
   let outcome: Readonly<{ result: unknown } | { error: unknown }> | undefined;

@@ -117,6 +117,8 @@ function open<Value extends string | Uint8Array>(
 
   function compact(revision: number): Revision {
     checkInteger(revision, "revision");
+    // A timer repeats the same revision while the store is idle.
+    if (revision <= (store.compactedRevision ?? 0)) return store.revision;
     watches.readAhead(revision);
     return commit((underlying) => underlying.compact(revision as Revision));
   }

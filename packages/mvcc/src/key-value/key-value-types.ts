@@ -70,7 +70,7 @@ export interface KeyValueStore<Value = string> extends KeyValueReader<Value>, As
   deletePrefix(prefix: string): Promise<number>;
   /** Applies the writes of a synchronous function atomically, as one revision. If the function throws, nothing changes. */
   transaction(run: (transaction: KeyValueTransaction<Value>) => void): Promise<number>;
-  /** Discards the history before `revision`. */
+  /** Discards the history before `revision`. Does nothing if that is gone already. */
   compact(revision: number): Promise<number>;
   /**
    * Reports the changes of keys that begin with `prefix`, in order, from `startRevision` or else from now on.

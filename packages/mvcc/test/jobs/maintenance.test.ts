@@ -148,7 +148,12 @@ describe("a compaction", () => {
   it.each([
     [
       state("failed", { fault: { code: "mvcc/closed" } }),
-      [["warn: the compaction could not rewrite the database; continuing in place", { error: "mvcc/closed" }]],
+      [
+        [
+          "warn: the compaction could not rewrite the database; continuing in place",
+          { error: "mvcc/closed: the store is closed" },
+        ],
+      ],
       6,
     ],
     [errorWith("SQLITE_FULL"), [], 0],

@@ -171,7 +171,7 @@ describe("the log on disk", () => {
     expect(checkpoints.length).toBe(2);
     checkpoints[1]?.reject(new MvccError({ code: "mvcc/io", path: "/db", reason: "no" }));
     await new Promise((resolve) => setImmediate(resolve));
-    expect(fatal.map((error) => error.message)).toEqual(["mvcc/io path=/db reason=no"]);
+    expect(fatal.map((error) => error.message)).toEqual(["mvcc/io: an operation on /db has failed: no"]);
   });
 });
 

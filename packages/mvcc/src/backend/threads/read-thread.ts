@@ -1,5 +1,6 @@
 import { Worker } from "node:worker_threads";
 import type { Clock } from "@quorate/common";
+import { isolatedThreadOptions } from "@quorate/common/internal";
 import type { Chunk, ChunkRequest } from "../query/chunk-reader.js";
 import type { BackendReader } from "../query/reader.js";
 import { TransactionCount } from "./transaction-count.js";
@@ -36,7 +37,7 @@ export function startReadThread(start: ReaderStart, reader: BackendReader, faile
   const resourceLimits = { maxYoungGenerationSizeMb: 3 };
   const transactions = new TransactionCount();
   const workerData: ReaderData = { ...start, transactions: transactions.memory };
-  const worker = new Worker(workerUrl, { workerData, name: "mvcc-read", resourceLimits });
+  const worker = new Worker(workerUrl, { ...isolatedThreadOptions(), workerData, name: "mvcc-read", resourceLimits });
   const waiting: ((response: FromReader) => void)[] = [];
   const exited = Promise.withResolvers<void>();
   let hasExited = false;

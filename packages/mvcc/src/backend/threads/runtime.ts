@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
-import { withCode } from "@quorate/common/internal";
+import { isolatedThreadOptions, withCode } from "@quorate/common/internal";
 import type { CopyProgram, CopyRequest, MvccPorts } from "../../mvcc.js";
 import { backgroundCalls, blockingCalls, type FileCalls } from "../file/file-calls.js";
 import type { WriterSettings } from "../format/schema.js";
@@ -71,7 +71,12 @@ export function threadedRuntime(settings: WriterSettings, { logger, fatal, pacin
 
 async function runThread<Message>(url: URL, workerData: object, { signal, receive }: Control<Message>): Promise<void> {
   signal.throwIfAborted();
-  const worker = new Worker(url, { workerData, name: "mvcc-copy", resourceLimits: { maxYoungGenerationSizeMb: 3 } });
+  const worker = new Worker(url, {
+    ...isolatedThreadOptions(),
+    workerData,
+    name: "mvcc-copy",
+    resourceLimits: { maxYoungGenerationSizeMb: 3 },
+  });
   const stop = (): void => void worker.terminate();
   signal.addEventListener("abort", stop);
   const errors: unknown[] = [];

@@ -1,5 +1,5 @@
 import { Worker } from "node:worker_threads";
-import { withCode } from "@quorate/common/internal";
+import { isolatedThreadOptions, withCode } from "@quorate/common/internal";
 import { MvccError, type MvccFault } from "../../mvcc-error.js";
 import type { FileIdentities } from "../file/file-identity.js";
 import type { Backend, BackendJob, BackendContents, BackendResult } from "../jobs.js";
@@ -107,7 +107,12 @@ class StoreThread implements Omit<Backend, "opened"> {
       maxYoungGenerationSizeMb: (start.settings.threadYoungBytes ?? youngBytesDefault) / 2 ** 20,
     };
     this.#listener = listener;
-    this.#worker = new Worker(workerUrl, { workerData: start, name: "mvcc-store", resourceLimits });
+    this.#worker = new Worker(workerUrl, {
+      ...isolatedThreadOptions(),
+      workerData: start,
+      name: "mvcc-store",
+      resourceLimits,
+    });
     this.#worker.on("message", (message: FromThread) => this.#receive(message));
     this.#worker.on("error", (error) => this.#onThreadLost(error as Error));
     this.#exited = new Promise((resolve) => {

@@ -59,6 +59,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["tracing", "features/tracing.mjs", "the cost of tracing for unsampled requests", "--baseline BUILD --rounds 1 --n 200"],
   ["gateway", "features/gateway.mjs", "the cost of the JSON gateway", "--rounds 1 --puts 500"],
   ["front-threads", "features/front-threads.mjs", "the main thread's work with and without front threads", "--rounds 1 --seconds 0.1"],
+  ["client-library", "features/client-library.ts", "`@quorate/client` beside the npm package `etcd3`", "--keys 1000 --rounds 1 --seconds 0.05 --no-goals"],
   ["embed", "features/embed.ts", "the start of an embedded member and cluster", "1"],
 
   ["micro", "micro/main.mjs", "components in isolation", "--only codecs"],

@@ -1,6 +1,7 @@
 // bench/RESULTS.md, as text.
 import { cellsOf, figure, headings, markdownTable, median, shown } from "../table.mjs";
 import { besideEtcdText } from "./beside-etcd.ts";
+import { libraryText } from "./client-library.ts";
 import { diagnosisText } from "./diagnosis.ts";
 import { explanations } from "./explanations.mjs";
 import { kubernetesText } from "./kubernetes.mjs";
@@ -122,6 +123,7 @@ export function makeFullResults(data) {
     releaseText(release),
     kubernetesText(kubernetes),
     scaleText(scale),
+    ...(data.clientLibrary === undefined ? [] : [libraryText(data.clientLibrary)]),
     schedulingText(data.scheduling),
     witnessText(...data.witness),
     ...(data.leaks === undefined ? [] : [leaksText(data.leaks)]),

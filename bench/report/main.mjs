@@ -47,6 +47,7 @@ export function makeReport() {
     podsEarlier: ["pods-earlier", "pods-earlier-random"].map(optional),
     podsEarlierDefrag: optional("pods-earlier-defrag"),
     neighbors: optional("neighbors"),
+    clientLibrary: optional("client-library"),
     leaks: optional("leaks"),
     flood: results("flood"),
     scheduling: results("scheduling"),

@@ -23,6 +23,7 @@ const examples = [
       ["next time, start at revision", "bigint"],
     ],
   },
+  { name: "live", output: [[8080, ["host-a"], true]] },
   { name: "leases", output: [["with the lock:", true]] },
   {
     name: "election",

@@ -65,6 +65,8 @@ export type PeerStatus = Readonly<{
   isConnected: boolean;
   /** Present while the peer responds, but refuses this member. */
   isTurnedAway?: boolean | undefined;
+  /** Why the link has broken or the last attempt to connect has failed. Absent while it is connected. */
+  connectError?: string | undefined;
   activeSinceMs: number | undefined;
   /** Since when the connection that the peer opened also carries traffic to it. No outbound link is needed then. */
   inboundSinceMs?: number | undefined;

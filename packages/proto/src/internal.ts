@@ -1,5 +1,6 @@
 // Exports for the other packages of this repository. They can change in any release.
 export {
+  AuthorityUse,
   BackupCondition,
   Cause,
   CauseAnalysis,

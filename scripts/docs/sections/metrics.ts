@@ -1,6 +1,7 @@
 import { collectBackup } from "../../../apps/server/dist/metrics/collect-backup.js";
 import { collectBuild } from "../../../apps/server/dist/metrics/collect-build.js";
 import { collectCertificates } from "../../../apps/server/dist/metrics/collect-certificates.js";
+import { collectDisks } from "../../../apps/server/dist/metrics/collect-disks.js";
 import { collectIntegrity } from "../../../apps/server/dist/metrics/collect-integrity.js";
 import { collectLoad } from "../../../apps/server/dist/metrics/collect-load.js";
 import { collectMemory } from "../../../apps/server/dist/metrics/collect-memory.js";
@@ -62,6 +63,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
   collectLoad(metrics, unused);
   collectBackup(metrics, unused);
   collectCertificates(metrics, unused);
+  collectDisks(metrics, unused);
   collectIntegrity(metrics, unused);
   collectWitness(metrics, unused);
   collectMemory(metrics, { budget: unused, member: unused, guard: undefined, transport: unused });

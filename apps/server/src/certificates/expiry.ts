@@ -5,7 +5,7 @@ export const dayMs = 86_400_000;
 export const clientSource = "client";
 const subjectLengthMax = 200;
 /** As many as the largest public bundles have. */
-const certificatesPerFileMax = 256;
+export const certificatesPerFileMax = 256;
 
 /** When a certificate expires. Times are milliseconds since the Unix epoch. */
 export type CertificateExpiry = Readonly<{
@@ -28,13 +28,24 @@ export function warningTimeMs({ notBeforeMs, notAfterMs }: CertificateExpiry): n
   return notAfterMs - Math.min(30 * dayMs, Math.max(0, notAfterMs - notBeforeMs) / 10);
 }
 
+/** A distinguished name on one line of bounded length. */
+export function shortName(name = ""): string {
+  return name.replaceAll("\n", ", ").slice(0, subjectLengthMax);
+}
+
+/** @param pem as `readTlsFiles` returns it. */
+export function parseCertificates(pem: string): X509Certificate[] {
+  return [...pem.matchAll(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----/g)].map(
+    ([block]) => new X509Certificate(block),
+  );
+}
+
 export function expiryOf(certificate: X509Certificate, source: string, file = ""): CertificateExpiry {
-  // A SPIFFE certificate has only an alternative name.
-  const subject = certificate.subject?.replaceAll("\n", ", ") || (certificate.subjectAltName ?? "");
   return {
     source,
     file,
-    subject: subject.slice(0, subjectLengthMax),
+    // A SPIFFE certificate has only an alternative name.
+    subject: shortName(certificate.subject || certificate.subjectAltName),
     serial: certificate.serialNumber.slice(0, subjectLengthMax),
     notBeforeMs: Date.parse(certificate.validFrom),
     notAfterMs: Date.parse(certificate.validTo),
@@ -49,8 +60,7 @@ export function expiryOf(certificate: X509Certificate, source: string, file = ""
  */
 export function expiriesIn(pem: string, source: string, file: string, { isChain = false } = {}): CertificateExpiry[] {
   const latest = new Map<string, CertificateExpiry>();
-  for (const [block] of pem.matchAll(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----/g)) {
-    const certificate = new X509Certificate(block);
+  for (const certificate of parseCertificates(pem)) {
     const expiry = expiryOf(certificate, source, file);
     const identity = isChain && latest.size === 0 ? "presented" : `${certificate.subject} ${publicKeyOf(certificate)}`;
     if (expiry.notAfterMs > (latest.get(identity)?.notAfterMs ?? -Infinity)) latest.set(identity, expiry);
@@ -58,7 +68,7 @@ export function expiriesIn(pem: string, source: string, file: string, { isChain 
   return [...latest.values()].sort((a, b) => a.notAfterMs - b.notAfterMs).slice(0, certificatesPerFileMax);
 }
 
-function publicKeyOf(certificate: X509Certificate): string {
+export function publicKeyOf(certificate: X509Certificate): string {
   try {
     return certificate.publicKey.export({ type: "spki", format: "der" }).toString("hex");
   } catch {

@@ -6,12 +6,14 @@ export const recentClientsMax = 128;
 /** How often a connection that stays open is reported again. */
 export const stillConnectedEveryMs = 60_000;
 /** A little more than a day, so that a nightly job stays listed from one run to the next. */
-const retentionMs = dayMs + 3_600_000;
+export const retentionMs = dayMs + 3_600_000;
 
 /** Evidence that a client uses a certificate. */
 export type ClientObservation = Readonly<{
-  kind: "handshake" | "still-connected";
+  kind: "handshake" | "still-connected" | "closed";
   fingerprint: string;
+  /** The name of the CA that the certificate comes from. */
+  authority: string;
   certificate: CertificateExpiry;
 }>;
 
@@ -31,7 +33,8 @@ export class RecentClients {
     this.#clock = clock;
   }
 
-  record({ kind, fingerprint, certificate }: ClientObservation): void {
+  record({ kind, fingerprint, certificate }: Omit<ClientObservation, "authority">): void {
+    if (kind === "closed") return;
     const nowMs = this.#clock.wallMs();
     const known = this.#entries.get(fingerprint);
     const warningMs = warningTimeMs(certificate);

@@ -28,6 +28,7 @@ import type { MemberPorts } from "./member/member-options.js";
 import { openTokens } from "./member/open-tokens.js";
 import { exemplarsOf } from "../metrics/call-metrics.js";
 import { collectBackup } from "../metrics/collect-backup.js";
+import { collectDisks } from "../metrics/collect-disks.js";
 import { collectIntegrity } from "../metrics/collect-integrity.js";
 import { collectLoad } from "../metrics/collect-load.js";
 import { collectMember } from "../metrics/collect-member.js";
@@ -48,6 +49,7 @@ import { lazyWitnessStores } from "./process/lazy-witness-store.js";
 import { type ListenerDependencies, MemberListeners } from "./process/member-listeners.js";
 import { checkBlockFile } from "./process/member-memory.js";
 import { memberSettings, reportedQuota, storageVersion } from "./process/member-settings.js";
+import { directorySpaces, processCondition } from "./process/process-condition.js";
 import { realRuntime } from "./process/real-runtime.js";
 import { Runtime } from "./process/runtime.js";
 import { createLogDirectory, hasLog, postponeLogDirectory, type LockedDirectories } from "./start/prepare-start.js";
@@ -105,6 +107,7 @@ class ServingMember implements RunningMember {
   readonly #directories: Directories;
   readonly #files: MemberFiles;
   readonly #diskSpace: DiskSpaceMonitor;
+  readonly #spaces = () => directorySpaces(this.#diskSpace, this.#directories);
   /** Supplies the steps of the start with this process's files, locks and network. */
   readonly #host: DaemonHost;
   #preparedDirectory: LockedDirectories | undefined;
@@ -207,6 +210,7 @@ class ServingMember implements RunningMember {
     collectClientLoad(metrics, () => sumOfLoads([this.#listeners.clients.load(), this.#listeners.threads.load()]));
     collectMember(metrics, { member, quotaBytes: reportedQuota(config) });
     collectLoad(metrics, member);
+    collectDisks(metrics, { list: this.#spaces, isFull: () => !member.api.state.hasFreeSpace });
     collectWitness(metrics, member.core);
     if (member.core.backup !== undefined) collectBackup(metrics, member.core.backup);
     metrics.exemplarsFrom(() => exemplarsOf(member.core.traces.list(), { isExporting: config.tracing !== undefined }));
@@ -292,6 +296,7 @@ class ServingMember implements RunningMember {
       ),
       passwords: new Passwords({ cost: config.auth.bcryptCost, atOnceMax: Math.max(1, availableParallelism() - 1) }),
       certificates: this.#listeners.certificates.list,
+      processCondition: () => processCondition(config, this.#listeners, this.#spaces()),
       // Guards against a `--force-new-cluster` that was left in the configuration.
       confirmForce: this.#host.confirmForce,
       connect: (self, state) => this.#connect(self, state),

@@ -129,7 +129,7 @@ describe("observeClients", () => {
     }, clock);
     const certificate = new X509Certificate((await issue("app", startMs - ageMs, lifetimeMs)).cert);
     const sockets = [1, 2].map(() => Object.assign(new EventEmitter(), { getPeerX509Certificate: () => certificate }));
-    for (const socket of sockets) observe(socket as unknown as Parameters<ClientObserver>[0]);
+    for (const socket of sockets) observe(socket as unknown as Parameters<ClientObserver>[0], () => "CN=ca");
     return { clock, sockets, reports: () => reports, overdue: () => selectExpiring(clients.list(), clock.wallMs()) };
   }
 

@@ -80,6 +80,8 @@ export interface ListenerOptions {
   readonly startsPaused?: boolean;
   /** The log message for a failed TLS handshake. */
   readonly rejectedMessage?: string;
+  /** Called for each failed TLS handshake, with the client's host and port. */
+  readonly onHandshakeFailed?: (failure: Readonly<{ address: string; reason: string }>) => void;
   /** Calls without a sampled `traceparent` get a span too, and the tracer's sampler decides about it. */
   readonly tracesRoots?: boolean;
   /** Called at the end of each call. Counts alone are cheaper: see `GrpcServices.list`. */
@@ -434,6 +436,7 @@ class PortListener implements Listener {
       "remote-addr": address,
       error: reason,
     });
+    this.options.onHandshakeFailed?.({ address, reason });
     socket.destroy();
   }
 

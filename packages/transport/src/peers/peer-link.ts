@@ -107,6 +107,8 @@ export class PeerLink {
   private isWaitingToReconnect = false;
   private activeSinceMs: number | undefined;
   private lastReason = "not connected yet";
+  /** Why the last attempt or link has failed. Unlike `lastReason`, it ignores this member's own disconnections. */
+  private connectError: string | undefined;
   private hasOverflowed = false;
   private isClosed = false;
 
@@ -217,6 +219,7 @@ export class PeerLink {
     return {
       isConnected: this.isUp,
       ...(this.isTurnedAway ? { isTurnedAway: true } : {}),
+      ...(this.connectError === undefined ? {} : { connectError: this.connectError }),
       activeSinceMs: this.activeSinceMs,
       roundTripMs: last?.roundTripMs,
       clockDifferenceMs: last?.clockDifferenceMs,
@@ -339,6 +342,7 @@ export class PeerLink {
     this.connectionRefusals = 0;
     this.redialDelaysMs = [];
     this.isTurnedAway = false;
+    this.connectError = undefined;
     this.pathCheck.cancel();
     this.reverse = new ReverseCalls(this.urgent.stream.client, this.headers, {
       member: this.member,
@@ -360,6 +364,7 @@ export class PeerLink {
     if (this.wasConnectionRefused && upMs >= limits.reconnectMinMs) this.redialDelaysMs = [...redialMs];
     this.connectionRefusals = this.wasConnectionRefused && !this.isUp ? this.connectionRefusals + 1 : 0;
     this.isTurnedAway = rejection !== undefined;
+    this.connectError = reason;
     this.hasFailedPromptly = clock.monotonicMs() - this.attemptAtMs < limits.connectMs / 2;
     this.disconnect(reason);
     if (rejection !== undefined) this.host.refused(this.member, rejection, peerCluster);

@@ -10,36 +10,52 @@ import { type ClientObservation, stillConnectedEveryMs } from "../../certificate
  */
 const longLivedMs = 30 * dayMs;
 
-/** Takes a connection whose client certificate has been accepted. */
-export type ClientObserver = (socket: Pick<TLSSocket, "getPeerX509Certificate" | "destroyed" | "once">) => void;
+/** Takes a connection whose client certificate has been accepted. `findAuthority` is called for a new certificate. */
+export type ClientObserver = (
+  socket: Pick<TLSSocket, "getPeerX509Certificate" | "destroyed" | "once">,
+  findAuthority: () => string,
+) => void;
+
+type OpenCertificate = { readonly facts: Omit<ClientObservation, "kind">; connections: number };
 
 /** Reports the certificates of one thread's clients. Its timer ends with the last connection. */
 export function observeClients(report: (observation: ClientObservation) => void, clock: Clock): ClientObserver {
-  // The long-lived certificates of the open connections, by fingerprint.
-  const open = new Map<string, { readonly certificate: CertificateExpiry; connections: number }>();
+  // The certificates of the open connections, by fingerprint.
+  const open = new Map<string, OpenCertificate>();
   let timer: Timer | undefined;
   const reportLater = (): Timer =>
     clock.after(stillConnectedEveryMs, () => {
-      for (const [fingerprint, { certificate }] of open) report({ kind: "still-connected", fingerprint, certificate });
+      for (const { facts } of open.values())
+        if (isLongLived(facts.certificate)) report({ kind: "still-connected", ...facts });
       timer = reportLater();
     });
-
-  return (socket) => {
-    const presented = socket.destroyed ? undefined : socket.getPeerX509Certificate();
-    if (presented === undefined) return;
-    const fingerprint = presented.fingerprint256;
-    const entry = open.get(fingerprint) ?? { certificate: expiryOf(presented, clientSource), connections: 0 };
-    const { certificate } = entry;
-    report({ kind: "handshake", fingerprint, certificate });
-    if (certificate.notAfterMs - certificate.notBeforeMs < longLivedMs) return;
+  const track = (entry: OpenCertificate): (() => void) => {
+    const { facts } = entry;
+    report({ kind: "handshake", ...facts });
     entry.connections++;
-    open.set(fingerprint, entry);
+    open.set(facts.fingerprint, entry);
     timer ??= reportLater();
-    socket.once("close", () => {
-      if (--entry.connections === 0) open.delete(fingerprint);
+    return () => {
+      report({ kind: "closed", ...facts });
+      if (--entry.connections === 0) open.delete(facts.fingerprint);
       if (open.size > 0) return;
       timer?.cancel();
       timer = undefined;
-    });
+    };
   };
+
+  return (socket, findAuthority) => {
+    const presented = socket.destroyed ? undefined : socket.getPeerX509Certificate();
+    if (presented === undefined) return;
+    const fingerprint = presented.fingerprint256;
+    const entry = open.get(fingerprint) ?? {
+      facts: { fingerprint, certificate: expiryOf(presented, clientSource), authority: findAuthority() },
+      connections: 0,
+    };
+    socket.once("close", track(entry));
+  };
+}
+
+function isLongLived({ notBeforeMs, notAfterMs }: CertificateExpiry): boolean {
+  return notAfterMs - notBeforeMs >= longLivedMs;
 }

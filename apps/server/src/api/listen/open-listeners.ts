@@ -1,4 +1,5 @@
-import type { Logger } from "@quorate/common";
+import type { SecureContextOptions } from "node:tls";
+import { type Authorities, authoritiesOf, type Logger, presentedCertificates } from "@quorate/common";
 import {
   createListener,
   type Listener,
@@ -6,6 +7,7 @@ import {
   type ListenerPorts,
   type TlsOptions,
 } from "@quorate/transport";
+import { authorityOf } from "../../certificates/authorities.js";
 import type { Config, ListenerPlan, TlsSettings } from "../../config/config.js";
 import { type ListenerKind, listenerPolicy } from "../../config/listener-policy.js";
 import { listenFailed } from "../../failure/listen-failure.js";
@@ -64,7 +66,7 @@ export function tlsOptionsOf(
   const context = tlsContextReader(settings, { trustsSystem: clientCertificate !== "none" }, ports);
   // Loading the system's CAs is slow, so do it at startup instead of in the first handshake.
   context();
-  const checkClient = withObserver(clientCertificateCheck(settings, ports), ports.observeClient);
+  const checkClient = withObserver(clientCertificateCheck(settings, ports), ports.observeClient, context);
   const options = { context, clientCertificate, allowsPlain: plan.acceptsPlain } as const;
   return checkClient === undefined ? options : { ...options, checkClient };
 }
@@ -73,11 +75,18 @@ export function tlsOptionsOf(
 function withObserver(
   check: CertificateCheck | undefined,
   observe: ClientObserver | undefined,
+  context: () => SecureContextOptions,
 ): CertificateCheck | undefined {
   if (observe === undefined) return check;
+  let last: Readonly<{ options: SecureContextOptions; authorities: Authorities | undefined }> | undefined;
+  const trusted = () => {
+    const options = context();
+    if (options !== last?.options) last = { options, authorities: authoritiesOf(options) };
+    return (last.authorities?.() ?? []).map(({ certificate }) => certificate);
+  };
   return (socket, chainFailsGoRules) => {
     const pass = (rejection: string | undefined): string | undefined => {
-      if (rejection === undefined) observe(socket);
+      if (rejection === undefined) observe(socket, () => authorityOf(presentedCertificates(socket), trusted()));
       return rejection;
     };
     const verdict = check?.(socket, chainFailsGoRules);

@@ -21,6 +21,7 @@ import { type CpuMeasurement, type ShortagePorts, Shortages, shortageMs } from "
 const reportedMs = 600_000;
 /** The timeout for the condition of a peer that is short of CPU time. */
 const starvedResponseMs = 2500;
+const connectErrorLengthMax = 500;
 
 type ConditionDependencies = Readonly<{
   state: MemberState;
@@ -154,6 +155,8 @@ export class MemberConditions {
         return PeerCondition.create({
           memberId: id,
           connected: status?.isConnected === true,
+          connectError: status?.connectError?.slice(0, connectErrorLengthMax) ?? "",
+          rejected: status?.isTurnedAway === true,
           roundTripUs: microseconds(status?.roundTripMs ?? 0),
           clockDifferenceUs: microseconds(status?.clockDifferenceMs ?? 0),
           link: link && {

@@ -1,5 +1,6 @@
 import type { Clock, Logger, PeerNetwork, Random, Tracer } from "@quorate/common";
 import type { Change, Committed, LargeCommit } from "@quorate/mvcc";
+import type { MemberCondition } from "@quorate/proto/internal";
 import type { Entry } from "@quorate/raft";
 import type { CertificateExpiry } from "../../certificates/expiry.js";
 import type { CpuLimit } from "../../ports/cpu-limit.js";
@@ -325,6 +326,8 @@ export type CorePorts = Readonly<{
   revisionMetadataFile?: RotatingFile | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
+  /** The parts of the member's condition that only its process knows. Absent: they stay empty. */
+  processCondition?: (() => Partial<MemberCondition>) | undefined;
   /** Receives the events that metrics count. */
   observe: CoreObserver;
   /**

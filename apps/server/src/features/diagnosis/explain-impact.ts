@@ -30,7 +30,7 @@ type Reaction = Readonly<{
 /** Only a leader change within this time is reported as a reaction. */
 const leaderChangeWindowMs = 600_000;
 
-const absenceKinds: FindingKind[] = ["member-away", "cut-link", "slow-link"];
+const absenceKinds: FindingKind[] = ["member-away", "cut-link", "slow-link", "peer-refused"];
 const cpuKinds: FindingKind[] = ["cpu-throttled", "cpu-saturated"];
 const diskKinds: FindingKind[] = ["disk-stalled", "disk-full", "slow-disk"];
 const delayKinds = [...absenceKinds, ...cpuKinds, ...diskKinds];

@@ -77,6 +77,7 @@ function onsetOf(fault: Finding, { members, nowMs }: EvidenceSubset): number | u
     case "slow-link":
       return ofLinks("late");
     case "cut-link":
+    case "peer-refused":
       return ofLinks("silent");
     case "member-away":
     case "repairing":

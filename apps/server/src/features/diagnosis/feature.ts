@@ -46,6 +46,7 @@ export function openDiagnosis(
   // A member's condition is the status report that it contributes to a diagnosis.
   kernel.memberConditions.include(() => ({
     ...slowClientOf(kernel.state.mvcc, ports.clock.monotonicMs()),
+    ...ports.processCondition?.(),
     service: {
       cause: kernel.availability.service.cause,
       leaderChanges: [...kernel.memberConditions.leaderHistory.changes],

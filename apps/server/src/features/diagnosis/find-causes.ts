@@ -25,7 +25,8 @@ const effects = new Map<string, readonly FindingKind[]>([
   ["probable-bug", lagKinds],
   ["prefix-fills-quota", ["quota-reached", "near-quota"]],
   ["quota-reached", ["quota-reached", "near-quota", "measuring-prefixes"]],
-  ["certificate-expired", ["cut-link", ...lagKinds]],
+  ["certificate-expired", ["cut-link", "peer-refused", ...lagKinds]],
+  ["peer-refused", lagKinds],
   ["member-away", lagKinds],
   ["disk-full", ["disk-stalled", "slow-disk", ...lagKinds]],
   ["disk-stalled", ["slow-disk", "leader-should-move", "busy-member", ...lagKinds]],
@@ -46,6 +47,7 @@ const diskWaits: WaitKind[] = ["election", "disk", "work", "stalled"];
 /** The waits of requests that a fault of a link or a disk can cause. Other faults can cause any. */
 const waitKindsByFault = new Map<string, readonly string[]>([
   ["certificate-expired", linkWaits],
+  ["peer-refused", linkWaits],
   ["cut-link", linkWaits],
   ["slow-link", linkWaits],
   ["disk-full", diskWaits],
@@ -92,6 +94,8 @@ function explains(cause: Finding, symptom: Finding, known: EvidenceSubset): bool
   if (timeMs !== undefined && !hadBegun(cause, timeMs, known)) return false;
   const involvesAnyOf = (ids: readonly bigint[]): boolean => ids.some((id) => cause.memberIds.includes(id));
   if (clusterWideKinds.includes(symptom.kind)) return true;
+  if (symptom.kind === "peer-refused")
+    return involvesAnyOf(symptom.memberIds) && /expired/.test(factOf(symptom, "reason") ?? "");
   if (cause.kind === "certificate-expired" && !hasDisconnected(cause, members)) return false;
   switch (symptom.kind) {
     case "no-leader":

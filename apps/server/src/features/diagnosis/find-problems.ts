@@ -14,6 +14,8 @@ import { findBackupProblems } from "./find-backup-problems.js";
 import { findCorruption } from "./find-corruption.js";
 import { findCpuShortage } from "./find-cpu-shortage.js";
 import { findLinkFaults } from "./find-link-faults.js";
+import { findRefusedPeers, isExplainedByRefusal } from "./find-refused-peers.js";
+import { findDifferentSettings, findTwoVoters } from "./find-setup-problems.js";
 import { mergeLinks } from "./merge-views.js";
 import { findSlowClients } from "./slow-clients.js";
 import { type FindingKind, finding, isNearQuota } from "../../core/condition/finding.js";
@@ -40,18 +42,22 @@ const clockDifferenceUsMax = 1_000_000;
 const busyUsMax = 1_000_000;
 const entriesBehindMax = 5000;
 const pendingEventsMax = 1000;
+/** A disk is nearly full if its free space is below both, as in the shipped alerts. */
+const freeSpaceMin = { percent: 10n, bytes: 10n * 1024n ** 3n };
 
 /** Derives the findings, each one problem with advice, from the evidence. The most severe come first. It is pure. */
 export function findProblems(evidence: Evidence): Finding[] {
   // A member that is being repaired reports no measurements.
   const members = evidence.members.filter((member, at) => at === 0 || (member.integrity?.repairState ?? "") === "");
   const links = mergeLinks(members, evidence.heartbeatMs);
+  const refusals = findRefusedPeers(members);
+  const absences = [...findSilent(evidence.members), ...findLinkFaults(links, members)];
   const findings = [
     ...findCorruption(evidence.members, evidence.nowMs),
     ...findLeaderless(evidence.members, evidence.hasLeader),
     ...evidence.alarms.flatMap((alarm) => checkAlarm(alarm, evidence.members)),
-    ...findSilent(evidence.members),
-    ...findLinkFaults(links, members),
+    ...refusals,
+    ...absences.filter((one) => !isExplainedByRefusal(one, refusals)),
     ...members.filter(({ silent }) => !silent).flatMap((member) => checkMember(member, members)),
     ...findCpuShortage(members),
     ...findClocksApart(members),
@@ -59,6 +65,8 @@ export function findProblems(evidence: Evidence): Finding[] {
     ...findBackupProblems(members),
     ...findExpiringCertificates(members, evidence.nowMs),
     ...findSlowLeader(members),
+    ...findDifferentSettings(members),
+    ...findTwoVoters(evidence.members),
     ...findSlowRequests(evidence.slowRequests),
   ];
   return findings.sort((a, b) => b.severity - a.severity);
@@ -121,6 +129,15 @@ function checkMember(member: MemberCondition, members: readonly MemberCondition[
   if (member.diskFull) {
     const sentence = `The disk of member ${name} is full: it rejects writes that add data.`;
     report(Severity.CRITICAL, "disk-full", [sentence, "Free some disk space; the member recovers by itself."], {});
+  }
+  const filling = member.disks.find(
+    ({ freeBytes, sizeBytes }) => freeBytes < freeSpaceMin.bytes && 100n * freeBytes < freeSpaceMin.percent * sizeBytes,
+  );
+  if (filling !== undefined && !member.diskFull) {
+    const { directory, freeBytes, sizeBytes } = filling;
+    const sentence = `The ${directory === "wal" ? "WAL's " : ""}disk of member ${name} is nearly full: ${megabytes(freeBytes)} of ${megabytes(sizeBytes)} are free.`;
+    const advice = "Free some disk space, or enlarge the disk. Do not delete the member's files.";
+    report(Severity.WARNING, "disk-filling", [sentence, advice], { directory, freeBytes, sizeBytes });
   }
   if (resources !== undefined && resources.memoryPressure !== "") {
     const { memoryPressure: pressure } = resources;

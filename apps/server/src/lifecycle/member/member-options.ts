@@ -81,6 +81,8 @@ export type MemberPorts = Readonly<{
   connect?: ((self: Readonly<{ member: MemberId; cluster: ClusterId }>, state: MemberState) => PeerNetwork) | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
+  /** Reports the process's disks, settings and certificate authorities to a diagnosis. */
+  processCondition?: CorePorts["processCondition"];
   /** Absent: no continuous backup. */
   createBackup?: CreateBackup | undefined;
   /** Opens the witness, the object store that decides which of two voters may continue alone. */

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Clock, Logger } from "@quorate/common";
-import { realSpaceFiles, type SpaceFiles } from "../../ports/space-files.js";
+import { realSpaceFiles, type Space, type SpaceFiles } from "../../ports/space-files.js";
 
 /**
  * The size of a ballast file, which a start deletes on a full disk. It covers opening the database and the first
@@ -44,7 +44,7 @@ export class DiskSpaceMonitor {
   #leastFreeBytes = 0;
   #runningCheck: Promise<void> | undefined;
   #hasFreeSpace = true;
-  #freeBytes: number | undefined;
+  readonly #spaces = new Map<string, Space | undefined>();
 
   /**
    * @param directories existing directories: first the database's, which holds the ballast file, and then the WAL's.
@@ -76,7 +76,12 @@ export class DiskSpaceMonitor {
 
   /** Free space on the database's disk at the last check. Undefined if it is not reported, or has proved wrong. */
   freeBytes(): number | undefined {
-    return this.#freeBytes;
+    return this.spaceOf(this.#directories[0] as string)?.freeBytes;
+  }
+
+  /** The space of a directory's disk at the last check. Undefined if it is not reported, or has proved wrong. */
+  spaceOf(directory: string): Space | undefined {
+    return this.#spaces.get(directory);
   }
 
   /** Checks the disks now. Only one check runs at a time, however long a disk stalls. */
@@ -93,11 +98,11 @@ export class DiskSpaceMonitor {
     const { logger } = this.#ports;
     this.#leastFreeBytes = Number.POSITIVE_INFINITY;
     for (const path of this.#directories) {
-      const freeBytes = await this.#files.freeBytes(path);
+      const space = await this.#files.measure(path);
+      const freeBytes = space?.freeBytes;
       this.#leastFreeBytes = Math.min(this.#leastFreeBytes, freeBytes ?? 0);
       const isFull = freeBytes !== undefined && (await this.#isFull(path, freeBytes));
-      if (path === this.#directories[0])
-        this.#freeBytes = isFull || Number(freeBytes) >= freeBytesMin ? freeBytes : undefined;
+      this.#spaces.set(path, isFull || Number(freeBytes) >= freeBytesMin ? space : undefined);
       if (!isFull) continue;
       const fields = { path, "free-bytes": freeBytes, "needed-bytes": freeBytesMin };
       if (this.#hasFreeSpace) logger.error("the disk is full; writes are refused until there is room", fields);

@@ -7,6 +7,7 @@ import {
   type ListenerOptions,
   type ListenerPorts,
 } from "@quorate/transport";
+import { RefusedPeers } from "../../certificates/refused-peers.js";
 import { ensureSelfSignedCertificate } from "../../certificates/self-signed.js";
 import { ClientServer } from "../../api/connections/client-server.js";
 import type { ListenerPlan } from "../../config/config.js";
@@ -65,6 +66,7 @@ export class MemberListeners {
   readonly clients: ClientServer;
   readonly threads: ApiThreads;
   readonly certificates: CertificateInventory;
+  readonly refusedPeers: RefusedPeers;
   /** What the HTTP endpoints know of the member. It exists before the member is open. */
   readonly view: DeferredMemberView;
   /** A random ID that the peer port reports, by which this process recognizes itself behind a URL. */
@@ -92,6 +94,7 @@ export class MemberListeners {
     this.view = new DeferredMemberView({ serverVersion, waitMs: config.limits.requestTimeoutMs }, ports);
     const pages = this.#clientPages();
     const tracer = tracing?.tracer("@quorate/transport");
+    this.refusedPeers = new RefusedPeers(ports.clock);
     this.certificates = new CertificateInventory(certificateFilesOf(config), ports.clock);
     const { observeClient, recordClient, list } = this.certificates;
     collectCertificates(metrics, list);
@@ -263,8 +266,9 @@ export class MemberListeners {
 
   #peerOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {
     const options = listenerOptions(this.#context.config, "peer", plan, this.#context);
+    const onHandshakeFailed = this.refusedPeers.record;
     // `room` is the limit on the number of connections.
-    return { ...options, services: this.peerServices, http, room: this.#connectionLimits.peers };
+    return { ...options, services: this.peerServices, http, onHandshakeFailed, room: this.#connectionLimits.peers };
   }
 
   #metricsOptions(plan: ListenerPlan, http: HttpHandler): ListenerOptions {

@@ -19,10 +19,11 @@ function build(disks: { "/data"?: Disk; "/log"?: Disk }) {
   const said: string[] = [];
   const diskOf = (directory: string): Disk => disks[directory as "/log"] ?? { reported: plenty, real: plenty };
   const spaceFiles: SpaceFiles = {
-    freeBytes: async (directory) => {
+    measure: async (directory) => {
       state.looks += 1;
       await state.stall;
-      return diskOf(directory).reported;
+      const { reported } = diskOf(directory);
+      return reported === undefined ? undefined : { freeBytes: reported, sizeBytes: 2 * plenty };
     },
     write: async (path, bytes) => {
       state.writes += 1;

@@ -66,6 +66,12 @@ export const realRemedies: Remedies = {
   "certificate-expiring": withCertificate(3),
   "certificate-expired": withCertificate(-1),
 
+  "different-settings": async (kind) => {
+    const [, host] = await launchHosts(3);
+    await startAll([host], "--max-txn-ops=64");
+    await remedy(host, kind, "Give all members the same value", () => startAll([host]));
+  },
+
   "different-data": async (kind) => {
     for (const size of [3, 2]) {
       const [first, host] = await launchHosts(size);

@@ -1,5 +1,5 @@
 // The remedies of `diagnose` for disks, networks, CPUs, backups and clients, in simulated time: most findings last a minute.
-import type { MemberId } from "@quorate/common";
+import type { MemberId, PeerNetwork, PeerStatus } from "@quorate/common";
 import { DiagnoseResponse } from "@quorate/proto";
 import { reliableNetwork } from "@quorate/testkit/internal";
 import { DataGenerator, makeUndecodable } from "@quorate/tests-data";
@@ -171,6 +171,24 @@ async function corrupted(): Promise<Site> {
 }
 
 export const simulatedRemedies: Remedies = {
+  "two-voters": async (kind) => {
+    const site = await start({ members: 2 });
+    await site.cluster.advance(6000);
+    await site.remedy(kind, "Add a third voting member", () => site.harness.join(m1));
+  },
+  "disk-filling": async (kind) => {
+    const disk = { directory: "data", freeBytes: 2n, sizeBytes: 100n };
+    const site = await start({ members: 1, ports: () => ({ processCondition: () => ({ disks: [disk] }) }) });
+    await site.remedy(kind, "Free some disk space", () => Object.assign(disk, { freeBytes: 50n }));
+  },
+  "peer-refused": async (kind) => {
+    const site = await start();
+    const network = site.harness.networks.get(m1) as PeerNetwork;
+    const status = network.status.bind(network);
+    const refused = { isConnected: false, connectError: "x509: certificate signed by unknown authority" };
+    network.status = (peer) => (peer === m2 ? { ...(status(peer) as PeerStatus), ...refused } : status(peer));
+    await site.remedy(kind, "Reissue that peer certificate", () => Object.assign(network, { status }));
+  },
   "witness-alone": async (kind) => {
     const { harness, cluster } = await witnessedCluster();
     cluster.crash(m2, "power");

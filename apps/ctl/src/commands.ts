@@ -1,5 +1,6 @@
 import { alarm } from "./commands/alarm.js";
 import { auth } from "./commands/auth/auth.js";
+import { certificates } from "./commands/certificates.js";
 import { check } from "./commands/check/check.js";
 import { compaction } from "./commands/compaction.js";
 import { completionCommand } from "./commands/completion.js";
@@ -74,6 +75,7 @@ Examples (add --endpoints=<host>:2379 for a remote member):
       downgrade,
       backup,
       diagnose,
+      certificates,
       migration,
       witness,
       trace,

@@ -33,7 +33,8 @@ export function withFindings(
   const causeOf = ({ member }: EndpointFinding): Cause | undefined =>
     known.find(
       ({ finding: { kind, memberIds } }) =>
-        /^(member-away|cut-link|slow-link|repairing|cpu-)/.test(kind) && memberIds.some((id) => id === member),
+        /^(member-away|peer-refused|cut-link|slow-link|repairing|cpu-)/.test(kind) &&
+        memberIds.some((id) => id === member),
     );
   // The endpoint findings that follow from `cause`. With undefined, those that have no known cause.
   const explainedBy = (cause: Cause | undefined): Finding[] =>

@@ -24,6 +24,7 @@ const fitting: Readonly<Record<string, readonly string[]>> = {
   "member update": ["1", "--peer-urls=http://127.0.0.1:1"],
   "member promote": ["1"],
   "member repair": ["1"],
+  "member can-stop": ["1"],
   "snapshot save": ["file"],
   "make-mirror": ["127.0.0.1:2"],
   lock: ["name"],

@@ -1,0 +1,66 @@
+import { ClientError } from "@quorate/client";
+import { defineCommand } from "../../cli/command.js";
+import { CommandFailure } from "../../command-failure.js";
+import { ExitCode } from "../../exit-codes.js";
+import type { Forms } from "../../output/forms.js";
+import { sanitizeForTerminal } from "../../output/terminal-text.js";
+import { isOutage } from "../probe-endpoints.js";
+import { observeCluster, pause } from "./observe-cluster.js";
+import { judgeStop, type MemberState, type Verdict } from "./stop-verdict.js";
+
+const retryMs = 1000;
+
+export const memberCanStop = defineCommand({
+  name: "can-stop",
+  usage: "<name or memberID>",
+  short: "Checks whether the cluster keeps its quorum if a member stops now",
+  long: `Succeeds only if the other voting members can commit without this one: enough of them respond, have caught up,
+have working disks and reach each other, or the witness lets one continue alone. Otherwise it says why not, and exits with 1.
+It changes and reserves nothing, so stop only one member after each check.
+
+It also works with members of etcd. They do not report the links between followers, so move the leadership
+away from a member before you check it.`,
+  flags: { wait: { kind: "duration", help: "repeat the check for this long, until the member can be stopped" } },
+  async run(context) {
+    const [wanted = "", ...more] = context.args;
+    if (wanted === "" || more.length > 0)
+      throw new CommandFailure(ExitCode.BadArguments, "expected the name or the ID of one member");
+    const { clock } = context.world;
+    const session = await context.connect();
+    for (const endMs = clock.nowMs() + context.flags.wait; ; await pause(context, retryMs)) {
+      const cluster = await observeCluster(context, session).catch((error: unknown) => {
+        if (error instanceof ClientError && isOutage(error) && clock.nowMs() < endMs) return undefined;
+        throw error;
+      });
+      if (cluster === undefined) continue;
+      const target = findMember(cluster.members, wanted);
+      const verdict = judgeStop(cluster, target);
+      if (verdict.canStop) return formsOf(target, verdict);
+      if (clock.nowMs() < endMs) continue;
+      context.print(formsOf(target, verdict));
+      return ExitCode.Error;
+    }
+  },
+});
+
+function findMember(members: readonly MemberState[], wanted: string): MemberState {
+  const hex = wanted.toLowerCase().replace(/^0+(?=.)/, "");
+  const [found, ...others] = members.filter(({ id, name }) => name === wanted || id.toString(16) === hex);
+  if (found !== undefined && others.length === 0) return found;
+  const listed = members.map(({ id, name }) => `${name} (${id.toString(16)})`).join(", ");
+  const problem = found === undefined ? "no member has" : "several members have";
+  throw new CommandFailure(
+    ExitCode.BadArguments,
+    sanitizeForTerminal(`${problem} the name or ID "${wanted}"; the members are ${listed}`),
+  );
+}
+
+function formsOf({ id, name }: MemberState, { canStop, reasons }: Verdict): Forms {
+  return {
+    simple: (page) => {
+      page.line(sanitizeForTerminal(canStop ? `Member ${name} can be stopped.` : `Do not stop member ${name} now.`));
+      for (const reason of reasons) page.line(sanitizeForTerminal(reason));
+    },
+    json: () => ({ member_id: id.toString(16), name, can_stop: canStop, reasons: [...reasons] }),
+  };
+}

@@ -152,27 +152,31 @@ it.skipIf(!isInstalled("promtool"))(
         series: `quorate_certificate_${name}_timestamp_seconds{instance="m1",source="${source}",subject="CN=a",serial="${serial}"}`,
         values: `${from === 0 ? "" : `_x${from} `}${value}+0x${minutes - 1} stale`,
       }));
-    const firing = (minute: number, ...expected: readonly (readonly [alert: string, source: string])[]) => ({
-      expr: 'count by (alertname, source) (ALERTS{alertstate="firing"})',
+    const firing = (minute: number, ...expected: readonly (readonly [alert: string, serial: string])[]) => ({
+      expr: 'count by (alertname, serial) (ALERTS{alertstate="firing"})',
       eval_time: `${minute}m`,
-      exp_samples: expected.map(([alert, source]) => ({
-        labels: `{alertname="QuorateCertificate${alert}",source="${source}"}`,
+      exp_samples: expected.map(([alert, serial]) => ({
+        labels: `{alertname="QuorateCertificate${alert}",serial="${serial}"}`,
         value: 1,
       })),
     });
     const overdue = [
-      ["Expiring", "cert-file"],
-      ["Expiring", "client"],
+      ["Expiring", "1"],
+      ["Expiring", "2"],
     ] as const;
     const tests = [
       {
         interval: "1m",
-        input_series: [...series("cert-file", "1", 2 * hour, hour), ...series("client", "2", 2 * hour, hour)],
+        input_series: [
+          ...series("cert-file", "1", 2 * hour, hour),
+          ...series("peer-cert-file", "1", 2 * hour, hour),
+          ...series("client", "2", 2 * hour, hour),
+        ],
         promql_expr_test: [
           firing(59),
           firing(62, ...overdue),
           firing(107, ...overdue),
-          ...[110, 150].map((minute) => firing(minute, ...overdue, ["NearlyExpired", "cert-file"])),
+          ...[110, 150].map((minute) => firing(minute, ["NearlyExpired", "1"], ["Expiring", "2"])),
         ],
       },
       {

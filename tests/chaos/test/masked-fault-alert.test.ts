@@ -25,6 +25,8 @@ it.skipIf(lacksPromtool)("a masked fault alerts, and a restart does not (needs p
     scenario(0, {
       [link("b", "cut")]: "1x12 0x28",
       [link("c", "cut")]: "0x12 1x12 0x16",
+      'quorate_peer_connected{instance="a",name="b"}': "0x12 1x28",
+      'quorate_peer_connected{instance="a",name="c"}': "1x12 0x12 1x16",
       [level]: "0x24 _x12 2 0x3",
     }),
     scenario(1, { [link("b", "cut")]: "1x40" }),

@@ -20,7 +20,7 @@ type Rule = {
   expr: string;
   for?: string;
   labels: { severity: string };
-  annotations: { summary: string; description: string };
+  annotations: { summary: string; description: string; runbook_url: string };
 };
 
 const read = (path: string): string => readFileSync(new URL(`../../../contrib/${path}`, import.meta.url), "utf8");
@@ -78,7 +78,8 @@ describe("what contrib/ has for Prometheus and Grafana", () => {
       await setTimeout(500); // members measure their links a moment after the start
       text = await readAll();
     }
-    series = new Map([...ownSeries, ...seriesIn(text)]);
+    const alerts = rules.map(({ alert }) => new Map(Object.entries({ alertname: alert, alertstate: "firing" })));
+    series = new Map([...ownSeries, ["ALERTS", alerts], ...seriesIn(text)]);
   });
   afterAll(async () => {
     await cluster?.[Symbol.asyncDispose]();
@@ -109,6 +110,23 @@ describe("what contrib/ has for Prometheus and Grafana", () => {
         expect.stringMatching(/^(critical|warning)$/),
       ]);
       for (const text of [annotations.summary, annotations.description]) expect(text).toMatch(/^[A-Z{].*\.$/);
+    }
+  });
+
+  it("links each alert to a section of the manual, and mutes it only by alerts that exist", () => {
+    const names = rules.map(({ alert }) => alert);
+    for (const { expr, annotations } of rules) {
+      const [page, anchor] = annotations.runbook_url.split("#");
+      const headings = read(`../${page}`).match(/(?<=^#+ ).*/gm) ?? [];
+      const anchors = headings.map((text) =>
+        text
+          .toLowerCase()
+          .replaceAll(" ", "-")
+          .replace(/[^\w-]/g, ""),
+      );
+      expect(anchors).toContain(anchor);
+      for (const cause of /alertname=~"Quorate\((.*?)\)"/.exec(expr)?.[1]?.split("|") ?? [])
+        expect(names).toContain(`Quorate${cause}`);
     }
   });
 

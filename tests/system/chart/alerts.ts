@@ -15,7 +15,9 @@ function selectorsIn(manifest: string): { metric: string; matchers: string }[] {
   const expressions = [...manifest.matchAll(/^ +expr: (.*?)\n +(?:for|labels):/gms)].map(([, text = ""]) => text);
   assert.equal(expressions.length, manifest.match(/- alert: /g)?.length);
   return expressions.flatMap((expression) => {
-    const found = [...expression.matchAll(/\b(\w+_\w+)\b(?!\()(?:\{([^}]*)\})?/g)];
+    // The series ALERTS is joined by job, and needs no selector.
+    const bare = expression.replace(/\b(by|on)\s+\([^)]*\)|"server_id"|ALERTS\{[^}]*\}/g, "");
+    const found = [...bare.matchAll(/\b(\w+_\w+|up)\b(?!\()(?:\{([^}]*)\})?/g)];
     assert.ok(found.length > 0, expression);
     return found.map(([, metric = "", matchers = ""]) => ({ metric, matchers }));
   });
@@ -23,11 +25,11 @@ function selectorsIn(manifest: string): { metric: string; matchers: string }[] {
 
 test("every alert selects only the pods of its release", { skip: needs("helm") }, () => {
   const own = 'namespace="prod",pod=~"db-quorate-[0-9]+"';
-  const distinct = (manifest: string) => new Set(selectorsIn(manifest).map(({ matchers }) => matchers));
-  const expected = (base: string) =>
-    new Set([base, `${base},alarm_type="NOSPACE"`, `${base},alarm_type="CORRUPT"`, `${base},source!="client"`]);
-  assert.deepEqual(distinct(render()), expected(own));
-  assert.deepEqual(distinct(render('monitoring.ruleSelector=job=~"db$"')), expected('job=~"db$"'));
+  const unselected = (manifest: string, selector: string) =>
+    selectorsIn(manifest).filter(({ matchers }) => !`${matchers},`.startsWith(`${selector},`));
+  assert.deepEqual(unselected(render(), own), []);
+  assert.deepEqual(unselected(render('monitoring.ruleSelector=job=~"db$"'), 'job=~"db$"'), []);
+  assert.ok(render().includes(`{${own},alarm_type="NOSPACE"}`));
 });
 
 test("the PodMonitor scrapes every metric of the alerts", {
@@ -56,8 +58,11 @@ test("the PodMonitor scrapes every metric of the alerts", {
   });
   const manifest = render();
   const query = /params: \{(\w+): \[""\]\}/.exec(manifest)?.[1];
-  // The series of an alarm exists only once the alarm is raised.
-  const metrics = selectorsIn(manifest).filter(({ matchers }) => !matchers.includes("alarm_type"));
+  // The series of an alarm exists only once the alarm is raised, and Prometheus makes `up` itself.
+  const metrics = selectorsIn(manifest).filter(
+    ({ metric, matchers }) => metric !== "up" && !matchers.includes("alarm_type"),
+  );
+  await fetch(`${addresses[0]?.url}/v3/kv/put`, { method: "POST", body: JSON.stringify({ key: "a2V5" }) });
   await eventually(async () => {
     const pages = await Promise.all(addresses.map(async ({ url }) => (await fetch(`${url}/metrics?${query}=`)).text()));
     const missing = metrics.filter(({ metric }) => !new RegExp(`^${metric}[{ ]`, "m").test(pages.join("")));

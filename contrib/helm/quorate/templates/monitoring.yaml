@@ -32,8 +32,8 @@ spec:
   {{- $alerts := .Files.Get "files/alerts.yml" | fromYaml }}
   {{- range $alerts.groups }}
   {{- range .rules }}
-  {{- /* Adds the selector to each metric, before the matchers that it has. */}}
-  {{- $expr := regexReplaceAll `\b((?:etcd|quorate|process)_\w+)(?:\{([^}]*)\})?` .expr (printf "${1}{%s,${2}}" $selector) }}
+  {{- /* Adds the selector to each metric, before the matchers that it has. ALERTS needs none, because the rules join it by job. */}}
+  {{- $expr := regexReplaceAll `\b((?:etcd|quorate|process|grpc_server)_\w+|up\b)(?:\{([^}]*)\})?` .expr (printf "${1}{%s,${2}}" $selector) }}
   {{- $_ := set . "expr" (replace ",}" "}" $expr) }}
   {{- end }}
   {{- end }}

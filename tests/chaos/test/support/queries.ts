@@ -9,7 +9,7 @@ export type Named = Readonly<{ asked: readonly Asked[]; groupedBy: readonly stri
 
 const token = /"(?:[^"\\]|\\.)*"|\[[^\]]*\]|[a-zA-Z_][\w:]*|\d[\w.]*|=~|!~|!=|[=<>]=?|[{}(),*/+-]|\S/g;
 const groupings: ReadonlySet<string> = new Set(["by", "without", "on", "ignoring", "group_left", "group_right"]);
-const operators: ReadonlySet<string> = new Set(["and", "or", "unless", "bool"]);
+const operators: ReadonlySet<string> = new Set(["and", "or", "unless", "bool", "offset"]);
 const isName = (text = ""): boolean => /^[a-zA-Z_]/.test(text);
 
 /**

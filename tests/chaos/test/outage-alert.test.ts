@@ -1,0 +1,64 @@
+// Outages at their real durations, in the series that three members export. The suite `alerts` causes them for real.
+import { it } from "vitest";
+import { lacksPromtool, testAlertRules } from "./alert-rules.js";
+
+const members = [1, 2, 3];
+const minutes = 40;
+/** The members that run in a minute, and the pairs whose link is cut, such as "12". */
+type State = Readonly<{ running: readonly number[]; cut?: readonly string[] }>;
+
+function seriesOf(stateAt: (minute: number) => State) {
+  const series = new Map<string, string[]>();
+  for (let minute = 0; minute <= minutes; minute++) {
+    const { running, cut = [] } = stateAt(minute);
+    for (const member of members) {
+      const isUp = running.includes(member);
+      const set = (metric: string, value: number | boolean, more = ""): void => {
+        const name = `${metric}{job="j",instance="m${member}"${more}}`;
+        series.set(name, [...(series.get(name) ?? []), isUp || metric === "up" ? `${Number(value)}` : "stale"]);
+      };
+      const peers = members.filter((peer) => peer !== member);
+      const reaches = (peer: number) => running.includes(peer) && !cut.includes([member, peer].sort().join(""));
+      set("up", isUp);
+      set("etcd_server_id", 1, `,server_id="${member}"`);
+      set("etcd_server_has_leader", peers.some(reaches));
+      set("quorate_service_level", peers.some(reaches) ? 0 : 5, ',cause="no-quorum"');
+      for (const peer of peers) {
+        set("quorate_peer_connected", reaches(peer), `,To="${peer}",name="m${peer}"`);
+        set("quorate_peer_link_fault", !reaches(peer), `,To="${peer}",name="m${peer}",fault="cut"`);
+      }
+    }
+  }
+  return [...series].map(([name, values]) => ({ series: name, values: values.join(" ") }));
+}
+
+/** The fault begins in the fifth minute. `alert` is the only one that ever fires, and it still does in the end. */
+function scenario(alert: string | undefined, faultAt: (minute: number) => State) {
+  const samples = alert === undefined ? [] : [{ labels: `{alertname="Quorate${alert}"}`, value: 1 }];
+  const firing = 'ALERTS{alertstate="firing"}';
+  return {
+    interval: "1m",
+    input_series: seriesOf((minute) => (minute < 5 ? { running: members } : faultAt(minute - 5))),
+    promql_expr_test: [firing, `count_over_time(${firing}[1h])`].map((alerts) => ({
+      expr: `count by (alertname) (${alerts})`,
+      eval_time: `${minutes}m`,
+      exp_samples: samples,
+    })),
+  };
+}
+
+// Only Prometheus can evaluate its rules.
+it.skipIf(lacksPromtool)("each outage raises one alert, and rebooting the hosts none (needs promtool)", () => {
+  const tests = [
+    scenario(undefined, (minute) => ({ running: members.filter((member) => member !== 1 + Math.floor(minute / 4)) })),
+    scenario("MemberDown", () => ({ running: [1, 2] })),
+    scenario("WithoutLeader", () => ({ running: [1] })),
+    scenario("WithoutLeader", () => ({ running: [] })),
+    // The last member is in a crash loop.
+    scenario("WithoutLeader", (minute) => ({ running: minute % 2 === 0 ? [1] : [] })),
+    scenario("WithoutLeader", () => ({ running: members, cut: ["12", "13", "23"] })),
+    scenario("MemberWithoutLeader", () => ({ running: members, cut: ["13", "23"] })),
+    scenario("LinkCut", () => ({ running: members, cut: ["23"] })),
+  ];
+  testAlertRules(tests, "1m");
+});

@@ -1,5 +1,7 @@
 // The executable as an uploader: the S3 SDK is loaded on use, so it has to be embedded.
 import assert from "node:assert/strict";
+import { symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import {
   Background,
@@ -9,7 +11,7 @@ import {
   ModelStore,
   serveModelStore,
 } from "@quorate/tests-harness";
-import { executable, memberAddresses, temporaryDirectory, timeout } from "./processes.ts";
+import { executable, memberAddresses, run, temporaryDirectory, timeout } from "./processes.ts";
 
 const credentials = {
   AWS_ACCESS_KEY_ID: "PRIVATEKEYID",
@@ -24,7 +26,9 @@ const env = {
   AWS_EC2_METADATA_DISABLED: "true",
 };
 
-test("uploads to S3, and shows a refusal without the credentials that it quotes", { timeout }, async (context) => {
+test("uploads to S3 and reads from it, and shows a refusal without the credentials that it quotes", {
+  timeout,
+}, async (context) => {
   const model = new ModelStore();
   const target = await serveModelStore(model);
   context.after(target.close);
@@ -53,4 +57,13 @@ test("uploads to S3, and shows a refusal without the credentials that it quotes"
 
   model.fault = () => undefined;
   await eventually(() => assert.match([...model.objects.keys()].join(), /\/log\/.*\/base\//));
+
+  // The command starts anew in another embedded bundle.
+  const ctl = join(work.path, "quoratectl");
+  symlinkSync(executable, ctl);
+  await run([ctl, `--endpoints=${url}`, "--command-timeout=60s", "put", "a", "archived"]);
+  const log = [ctl, "log", "a", "--archive=s3://bucket/a", `--s3-endpoint=${target.endpoint}`];
+  await eventually(async () => assert.match(await run(log, { env }), /^2 .*created +a +8 B +archived$/m), {
+    everyMs: 2_000,
+  });
 });

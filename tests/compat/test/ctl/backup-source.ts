@@ -63,5 +63,5 @@ export class BackupWorkspace implements Disposable {
 export const connectionFlags = ({ clientUrl }: MemberProcess): string[] => [
   `--endpoints=${clientUrl}`,
   "--dial-timeout=60s",
-  "--command-timeout=60s",
+  "--command-timeout=600s",
 ];

@@ -108,6 +108,7 @@ describe(`the history in a backup (seed ${seed})`, { timeout: 300_000 }, () => {
       ["log", "app/phase"],
       ["log", ...keys, `--rev=${end(0)}..${end(1) + 1n}`],
       ["log", ...keys, `--rev=${pause}..`],
+      [...wholeLog, "--rev=1d ago..0s ago"],
     ]) {
       const expected = await logOf(model, ...words);
       expect(expected.changes.length).toBeGreaterThan(3);
@@ -182,6 +183,7 @@ describe(`the history in a backup (seed ${seed})`, { timeout: 300_000 }, () => {
       const expected = { code: 1, stdout: "", stderr: expect.stringContaining(message) };
       expect(await work.ctl(backed, "restore", ...keys, ...words)).toEqual(expected);
     }
+    expect((await work.ctl(backed, "log", "", snapshot)).stderr).toContain("the key is empty");
   });
 
   it("writes what a restore from the cluster's own history writes", async () => {

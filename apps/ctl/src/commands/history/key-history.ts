@@ -7,8 +7,8 @@ import type { Row } from "./log-rows.js";
 export interface KeyHistory {
   /** The keys at a point, or at the latest revision. Fails if that point is compacted or does not exist yet. */
   stateAt(point: HistoryPoint | undefined): Promise<KeyState>;
-  /** Resolves a bound of the log. A time after the end of the history gives the latest revision. */
-  revisionOf(point: HistoryPoint): Promise<bigint>;
+  /** Resolves a bound of the log. A period that is longer than the history may be shortened to it. */
+  revisionOf(point: HistoryPoint, bound: "first" | "last"): Promise<bigint>;
   readLog(query: LogQuery): Promise<Log>;
 }
 

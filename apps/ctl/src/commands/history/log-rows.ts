@@ -37,10 +37,12 @@ export async function rowOfPut(
   };
 }
 
-/** A bounded buffer that keeps the newest `max` changes. They are added oldest first. */
+/** A ring buffer that keeps the newest `max` changes. They are added oldest first. */
 export class RecentChanges {
   readonly #max: number;
-  #rows: Row[] = [];
+  readonly #rows: Row[] = [];
+  /** Where the next change goes. Once the buffer is full, that is the position of the oldest one. */
+  #next = 0;
 
   /** @param max at least 1. */
   constructor(max: number) {
@@ -52,12 +54,11 @@ export class RecentChanges {
   }
 
   add(row: Row): void {
-    this.#rows.push(row);
-    // Trim only at twice the limit, so that the cost of copying is amortized.
-    if (this.#rows.length >= 2 * this.#max) this.#rows = this.#rows.slice(-this.#max);
+    this.#rows[this.#next] = row;
+    this.#next = (this.#next + 1) % this.#max;
   }
 
   newestFirst(): Row[] {
-    return this.#rows.slice(-this.#max).reverse();
+    return this.#rows.slice(this.#next).concat(this.#rows.slice(0, this.#next)).reverse();
   }
 }

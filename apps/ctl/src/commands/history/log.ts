@@ -81,8 +81,8 @@ function parseHistoryRange(text: string, world: World): HistoryRange {
  * excluded.
  */
 async function resolve(history: KeyHistory, { first, last }: HistoryRange) {
-  const from = first && (await history.revisionOf(first));
-  const to = last && (await history.revisionOf(last));
+  const from = first && (await history.revisionOf(first, "first"));
+  const to = last && (await history.revisionOf(last, "last"));
   // A single time, as opposed to a period, selects the revision that was current then.
   const isPeriod = first?.kind === "time" && (last?.kind !== "time" || last.text !== first.text);
   return { first: from !== undefined && isPeriod ? from + 1n : from, last: to };

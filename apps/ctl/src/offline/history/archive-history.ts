@@ -12,7 +12,7 @@ import {
   type Target,
   type Timeline,
 } from "@quorate/backup";
-import { allRanges, intendedTimeline, parseTimelineName, timelineNameOf } from "@quorate/backup/internal";
+import { allRanges, describeMark, intendedTimeline, parseTimelineName, timelineNameOf } from "@quorate/backup/internal";
 import { openReplica } from "@quorate/state-machine/replay";
 import { CommandFailure } from "../../command-failure.js";
 import type { HistoryPoint } from "../../commands/history/history-point.js";
@@ -53,10 +53,17 @@ export class ArchiveHistory implements KeyHistory {
     return stored.stateAt(stored.revision);
   }
 
-  async revisionOf(point: HistoryPoint): Promise<bigint> {
+  async revisionOf(point: HistoryPoint, bound: "first" | "last"): Promise<bigint> {
     if (point.kind === "revision") return point.revision;
     const known = this.#bounds.get(point.text);
     if (known !== undefined) return known.revision;
+    const ranges = this.#timelines().flatMap(allRanges);
+    const isBeforeStart = bound === "first" && ranges.every(({ from }) => point.atMs < from.timeMs);
+    const start = isBeforeStart ? allRanges(this.#intended())[0]?.from : undefined;
+    if (start !== undefined) {
+      this.#workspace.warn(`The log begins after ${describeMark(start)}, where the timeline begins.`);
+      return BigInt(start.revision);
+    }
     const isAfterEnd = this.#timelines().every(({ end, ranges }) => point.atMs > (ranges.at(-1)?.to ?? end).timeMs);
     const plan = await this.#plan(isAfterEnd ? { kind: "latest" } : targetOf(point));
     const revision = isAfterEnd && !plan.isOpenEnded ? BigInt(plan.range.to.revision) : await this.#replay(plan);

@@ -5,6 +5,7 @@ import { setImmediate } from "node:timers/promises";
 import { ClientError } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import type { BackupReader } from "../../commands/history/source.js";
+import { badArguments } from "../../commands/message-forms.js";
 import { ExitCode } from "../../exit-codes.js";
 import { Progress } from "../../output/progress.js";
 import { ClosedPipe } from "../../world.js";
@@ -17,6 +18,8 @@ import type { Workspace } from "./workspace.js";
 /** The temporary files hold the cluster's data without encryption, so they are removed after every ending signal. */
 export const readBackup: BackupReader = async (context, selection, work) => {
   const { flags, world } = context;
+  // A cluster rejects this too.
+  if (selection.range.key.length === 0) throw badArguments("the key is empty: pass --prefix to select all keys");
   const interrupt = new AbortController();
   const { signal } = interrupt;
   const progress = new Progress(world);
@@ -38,7 +41,11 @@ export const readBackup: BackupReader = async (context, selection, work) => {
         signal.throwIfAborted();
       },
     };
-    if (flags.archive === "") return await work(await readSnapshot(flags.snapshot, workspace));
+    if (flags.archive === "") {
+      // Both phases together limit the garbage that V8 keeps, of which a snapshot leaves as much as an archive.
+      for (const phase of ["listing", "replaying"] as const) world.tuneForArchive?.(phase);
+      return await work(await readSnapshot(flags.snapshot, workspace));
+    }
     const archive = archiveAt(flags.archive, context, { signal });
     cleanups.push(() => archive.store.close?.());
     const catalog = await listArchive(archive);

@@ -5,6 +5,6 @@ export default sharedConfig({
   maxConcurrency: 2,
   fileParallelism: false,
   // The recorded cases and most tests with real processes. `npm test` keeps a start and the stored data.
-  long: ["test/{replay,ctl,clients}/*.test.ts", "test/process/!(start-and-stop|stored-data).test.ts"],
+  long: ["test/{replay,ctl,history,clients}/*.test.ts", "test/process/!(start-and-stop|stored-data).test.ts"],
   setupFiles: ["test/end-members.ts"],
 });

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { omissions } from "../src/transcripts/coverage.js";
+import { undecidedLines } from "../src/transcripts/layers/logs.js";
 import { comparePhase, compareTotals } from "../src/transcripts/layers/metrics.js";
 import { rowsOf, staleEntries, unlisted } from "../src/transcripts/listed.js";
 import { rules } from "../src/transcripts/rules.js";
@@ -37,6 +38,16 @@ it("reports a row whose difference is gone, and a row or a rule that lacks the o
     'differences.md has no row "a"',
     'the row "b" has no difference',
   ]);
+});
+
+it("reports a line of etcd's start that has no decision", () => {
+  const log = ["bootstrapping raft", "a new line with 12 words", "starting an etcd server"]
+    .map((msg) => `${JSON.stringify({ level: "info", caller: "embed/etcd.go:1", msg })}\n`)
+    .join("");
+  expect(undecidedLines(log)).toEqual(["a new line with N words"]);
+  expect(unlisted([{ name: 'log "a new line with N words": decision', etcd: "none", quorate: "absent" }])).toHaveLength(
+    1,
+  );
 });
 
 it("reports an RPC that was not called", () => {

@@ -41,11 +41,15 @@ export class Side implements AsyncDisposable {
   readonly transcript = new Map<string, string>();
   readonly setup: Setup;
   readonly cluster: Cluster;
+  readonly isEtcd: boolean;
+  /** What each member has logged between a start and its readiness. */
+  readonly startLogs: string[] = [];
   /** Names for the member and cluster IDs, which depend on the ports. */
   readonly #names = new Map<string, string>();
 
   constructor(setup: Setup, binary: string | undefined) {
     this.setup = setup;
+    this.isEtcd = binary !== undefined;
     const tls = setup.hasTls ? ({ scheme: "https", flags: [...flags, "--auto-tls"] } as const) : { flags };
     // etcd logs errors at every orderly stop.
     this.cluster = new Cluster({ size: setup.size, binary, explained: binary === undefined ? [] : [/^/], ...tls });
@@ -112,6 +116,7 @@ export class Side implements AsyncDisposable {
     };
     await member.waitForLog("ready to serve client requests");
     await until(`${member.name} to serve`, check);
+    this.startLogs.push(member.log.slice(member.log.lastIndexOf('"msg":"Running: "')));
   }
 
   /** Starts the members, and makes the first one the leader. */

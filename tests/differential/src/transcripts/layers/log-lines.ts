@@ -1,4 +1,4 @@
-// etcd's lines about starting, serving, elections, membership and stopping, apart from those that depend on timing.
+// etcd's lines about starting, serving, elections, membership and stopping. Each line of its start must be listed here.
 
 /** Quorate must log these as etcd does. */
 export const sharedLines: readonly string[] = [
@@ -13,6 +13,7 @@ export const sharedLines: readonly string[] = [
   "now serving peer/client/metrics",
   "serving peer traffic",
   "published local member to cluster through raft",
+  "grpc service status changed",
   "ready to serve client requests",
   "serving client traffic insecurely; this is strongly discouraged!",
   "serving client traffic securely",
@@ -73,7 +74,6 @@ export const internalLines: readonly string[] = [
   "starting initial election tick advance",
   "started to purge file",
   "cmux::serve",
-  "grpc service status changed",
   "updated storage version",
   "applied a configuration change through raft",
   "starting remote peer",
@@ -103,3 +103,28 @@ export const raftLines: readonly string[] = [
 
 /** Earlier releases had only these for a change of the leader. */
 export const ownLines: readonly string[] = ["became leader", "elected leader", "lost leader"];
+
+/** Lines of etcd's start that are not compared, because they depend on the machine, the data or the timing. */
+export const uncomparedLines: readonly RegExp[] = [
+  // Quorate has no such steps.
+  /^Opening (db file|bbolt db) /,
+  /^(constructed a snapshot from WAL record|Constructed a new raft snapshot from v3 state)$/,
+  /^(Skipping snapshot backend|Bootstrapping WAL from snapshot|restored last compact revision)$/,
+  /^(ignore already \w+ member|Skipped .* in v2store)$/,
+  /^(cluster version differs from storage version\.|Cluster version downgrade detected, forcing snapshot)$/,
+  /^(triggering snapshot|saved snapshot to disk|compacted Raft logs)$/,
+  /^(starting with client TLS|failed to detect default host)$/,
+  /fast-forwarding election ticks$|^skipped initial election tick advance/,
+  // The steps with which a new member installs the leader's snapshot.
+  /^(saved database snapshot to disk|appl(ying|ied)( incoming Raft)? snapshot|applySnapshot: opened snapshot backend)$/,
+  /^restor(ing|ed) (\w+ store|cluster configuration)$|^clos(ing|ed) old backend file$/,
+  /^(remov(ing|ed) old peers from network|add(ing|ed) peers from new cluster configuration)$/,
+  /^(resolved URL Host|skipped attributes update of removed member)$/,
+  // A busy machine causes these.
+  /took too long|^slow fdatasync$|^trace\[|^request stats$|^leader failed to send out heartbeat|^failed to publish local member/,
+  // Quorate has these too, but only with --auto-tls.
+  /^(automatically generate certificates|created (cert|key) file|found invalid file under data directory)$/,
+];
+
+/** Nor are further lines from these files of etcd, which report elections and attempts to reach peers. */
+export const uncomparedCallers = /^(v3@[^/]+|rafthttp)\/|^etcdserver\/cluster_util\.go/;

@@ -1,11 +1,20 @@
 import type { Side } from "../side.js";
-import { clusterLines, internalLines, ownLines, raftLines, sharedLines } from "./log-lines.js";
+import {
+  clusterLines,
+  internalLines,
+  ownLines,
+  raftLines,
+  sharedLines,
+  uncomparedCallers,
+  uncomparedLines,
+} from "./log-lines.js";
 
 const withFields = new Set([...sharedLines, ...clusterLines]);
 const compared = new Set([...withFields, ...internalLines, ...raftLines, ...ownLines]);
 
 /** The values of these fields are the same in every run. Of other fields only the type is compared. */
-const constantFields = /^(cluster-version|target-version|traffic|signal|dir-type|logger|local-member-attributes)$/;
+const constantFields =
+  /^(cluster-version|target-version|status|service|traffic|signal|dir-type|logger|local-member-attributes)$/;
 
 /** A message without the names and numbers that depend on who has won an election. */
 function templateOf(message: string): string {
@@ -24,14 +33,28 @@ function describe(field: string, value: unknown): string {
   return Array.isArray(value) ? "list" : typeof value;
 }
 
+/** The complete JSON lines of a log. */
+function linesOf(log: string) {
+  const complete = log.split("\n").slice(0, -1);
+  return complete.filter((line) => line.startsWith('{"level"')).map((line) => JSON.parse(line));
+}
+
+/** The kinds of lines in the log of a start of etcd that no list names. */
+export function undecidedLines(startLog: string): string[] {
+  return linesOf(startLog)
+    .filter(({ caller }) => !uncomparedCallers.test(caller))
+    .map(({ msg }) => templateOf(msg))
+    .filter((template) => !compared.has(template) && !uncomparedLines.some((pattern) => pattern.test(template)));
+}
+
 /** Records the level and the fields of each kind of line that any member has logged. */
 export function noteLogs(side: Side): void {
   const found = new Map<string, Set<string>>();
   const add = (name: string, value: string) => found.set(name, (found.get(name) ?? new Set()).add(value));
-  // The last line may be incomplete.
-  for (const line of side.cluster.members.flatMap(({ log }) => side.anonymize(log).split("\n").slice(0, -1))) {
-    if (!line.startsWith('{"level"')) continue;
-    const { level, msg, ts: _, caller: __, stacktrace: ___, ...fields } = JSON.parse(line);
+  for (const template of side.isEtcd ? side.startLogs.flatMap((log) => undecidedLines(side.anonymize(log))) : [])
+    add(`log "${template}": decision`, "none; add this line of the start to a list in log-lines.ts");
+  for (const line of side.cluster.members.flatMap(({ log }) => linesOf(side.anonymize(log)))) {
+    const { level, msg, ts: _, caller: __, stacktrace: ___, ...fields } = line;
     const template = templateOf(msg);
     const isAlone = side.setup.size === 1 && clusterLines.includes(template);
     if (compared.has(template)) add(`log "${template}": level${isAlone ? " at a single member" : ""}`, level);

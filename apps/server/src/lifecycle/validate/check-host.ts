@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { type LogFields, silentLogger } from "@quorate/common";
 import { findEtcdFiles } from "@quorate/datadir";
 import { directoriesOf, type Resolve } from "@quorate/datadir/internal";
+import { openLogOutputs } from "@quorate/telemetry/internal";
 import { checkCertificates } from "../../api/listen/check-certificates.js";
 import { checkGeneratedCertificate } from "../../api/listen/generated-peer-certificate.js";
 import type { Config } from "../../config/config.js";
@@ -11,7 +12,7 @@ import type { LogLine } from "../../config/log-line.js";
 import { logStreams } from "../../config/log-settings.js";
 import { discoveryFailed, fatal, type StartFailure } from "../../failure/start-failure.js";
 import { codeOf, reasonOf } from "../../failure/system-error.js";
-import { openTracing } from "../process/daemon.js";
+import { openTracing, type ProcessContext } from "../process/daemon.js";
 import { checkBlockFile } from "../process/member-memory.js";
 import { readInitialCluster, resolveIdentity } from "../start/cluster/resolve-identity.js";
 import { identifyDataDirectory } from "../start/data-directory.js";
@@ -22,7 +23,10 @@ import { hasLog } from "../start/prepare-start.js";
  * member's ports or locks, and call no peer.
  * @returns the warnings, and the lines of each failure.
  */
-export async function checkHost(config: Config, resolve: Resolve): Promise<readonly LogLine[]> {
+export async function checkHost(
+  config: Config,
+  { resolve, journal }: Pick<ProcessContext, "resolve" | "journal">,
+): Promise<readonly LogLine[]> {
   const lines: LogLine[] = [];
   const warn = (message: string, fields: LogFields = {}): void => void lines.push({ level: "warn", message, fields });
   const logger = { ...silentLogger, warn };
@@ -33,6 +37,7 @@ export async function checkHost(config: Config, resolve: Resolve): Promise<reado
     directory,
     tracing !== undefined && "kind" in tracing ? tracing : undefined,
     ...checkLogFiles(config),
+    checkJournal(config, journal),
     ...(await checkListeners(config)),
     await checkBackup(config),
     checkBlockFile(config),
@@ -64,7 +69,8 @@ async function checkBootstrap(
   if (hasLog(log) || findEtcdFiles(config) === "member") {
     // Only the database says whether this member has peers.
     for (const { fields } of certificateFailure?.lines ?? []) warn(`unless this member is alone, ${fields?.error}`);
-    return undefined;
+    const error = findWriteError(data, { createsParents: false }) ?? findWriteError(log, { createsParents: false });
+    return error === undefined ? undefined : fatal(error);
   }
   warn(`there is no log in ${log}, so the member would start without data`);
   const error = findWriteError(data, { createsParents: true });
@@ -86,6 +92,15 @@ function checkLogFiles({ log }: Config): StartFailure[] {
       : findWriteError(path, { createsParents: log.rotation !== undefined });
     return error === undefined ? [] : [fatal(`--log-outputs: ${error}`)];
   });
+}
+
+function checkJournal({ log }: Config, journal: ProcessContext["journal"]): StartFailure | undefined {
+  try {
+    if (log.outputs.includes("systemd/journal")) openLogOutputs(["systemd/journal"], undefined, { journal }).close();
+    return undefined;
+  } catch {
+    return fatal("--log-outputs: can't find journal");
+  }
 }
 
 /** Why a path cannot be written or created. */

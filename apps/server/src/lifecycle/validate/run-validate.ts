@@ -16,7 +16,7 @@ import { settingsTable } from "./settings-table.js";
 
 /** `argv` begins with the subcommand. The variables of the files are written into `environment`, where libraries read them. */
 export type ValidateContext = ConfigInput &
-  Pick<ProcessContext, "resolve" | "writeOut" | "writeError"> &
+  Pick<ProcessContext, "resolve" | "journal" | "writeOut" | "writeError"> &
   Readonly<{ environment: Record<string, string | undefined> }>;
 
 type Findings = Readonly<{ errors: string[]; warnings: string[] }>;
@@ -56,7 +56,7 @@ export async function runValidate(context: ValidateContext): Promise<number> {
     };
     context.writeOut(settingsTable(result, { showsDefaults, describe }));
     if (configFile !== "") warnOfIgnored([...flags.given.keys()], context, findings);
-    const hostLines = await checkHost(result.config, context.resolve).catch((error: unknown): LogLine[] => [
+    const hostLines = await checkHost(result.config, context).catch((error: unknown): LogLine[] => [
       { level: "fatal", message: messageOf(error) },
     ]);
     report([...result.lines, ...hostLines], findings);

@@ -72,6 +72,7 @@ it.each([
   ["--backup-url=file:///backup --backup-key-file=/missing", "--backup-key-file /missing"],
   ["--block-file-dir=/missing", "cannot use --block-file-dir"],
   ["--log-outputs=/missing/log", "--log-outputs: cannot write to /missing"],
+  ["--log-outputs=systemd/journal", "can't find journal"],
   ["--listen-metrics-urls=http://0.0.0.0:2380", "which have the same port"],
   ["--listen-peer-urls=http://192.0.2.1:2380", "192.0.2.1 is not an address of this host"],
   ["--join=http://localhost:1 --join-user=root --join-password-file=/missing", "--join cannot read /missing"],

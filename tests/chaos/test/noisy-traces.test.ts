@@ -150,7 +150,13 @@ it.each([
     ...["--enable-distributed-tracing", `--distributed-tracing-address=${collector.address}`],
     ...["--heartbeat-interval=500", "--election-timeout=5000", "--max-txn-ops=2000", `--front-threads=${threads}`],
   ];
-  await using cluster = await ChaosCluster.start({ size, flags, environment: { OTEL_BSP_MAX_QUEUE_SIZE: "100000" } });
+  // The collector shares this process with the noisy clients, and no span may be dropped while it is busy.
+  const environment = {
+    OTEL_BSP_MAX_QUEUE_SIZE: "1000000",
+    OTEL_BSP_EXPORT_TIMEOUT: "300000",
+    OTEL_EXPORTER_OTLP_TIMEOUT: "300000",
+  };
+  await using cluster = await ChaosCluster.start({ size, flags, environment });
   const { leader } = await cluster.waitForLeader();
   const member = cluster.members.find((one) => one !== leader) ?? leader;
   using victim = new Connection(member.process.clientUrl);
@@ -164,7 +170,7 @@ it.each([
     const rounds: Promise<unknown>[] = [
       makeNoise(noisy, noise).finally(() => Object.assign(state, { isNoisy: false })),
     ];
-    for (; state.isNoisy && rounds.length <= 20; await sleep(200)) rounds.push(makeRound(victim));
+    for (; state.isNoisy && rounds.length <= 10; await sleep(300)) rounds.push(makeRound(victim));
     await Promise.all(rounds);
   }
   const status = await victim.call<{ header: ResponseHeader }>("Maintenance/Status", {});
@@ -173,8 +179,10 @@ it.each([
   for (const name of ["HashKV", "Defragment"]) await victim.call(`Maintenance/${name}`, {}, { isSampled: true });
   const isRoot = ({ name, at }: ExportedSpan) =>
     at === member.name && (name.includes("/") || name === "core.keep-alive");
-  await collector.waitFor((spans) => spans.some(({ name }) => name.endsWith("/Defragment")));
+  const last = ["etcdserverpb.Maintenance/Defragment", "mvcc.defragment"];
+  await collector.waitFor((spans) => last.every((name) => spans.some((span) => span.name === name)));
   await sleep(2000);
+  expect(member.process.log).not.toContain("failed to export spans");
 
   const traces = Map.groupBy(
     collector.spans.filter(({ at }) => at === member.name),

@@ -70,7 +70,7 @@ const describedKeyBytesMax = 256;
 const uncounted: Stats = { requests: -1, requestBytes: -1, responses: -1, responseBytes: -1, content: "" };
 
 /**
- * Writes etcd's "request stats" line for a slow call, or for any call at debug level. Only the sizes of values are
+ * Writes etcd's `request stats` line for a slow call, or for any call at debug level. Only the sizes of values are
  * logged.
  */
 export function logRequestStats(

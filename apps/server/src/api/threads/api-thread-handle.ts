@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import type { Clock, SpanContext, Timer, Tracer } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
-import type { FromCore, ApiState } from "../../core/contract/core-link.js";
+import type { FromCore, ApiState, ToCore } from "../../core/contract/core-link.js";
 import { isSameService } from "../../core/contract/service-level.js";
 import { ResponsePacker } from "./packed-responses.js";
 import type { FromApiThread, ApiThreadData, ToApiThread } from "./thread-messages.js";
@@ -94,8 +94,14 @@ export class ApiThreadHandle {
   /** These sampled requests are in the next batch from the thread. */
   traceRequests(message: ThreadWaitsMessage): void {
     this.#waits.received(message);
-    for (const { serial, trace } of message.waits) this.#traced.set(serial, trace);
-    while (this.#traced.size > tracedMax) this.#traced.delete(this.#traced.keys().next().value as number);
+  }
+
+  /** A request from the thread is about to reach the core. */
+  handling(request: ToCore): void {
+    const trace = this.#waits.handling(request);
+    if (trace === undefined || !("serial" in request)) return;
+    this.#traced.set(request.serial, trace);
+    if (this.#traced.size > tracedMax) this.#traced.delete(this.#traced.keys().next().value as number);
   }
 
   #traceResponse(serial: number): void {

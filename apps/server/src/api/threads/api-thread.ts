@@ -124,6 +124,7 @@ class ApiThread {
   #receive(message: ToApiThread): void {
     if (message instanceof ArrayBuffer) {
       readResponses(message, (response) => {
+        this.#waits?.handling(response);
         this.#pendingCalls.onResponse(response);
         if (this.#localReads?.receive(response) !== true) this.#api?.receive(response);
       });

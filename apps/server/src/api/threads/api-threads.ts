@@ -216,8 +216,11 @@ export class ApiThreads {
   #receive(thread: Thread, message: FromApiThread): void {
     if (message instanceof ArrayBuffer) {
       const core = this.#member?.core;
-      if (core !== undefined) thread.requestUnpacker.read(message, (request) => core.send(request));
-      return;
+      if (core === undefined) return;
+      return thread.requestUnpacker.read(message, (request) => {
+        thread.handle.handling(request);
+        core.send(request);
+      });
     }
     switch (message.kind) {
       case "waits":

@@ -1,4 +1,5 @@
 import type { SpanContext } from "@opentelemetry/api";
+import type { FromCore, ToCore } from "../../core/contract/core-link.js";
 import { startPastWait, type WaitPorts } from "../../core/tracing/wait-span.js";
 
 /** A sampled request or its response, and since when it has been on its way to the other thread, on the wall clock. */
@@ -14,6 +15,7 @@ export type ThreadWaitsMessage = Readonly<{ kind: "waits"; waits: readonly Threa
 export class ThreadWaits {
   readonly #ports: WaitPorts;
   readonly #unsent: ThreadWait[] = [];
+  readonly #unhandled = new Map<number, ThreadWait>();
 
   constructor(ports: WaitPorts) {
     this.#ports = ports;
@@ -29,7 +31,17 @@ export class ThreadWaits {
     return this.#unsent.length === 0 ? undefined : { kind: "waits", waits: this.#unsent.splice(0) };
   }
 
+  /** These waits last until their messages, which are in the next batch, are handled. */
   received({ waits }: ThreadWaitsMessage): void {
-    for (const { trace, sinceMs } of waits) startPastWait(this.#ports, "core.wait-thread", trace, sinceMs)?.end();
+    for (const wait of waits) this.#unhandled.set(wait.serial, wait);
+  }
+
+  /** A message of a batch is about to be handled. @returns the span of its request, if that is sampled. */
+  handling(message: ToCore | FromCore): SpanContext | undefined {
+    const wait = this.#unhandled.size > 0 && "serial" in message ? this.#unhandled.get(message.serial) : undefined;
+    if (wait === undefined) return undefined;
+    this.#unhandled.delete(wait.serial);
+    startPastWait(this.#ports, "core.wait-thread", wait.trace, wait.sinceMs)?.end();
+    return wait.trace;
   }
 }

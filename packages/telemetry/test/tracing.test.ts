@@ -164,6 +164,16 @@ describe("startTracing", () => {
     expect(makeSpan(await start({ address, samplingPerMillion: 0 }), "raft.election")).toBe(true);
   });
 
+  it("keeps alarms at a rate of 0, and the expiry of a lease whose grant was sampled", async () => {
+    const { address } = await startCollector();
+    const tracing = await start({ address, samplingPerMillion: 0 });
+    const isExpiryKept = (traceFlags: number): boolean => {
+      const links = [{ context: { traceId: "ab".repeat(16), spanId: "cd".repeat(8), traceFlags } }];
+      return tracing.tracer("test").startSpan("core.lease-expiry", { root: true, links }).isRecording();
+    };
+    expect([makeSpan(tracing, "core.alarm"), isExpiryKept(1), isExpiryKept(0)]).toEqual([true, true, false]);
+  });
+
   it("takes the address as a URL", async () => {
     const { address, received } = await startCollector();
     const tracing = await start({ address: `http://${address}` });

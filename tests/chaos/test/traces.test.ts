@@ -1,6 +1,7 @@
 import { ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import { type Client, createClient } from "@quorate/client";
+import { until } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
 import { ChaosCluster, type ChaosMember } from "../src/index.js";
 import type { ExportedSpan } from "./support/otlp-reader.js";
@@ -192,6 +193,24 @@ it("follows a put to the consumer of a watch at another member, and names the me
     "raft.member.name": asked.name,
     "raft.leader.name": leader.name,
   });
+});
+
+it("links a client's wait for a lock to the release", async () => {
+  using collector = await SpanCollector.start();
+  const flags = ["--enable-distributed-tracing", `--distributed-tracing-address=${collector.address}`];
+  await using cluster = await ChaosCluster.start({ size: 1, flags });
+  const { leader } = await cluster.waitForLeader();
+  const exporter = new InMemorySpanExporter();
+  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  await using client = createClient({ endpoints: leader.process.clientUrl }, { tracer });
+  const find = (name: string) => exporter.getFinishedSpans().find((span) => span.name === name);
+  await client.text.put("lock/holder", "");
+  const waiter = client.lock("lock");
+  // The waiter has then read the queue, and found the holder.
+  await until("the waiter's read", () => find("etcdserverpb.KV/Range"));
+  const release = await traced(leader, (holder) => holder.text.delete("lock/holder"));
+  await using _lock = await waiter;
+  expect(find("client.wait-lock")?.links.map(({ context }) => context.traceId)).toEqual([release.traceId]);
 });
 
 it("exports the span names of 0.1.0 with --distributed-tracing-verbose, and samples by the rate", async () => {

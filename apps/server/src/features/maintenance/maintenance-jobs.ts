@@ -267,7 +267,10 @@ export class MaintenanceJobs implements RequestOwner {
   async #sendSnapshot(serial: number): Promise<void> {
     const job = this.#snapshots.get(serial);
     if (!(job instanceof ClientSnapshot)) return;
+    const { waits } = this.#dependencies.requests;
+    waits?.responding(serial, "disk");
     const { message, isLast } = await job.next();
+    waits?.responding(serial, "client");
     if (isLast) this.cancel(serial);
     this.#dependencies.requests.respondStreamMessage(serial, message, { isLast });
   }

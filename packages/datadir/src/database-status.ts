@@ -1,5 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
 import { type EtcdDatabase, readMeta } from "./etcd-database.js";
+import { LiveKeys } from "./live-keys.js";
 import { contentOf, packed, RecordCursor } from "./packed-records.js";
 
 /** The result of `snapshot status`. */
@@ -13,9 +14,9 @@ export type DatabaseStatus = Readonly<{
   storageVersion: string | undefined;
 }>;
 
-/** Reads a whole database, and holds all its live keys in memory. */
+/** Reads a whole database, and holds all its keys in memory. */
 export function statusOf(database: EtcdDatabase): DatabaseStatus {
-  const keys = new Set<string>();
+  const keys = new LiveKeys();
   let revision = 0;
   let hash = 0;
   for (const name of database.names) {
@@ -26,10 +27,9 @@ export function statusOf(database: EtcdDatabase): DatabaseStatus {
       for (const cursor = new RecordCursor(batch); cursor.next(); ) {
         if (!cursor.isRecord) continue;
         revision = cursor.id.main;
-        if (cursor.id.isDeletion) keys.delete(cursor.keyText());
-        else keys.add(cursor.keyText());
+        cursor.applyTo(keys, 0);
       }
     }
   }
-  return { hash, revision, totalKeys: keys.size, storageVersion: readMeta(database).storageVersion };
+  return { hash, revision, totalKeys: keys.count, storageVersion: readMeta(database).storageVersion };
 }

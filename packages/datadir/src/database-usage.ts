@@ -6,7 +6,8 @@ import { BoltFileDatabase } from "./bolt-file-database.js";
 import { isQuorateDatabase } from "./database-file.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
 import { compactionOf, parseRecordKey, readMeta } from "./etcd-database.js";
-import { keyTextOf } from "./record-key.js";
+import { LiveKeys } from "./live-keys.js";
+import { keyOf } from "./record-key.js";
 
 /** The header of an entry in a leaf page of bbolt. */
 const entryOverheadBytes = 16;
@@ -34,26 +35,29 @@ export function usageOf(path: string, query: UsageQuery, onProgress: OnProgress 
 function etcdUsage(file: BoltFileDatabase, path: string, query: UsageQuery, onProgress: OnProgress): UsageReport {
   const tally = new UsageTally(query);
   let revision = compactionOf(readMeta(file)) ?? 1;
-  /** The position of each live key's last record. */
-  const live = new Map<string, number>();
+  const keys = new LiveKeys();
   let position = 0;
   for (const [id, record] of file.entries("key")) {
     if (++position % progressEveryRecords === 0) onProgress(file.fractionRead / 2);
     const change = parseRecordKey(id);
     if (change === undefined) throw new DatadirError({ code: "datadir/corrupt", path, reason: "a malformed revision" });
     revision = Math.max(revision, change.main);
-    if (change.isDeletion) live.delete(keyTextOf(record));
-    else if (tally.covers(KeyValue.decode(record).key)) live.set(keyTextOf(record), position);
+    const key = keyOf(record);
+    if (tally.covers(key)) keys.set(key, 0, key.length, change.isDeletion ? undefined : position);
   }
+  const live = keys.positions();
   // The tally may need several passes over the records. It returns the report after the last one.
   for (;;) {
     position = 0;
+    let nextLive = 0;
     for (const [id, record] of file.entries("key")) {
       if (++position % progressEveryRecords === 0) onProgress((1 + tally.progress(file.fractionRead)) / 2);
       const { key, value } = KeyValue.decode(record);
+      const isLive = live[nextLive] === position;
+      if (isLive) nextLive++;
       if (!tally.covers(key)) continue;
       const storedBytes = entryOverheadBytes + id.length + record.length;
-      tally.add({ key, valueBytes: value.length, storedBytes, isLive: live.get(keyTextOf(record)) === position });
+      tally.add({ key, valueBytes: value.length, storedBytes, isLive });
     }
     const report = tally.endPass(revision);
     if (report !== undefined) return report;

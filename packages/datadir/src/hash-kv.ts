@@ -1,5 +1,6 @@
 import { crc32c } from "@node-rs/crc32";
 import { compactionOf, type EtcdDatabase, readMeta } from "./etcd-database.js";
+import { LiveKeys } from "./live-keys.js";
 import { packed, RecordCursor } from "./packed-records.js";
 
 /**
@@ -13,7 +14,7 @@ const keyBucket = Buffer.from("key");
 
 /**
  * Hashes all records up to a revision. A record at or below the compacted revision counts only if it is still live at
- * that revision, so the live keys are held in memory.
+ * that revision, so the keys are held in memory.
  * @param revision undefined: the last one.
  * @see etcd 3.7.1, HashKV.
  */
@@ -53,16 +54,14 @@ export function hashKvOf(database: EtcdDatabase, revision: number | undefined): 
 
 /** The ascending positions, among all entries, of the records that are live at a revision. */
 function livePositions(database: EtcdDatabase, upTo: number): Float64Array {
-  const newest = new Map<string, number>();
-  const positions = (): Float64Array => Float64Array.from(newest.values()).sort();
+  const keys = new LiveKeys();
   let position = 0;
   for (const batch of packed(database.entries("key"))) {
     for (const cursor = new RecordCursor(batch); cursor.next(); position++) {
       if (!cursor.isRecord) continue;
-      if (cursor.id.main > upTo) return positions();
-      if (cursor.id.isDeletion) newest.delete(cursor.keyText());
-      else newest.set(cursor.keyText(), position);
+      if (cursor.id.main > upTo) return keys.positions();
+      cursor.applyTo(keys, position);
     }
   }
-  return positions();
+  return keys.positions();
 }

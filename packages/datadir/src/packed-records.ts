@@ -3,7 +3,8 @@
 import type { DeferredValue, PackedEntries } from "@quorate/bbolt";
 import type { StoredRecord } from "@quorate/mvcc";
 import { type BucketEntry, RecordId, recordKeyBytes, writeRecordKey } from "./etcd-database.js";
-import { keyTextOf } from "./record-key.js";
+import type { LiveKeys } from "./live-keys.js";
+import { keyOf, shortKeyBytesOf } from "./record-key.js";
 
 /**
  * The entries of a bucket that can also be read in packed form. The bytes of a batch are valid only until the next one
@@ -99,15 +100,13 @@ export class RecordCursor {
   start = 0;
   valueStart = 0;
   end = 0;
-  readonly #bytes: Buffer;
-  /** The same bytes. A view of a plain array is much cheaper to make than one of a `Buffer`. */
-  readonly #plainBytes: Uint8Array;
+  readonly #bytes: Uint8Array;
   readonly #offsets: readonly number[];
   #index = 0;
 
   constructor({ bytes, offsets }: PackedEntries) {
-    this.#bytes = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    this.#plainBytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    // A view of a plain array is much cheaper to make than one of a `Buffer`.
+    this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#offsets = offsets;
   }
 
@@ -123,11 +122,15 @@ export class RecordCursor {
 
   /** The encoded mvccpb.KeyValue. */
   record(): Uint8Array {
-    return this.#plainBytes.subarray(this.valueStart, this.end);
+    return this.#bytes.subarray(this.valueStart, this.end);
   }
 
-  /** The key that the record changes, as latin1 text. */
-  keyText(): string {
-    return keyTextOf(this.#bytes, this.valueStart, this.end);
+  /** Tells `keys` of the record's put or deletion. @param position identifies the record. */
+  applyTo(keys: LiveKeys, position: number): void {
+    const put = this.id.isDeletion ? undefined : position;
+    const length = shortKeyBytesOf(this.#bytes, this.valueStart, this.end);
+    if (length !== undefined) return keys.set(this.#bytes, this.valueStart + 2, this.valueStart + 2 + length, put);
+    const key = keyOf(this.record());
+    keys.set(key, 0, key.length, put);
   }
 }

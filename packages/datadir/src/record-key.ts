@@ -2,12 +2,22 @@ import { KeyValue } from "@quorate/proto";
 
 const keyTag = 0x0a;
 
-/** The key of the encoded mvccpb.KeyValue from `start` to `end`, as latin1 text. */
-export function keyTextOf(bytes: Uint8Array, start = 0, end = bytes.length): string {
+/**
+ * The length of the key in the encoded mvccpb.KeyValue from `start` to `end`, if that key begins at `start + 2`. In
+ * nearly all records it does, because it is the first field and its length fits into one byte.
+ */
+export function shortKeyBytesOf(bytes: Uint8Array, start: number, end: number): number | undefined {
   const length = bytes[start + 1] as number;
-  // Fast path: in nearly all records, the key is the first field and its length fits into one byte.
-  if (bytes[start] === keyTag && length < 0x80 && start + 2 + length <= end && Buffer.isBuffer(bytes)) {
-    return bytes.toString("latin1", start + 2, start + 2 + length);
-  }
-  return Buffer.from(KeyValue.decode(bytes.subarray(start, end)).key).toString("latin1");
+  return bytes[start] === keyTag && length < 0x80 && start + 2 + length <= end ? length : undefined;
+}
+
+/** The key of an encoded mvccpb.KeyValue. */
+export function keyOf(record: Uint8Array): Uint8Array {
+  const length = shortKeyBytesOf(record, 0, record.length);
+  return length === undefined ? KeyValue.decode(record).key : record.subarray(2, 2 + length);
+}
+
+/** The same as latin1 text. */
+export function keyTextOf(record: Uint8Array): string {
+  return Buffer.from(keyOf(record)).toString("latin1");
 }

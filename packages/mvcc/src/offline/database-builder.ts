@@ -4,6 +4,7 @@ import { BackendWriter } from "../backend/write/writer.js";
 import { syncFile } from "../backend/file/files.js";
 import { readBuckets } from "../backend/format/backend-state.js";
 import { type Connection, isBlankSql, openForBuilding, reopenForBuilding } from "../backend/format/schema.js";
+import { reportGarbage } from "../backend/threads/garbage.js";
 import type { BucketChange, DataFormat, EntryId } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import { blankRecord, keyEndOf, parseRecord } from "../record/record.js";
@@ -86,6 +87,7 @@ export class DatabaseBuilder {
     if (this.#batch.count === batchRecordsMax || !this.#batch.fits(bytes)) this.#write();
     this.#batch.add(bytes, { revision: main, sub, version, previousRowId: isBlank ? this.#replaceBlank() : 0 });
     this.#last = { main, sub };
+    reportGarbage(record.length); // The caller has read it into a buffer that is no longer needed.
   }
 
   /** Sets an entry of a side table, such as etcd's bucket of leases or members. @param key latin1. */

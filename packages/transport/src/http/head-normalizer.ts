@@ -2,7 +2,10 @@ import type { Socket } from "node:net";
 
 const lineFeed = 10;
 const carriageReturn = 13;
+const colon = 58;
 const crlf = Buffer.from("\r\n");
+/** The headers that `#endLine` looks for. */
+const framingHeaders = ["content-length", "transfer-encoding", "upgrade"];
 /** Only this much of a line is kept. That is enough for every line that determines the framing. */
 const keptCharsMax = 256;
 
@@ -44,6 +47,11 @@ export class HeadNormalizer {
       }
       const found = input.indexOf(lineFeed, at);
       const end = found < 0 ? input.length : found;
+      if (found >= 0 && this.#isPlainLine(input, at, end)) {
+        if (this.#state === "requestLine") this.#beginHeaders();
+        at = end + 1;
+        continue;
+      }
       this.#line += input.toString("latin1", at, end);
       if (this.#line.length > keptCharsMax) this.#line = withoutPadding(this.#line).slice(0, keptCharsMax);
       if (end > at) this.#endsInReturn = input[end - 1] === carriageReturn;
@@ -58,15 +66,27 @@ export class HeadNormalizer {
     return [...chunks, copied === 0 ? input : Buffer.concat([...parts, input.subarray(copied)])];
   }
 
+  /** Whether a complete line of a head ends properly and cannot affect the framing, so that it need not be decoded. */
+  #isPlainLine(input: Buffer, start: number, end: number): boolean {
+    if (this.#line !== "" || end - start < 2 || input[end - 1] !== carriageReturn) return false;
+    if (this.#state !== "headers") return this.#state === "requestLine";
+    for (const { length } of framingHeaders) if (input[start + length] === colon) return false;
+    return true;
+  }
+
+  #beginHeaders(): void {
+    this.#contentLength = 0;
+    this.#isChunked = false;
+    this.#state = "headers";
+  }
+
   #endLine(): void {
     const line = this.#line;
     const isEmpty = line === "" || line === "\r";
     this.#line = "";
     this.#endsInReturn = false;
     if (this.#state === "requestLine") {
-      this.#contentLength = 0;
-      this.#isChunked = false;
-      if (!isEmpty) this.#state = "headers";
+      if (!isEmpty) this.#beginHeaders();
     } else if (this.#state === "chunkSize") {
       const size = Number.parseInt(line, 16);
       if (size > 0) this.#bodyBytes = size + crlf.length;

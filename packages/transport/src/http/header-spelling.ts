@@ -14,3 +14,8 @@ export function capitalized(name: string): string {
   }
   return spelling;
 }
+
+/** Compares a header's name in any case. The lengths come first, which spares most names the conversion. */
+export function isHeader(name: string, lowerCaseName: string): boolean {
+  return name.length === lowerCaseName.length && name.toLowerCase() === lowerCaseName;
+}

@@ -18,7 +18,10 @@ export interface BodyReader {
  */
 export interface HttpCall {
   readonly info: HttpInfo;
-  /** Names in any case, in the order sent. */
+  /**
+   * Names in any case, in the order sent. HTTP/1.1 omits `Content-Length`, and passes the same array again while a
+   * connection repeats its headers.
+   */
   readonly headers: HeaderPairs;
   /**
    * True while an earlier response of an HTTP/1.1 pipeline occupies the socket. Output is then buffered without a

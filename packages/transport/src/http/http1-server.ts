@@ -1,10 +1,12 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Clock, Logger } from "@quorate/common";
+import type { FlushScheduler } from "../flush-scheduler.js";
 import type { PeerInfo } from "../http2/engine.js";
 import type { LimitLog } from "../limit-log.js";
 import type { Limits } from "../limits.js";
 import { HeadNormalizer, normalizeInput } from "./head-normalizer.js";
+import { isHeader } from "./header-spelling.js";
 import { responseForParseError, badRequest, unknownCoding } from "./http1-errors.js";
 import { Http1Exchange } from "./http1-exchange.js";
 import { Http1Call } from "./http1-call.js";
@@ -12,6 +14,7 @@ import type { HttpCalls } from "./http-call.js";
 import type { HttpHandler, HttpInfo } from "./http-handler.js";
 import { nodeHttp } from "./node-http.js";
 import { PipelineLimiter } from "./pipeline-limiter.js";
+import { RepeatedHeaders } from "./repeated-headers.js";
 import type { SocketBacklog } from "./socket-backlog.js";
 import { requestsUpgradedIf } from "./upgrade-choice.js";
 
@@ -21,7 +24,13 @@ const substituteMethod = "SOURCE";
 /** How long a connection stays open for a pending response after the client has half-closed it. */
 const halfClosedMs = 1000;
 
-type Http1Ports = Readonly<{ logger: Logger; clock: Clock; limitLog: LimitLog; backlog: SocketBacklog }>;
+type Http1Ports = Readonly<{
+  logger: Logger;
+  clock: Clock;
+  limitLog: LimitLog;
+  backlog: SocketBacklog;
+  flushScheduler: FlushScheduler;
+}>;
 
 /** The errors of Node's server that stand for one of our limits. */
 const limitOfError: Readonly<Record<string, keyof Limits>> = {
@@ -31,6 +40,21 @@ const limitOfError: Readonly<Record<string, keyof Limits>> = {
 
 /** A request whose response is not yet complete. */
 type ActiveRequest = Pick<Http1Exchange, "isReadingBody" | "bodyFailed">;
+
+/** The state of one socket. */
+type Http1Connection = {
+  readonly socket: Socket;
+  readonly peer: PeerInfo;
+  readonly pipeline: PipelineLimiter;
+  readonly headers: RepeatedHeaders;
+  /** Stops the repair of bare line feeds in the request heads. */
+  readonly stopNormalizing: () => void;
+  /** The original method of the first request, if `substituteMethod` has replaced it. */
+  firstMethod: string | undefined;
+  activeRequest: ActiveRequest | undefined;
+  respondedMs: number | undefined;
+  isUpgraded: boolean;
+};
 
 /**
  * Serves HTTP/1.1 with `node:http` on sockets that the listener has accepted. Invalid requests get the same responses
@@ -43,15 +67,7 @@ export class Http1Server {
   private readonly logger: Logger;
   private readonly limits: Limits;
   private server: Server | undefined;
-  private readonly peers = new WeakMap<Socket, PeerInfo>();
-  private readonly pipelines = new WeakMap<Socket, PipelineLimiter>();
-  /** For each socket, a function that stops the repair of bare line feeds in its request heads. */
-  private readonly stopNormalizing = new WeakMap<Socket, () => void>();
-  /** The original method of a connection's first request, if `substituteMethod` has replaced it. */
-  private readonly methods = new WeakMap<Socket, string>();
-  private readonly activeRequests = new Map<Socket, ActiveRequest>();
-  private readonly respondedMs = new WeakMap<Socket, number>();
-  private readonly upgraded = new WeakSet<Socket>();
+  private readonly connections = new WeakMap<Socket, Http1Connection>();
   private readonly ports: Http1Ports;
   private isStopping = false;
 
@@ -65,19 +81,33 @@ export class Http1Server {
 
   /** Serves a socket from which `bytes` have been read already. */
   accept(socket: Socket, bytes: Buffer, peer: PeerInfo): void {
-    this.peers.set(socket, peer);
-    socket.on("close", () => this.activeRequests.delete(socket));
-    const [known, method] = knownMethod(bytes);
-    if (method !== undefined) this.methods.set(socket, method);
+    const [known, firstMethod] = knownMethod(bytes);
     const normalizer = new HeadNormalizer();
     if (known.length > 0) for (const chunk of normalizer.normalize(known).reverse()) socket.unshift(chunk);
     this.server ??= this.createServer();
     this.server.emit("connection", socket);
-    this.stopNormalizing.set(socket, normalizeInput(socket, normalizer));
-    this.pipelines.set(socket, new PipelineLimiter(socket));
+    const connection: Http1Connection = {
+      socket,
+      peer,
+      stopNormalizing: normalizeInput(socket, normalizer),
+      pipeline: new PipelineLimiter(socket),
+      headers: new RepeatedHeaders(),
+      firstMethod,
+      activeRequest: undefined,
+      respondedMs: undefined,
+      isUpgraded: false,
+    };
+    this.connections.set(socket, connection);
     socket.allowHalfOpen = true;
-    socket.on("end", () => this.onHalfClose(socket));
+    socket.on("end", () => this.onHalfClose(connection));
+    // V8's young collections keep a weak map's values, and this one would take its socket along into the old generation.
+    socket.on("close", () => this.connections.delete(socket));
     socket.resume();
+  }
+
+  /** Node parses no request after a socket has closed. */
+  private connectionOf(socket: Socket): Http1Connection {
+    return this.connections.get(socket) as Http1Connection;
   }
 
   /**
@@ -85,15 +115,17 @@ export class Http1Server {
    * request, and for a WebSocket.
    */
   idleSinceMs(socket: Socket, initialMs: number): number | undefined {
-    if (this.activeRequests.has(socket) || this.upgraded.has(socket) || socket.writableLength > 0) return undefined;
-    return this.respondedMs.get(socket) ?? initialMs;
+    const connection = this.connections.get(socket);
+    if (connection?.activeRequest !== undefined || connection?.isUpgraded || socket.writableLength > 0)
+      return undefined;
+    return connection?.respondedMs ?? initialMs;
   }
 
   /**
    * A probe such as `printf ... | nc` half-closes and still reads the response. Otherwise a half-close is a disconnect.
    */
-  private onHalfClose(socket: Socket): void {
-    const exchange = this.activeRequests.get(socket);
+  private onHalfClose({ socket, activeRequest: exchange }: Http1Connection): void {
+    this.flushBeforeClose();
     if (
       exchange instanceof Http1Call
         ? exchange.isUnansweredGet
@@ -102,6 +134,11 @@ export class Http1Server {
       const timer = this.ports.clock.after(halfClosedMs, () => socket.end());
       socket.once("close", () => timer.cancel());
     } else socket.end();
+  }
+
+  /** A response that is complete must leave before its connection is closed. */
+  private flushBeforeClose(): void {
+    this.ports.flushScheduler.flush();
   }
 
   /** Node's server, which is made for the first connection that needs it. */
@@ -138,9 +175,10 @@ export class Http1Server {
 
   private serve(request: IncomingMessage, response: ServerResponse, expectation: "none" | "continue" | "other"): void {
     const { socket } = request;
-    const peer = this.peers.get(socket) as PeerInfo;
+    const connection = this.connectionOf(socket);
     const rejection = rejectionOf(request);
     if (rejection !== undefined) {
+      this.flushBeforeClose();
       socket.end(rejection);
       return;
     }
@@ -148,40 +186,31 @@ export class Http1Server {
       response.writeHead(417, { Connection: "close", "Content-Length": 0 }).end();
       return;
     }
-    const method = this.methods.get(socket) ?? request.method ?? "";
-    this.methods.delete(socket);
-    const info = infoOf(request, peer, method);
+    const info = infoOf(request, connection.peer, connection.firstMethod ?? request.method ?? "");
+    connection.firstMethod = undefined;
     const awaitsContinue = expectation === "continue";
     if (this.isStopping) response.shouldKeepAlive = false;
-    if (this.calls !== undefined && this.tryCallHandler(this.calls, { request, response }, info, awaitsContinue))
-      return;
+    if (this.calls !== undefined) {
+      const headers = connection.headers.pairsOf(request.rawHeaders);
+      const call = new Http1Call({ request, response, info, headers, awaitsContinue }, this.ports);
+      if (this.calls.handle(call)) {
+        call.attachListeners();
+        return this.trackRequest(connection, response, call);
+      }
+    }
     const exchange = new Http1Exchange(request, response, awaitsContinue);
-    this.trackRequest(socket, response, exchange);
+    this.trackRequest(connection, response, exchange);
     void exchange.run(this.handler, info, this.logger);
   }
 
-  /** Offers the request to the `HttpCallHandler`. @returns whether the handler accepted it. */
-  private tryCallHandler(
-    calls: HttpCalls,
-    exchange: { request: IncomingMessage; response: ServerResponse },
-    info: HttpInfo,
-    awaitsContinue: boolean,
-  ): boolean {
-    const call = new Http1Call(exchange, info, { awaitsContinue, backlog: this.ports.backlog });
-    if (!calls.handle(call)) return false;
-    call.attachListeners();
-    this.trackRequest(exchange.request.socket, exchange.response, call);
-    return true;
-  }
-
-  private trackRequest(socket: Socket, response: ServerResponse, exchange: ActiveRequest): void {
-    this.activeRequests.set(socket, exchange);
-    this.pipelines.get(socket)?.add(response);
+  private trackRequest(connection: Http1Connection, response: ServerResponse, exchange: ActiveRequest): void {
+    connection.activeRequest = exchange;
+    connection.pipeline.add(response);
     response.on("close", () => {
-      if (this.activeRequests.get(socket) !== exchange) return;
-      this.activeRequests.delete(socket);
-      this.respondedMs.set(socket, this.ports.clock.monotonicMs());
-      if (this.isStopping) socket.end();
+      if (connection.activeRequest !== exchange) return;
+      connection.activeRequest = undefined;
+      connection.respondedMs = this.ports.clock.monotonicMs();
+      if (this.isStopping) connection.socket.end();
     });
   }
 
@@ -196,15 +225,16 @@ export class Http1Server {
   private mayUpgrade(request: IncomingMessage): boolean {
     if (this.calls === undefined || this.isStopping || rejectionOf(request) !== undefined) return false;
     if (request.method !== "GET" || request.headers.upgrade?.toLowerCase() !== "websocket") return false;
-    return this.calls.upgrades(infoOf(request, this.peers.get(request.socket) as PeerInfo, "GET"));
+    return this.calls.upgrades(infoOf(request, this.connectionOf(request.socket).peer, "GET"));
   }
 
   /** The WebSocket library is loaded on first use, to keep it out of the startup time. */
   private serveUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
-    this.upgraded.add(socket);
-    this.stopNormalizing.get(socket)?.();
+    const connection = this.connectionOf(socket);
+    connection.isUpgraded = true;
+    connection.stopNormalizing();
     const calls = this.calls as HttpCalls;
-    const info = infoOf(request, this.peers.get(socket) as PeerInfo, "GET");
+    const info = infoOf(request, connection.peer, "GET");
     socket.on("error", () => {}); // "close" follows
     void import("./web-socket-call.js").then(({ openWebSocket }) =>
       openWebSocket({ request, socket, head, info }, calls.handle, {
@@ -216,9 +246,10 @@ export class Http1Server {
   }
 
   private onClientError(error: Error & { code?: string }, socket: Socket): void {
+    this.flushBeforeClose();
     const limit = limitOfError[error.code ?? ""];
     if (limit !== undefined && socket.writable) this.ports.limitLog.connectionClosed(limit, socket, error.message);
-    const exchange = this.activeRequests.get(socket);
+    const exchange = this.connections.get(socket)?.activeRequest;
     if (exchange?.isReadingBody) return exchange.bodyFailed(error);
     if (exchange !== undefined || !socket.writable) {
       socket.destroy();
@@ -232,7 +263,11 @@ export class Http1Server {
 
 function infoOf(request: IncomingMessage, peer: PeerInfo, method: string): HttpInfo {
   return {
-    ...peer,
+    // A spread with further properties takes V8 several times as long.
+    remoteAddress: peer.remoteAddress,
+    remotePort: peer.remotePort,
+    isTls: peer.isTls,
+    commonName: peer.commonName,
     protocol: request.httpVersion === "1.0" ? "HTTP/1.0" : "HTTP/1.1",
     method,
     target: request.url ?? "",
@@ -247,7 +282,7 @@ function rejectionOf(request: IncomingMessage): string | undefined {
   if (request.httpVersion === "1.0") return undefined;
   const { rawHeaders } = request;
   let hosts = 0;
-  for (let i = 0; i < rawHeaders.length; i += 2) if (rawHeaders[i]?.toLowerCase() === "host") hosts++;
+  for (let i = 0; i < rawHeaders.length; i += 2) if (isHeader(rawHeaders[i] as string, "host")) hosts++;
   if (hosts === 0) return badRequest("missing required Host header");
   return hosts > 1 ? badRequest(undefined) : undefined;
 }

@@ -230,10 +230,11 @@ class PortListener implements Listener {
     const { clock, logger, random, tracer } = ports;
     const http = options.accepts === "grpcOnly" ? undefined : options.http;
     const { httpCalls } = options;
+    const { backlog, flushScheduler } = this;
     this.http1 =
       http === undefined
         ? undefined
-        : new Http1Server(http, this.limits, { clock, logger, limitLog, backlog: this.backlog }, httpCalls);
+        : new Http1Server(http, this.limits, { clock, logger, limitLog, backlog, flushScheduler }, httpCalls);
     const deadlines = new TimingWheel({ tickMs: 10, slots: 1024 }, ports);
     this.engine = {
       limits: this.limits,

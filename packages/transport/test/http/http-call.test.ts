@@ -302,18 +302,12 @@ describe("a WebSocket's call", () => {
   });
 });
 
-it("shows the headers of an HTTP/1.1 call as sent, and fails its reader when the client goes", async () => {
+it("shows the headers of an HTTP/1.1 call as sent but without its length, and fails its reader when the client goes", async () => {
   const { promise, resolve } = Promise.withResolvers<HttpCall>();
   const socket = connect(await start({ handle: (call) => resolve(call) ?? true }), "127.0.0.1");
   socket.write("POST /echo HTTP/1.0\r\nhOst: a\r\nContent-Length: 1\r\n\r\n");
   const call = await promise;
-  expect([call.info.protocol, call.headers]).toEqual([
-    "HTTP/1.0",
-    [
-      ["hOst", "a"],
-      ["Content-Length", "1"],
-    ],
-  ]);
+  expect([call.info.protocol, call.headers]).toEqual(["HTTP/1.0", [["hOst", "a"]]]);
   const failed = new Promise((fail) => call.readBody({ chunk: () => true, end() {}, fail }));
   socket.destroy();
   expect(await failed).toMatchObject({ code: "transport/bad-body", cause: expect.any(Error) });

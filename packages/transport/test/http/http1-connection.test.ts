@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { FlushScheduler } from "../../src/flush-scheduler.js";
 import { Http1Server } from "../../src/http/http1-server.js";
 import { SocketBacklog } from "../../src/http/socket-backlog.js";
 import type { HttpHandler, Limits } from "../../src/index.js";
@@ -27,7 +28,12 @@ async function connect(first: string, handler: HttpHandler = () => never, limits
   const calls: HttpCall[] = [];
   const queued = { bytes: 0 };
   const backlog = new SocketBacklog(Date.now, (bytes) => Object.assign(queued, { bytes: queued.bytes + bytes }));
-  const ports = { ...recorder.ports, backlog, limitLog: new LimitLog(recorder.ports) };
+  const ports = {
+    ...recorder.ports,
+    backlog,
+    flushScheduler: new FlushScheduler(),
+    limitLog: new LimitLog(recorder.ports),
+  };
   const handle = (call: HttpCall) => call.info.target === "/call" && calls.push(call) > 0;
   const server = new Http1Server(handler, resolveLimits(limits), ports, {
     handle,
@@ -256,6 +262,60 @@ describe("a connection", () => {
     await socket.exchange(request("GET /call", ...upgrade));
     for (const call of calls) call.answer(200, [], "");
     expect((await socket.exchange()).match(/Connection: \w+/g)).toEqual(["Connection: keep", "Connection: close"]);
+  });
+});
+
+describe("the headers of calls", () => {
+  async function headersOf(...heads: string[][]) {
+    const { calls } = await connect(heads.map((headers) => request("POST /call", ...headers)).join(""));
+    return calls.map(({ headers }) => headers);
+  }
+
+  it("are one array while only the length differs", async () => {
+    const [first, ...others] = await headersOf(["A: 1"], ["content-length: 0", "A: 1"], ["A: 1", "Content-Length: 00"]);
+    expect(others.map((headers) => headers === first)).toEqual([true, true]);
+  });
+
+  it("never come from an earlier request", async () => {
+    const heads = [["Authorization: a"], ["Authorization: b"], [], ["A: b"], ["B: b"], ["B: b", "B: b"], ["B: b"]];
+    const received = (await headersOf(...heads)).map((pairs) => pairs.slice(1).map((pair) => pair.join(": ")));
+    expect(received).toEqual(heads);
+  });
+
+  it.each([[[`A: ${"long".repeat(1024)}`]], [Array.from({ length: 50 }, (_, i) => `A: ${i}`)]])(
+    "are not kept if they take much memory (%#)",
+    async (headers) => {
+      const [first, second] = await headersOf(headers, headers);
+      expect(second).toEqual(first);
+      expect(second).not.toBe(first);
+    },
+  );
+});
+
+describe("the response to a complete request", () => {
+  async function respond(body: string) {
+    const { socket, call } = await connect(request("POST /call", "Content-Length: 0"));
+    read(call);
+    await settle();
+    call.answer(200, [], body);
+    return socket;
+  }
+
+  it("leaves at the end of the event loop iteration if it is short", async () => {
+    const socket = await respond("short");
+    expect([socket.output, await socket.exchange()]).toEqual(["", expect.stringMatching(/short$/)]);
+  });
+
+  it("leaves at once if it is long", async () => {
+    expect((await respond("long".repeat(4097))).output).toMatch(/long$/);
+  });
+
+  it.each([
+    ["a half-close", null],
+    ["a malformed request", "\0\r\n"],
+    ["a request without a host", "GET / HTTP/1.1\r\n\r\n"],
+  ])("leaves before %s ends the connection", async (_, input) => {
+    expect(await (await respond("short")).exchange(input)).toMatch(/^HTTP\/1.1 200 .*short/s);
   });
 });
 

@@ -24,7 +24,7 @@ export function encodeJson(value: unknown, name: string, options: JsonOptions = 
     // This comes first, because it detects cycles.
     const text = JSON.stringify(value);
     const problem = inspection.findProblem(value);
-    if (problem !== undefined) throw new TypeError(`${name}${problem}`);
+    if (problem !== undefined) throw withCode("argument/invalid", new TypeError(`${name}${problem}`));
     return encoder.encode(inspection.hasNegativeZero ? JSON.stringify(value, keepNegativeZero) : text);
   } catch (cause) {
     throw withCode(

@@ -171,6 +171,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "sim-masking", 900, `nice pnpm sim --masking --from \${SEED:-1} --seeds \${SIM_SEEDS:-500}`, ["tests/sim/src/liveness/**"]],
   ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts readmes pnpm-add examples commonjs bundles", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "scripts/docs/*.ts", "packages/*/README.md", "docs/libraries.md"]],
   ["slow", "client-runtimes", 120, node("client-runtimes/main.ts"), ["@client", "tests/system/client-runtimes/**", "scripts/packs/**"], { needs: ["openssl", "linux"] }],
+  ["slow", "client-restore", 20, node("client-restore.ts"), ["@client", "tests/system/client-restore.ts"], { needs: ["etcd"] }],
   ["slow", "safety-rules", 240, "nice node scripts/testing/measure/main.ts rules", ["scripts/testing/measure/**"]],
   ["slow", "mutants", 600, "nice node scripts/testing/measure/main.ts mutants --package lease --package auth --package wal", ["scripts/testing/measure/**"], { needs: ["ip", "user-namespaces"] }],
   ["slow", "backup-search", 600, `ARCHIVE_SEEDS=\${ARCHIVE_SEEDS:-200} nice ${vitest("server", "features/backup/search")}`, ["apps/server/test/features/backup/search/**"]],

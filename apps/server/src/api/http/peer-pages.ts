@@ -1,6 +1,7 @@
 import type { MemberId } from "@quorate/common";
 import type { HttpHandler } from "@quorate/transport";
-import { plainTextResponse, methodNotAllowed, notFound } from "./responses.js";
+import type { HttpCall, HttpCalls } from "@quorate/transport/internal";
+import { methodNotAllowed, notFound, type Page, plainTextPage, plainTextResponse, responseOf } from "./responses.js";
 import { etcdPeerRejectionMessage } from "./etcd-rejection.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import type { Member } from "../../lifecycle/member/member.js";
@@ -44,7 +45,7 @@ export function createPeerHandler(
   return (request, info, body) => {
     const { pathname: path, searchParams } = new URL(request.url);
     const pages = etcd?.pages();
-    const migration = pages !== "starting" && pages?.isOpen === true ? pages : undefined;
+    const migration = openMigration(pages);
     if (!paths.includes(path)) {
       const served = migration?.serve(request, body);
       if (served !== undefined) return served;
@@ -60,17 +61,39 @@ export function createPeerHandler(
     }
     if (info.method !== "GET") return methodNotAllowed();
     if (path === "/health") return healthPage(searchParams, request.signal, ports);
-    if (path === "/version") return versionPage(ports, migration, member());
-    const running = member();
-    if (running === undefined) return plainTextResponse(503, "not started\n");
-    // Ids are numbers of 64 bits here, which JSON.stringify cannot write.
-    const members = running.state.membership.known().map(({ id, peerURLs, name, clientURLs, isLearner }) => {
-      const rest = JSON.stringify({ peerURLs, ...(isLearner ? { isLearner } : {}), name, clientURLs });
-      return `{"id":${id},${rest.slice(1)}`;
-    });
-    const headers = { "content-type": "application/json", "x-etcd-cluster-id": running.cluster.toString(16) };
-    return new Response(`[${members.join(",")}]\n`, { headers });
+    return responseOf(path === "/version" ? versionPage(ports, migration, member()) : membersPage(member()));
   };
+}
+
+/**
+ * Serves the requests that a new member sends to its peers, so that they need not load Node's Fetch and web streams
+ * for them. `createPeerHandler` gets all other requests.
+ */
+export function peerCalls(ports: PeerPorts, member: () => Member | undefined, etcd?: EtcdPeerHandling): HttpCalls {
+  const handle = (call: HttpCall): boolean => {
+    const { method, target } = call.info;
+    if (method !== "GET" || (target !== "/version" && target !== "/members")) return false;
+    const { status, headers, body } =
+      target === "/version" ? versionPage(ports, openMigration(etcd?.pages()), member()) : membersPage(member());
+    call.answer(status, Object.entries(headers), body);
+    return true;
+  };
+  return { handle, upgrades: () => false, webSocketBytesMax: 0 };
+}
+
+function openMigration(pages: EtcdPages | "starting" | undefined): EtcdPages | undefined {
+  return pages !== "starting" && pages?.isOpen === true ? pages : undefined;
+}
+
+function membersPage(member: Member | undefined): Page {
+  if (member === undefined) return plainTextPage(503, "not started\n");
+  // Ids are numbers of 64 bits here, which JSON.stringify cannot write.
+  const members = member.state.membership.known().map(({ id, peerURLs, name, clientURLs, isLearner }) => {
+    const rest = JSON.stringify({ peerURLs, ...(isLearner ? { isLearner } : {}), name, clientURLs });
+    return `{"id":${id},${rest.slice(1)}`;
+  });
+  const headers = { "content-type": "application/json", "x-etcd-cluster-id": member.cluster.toString(16) };
+  return { status: 200, headers, body: `[${members.join(",")}]\n` };
 }
 
 /**
@@ -88,14 +111,14 @@ function reportEtcdCall(headers: Headers, member: Member | undefined): void {
   member.core.onOriginMismatch({ from, to, isSameCluster, claim: undefined });
 }
 
-function versionPage(ports: PeerPorts, migration: EtcdPages | undefined, member: Member | undefined): Response {
+function versionPage(ports: PeerPorts, migration: EtcdPages | undefined, member: Member | undefined): Page {
   const { server, cluster, storage } = ports.member.versions();
   const versions = { etcdserver: server, etcdcluster: cluster ?? "not_decided", storage: storage ?? "unknown" };
   // During a migration the member reports an etcd version, so that etcd's members accept it.
   const claim = migration && { etcdserver: migration.advertisedEtcdVersion(), quorate: server, migrating: true };
   // The header tells a migrating member which protocol to speak with this one.
-  const headers = new Headers({ "content-type": "application/json", "x-quorate-server": server });
-  if (ports.instanceId !== undefined) headers.set(instanceHeader, ports.instanceId);
-  if (member !== undefined) headers.set("x-quorate-data-format", String(member.state.mvcc.format));
-  return new Response(JSON.stringify({ ...versions, ...claim }), { headers });
+  const headers: Record<string, string> = { "content-type": "application/json", "x-quorate-server": server };
+  if (ports.instanceId !== undefined) headers[instanceHeader] = ports.instanceId;
+  if (member !== undefined) headers["x-quorate-data-format"] = String(member.state.mvcc.format);
+  return { status: 200, headers, body: JSON.stringify({ ...versions, ...claim }) };
 }

@@ -24,7 +24,7 @@ import type { HealthPorts } from "../../api/http/health-page.js";
 import { createClientHandler, createMetricsHandler } from "../../api/http/http-handler.js";
 import { monitoringCalls } from "../../api/http/monitoring-calls.js";
 import { DeferredMemberView } from "../../api/http/deferred-member-view.js";
-import { createPeerHandler, type EtcdPages } from "../../api/http/peer-pages.js";
+import { createPeerHandler, type EtcdPeerHandling, peerCalls, type EtcdPages } from "../../api/http/peer-pages.js";
 import type { Wait } from "../../api/http/profiles.js";
 import { CertificateInventory, certificateFilesOf } from "../../api/listen/certificate-inventory.js";
 import { type ConnectionLimits, connectionLimits } from "../../api/listen/connection-limits.js";
@@ -200,10 +200,13 @@ export class MemberListeners {
     this.certificates.list();
     const { member, etcdPages } = this.#peerPortSources;
     const health = this.#healthPorts();
-    const peerPages = createPeerHandler({ ...health, instanceId: this.instanceId }, member, {
+    const peerPorts = { ...health, instanceId: this.instanceId };
+    const etcd: EtcdPeerHandling = {
       pages: () => (config.migrateFromEtcd && member() === undefined ? "starting" : etcdPages()),
       onRejected: etcdPeerRejectionLogger(ports),
-    });
+    };
+    const peerPages = createPeerHandler(peerPorts, member, etcd);
+    const httpCalls = peerCalls(peerPorts, member, etcd);
     const peerHandler: HttpHandler = (request, info, body) => {
       const history =
         info.method === "GET" && request.url.endsWith(historyPath) ? this.#peerPortSources.history() : undefined;
@@ -212,7 +215,11 @@ export class MemberListeners {
     const metricsHandler = createMetricsHandler(health);
     const failure =
       (await openListeners(
-        { kind: "peer", plans: config.peerListeners, optionsFor: (plan) => this.#peerOptions(plan, peerHandler) },
+        {
+          kind: "peer",
+          plans: config.peerListeners,
+          optionsFor: (plan) => ({ ...this.#peerOptions(plan, peerHandler), httpCalls }),
+        },
         this.#peerAndMetricsListeners,
         ports,
       )) ??

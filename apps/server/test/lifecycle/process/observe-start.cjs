@@ -1,4 +1,5 @@
 // Preloaded into each thread of a member. Reports the scripts that it compiles, the threads that it starts and the flags that it sets.
+// At SIGWINCH it lists the modules of Node that are loaded.
 const { writeSync } = require("node:fs");
 const { basename } = require("node:path");
 const v8 = require("node:v8");
@@ -20,3 +21,4 @@ v8.setFlagsFromString = (flag) => {
   setFlagsFromString(flag);
 };
 process.on("worker", () => report("thread"));
+process.on("SIGWINCH", () => report(`modules ${process.moduleLoadList.join(" ")}`));

@@ -1,7 +1,7 @@
 // What keeps a start cheap enough for a startup probe under a small CPU limit. `bench` measures the CPU time itself.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkoutLauncher, MemberProcess, until } from "@quorate/tests-harness";
+import { checkoutLauncher, Cluster, MemberProcess, until } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
 import { scratchDirectory } from "./scratch.js";
 
@@ -45,6 +45,22 @@ describe("a start", () => {
     await using member = await MemberProcess.launch({ binary: checkoutLauncher });
     // The setting of the host decides whether a request for them would have an effect, so this checks the opt-out.
     expect(readFileSync(`/proc/${member.pid}/status`, "utf8")).toMatch(/^THP_enabled:\s+0$/m);
+  });
+
+  it("of a cluster loads Fetch into no member", async () => {
+    const options = { size: 2, binary: checkoutLauncher, environment: { NODE_OPTIONS: observer } };
+    await using cluster = await new Cluster(options).prepare();
+    // The second member then finds the first one, and asks it for the member list.
+    for (const member of cluster.members) {
+      member.start();
+      await member.waitForLog("the member is new");
+    }
+    for (const member of cluster.members) {
+      await member.waitForLog("serving client traffic");
+      process.kill(member.pid as number, "SIGWINCH");
+      await member.waitForLog("observed modules");
+      expect(member.log).not.toMatch(/undici/);
+    }
   });
 
   it("keeps the functions that it has compiled for the next start", async () => {

@@ -46,8 +46,15 @@ export class PrestartedThreads {
     }).catch(() => port.close());
   }
 
-  /** @returns the waiting thread, which now runs, or undefined if there is none with these options. */
-  take(file: string, { workerData, transferList, ...options }: WorkerOptions): Worker | undefined {
+  /**
+   * `env` and `execArgv` are ignored. The packages set them to keep an application's options out of their threads, and
+   * this process is no such application.
+   * @returns the waiting thread, which now runs, or undefined if there is none with these options.
+   */
+  take(
+    file: string,
+    { workerData, transferList, env: _env, execArgv: _execArgv, ...options }: WorkerOptions,
+  ): Worker | undefined {
     const waiting = this.#waiting.get(file);
     if (waiting === undefined) return undefined;
     this.#waiting.delete(file);

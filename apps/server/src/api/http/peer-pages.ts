@@ -1,7 +1,15 @@
 import type { MemberId } from "@quorate/common";
 import type { HttpHandler } from "@quorate/transport";
 import type { HttpCall, HttpCalls } from "@quorate/transport/internal";
-import { methodNotAllowed, notFound, type Page, plainTextPage, plainTextResponse, responseOf } from "./responses.js";
+import {
+  methodNotAllowed,
+  notFound,
+  notFoundPage,
+  type Page,
+  plainTextPage,
+  plainTextResponse,
+  responseOf,
+} from "./responses.js";
 import { etcdPeerRejectionMessage } from "./etcd-rejection.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import type { Member } from "../../lifecycle/member/member.js";
@@ -70,13 +78,18 @@ export function createPeerHandler(
  * for them. `createPeerHandler` gets all other requests.
  */
 export function peerCalls(ports: PeerPorts, member: () => Member | undefined, etcd?: EtcdPeerHandling): HttpCalls {
+  const pageOf = ({ info: { target }, headers }: HttpCall): Page | undefined => {
+    const pages = etcd?.pages();
+    if (target === "/members") return membersPage(member());
+    if (target === "/version") return versionPage(ports, openMigration(pages), member());
+    // A member that is not connected to this one yet asks for this page, to find out whether it runs etcd.
+    if (target !== "/raft/probing" || pages === "starting" || openMigration(pages) !== undefined) return undefined;
+    return headers.some(([name]) => name.toLowerCase() === "x-server-from") ? undefined : notFoundPage;
+  };
   const handle = (call: HttpCall): boolean => {
-    const { method, target } = call.info;
-    if (method !== "GET" || (target !== "/version" && target !== "/members")) return false;
-    const { status, headers, body } =
-      target === "/version" ? versionPage(ports, openMigration(etcd?.pages()), member()) : membersPage(member());
-    call.answer(status, Object.entries(headers), body);
-    return true;
+    const page = call.info.method === "GET" ? pageOf(call) : undefined;
+    if (page !== undefined) call.answer(page.status, Object.entries(page.headers), page.body);
+    return page !== undefined;
   };
   return { handle, upgrades: () => false, webSocketBytesMax: 0 };
 }

@@ -21,8 +21,10 @@ export function plainTextResponse(status: number, body: string, headers: Page["h
 }
 
 /** The response for an unknown path. */
+export const notFoundPage: Page = plainTextPage(404, "404 page not found\n");
+
 export function notFound(): Response {
-  return plainTextResponse(404, "404 page not found\n");
+  return responseOf(notFoundPage);
 }
 
 /** The response to methods other than GET. */

@@ -1,5 +1,5 @@
-import { expect, test } from "vitest";
-import { createPeerHandler, type EtcdPeerHandling } from "../../../src/api/http/peer-pages.js";
+import { expect, test, vi } from "vitest";
+import { createPeerHandler, type EtcdPeerHandling, peerCalls } from "../../../src/api/http/peer-pages.js";
 
 async function statusOf(path: string, pages: ReturnType<EtcdPeerHandling["pages"]>): Promise<number> {
   const handler = createPeerHandler({} as never, () => undefined, { pages: () => pages, onRejected: () => {} });
@@ -23,3 +23,21 @@ test.each([
 test("other paths are not found once the member has started", async () => {
   expect(await statusOf("/other", undefined)).toBe(404);
 });
+
+test.each([
+  ["/members", undefined, [], 503],
+  ["/raft/probing", undefined, [], 404],
+  ["/raft/probing", stopped, [], 404],
+  ["/raft/probing", undefined, [["X-Server-From", "1"]], undefined],
+  ["/raft/probing", "starting", [], undefined],
+  ["/raft/probing", { ...stopped, isOpen: true }, [], undefined],
+  ["/health", undefined, [], undefined],
+] as const)(
+  "GET %s, with the migration %j and the headers %j, gets %s without Fetch",
+  (target, pages, headers, status) => {
+    const answer = vi.fn();
+    const { handle } = peerCalls({} as never, () => undefined, { pages: () => pages, onRejected: () => {} });
+    expect(handle({ info: { method: "GET", target }, headers, answer } as never)).toBe(status !== undefined);
+    expect(answer.mock.calls[0]?.[0]).toBe(status);
+  },
+);

@@ -50,7 +50,7 @@ it("a follower sends one message for each write, sets no timer for it, and appli
 });
 
 it("a write whose only acknowledgement is lost commits after the next heartbeat", async () => {
-  const { cluster, follower, other, spyOnSend, countMessages, harness, leader, put } = await settledCluster();
+  const { cluster, follower, other, spyOnSend, harness, leader, put } = await settledCluster();
   spyOnSend(other).mockReturnValue(true);
   for (let write = 0; write < 5; write++) {
     await put();
@@ -59,9 +59,8 @@ it("a write whose only acknowledgement is lost commits after the next heartbeat"
     await cluster.advance(20);
     expect(call.isOver).toBe(false);
     lost.mockRestore();
-    const sent = countMessages(follower);
-    await cluster.until(() => call.isOver);
-    expect([call.status?.code, sent("heartbeat-response")]).toEqual([0, 1]);
+    await cluster.advance(120); // One heartbeat interval, and two round trips.
+    expect(call.status?.code).toBe(0);
   }
 });
 

@@ -106,8 +106,11 @@ describe.skipIf(!isInstalled("openssl"))("the rotation of a CA (needs openssl)",
     const section = (...lines: string[]) =>
       new RegExp(`CN=ca \\(key \\w{8}\\)\n  Trusted in: --trusted-ca-file of m1\n  ${lines.join("\n  ")}`);
     await expectOutput(list, section("No member and no recent client uses it"));
-    const [ca, cert, key] = ["both.crt", "old-client.crt", "old-client.key"].map((name) => readFileSync(path(name)));
-    const client = createClient({ endpoints: cluster.members[0]?.clientUrl, tls: { ca, cert, key } });
+    const read = (name: string) => readFileSync(path(name));
+    const client = createClient({
+      endpoints: cluster.members.map(({ clientUrl }) => clientUrl),
+      tls: { ca: read("both.crt"), cert: read("old-client.crt"), key: read("old-client.key") },
+    });
     onTestFinished(() => client.close());
     await client.text.put("key", "value");
     await expectOutput(list, section('Clients: +"CN=client" at m1 \\(connections: 1\\)'));

@@ -158,8 +158,8 @@ describe("the alerts", { concurrency: 3 }, () => {
 
   it("warn of the quota, and report it once when it is reached", () =>
     withSite({ flags: [`--quota-backend-bytes=${8 * megabyte}`] }, async (site) => {
-      const put = () => site.client.put("large", randomBytes(100_000));
-      const size = async () => Number((await site.client.maintenance.status()).dbSize);
+      const put = () => site.client.text.put("large", randomBytes(75_000).toString("base64"));
+      const size = async () => Number((await site.client.maintenance.status()).dbSizeBytes);
       while ((await size()) < 6.8 * megabyte) await put().then(() => sleep(150));
       await site.expectOnly("QuorateNearQuota", /uses \S+% of its quota/);
       await assert.rejects(async () => {

@@ -4,6 +4,7 @@ import {
   type Finding,
   IntegrityCondition,
   MemberCondition,
+  PeerCondition,
   WitnessCondition,
   WitnessRecord,
 } from "@quorate/proto/internal";
@@ -184,7 +185,7 @@ describe("assessWitness", () => {
 
   it("counts a claim in the risk of a slow link", () => {
     const riskOf = (second: MemberCondition): string | undefined => {
-      const peers = [{ memberId: m2, connected: true, roundTripUs: 500_000n, clockDifferenceUs: 0n }];
+      const peers = [PeerCondition.create({ memberId: m2, connected: true, roundTripUs: 500_000n })];
       const members = [{ ...using(m1), peers }, second];
       const evidence = { members, hasLeader: true, alarms: [], heartbeatMs: 100, slowRequests: [], nowMs: 0 };
       return analyzeCluster(evidence).analysis?.risk;

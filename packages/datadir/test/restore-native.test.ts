@@ -113,6 +113,7 @@ describe("a restore from Quorate's format", () => {
     ["UPDATE history SET record = CAST(replace(record, 'key-', 'kez-') AS BLOB) WHERE seq = 900", /checksum/],
     ["DELETE FROM history WHERE seq = 900", /changes, and \d+ are counted/],
   ])("refuses a file with a valid digest after %s", async (sql, reason) => {
-    await expect(restore(withDigest(await buildStore(), sql))).rejects.toThrow(reason);
+    const fault = { code: "datadir/corrupt", reason: expect.stringMatching(reason) };
+    await expect(restore(withDigest(await buildStore(), sql))).rejects.toMatchObject({ fault });
   });
 });

@@ -3,7 +3,7 @@ import { assertNever } from "@quorate/common/internal";
 import { EntryField, fieldOf } from "@quorate/state-machine";
 import { type CoreLoad, coreLoad } from "./condition/core-load.js";
 import type { LinkState } from "./contract/link-state.js";
-import type { CoreLink, ToCore } from "./contract/core-link.js";
+import type { ClientRequest, CoreLink, ToCore } from "./contract/core-link.js";
 import { electionTimeoutMs } from "./contract/core-options.js";
 import { FeatureSet } from "./contract/feature-set.js";
 import type { Features } from "./contract/feature.js";
@@ -170,10 +170,9 @@ export class MemberCore implements CoreLink {
   send(message: ToCore): void {
     this.#kernel.flows.observer?.received(message);
     const { waits } = this.#kernel.requests;
-    if (waits !== undefined && "trace" in message && message.trace !== undefined && isSampled(message.trace)) {
-      if (message.kind !== "watch-request")
-        waits.arrived(message.serial, message.trace, { needsLeader: needsLeader(message) });
-    }
+    const trace = waits && (message as Partial<Pick<ClientRequest, "trace">>).trace;
+    if (trace !== undefined && isSampled(trace) && "serial" in message)
+      waits?.arrived(message.serial, trace, { needsLeader: needsLeader(message) });
     this.#schedule(message);
   }
 

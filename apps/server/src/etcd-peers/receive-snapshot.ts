@@ -1,5 +1,6 @@
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
+import { pipeline } from "node:stream/promises";
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { formatGoBytes, formatGoDuration, inheritOwnerInBackground } from "@quorate/common/internal";
 import { convertInThread, DatadirError } from "@quorate/datadir";
@@ -89,17 +90,21 @@ function readMessage({ term = 0n, snapshot }: RaftpbMessage, self: MemberId): Sn
 /** The upload is not synced: only the converted file has to survive a crash. @returns its size. */
 async function saveUpload(file: AsyncIterable<Uint8Array>, path: string): Promise<number> {
   const handle = await open(path, "wx", 0o600);
-  await inheritOwnerInBackground(path);
-  try {
-    let [bytes, checkedBytes] = [0, 0];
+  let [bytes, checkedBytes] = [0, 0];
+  async function* checkedChunks(): AsyncGenerator<Uint8Array> {
     for await (const chunk of file) {
       if (bytes >= checkedBytes) {
         await checkFreeSpaceAsync(dirname(path), checkEveryBytes);
         checkedBytes = bytes + checkEveryBytes;
       }
-      await handle.appendFile(chunk);
       bytes += chunk.length;
+      yield chunk;
     }
+  }
+  try {
+    await inheritOwnerInBackground(path);
+    // etcd sends 32 KiB at a time. The stream joins the chunks that arrive during a write, so the upload need not wait.
+    await pipeline(checkedChunks(), handle.createWriteStream({ highWaterMark: chunkBytes }));
     return bytes;
   } finally {
     await handle.close();

@@ -1,7 +1,7 @@
 // The timed operations that take more than one command. Each returns its seconds, without those of its preparation.
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { ProgramProcess, until } from "@quorate/tests-harness";
+import { findFreePort, metricTotal, ProgramProcess, until } from "@quorate/tests-harness";
 import { type Member, post, stepMsMax } from "../migration/etcd-members.ts";
 import { type Side, secondsOf } from "./side.ts";
 
@@ -68,15 +68,19 @@ export async function joinEtcd(side: Side, etcd: Side): Promise<number> {
   await host.server.start();
   await post(host.member, "cluster/member/add", { peerURLs: [learner.member.peer], isLearner: true });
   learner.member.name = "learner";
-  const environment = { ETCD_INITIAL_CLUSTER_STATE: "existing", ...(side === etcd ? {} : migrating) };
+  // Reads cannot show its progress: an etcd learner often loses its first proposal, and then serves only 7 s later.
+  const metrics = `http://127.0.0.1:${await findFreePort()}`;
+  const joining = { ETCD_INITIAL_CLUSTER_STATE: "existing", ETCD_LISTEN_METRICS_URLS: metrics };
+  const environment = { ...joining, ...(side === etcd ? {} : migrating) };
+  const revisionAt = (url: string) => metricTotal([url], "etcd_debugging_mvcc_current_revision");
+  const revision = await revisionAt(host.endpoint);
   const hasData = async () => {
     if (learner.member.hasEnded) throw new Error(`the learner has ended: ${learner.member.lastError()}`);
-    const request = { key: btoa("/data/group-000/item-00000000"), serializable: true };
-    return (await post(learner.member, "kv/range", request).catch(() => undefined))?.kvs !== undefined;
+    return (await revisionAt(metrics).catch(() => 0)) >= revision;
   };
   const seconds = await secondsOf(() => {
     learner.member.spawn(`${name}=${peer},learner=${learner.member.peer}`, environment);
-    return until("the learner's data", hasData, polling);
+    return until("the learner's data", hasData, { ...polling, everyMs: 100 });
   });
   await Promise.all([learner.server.destroy(), host.server.destroy()]);
   return seconds;

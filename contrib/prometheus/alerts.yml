@@ -358,7 +358,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "In {{ $labels.job }}, the slowest 1% of the requests of one type take {{ $value | humanizeDuration }}."
-          description: "quoratectl trace lists the slow requests, and shows where their time went."
+          description: "Run quoratectl trace, which lists the slow requests and shows where their time went."
           runbook_url: docs/troubleshooting.md#high-latency
 
       # Certificates

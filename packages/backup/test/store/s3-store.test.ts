@@ -9,7 +9,13 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { inspect } from "node:util";
-import { type ModelFault, ModelStore, serveModelStore } from "@quorate/tests-harness";
+import {
+  authorityExtensions,
+  issueCertificate,
+  type ModelFault,
+  ModelStore,
+  serveModelStore,
+} from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type ConditionalStore, openObjectStore, type S3Options } from "../../src/index.js";
 import { parseStoreUrl } from "../../src/store/store-url.js";
@@ -408,6 +414,24 @@ describe("S3Store", () => {
     vi.stubEnv("AWS_CA_BUNDLE", "");
     await expect(store.put("a", Buffer.from("x"))).rejects.toThrow("can name its authority");
     vi.stubEnv("AWS_CA_BUNDLE", fixture("ca.crt"));
+    await store.put("a", Buffer.from("x"));
+  });
+
+  it("trusts an intermediate CA without its root, but no other intermediate of that root", async () => {
+    const directory = mkdtempSync(join(tmpdir(), "quorate-s3-trust-"));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    for (const name of ["root", "issuer", "other"])
+      issueCertificate(directory, name, { issuer: "root", extensions: authorityExtensions });
+    issueCertificate(directory, "server", { issuer: "issuer", extensions: "subjectAltName=IP:127.0.0.1" });
+    const file = (name: string) => readFileSync(join(directory, name));
+    const identity = { cert: Buffer.concat([file("server.crt"), file("issuer.crt")]), key: file("server.key") };
+    const server = createSecureServer(identity, (_, response) => response.end()).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    onTestFinished(() => void server.close().closeAllConnections());
+    const store = await storeAt(() => {}, { endpoint: `https://127.0.0.1:${(server.address() as AddressInfo).port}` });
+    vi.stubEnv("AWS_CA_BUNDLE", join(directory, "other.crt"));
+    await expect(store.put("a", Buffer.from("x"))).rejects.toThrow("can name its authority");
+    vi.stubEnv("AWS_CA_BUNDLE", join(directory, "issuer.crt"));
     await store.put("a", Buffer.from("x"));
   });
 });

@@ -1,7 +1,6 @@
 import { resolve } from "node:path";
 import { parseServerAddress, proxyFor, type SocketPlace } from "@quorate/common";
 import { authorityOf, joinHostPort, withCode } from "@quorate/common/internal";
-import { hideUrlPasswords } from "./url-passwords.js";
 
 const otlpGrpcPort = 4317;
 const httpsPort = 443;
@@ -15,15 +14,17 @@ export type Collector = Readonly<{ place: SocketPlace; isTls: boolean }>;
  * @throws an error that names the address and what is wrong with it.
  */
 export function parseCollector(address: string, defaults: { isTls: boolean }): Collector {
-  // gRPC ignores the path, which people copy from the address of a collector's HTTP port.
-  const text = address.trim().replace(/^([^/]+:\d+)\/.*$/s, "$1");
+  const text = address
+    .trim()
+    // These schemes say nothing about TLS. `dns:4317` is a host and a port.
+    .replace(/^(grpc:\/\/|dns:(?!\/|\d+$))/i, "")
+    // gRPC ignores the path, which people copy from the address of a collector's HTTP port.
+    .replace(/^([^/]+:\d+)\/.*$/s, "$1");
   const parse = (defaultPort: number) => {
     const parsed = parseServerAddress(text, defaultPort);
     if (typeof parsed !== "string") return parsed;
-    throw withCode(
-      "argument/invalid",
-      new TypeError(`invalid collector address ${hideUrlPasswords(JSON.stringify(address))}: ${parsed}`),
-    );
+    const shown = JSON.stringify(address.replace(/:(?!\/\/).*@/s, ":***@"));
+    throw withCode("argument/invalid", new TypeError(`invalid collector address ${shown}: ${parsed}`));
   };
   const isTls = parse(otlpGrpcPort).isTls ?? defaults.isTls;
   return { place: parse(isTls ? httpsPort : otlpGrpcPort).place, isTls };

@@ -10,6 +10,9 @@ describe("prepareCollectorUrl", () => {
     ["[10.0.0.1]:1", "http://10.0.0.1:1"],
     ["[::1]:1", "http://[::1]:1"],
     ["dns:///collector:1", "http://collector:1"],
+    ["dns:collector:1", "http://collector:1"],
+    ["dns:1", "http://dns:1"],
+    ["grpc://collector:1", "http://collector:1"],
     ["http://collector", "http://collector:4317"],
     ["https://collector", "http://collector:443"],
     ["http://collector:80", "https://collector:80"],
@@ -17,6 +20,10 @@ describe("prepareCollectorUrl", () => {
     ["unix:/run/otel.sock", "unix:///run/otel.sock"],
   ])("turns %s into %s", (address, url) => {
     expect(prepareCollectorUrl(placeOf(address), {})).toBe(url);
+  });
+
+  it.each(["ann:secret@collector:1", "ftp://ann:secret@collector"])("rejects %s without its password", (address) => {
+    expect(() => placeOf(address)).toThrow("ann:***@collector");
   });
 
   it("exempts a collector that Go reaches directly, and hands over the proxy of another", () => {

@@ -179,7 +179,7 @@ function tracingConfig(settings: Settings): Config["tracing"] {
   const address = settings["distributed-tracing-address"];
   // A setting that has its default leaves the choice to the OTEL_* variables.
   return {
-    address: address === "localhost:4317" ? undefined : address,
+    address: address === "localhost:4317" || address === "" ? undefined : address,
     ...serviceNames(settings),
     samplingPerMillion: settings["distributed-tracing-sampling-rate"],
     isVerbose: settings["distributed-tracing-verbose"],

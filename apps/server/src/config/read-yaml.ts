@@ -8,8 +8,7 @@ export type YamlDocument = Readonly<{ typed: unknown; written: unknown }>;
 
 /** The last of two equal keys wins. @returns the document, or the reason why the text is not YAML. */
 export function readYaml(text: string): YamlDocument | string {
-  // Concatenated files may each begin with a byte-order mark.
-  const source = text.replaceAll(/^\ufeff+/gm, "");
+  const source = firstDocument(text);
   const load = (schema: Schema): unknown => loadAll(source, null, { schema, json: true })[0] ?? {};
   try {
     return { typed: load(schemaOf({ keepsText: false })), written: load(schemaOf({ keepsText: true })) };
@@ -17,6 +16,14 @@ export function readYaml(text: string): YamlDocument | string {
     if (!(error instanceof YAMLException)) throw error;
     return reasonOf(error);
   }
+}
+
+/** Go stops after the first document, but js-yaml would also report the errors of later ones. */
+function firstDocument(text: string): string {
+  const lines = text.split(/\r\n?|\n/);
+  const start = lines.findIndex((line) => !/^(%|\s*(#|$))/.test(line));
+  const end = lines.findIndex((line, index) => index > start && /^(---|\.\.\.)([ \t]|$)/.test(line));
+  return end === -1 ? text : `${lines.slice(0, end).join("\n")}\n`;
 }
 
 /** The scalars of YAML 1.1 as Go resolves them. js-yaml's own schemas have those of 1.2, in which `yes` is a text. */
@@ -37,8 +44,16 @@ function schemaOf({ keepsText }: { keepsText: boolean }): Schema {
       scalar("float", /^[-+]?(\.\d+|\d[\d_]*(\.[\d_]*)?)([eE][-+]?\d+)?$/, numberOf),
       scalar("merge", /^<<$/, (text) => text),
     ],
-    // Go ignores a tag that it does not know.
-    explicit: (["scalar", "sequence", "mapping"] as const).map((kind) => new Type("!", { kind, multi: true })),
+    explicit: [
+      new Type("tag:yaml.org,2002:binary", {
+        kind: "scalar",
+        construct: (text: string | null) => Buffer.from(text ?? "", "base64").toString(),
+      }),
+      // Go ignores a tag that it does not know, such as Python's `!!python/unicode`. The empty prefix matches all tags.
+      ...(["scalar", "sequence", "mapping"] as const).map(
+        (kind) => new Type("", { kind, multi: true, construct: (value: unknown) => value ?? "" }),
+      ),
+    ],
   });
 }
 

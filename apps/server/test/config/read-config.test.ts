@@ -516,7 +516,14 @@ describe("YAML that etcd reads", () => {
     ["socket-options: {\nreuse-port: yes\n}\nname: x", "x"],
     ["common: &a\n  name: x\n<<: *a", "x"],
     ["name: !unknown x", "x"],
+    ["name: !!python/unicode 'x'", "x"],
+    ["other: !!timestamp 2031-03-09\nname: !<tag:example.com,2031:name> x", "x"],
+    ["name: !!binary |\n  w7w=", "\u00fc"],
     ["name: x\n---\nname: y", "x"],
+    ["%YAML 1.1\r# comment\r\n\n--- # first\nname: x\n---\nname: [", "x"],
+    ["name: x\n...\n{{ rest", "x"],
+    ["name: |-\n  ---\n  x", "---\nx"],
+    ["name: x\n\ufeffname: y", "x"],
   ])("%j", (text, name) => {
     expect(fromFile(text).name).toBe(name);
   });
@@ -540,6 +547,11 @@ describe("YAML that etcd reads", () => {
     });
     expect(lines[0]?.fields?.error).toMatch(/yaml: line 2: [a-z ]+$/);
   });
+});
+
+it("takes an empty tracing address for the default", () => {
+  const { tracing } = configOf(["--enable-distributed-tracing", "--distributed-tracing-address="]);
+  expect(tracing).toMatchObject({ address: undefined });
 });
 
 describe("log settings that etcd takes", () => {

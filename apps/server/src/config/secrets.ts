@@ -9,6 +9,8 @@ const hidden = "***";
 export function withoutSecret(name: string, value: string): string {
   if (name.endsWith("password") && value !== "") return hidden;
   if (name.endsWith("-user")) return value.replace(/:.+/s, `:${hidden}`);
+  // A collector's address may lack a scheme.
+  if (name.endsWith("-address")) return withoutUserInfo(value);
   // An access key is hidden like its secret, which may contain slashes, and so is a signed query.
   if (name === "backup-url" || name.endsWith("-s3-endpoint")) {
     return value.replace(/^(\w+:\/\/)?(?!\/).*@/s, `$1${hidden}@`).replace(/([?#]).*/s, `$1${hidden}`);

@@ -73,9 +73,11 @@ async function checkBootstrap(
     return error === undefined ? undefined : fatal(error);
   }
   warn(`there is no log in ${log}, so the member would start without data`);
-  const error = findWriteError(data, { createsParents: true });
-  // This is only a warning, because systemd's StateDirectory= creates the directory at the start.
-  if (error !== undefined) warn(`--data-dir: ${error}`);
+  for (const [flag, path] of Object.entries({ "--data-dir": data, ...(config.walDir && { "--wal-dir": log }) })) {
+    const error = findWriteError(path, { createsParents: true });
+    // This is only a warning, because systemd's StateDirectory= creates the directory at the start.
+    if (error !== undefined) warn(`${flag}: ${error}`);
+  }
   if (bootstrapError !== undefined) return discoveryFailed(bootstrapError);
   if (cluster !== undefined && "kind" in cluster) return cluster;
   if (cluster === undefined || !isNewCluster) return certificateFailure;
@@ -108,7 +110,7 @@ function findWriteError(path: string, { createsParents }: { createsParents: bool
   let checked = existsSync(path) ? path : dirname(path);
   while (createsParents && !existsSync(checked) && dirname(checked) !== checked) checked = dirname(checked);
   try {
-    accessSync(checked, constants.W_OK);
+    accessSync(checked === path ? path : `${checked}/.`, constants.W_OK);
     return undefined;
   } catch (error) {
     return `cannot write to ${checked}: ${reasonOf(error)}`;
@@ -132,14 +134,19 @@ function checkJoinFiles({ bootstrap: { join }, dataDir, walDir }: Config): { lin
 
 /** The running member holds its ports, so each address is tried with a free port instead. */
 async function checkListeners(config: Config): Promise<StartFailure[]> {
-  const sockets = [...config.peerListeners, ...config.clientListeners, ...config.metricsListeners].flatMap(
-    ({ address, urls }) => ("path" in address ? [] : [{ ...address, url: urls.join(",") }]),
-  );
   const failures: StartFailure[] = [];
-  for (const [index, { host, port, sharesPort, url }] of sockets.entries()) {
-    const other = sockets
-      .slice(0, index)
-      .find((one) => one.port === port && (one.host === host || [host, one.host].some(isWildcard)));
+  const earlier: { host: string; port: number; url: string }[] = [];
+  for (const { address, urls } of [...config.peerListeners, ...config.clientListeners, ...config.metricsListeners]) {
+    const url = urls.join(",");
+    if ("path" in address) {
+      const error = findWriteError(address.path, { createsParents: false });
+      if (error !== undefined) failures.push(fatal(`cannot listen on ${url}: ${error}`));
+      continue;
+    }
+    const { port, sharesPort } = address;
+    const host = address.host === "localhost" ? "127.0.0.1" : address.host;
+    const other = earlier.find((one) => one.port === port && (one.host === host || [host, one.host].some(isWildcard)));
+    earlier.push({ host, port, url });
     if (other !== undefined && port !== 0 && sharesPort !== true)
       failures.push(fatal(`cannot listen on both ${other.url} and ${url}, which have the same port`));
     if (!isWildcard(host) && codeOf(await tryToListen(host)) === "EADDRNOTAVAIL")

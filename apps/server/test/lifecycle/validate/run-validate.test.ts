@@ -72,6 +72,9 @@ it.each([
   ["--backup-url=file:///backup --backup-key-file=/missing", "--backup-key-file /missing"],
   ["--block-file-dir=/missing", "cannot use --block-file-dir"],
   ["--log-outputs=/missing/log", "--log-outputs: cannot write to /missing"],
+  ["--log-outputs=/dev/null/log", "cannot write to /dev/null: not a directory"],
+  ["--listen-peer-urls=unix:///missing/socket", "unix:///missing/socket: cannot write to /missing"],
+  ["--listen-peer-urls=http://127.0.0.1:2379", "which have the same port"],
   ["--log-outputs=systemd/journal", "can't find journal"],
   ["--listen-metrics-urls=http://0.0.0.0:2380", "which have the same port"],
   ["--listen-peer-urls=http://192.0.2.1:2380", "192.0.2.1 is not an address of this host"],
@@ -89,6 +92,16 @@ it.each([
   ).toContain(cause);
   expect(stdout + stderr).not.toMatch(/discovery failed|is valid|Usage/);
   expect(exitCode).toBe(1);
+});
+
+it("hides the password of an address without a scheme", async () => {
+  const { rows } = await validate([`--data-dir=${scratchDirectory()}`, "--distributed-tracing-address=ann:secret@c:1"]);
+  expect(rows.map(([, value]) => value)).toContain("ann:***@c:1");
+});
+
+it("warns of a WAL directory that cannot be created", async () => {
+  const { stderr } = await validate([`--data-dir=${scratchDirectory()}`, "--wal-dir=/dev/null/wal"]);
+  expect(stderr).toContain("--wal-dir: cannot write to /dev/null: not a directory");
 });
 
 it("runs beside the member, whose data makes the bootstrap settings irrelevant", async () => {

@@ -49,6 +49,12 @@ const copy: Work = (_, { source, scratch }) => {
 export const scannedRecords = (base: Floor, keysOf: (side: Side) => number): Floor =>
   plus(base, "reading the records from SQLite", scanRecords, keysOf);
 
+export const scannedKeys = (base: Floor): Floor =>
+  plus(base, "reading the keys and their revisions from SQLite", (db) => {
+    const revisions = "group_concat(concat_ws(',', created, mod, version))";
+    db.prepare(`SELECT CAST(group_concat(key, '') AS BLOB), ${revisions} FROM latest`).get();
+  });
+
 /** The first page of etcd's format says where the file ends, so the lengths of all records are needed first. */
 export const exportedRecords = (base: Floor): Floor =>
   plus(base, "reading the lengths and the records from SQLite, writing the file", (db, paths) => {

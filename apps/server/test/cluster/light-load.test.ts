@@ -64,6 +64,20 @@ it("a write whose only acknowledgement is lost commits after the next heartbeat"
   }
 });
 
+it("a follower applies a write after the next heartbeat if its commit notification is lost", async () => {
+  const { harness, cluster, leader, follower, spyOnSend, countMessages } = await settledCluster();
+  const revisionOf = (member: MemberId) => harness.member(member).state.mvcc.revision;
+  const sent = countMessages(follower);
+  const call = harness.begin(leader, "KV/Put", { key: "key", value: "value" });
+  await cluster.until(() => sent("append-response") === 1);
+  const lost = spyOnSend(leader).mockReturnValue(true);
+  await cluster.advance(20);
+  expect([call.status?.code, revisionOf(follower)]).toEqual([0, revisionOf(leader) - 1]);
+  lost.mockRestore();
+  await cluster.advance(110);
+  expect(revisionOf(follower)).toBe(revisionOf(leader));
+});
+
 it("an idle follower sets exact timers only for its tick and its load history", async () => {
   const { cluster, follower, listExactTimers } = await settledCluster();
   const timers = listExactTimers(follower);

@@ -76,7 +76,6 @@ export class ReadIndexQueue {
   #caughtUpAt = distantPast;
   /** The timer keeps running when all reads are served, because setting one for each read would cost more. */
   #retryTimer: Timer | undefined;
-  #retryAtMs = 0;
 
   constructor(
     dependencies: {
@@ -263,7 +262,6 @@ export class ReadIndexQueue {
     if (this.#nextBatchReads.length === 0) return;
     const number = ++this.#lastBatchNumber;
     const requestedAt = { monotonicMs: this.#clock.monotonicMs(), wallMs: this.#clock.wallMs() };
-    if (this.#waiting.length === 0) this.#retryAtMs = requestedAt.monotonicMs + retryMs;
     this.#waiting.push({ number, reads: this.#nextBatchReads, requestedAt, index: undefined, isIndexed: false });
     this.#nextBatchReads = [];
     const context = this.#contextOf(number);
@@ -280,15 +278,16 @@ export class ReadIndexQueue {
   #retryReadIndex(): void {
     this.#retryTimer = undefined;
     this.#waiting = this.#waiting.filter(({ reads }) => reads.length > 0);
-    const newest = this.#waiting.at(-1);
-    if (newest === undefined) return;
-    const remainingMs = this.#retryAtMs - this.#clock.monotonicMs();
-    const isDue = remainingMs < 1;
-    if (isDue && this.#waiting.some(isDelayingClient)) {
+    const [oldest, newest] = [this.#waiting[0], this.#waiting.at(-1)];
+    if (oldest === undefined || newest === undefined) return;
+    const nowMs = this.#clock.monotonicMs();
+    const remainingMs = ({ requestedAt }: Batch): number => requestedAt.monotonicMs + retryMs - nowMs;
+    const isDue = remainingMs(oldest) < 1;
+    if (this.#waiting.some((batch) => remainingMs(batch) < 1 && isDelayingClient(batch))) {
       this.#logger?.warn("waiting for ReadIndex response took too long, retrying", { "retry-timeout": `${retryMs}ms` });
     }
     if (isDue) this.#inputQueue.stepNow({ kind: "read-index", context: this.#contextOf(newest.number) });
-    this.#retryTimer = this.#clock.after(isDue ? retryMs : remainingMs, () => this.#retryReadIndex());
+    this.#retryTimer = this.#clock.after(isDue ? retryMs : remainingMs(oldest), () => this.#retryReadIndex());
   }
 
   #contextOf(number: number): Uint8Array {

@@ -169,6 +169,31 @@ describe("ReadIndexQueue", () => {
     expect(warned).toEqual(["waiting for ReadIndex response took too long, retrying"]);
   });
 
+  it("neither repeats a request nor warns while overlapping reads get their responses in time", () => {
+    const { clock, asked, warned, turn, allow } = buildGate();
+    turn("first");
+    for (let request = 0; request < 100; request++) {
+      clock.advance(30);
+      turn("next");
+      allow(asked.length - 2, 0);
+    }
+    expect([asked.length, warned]).toEqual([101, []]);
+    clock.advance(499);
+    expect(warned).toEqual([]);
+    clock.advance(1);
+    expect([asked.length, warned.length]).toEqual([102, 1]);
+  });
+
+  it("does not warn of a new request because an earlier read waits for apply", () => {
+    const { clock, warned, turn, allow } = buildGate();
+    turn("a");
+    allow(0, 6);
+    clock.advance(490);
+    turn("b");
+    clock.advance(10);
+    expect(warned).toEqual([]);
+  });
+
   it("refuses what waits when it stops", () => {
     const { gate, ended, read, turn } = buildGate();
     turn("a");

@@ -36,6 +36,8 @@ type Rewrite = (message: Uint8Array) => Uint8Array;
 export type KeyRewriter = Readonly<{ request: Rewrite; response: Rewrite }>;
 
 const unchanged: Rewrite = (message) => message;
+/** A field's tag without its length. */
+const malformed = Uint8Array.of(0x0a);
 
 /** The methods that name keys, by path, apart from Watch. */
 export function namespacedCalls(namespace: Namespace): ReadonlyMap<string, KeyRewriter> {
@@ -72,11 +74,14 @@ function keepingTraces(rewrite: Rewrite): Rewrite {
   const onlyTraces = rewriting(WatchTraces, () => {});
   return (bytes) => {
     const [response, traces] = [rewrite(bytes), onlyTraces(bytes)];
-    return response === bytes || traces.length === 0 ? response : Buffer.concat([response, traces]);
+    return response === malformed || traces.length === 0 ? response : Buffer.concat([response, traces]);
   };
 }
 
-/** Decodes, changes and encodes a message. A malformed one passes unchanged, so that the member reports the error. */
+/**
+ * Decodes, changes and encodes a message. One that cannot be decoded is replaced by one that its receiver rejects. It
+ * must not pass unchanged, because etcd may accept it, as it does more deeply nested transactions.
+ */
 function rewriting<T>(codec: MessageCodec<T>, change: (message: T) => void): Rewrite {
   return (bytes) => {
     try {
@@ -84,7 +89,7 @@ function rewriting<T>(codec: MessageCodec<T>, change: (message: T) => void): Rew
       change(message);
       return codec.encode(message);
     } catch (error) {
-      if (error instanceof ProtoError) return bytes;
+      if (error instanceof ProtoError) return malformed;
       throw error;
     }
   };

@@ -45,8 +45,11 @@ describe("namespacedCalls", () => {
     expect(told).toMatchObject({ value: { kvs: [{ key: new Uint8Array(bytes("a")) }] } });
   });
 
-  it("leaves what cannot be read to the member", () => {
-    const broken = Uint8Array.of(0x0a, 0x05);
-    expect(calls.get("/etcdserverpb.KV/Range")?.request(broken)).toBe(broken);
+  it("never passes on a request that it cannot decode, but etcd can", () => {
+    let txn = TxnRequest.create();
+    for (let depth = 0; depth < 160; depth += 1)
+      txn = TxnRequest.create({ success: [{ request: { kind: "requestTxn", value: txn } }] });
+    const sent = calls.get("/etcdserverpb.KV/Txn")?.request(TxnRequest.encode(txn)) as Uint8Array;
+    expect(() => TxnRequest.decode(sent, 0, sent.length, undefined, 10_000)).toThrow("proto/malformed");
   });
 });

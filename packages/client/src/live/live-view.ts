@@ -167,6 +167,7 @@ export class LiveView<K, V> implements ReadonlyMap<K, V>, AsyncDisposable {
     const { caller } = this.#ports;
     const { clock, random, reporter } = caller.ports;
     const { signal } = this.#closed;
+    let logins = 0;
     for (let failures = 1; ; failures += 1) {
       const error = await follow().catch((thrown: unknown) => thrown);
       if (!(error instanceof ClientError)) throw error;
@@ -176,8 +177,7 @@ export class LiveView<K, V> implements ReadonlyMap<K, V>, AsyncDisposable {
       caller.checkActive(signal);
       // Later even a missing permission is waited out, because no call is left that could fail.
       const isTransient = isRetryable(error, true) || transientCodes.has(error.code);
-      if (this.#revision === 0n && !isTransient && !caller.mayAuthenticateAgain(error, failures - 1, options))
-        throw error;
+      if (this.#revision === 0n && !isTransient && !caller.mayAuthenticateAgain(error, logins++, options)) throw error;
       const isNew = sinceMs !== undefined || error.code !== this.#lastError?.code;
       reporter.log(isNew ? "warn" : "debug", "a view is not connected", { code: error.code, reason: error.message });
       this.#lastError = error;

@@ -100,6 +100,22 @@ it("never mixes two histories, whichever message of its start a restore precedes
   }
 });
 
+it("logs in again if its token has expired while it waited to start", () =>
+  inSimulation(async (_, simulation) => {
+    await using client = simulation.client({ credentials: { user: "ann", password: "secret" } });
+    const failures = [14, 14, 14, 16];
+    simulation.fateOf = ({ method }) => {
+      const status = method === "Watch" ? failures.shift() : undefined;
+      if (status === undefined) return "deliver";
+      const message = status === 14 ? "Connection dropped" : "etcdserver: invalid auth token";
+      for (const call of simulation.calls)
+        if (call.method === "Watch") queueMicrotask(() => call.end({ status, message, wasSent: true }));
+      return "drop";
+    };
+    await using view = await client.text.view(everything, { timeoutMs: 60_000 });
+    expect([view.isConnected, failures]).toEqual([true, []]);
+  }));
+
 it("says why it did not start, and leaves nothing behind", () =>
   inSimulation(async (client, simulation) => {
     for (const url of simulation.urls) simulation.isolate(url);

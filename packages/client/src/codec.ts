@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { checkBytes, checkType } from "@quorate/common";
-import { decodeJson, encodeJson, isBytes, withCode } from "@quorate/common/internal";
+import { decodeJson, encodeJson, hasSharedObject, isBytes, withCode } from "@quorate/common/internal";
 import { checked } from "./checks.js";
 
 /** Bytes as a caller may give them: text stands for its UTF-8 form. */
@@ -74,7 +74,7 @@ export function json<T = unknown>(check?: (value: unknown) => T): Codec<T> {
   const encodeIfRebuilt = (value: T): Uint8Array | undefined => {
     try {
       const encoded = encoder.encode(JSON.stringify(value));
-      return isDeepStrictEqual(decode(encoded), value) ? encoded : undefined;
+      return isDeepStrictEqual(decode(encoded), value) && !hasSharedObject(value) ? encoded : undefined;
     } catch {
       return undefined; // The caller goes on to find out what is wrong.
     }

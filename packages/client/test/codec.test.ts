@@ -44,6 +44,7 @@ describe("json", () => {
     const dates = json((value) => new Date(value as string));
     expect(dates.decode(dates.encode(new Date(5)))).toEqual(new Date(5));
     expect(() => json((value) => value).encode(new Date(5))).toThrow("instance of Date");
+    expect(() => json((value) => value).encode(Array(2).fill({}))).toThrow("occurs twice");
     expect(() => json(() => new Set()).encode(new Set([1]))).toThrow("instance of Set");
   });
 });

@@ -36,7 +36,7 @@ export { grpcCodes } from "./grpc-codes.js";
 export { tableCrc32c } from "./crc32c-table.js";
 export { formatId } from "./format-id.js";
 export { interruptible } from "./interruptible.js";
-export { decodeJson, encodeJson } from "./json.js";
+export { decodeJson, encodeJson, hasSharedObject } from "./json.js";
 export type { MetricLabels } from "./meter.js";
 export {
   canonicalAddress,

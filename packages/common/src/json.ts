@@ -34,6 +34,14 @@ export function encodeJson(value: unknown, name: string, options: JsonOptions = 
   }
 }
 
+/** Whether a mutable object occurs twice in the arrays and plain objects of a value, which no decoder can restore. */
+export function hasSharedObject(value: unknown, seen = new Set<object>()): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  if (seen.has(value)) return true;
+  if (!Object.isFrozen(value)) seen.add(value);
+  return findClassProblem(value) === undefined && Object.values(value).some((part) => hasSharedObject(part, seen));
+}
+
 /** @throws SyntaxError "json/malformed", or a TypeError for bytes that are not UTF-8. */
 export function decodeJson(bytes: Uint8Array): unknown {
   return parseJsonText(decoder.decode(bytes));

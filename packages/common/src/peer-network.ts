@@ -161,4 +161,21 @@ export type PeerFault =
   | { readonly code: "peer/refused"; readonly member: MemberId; readonly reason: string };
 
 /** How `PeerNetwork.ask` fails. */
-export class PeerError extends CodedError<PeerFault> {}
+export class PeerError extends CodedError<PeerFault> {
+  constructor(fault: PeerFault, options?: ErrorOptions) {
+    super(fault, options, `member ${fault.member.toString(16)} ${describe(fault)}`);
+  }
+}
+
+function describe(fault: PeerFault): string {
+  switch (fault.code) {
+    case "peer/unknown":
+      return "is not a known peer";
+    case "peer/unreachable":
+      return `is unreachable: ${fault.reason}`;
+    case "peer/timeout":
+      return "has not responded in time";
+    case "peer/refused":
+      return `has refused the request: ${fault.reason}`;
+  }
+}

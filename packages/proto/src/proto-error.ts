@@ -14,8 +14,8 @@ export class ProtoError extends Error {
   constructor(fault: ProtoFault, options?: ErrorOptions) {
     super(
       fault.code === "proto/malformed"
-        ? `${fault.code} offset=${fault.offset} reason=${fault.reason}`
-        : `${fault.code} path=${fault.path} reason=${fault.reason}`,
+        ? `${fault.code}: the message is invalid at offset ${fault.offset}: ${fault.reason}`
+        : `${fault.code}: the JSON is invalid at ${fault.path}: ${fault.reason}`,
       options,
     );
     this.name = "ProtoError";

@@ -12,7 +12,12 @@ export type LogOutputErrorDetail =
   | { code: "telemetry/log-output"; output: string; reason: string };
 
 /** A log cannot be opened. */
-export class LogOutputError extends CodedError<LogOutputErrorDetail> {}
+export class LogOutputError extends CodedError<LogOutputErrorDetail> {
+  constructor(fault: LogOutputErrorDetail, options?: ErrorOptions) {
+    const output = fault.code === "telemetry/log-sink" ? fault.path : fault.output;
+    super(fault, options, `the log output ${output} cannot be opened: ${fault.reason}`);
+  }
+}
 
 /**
  * A destination for complete log lines. Unless `isDeferred` is in effect, each line is written before `write` returns,

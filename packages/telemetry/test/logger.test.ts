@@ -130,6 +130,6 @@ describe("createLogger", () => {
     const path = join(scratch(), "no", "etcd.log");
     const open = () => createLogger({ level: "info", format: "json", outputs: [path] });
     expect(open).toThrow(LogOutputError);
-    expect(open).toThrow(`path=${path} reason=ENOENT`);
+    expect(open).toThrow(`the log output ${path} cannot be opened: ENOENT`);
   });
 });

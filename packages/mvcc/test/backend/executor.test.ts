@@ -236,7 +236,7 @@ describe("a check of a file", () => {
     changeBuckets(path, [{ bucket: "lease", key: "k", value: bytes("v") }]);
     expect([findCorruption(path), text(inspectDatabase(path).bucket("lease").get("k"))]).toEqual([[], "v"]);
     new Database(path).exec(sql).close();
-    expect(() => checkDatabase(path, { skipsRecords: true })).toThrow(`reason=${reason}`);
+    expect(() => checkDatabase(path, { skipsRecords: true })).toThrow(`is corrupt: ${reason}`);
     expect(findCorruption(path)).toHaveLength(1);
   });
 

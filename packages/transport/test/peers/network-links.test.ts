@@ -309,7 +309,7 @@ describe("a snapshot of the network", () => {
     await settle();
     expect([outcome(), lines.at(-1)?.[1]?.error, reverse.send.mock.calls.length]).toEqual([
       [1, false],
-      "peer/unknown member=2",
+      "peer/unknown: member 2 is not a known peer",
       2,
     ]);
   });

@@ -1,6 +1,12 @@
 import { dirname, join } from "node:path";
 import { CodedError } from "@quorate/common";
-import { formatGoBytes, messageOf, quotaForConverted, type TlsFileErrorDetail } from "@quorate/common/internal";
+import {
+  describeErrorDetail,
+  formatGoBytes,
+  messageOf,
+  quotaForConverted,
+  type TlsFileErrorDetail,
+} from "@quorate/common/internal";
 import type { Directories } from "@quorate/datadir";
 import { directoriesOf } from "@quorate/datadir/internal";
 import type { MvccFault } from "@quorate/mvcc";
@@ -29,7 +35,7 @@ export type FatalErrorDetail =
   | RaftFault
   | TlsFileErrorDetail;
 
-/** The fields of the last log line: the error's own message followed by its cause in words, and the next step. */
+/** The fields of the last log line: the error's code and fields followed by its cause in words, and the next step. */
 export type Explanation = Readonly<{ error: string; advice: string }>;
 
 type MemberPaths = Directories & Readonly<{ config: AdvisedMember }>;
@@ -41,8 +47,10 @@ type Explain<Code> = (errorDetail: Extract<FatalErrorDetail, { code: Code }>, pa
 export function explainFailure(error: unknown, config: AdvisedMember): Explanation {
   const paths: MemberPaths = { ...directoriesOf(config.dataDir, config.walDir), config };
   const { cause, advice } = causeAndAdviceOf(error, paths);
-  const message = messageOf(error);
-  return { error: cause === undefined ? message : `${message}: ${cause}`, advice };
+  if (cause === undefined) return { error: messageOf(error), advice };
+  // The sentence of a coded error would say the same as the cause.
+  const facts = error instanceof CodedError ? describeErrorDetail(error.fault) : messageOf(error);
+  return { error: `${facts}: ${cause}`, advice };
 }
 
 function causeAndAdviceOf(error: unknown, paths: MemberPaths): CauseAndAdvice {

@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } fro
 import { join } from "node:path";
 import { createClient, prefix } from "@quorate/client";
 import { CodedError } from "@quorate/common";
+import { WalError } from "@quorate/wal";
 import { describe, expect, it } from "vitest";
 import { explainFailure, type FatalErrorDetail } from "../../../src/lifecycle/start/explain-failure.js";
 import { serve } from "../../support/serving-member.js";
@@ -33,6 +34,11 @@ describe("explainFailure", () => {
     expect(error.slice(thrown.message.length)).toContain(subject);
     expect(advice).toContain(step);
     expect(advice).toMatch(/^[A-Z].*\.$/);
+  });
+
+  it("states the cause only once", () => {
+    const { error } = explainFailure(new WalError({ code: "wal/corrupt", file, offset: 9, reason }), member);
+    expect(error).toBe(`wal/corrupt file=${file} offset=9 reason=why: the log file ${file} is corrupt at byte 9`);
   });
 
   it("has etcd's text for a database that is older than the log's snapshot", () => {

@@ -1,10 +1,8 @@
-import { rmSync } from "node:fs";
 import type { MemberId, Revision } from "@quorate/common";
 import { DatabaseBuilder, type DataFormat, type EntryId } from "@quorate/mvcc";
-import { isReusable } from "@quorate/mvcc/internal";
+import { copyIfReusable } from "@quorate/mvcc/internal";
 import { confStateOf, confStateToJson } from "./conf-state-json.js";
 import { compactionOf, type EtcdDatabase, metaNames, readMeta } from "./etcd-database.js";
-import { copyData, type DatabaseFile } from "./database-file.js";
 import { DatadirError } from "./datadir-error.js";
 import { checkDistinctNames } from "./distinct-names.js";
 import type { Membership } from "./etcd-log/membership.js";
@@ -63,28 +61,23 @@ export function buildOwnDatabase(
 }
 
 /**
- * Like `buildOwnDatabase`, but copies Quorate's `file` instead of its records, which is several times as fast. The
+ * Like `buildOwnDatabase`, but keeps the rows of Quorate's `file` as they are, which is faster. The
  * side tables are converted in the same way.
  * @param source the view of `file`, to which nobody may write.
  * @returns undefined, and leaves nothing at `to`, if the file has to be rebuilt.
  */
 export function copyOwnDatabase(
-  source: DatabaseFile,
+  source: EtcdDatabase,
   { file, from, to }: { file: string; from: string; to: string },
   options: OwnDatabaseOptions,
 ): BuiltDatabase | undefined {
   checkDistinctNames(source, from);
-  copyData(file, to, source.dataBytes);
-  if (isReusable(to)) {
-    const builder = new DatabaseBuilder(to, { ...options, keepsRecords: true });
-    const withoutRecords = {
-      names: source.names,
-      entries: (name: string) => (name === "key" ? [] : source.entries(name)),
-    };
-    return completeDatabase(withoutRecords, from, builder, options);
-  }
-  for (const suffix of ["", "-wal", "-shm"]) rmSync(to + suffix, { force: true });
-  return undefined;
+  if (!copyIfReusable(file, to)) return undefined;
+  const withoutRecords = {
+    names: source.names,
+    entries: (name: string) => (name === "key" ? [] : source.entries(name)),
+  };
+  return completeDatabase(withoutRecords, from, new DatabaseBuilder(to, { ...options, keepsRecords: true }), options);
 }
 
 function completeDatabase(

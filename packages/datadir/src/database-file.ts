@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { closeSync, openSync, readSync, statSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { checkPath } from "@quorate/common/internal";
 import { BoltFileDatabase } from "./bolt-file-database.js";
 import { asDatadirError, DatadirError } from "./datadir-error.js";
@@ -84,28 +84,6 @@ export function checkDigest(path: string): void {
     const found = hash.digest();
     if (!found.equals(expected)) throw new DatadirError({ code: "datadir/digest-mismatch", path, expected, found });
   });
-}
-
-/**
- * Copies the first `bytes` of a file into a new one that only its owner may read. `copyFile` would take the mode and
- * the owner from the source.
- * @throws DatadirError, or the system's error if the copy cannot be created.
- */
-export function copyData(from: string, to: string, bytes: number): void {
-  const copy = openSync(to, "wx", 0o600);
-  try {
-    withOpenFile(from, (file) => {
-      for (const chunk of chunksOf(file, bytes)) {
-        try {
-          writeFileSync(copy, chunk);
-        } catch (error) {
-          throw asDatadirError(error, to);
-        }
-      }
-    });
-  } finally {
-    closeSync(copy);
-  }
 }
 
 /** Each chunk overwrites the previous one. */

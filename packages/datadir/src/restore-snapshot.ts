@@ -7,14 +7,7 @@ import { checkStorageVersion, readMeta } from "./etcd-database.js";
 import { makeMember } from "./make-member.js";
 import { type MemberPaths, writeLog } from "./member-directory.js";
 import type { MemberRecord } from "./member-json.js";
-import {
-  checkStructure,
-  hasSqliteWal,
-  mismatchedWalAdvice,
-  lacksSqliteWal,
-  lockSource,
-  readablePath,
-} from "./snapshot-source.js";
+import { checkStructure, mismatchedWalAdvice, lacksSqliteWal, lockSource, readablePath } from "./snapshot-source.js";
 
 /** How a snapshot becomes a member. */
 export type RestoreOptions = Readonly<{
@@ -122,7 +115,7 @@ async function writeMember(
   const applied = { index: members.length as LogIndex, term: firstTerm };
   const paths = { from: snapshot, to: database };
   const settings = { applied, membership: { members, removed: [] }, bumpRevision, onProgress };
-  const mayCopy = source.kind === "quorate" && file !== undefined && !hasSqliteWal(file);
+  const mayCopy = source.kind === "quorate" && file !== undefined;
   const copied = mayCopy ? copyOwnDatabase(source, { ...paths, file }, settings) : undefined;
   const restored = copied ?? buildOwnDatabase(source, paths, settings);
   const snapshotRecord = { ...applied, confState: confStateOf(members) };

@@ -97,6 +97,6 @@ export function lacksSqliteWal(path: string): boolean {
 }
 
 /** True if some of a database's changes may be in its `-wal` file. SQLite keeps that beside the target of a link. */
-export function hasSqliteWal(path: string): boolean {
+function hasSqliteWal(path: string): boolean {
   return (statSync(`${realpathSync(path)}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0;
 }

@@ -92,6 +92,7 @@ describe("a snapshot for etcd that is streamed", () => {
     await expect(digestOf(stream)).rejects.toThrow(/reads slowly.* a spill file needs/);
     // Number 0 is the file of a defragmentation, which may have begun since.
     expect(copies().filter((name) => !name.startsWith("db.backup-0."))).toEqual([]);
+    await vi.waitUntil(() => copies().length === 0, 20_000);
   });
 
   it("gives the only thread to a scrub and another copy while its reader pauses, and stays whole", async () => {

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import type { ClusterId, LeaseId, LogIndex, MemberId, Term } from "@quorate/common";
 import { checkDatabase, type DataFormat, type Mvcc, openMvcc } from "@quorate/mvcc";
+import { changeBuckets } from "@quorate/mvcc/internal";
 import { afterEach, describe, expect, it } from "vitest";
 import { openDatabaseFile, restoreSnapshot, statusOf } from "../src/index.js";
 import { memberPaths } from "../src/member-directory.js";
@@ -13,6 +14,11 @@ afterEach(removeScratch);
 
 const begin = (store: Mvcc) => store.begin({ index: (store.applied.index + 1) as LogIndex, term: 3 as Term });
 
+const noiseOf = (i: number): string =>
+  createHash("shake128", { outputLength: i % 100 === 0 ? 2000 : 100 })
+    .update(String(i))
+    .digest("hex");
+
 /** A closed store with versions, deletions, leases and compressed values, and enough records to report progress. */
 async function buildStore(options: { format?: DataFormat; isCompacted?: boolean } = {}): Promise<string> {
   const path = `${scratchDirectory()}/snapshot.db`;
@@ -20,10 +26,9 @@ async function buildStore(options: { format?: DataFormat; isCompacted?: boolean 
   for (let i = 0; i < 2000; i++) {
     const transaction = begin(store);
     const key = Buffer.from(`key-${i % 3 === 0 ? i % 30 : i}`);
-    const noise = createHash("shake128", { outputLength: i % 100 === 0 ? 2000 : 100 }).update(String(i));
     const lease = i % 7 === 0 ? (5n as LeaseId) : undefined;
     if (i % 51 === 0) transaction.deleteRange({ kind: "key", key }, { wantPrevious: false });
-    else transaction.put({ key, value: Buffer.from(noise.digest("hex")), lease });
+    else transaction.put({ key, value: Buffer.from(noiseOf(i)), lease });
     transaction.commit();
   }
   if (options.isCompacted === true) {
@@ -95,12 +100,46 @@ describe("a restore from Quorate's format", () => {
     expect(select(copied.path, blanks)).toEqual(select(rebuilt.path, blanks));
   });
 
+  it("leaves out the compacted values and removed rows that the file still holds, and its unused space", async () => {
+    const snapshot = await buildStore({ isCompacted: true });
+    const rows = Array.from({ length: 20 }, (_, i) => [
+      { bucket: "authUsers", key: `user-${i}`, value: Buffer.from("a deleted user") },
+      { bucket: "witness", key: `row-${i}`, value: Buffer.from("an omitted row") },
+    ]).flat();
+    changeBuckets(snapshot, rows);
+    changeBuckets(
+      snapshot,
+      rows.flatMap((row) => (row.bucket === "witness" ? [] : [{ ...row, value: undefined }])),
+    );
+    const traces = (path: string) =>
+      [noiseOf(3), "a deleted user", "an omitted row"].map((text) => readFileSync(path).includes(text));
+    const rebuilt = await rebuild(snapshot);
+    const copied = await restore(withDigest(snapshot, "UPDATE slack SET pages = 50"));
+    expect([traces(snapshot), traces(copied.path)]).toEqual([
+      [true, true, true],
+      [false, false, false],
+    ]);
+    expect([copied.isRebuilt, copied.status.hash]).toEqual([false, rebuilt.status.hash]);
+    expect(statSync(copied.path).size).toBeLessThan(1.05 * statSync(rebuilt.path).size);
+    expect(select(copied.path, "SELECT pages FROM slack")).toEqual([]);
+  });
+
+  it.each([
+    [
+      "UPDATE history SET record = (SELECT record FROM history WHERE seq = 901) WHERE seq = 900",
+      /its own revision or version is another/,
+    ],
+    // The row keeps its checksum, which is a weighted sum.
+    ["UPDATE history SET main = main - 7, sub = sub + 3 WHERE seq = 900", /it comes after revision/],
+  ])("refuses a record with valid checksums after %s", async (sql, reason) => {
+    await expect(restore(withDigest(await buildStore(), sql))).rejects.toThrow(reason);
+  });
+
   it.each<[string, Parameters<typeof buildStore>[0], string]>([
     ["a trigger", {}, "CREATE TRIGGER thief AFTER INSERT ON history BEGIN DELETE FROM latest; END"],
     ["a wrong index entry", {}, "UPDATE latest SET version = 9 WHERE key = CAST('key-1' AS BLOB)"],
     ["a lost index entry", {}, "DELETE FROM latest WHERE key = CAST('key-1' AS BLOB)"],
     ["format 1", { format: 1 }, ""],
-    ["pages that a compaction has left partly empty", { isCompacted: true }, ""],
   ])("rebuilds a file with %s", async (_, options, sql) => {
     const snapshot = await buildStore(options);
     const { status } = await rebuild(snapshot);

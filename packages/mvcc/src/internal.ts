@@ -11,7 +11,7 @@ export { HashSummary } from "./backend/query/hash-summary.js";
 export { isTransient } from "./mvcc-error.js";
 export type { CopyRequest, RangeTotals } from "./mvcc.js";
 export { changeBuckets, findCorruption } from "./offline/edit-database.js";
-export { isReusable } from "./offline/reuse-database.js";
+export { copyIfReusable } from "./offline/reuse-database.js";
 export { openMemberStore } from "./open/open-mvcc.js";
 export type { PeerCopies, MemberStore } from "./open/replaceable-store.js";
 export { lockFileWithSqlite } from "./open/sqlite-lock.js";

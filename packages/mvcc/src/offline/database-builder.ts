@@ -6,8 +6,8 @@ import { readBuckets } from "../backend/format/backend-state.js";
 import { type Connection, isBlankSql, openForBuilding, reopenForBuilding } from "../backend/format/schema.js";
 import { reportGarbage } from "../backend/threads/garbage.js";
 import type { BucketChange, DataFormat, EntryId } from "../mvcc.js";
-import { MvccError } from "../mvcc-error.js";
-import { blankRecord, keyEndOf, parseRecord } from "../record/record.js";
+import { blankRecord, keyEndOf } from "../record/record.js";
+import { checkRecord, type RecordPosition } from "./check-record.js";
 import { RecordBatch } from "./record-batch.js";
 import type { StoredRecord } from "./stored-record.js";
 
@@ -49,7 +49,7 @@ export class DatabaseBuilder {
   /** Undefined until the records that were kept have been searched. */
   #lastBlankRowId: number | undefined;
   /** The position of the last record. */
-  #last: { main: number; sub: number } | undefined;
+  #last: RecordPosition | undefined;
 
   /** @throws MvccError "mvcc/cannot-open" when there is a file already, or none can be made. */
   constructor(path: string, options: BuilderOptions = {}) {
@@ -61,7 +61,7 @@ export class DatabaseBuilder {
     this.#writer = new BackendWriter(db);
     this.#latest = db.prepare("SELECT seq FROM latest WHERE key = ?").pluck();
     this.#lastRowId = this.#writer.state.lastRowId;
-    this.#last = db.prepare<[], StoredRecord>("SELECT main, sub FROM history ORDER BY seq DESC LIMIT 1").get();
+    this.#last = db.prepare<[], RecordPosition>("SELECT main, sub FROM history ORDER BY seq DESC LIMIT 1").get();
     this.#lastBlankRowId = keepsRecords ? undefined : 0;
     for (const { bucket, key } of readBuckets(db)) this.#bucketChanges.push({ bucket, key, value: undefined });
   }
@@ -77,13 +77,10 @@ export class DatabaseBuilder {
    */
   add(stored: StoredRecord): void {
     const { main, sub, isDeletion, record } = stored;
-    const last = this.#last;
-    if (last !== undefined && (main < last.main || (main === last.main && sub <= last.sub))) {
-      throw this.#badRecord(stored, `it comes after revision ${last.main}, change ${last.sub}`);
-    }
+    const version = checkRecord(stored, this.#last);
     const isBlank = record.length === 0;
-    const version = isBlank ? 1 : isDeletion ? 0 : this.#versionOf(stored);
-    const bytes = isBlank ? blankRecord : isDeletion ? this.#keyFieldOf(stored) : record;
+    // A deletion is stored with nothing but its key.
+    const bytes = isBlank ? blankRecord : isDeletion ? record.subarray(0, keyEndOf(record)) : record;
     if (this.#batch.count === batchRecordsMax || !this.#batch.fits(bytes)) this.#write();
     this.#batch.add(bytes, { revision: main, sub, version, previousRowId: isBlank ? this.#replaceBlank() : 0 });
     this.#last = { main, sub };
@@ -144,26 +141,5 @@ export class DatabaseBuilder {
       (this.#db.prepare(`SELECT ifnull(max(seq), 0) FROM history WHERE ${isBlankSql}`).pluck().get() as number);
     this.#lastBlankRowId = this.#lastRowId + this.#batch.count + 1;
     return previousRowId;
-  }
-
-  /** A deletion is stored with nothing but its key. */
-  #keyFieldOf(stored: StoredRecord): Uint8Array {
-    const end = keyEndOf(stored.record);
-    if (end > blankRecord.length && end <= stored.record.length) return stored.record.subarray(0, end);
-    throw this.#badRecord(stored, "it is a deletion without a key");
-  }
-
-  #versionOf(stored: StoredRecord): number {
-    try {
-      const { version, modRevision, keyEnd } = parseRecord(stored.record);
-      if (keyEnd > 0 && version > 0 && modRevision === stored.main) return version;
-    } catch (error) {
-      throw this.#badRecord(stored, "it is no key with a value", error);
-    }
-    throw this.#badRecord(stored, "its own revision or version is another");
-  }
-
-  #badRecord({ main, sub }: StoredRecord, reason: string, cause?: unknown): MvccError {
-    return new MvccError({ code: "mvcc/bad-record", revision: main as Revision, change: sub, reason }, { cause });
   }
 }

@@ -1,29 +1,39 @@
-import { isConverted, readState } from "../backend/format/backend-state.js";
-import { type Connection, schemaOf, withCheckedDatabase } from "../backend/format/schema.js";
+import { createPrivateFile, removeFile } from "../backend/file/files.js";
+import { isConverted } from "../backend/format/backend-state.js";
+import { type Connection, rowKind, schemaOf, withCheckedDatabase } from "../backend/format/schema.js";
 import { unusedPagesTableSql } from "../backend/format/unused-pages.js";
-import { SizeMeasurement } from "../backend/rewrite/size-measurement.js";
 import { verifyAll } from "../backend/verify/verify.js";
 import { MvccError } from "../mvcc-error.js";
+import { isBlank } from "../record/record.js";
+import { checkRecord, type RecordPosition } from "./check-record.js";
 
-/** A file may be larger than a rebuilt one by this fraction of its size. Unused space counts toward the quota. */
-const unusedShareMax = 1 / 16;
 const incrementalVacuum = 2;
+const noRecord = new Uint8Array(0);
 
 /**
- * Whether a file is as good as one that `DatabaseBuilder` would build from its records: it has the current format and
- * nothing but the store's tables, is compact, and passes `checkDatabase`. The file must not be open elsewhere.
+ * Copies a database, if the copy is as good as one that `DatabaseBuilder` would build from its records: it has the
+ * current format and nothing but the store's tables, and passes `checkDatabase` and the builder's checks. Rows are
+ * copied, not pages, because the unused space of a file holds compacted values and deleted users.
+ * @param to must not exist.
+ * @returns false, and leaves nothing at `to`, if the database has to be rebuilt.
  */
-export function isReusable(path: string): boolean {
+export function copyIfReusable(from: string, to: string): boolean {
   try {
-    return withCheckedDatabase(path, (db) => {
-      if (!hasOwnSchemaOnly(db) || !isConverted(db) || !isCompact(db)) return false;
-      for (const _ of verifyAll(db));
+    const isCopied = withCheckedDatabase(from, (db) => {
+      if (!hasOwnSchemaOnly(db) || !isConverted(db)) return false;
+      createPrivateFile(to);
+      // The builder syncs the file when it is complete.
+      db.pragma("synchronous = 0");
+      db.prepare("VACUUM INTO ?").run(to);
       return true;
     });
+    if (isCopied) withCheckedDatabase(to, verify);
+    return isCopied;
   } catch (error) {
+    if (!(error instanceof MvccError)) throw error;
     // A rebuild replaces a corrupt index, and reports what it cannot replace.
-    if (error instanceof MvccError) return false;
-    throw error;
+    for (const suffix of ["", "-journal"]) removeFile(to + suffix);
+    return false;
   }
 }
 
@@ -37,19 +47,14 @@ function hasOwnSchemaOnly(db: Connection): boolean {
   );
 }
 
-function isCompact(db: Connection): boolean {
-  const number = (pragma: string): number => db.pragma(pragma, { simple: true }) as number;
-  const { lastRowId, historyRows } = readState(db);
-  const size = {
-    pageBytes: number("page_size"),
-    pages: number("page_count"),
-    freePages: number("freelist_count"),
-    lastRowId,
-    historyRows,
-  };
-  // Only a compaction leaves gaps in the pages of the history.
-  let unusedPages = historyRows === lastRowId ? 0 : undefined;
-  const measurement = new SizeMeasurement(db, size);
-  while (unusedPages === undefined) unusedPages = measurement.advance(size);
-  return size.freePages + unusedPages <= unusedShareMax * size.pages;
+function verify(db: Connection): void {
+  let last: RecordPosition | undefined;
+  const slices = verifyAll(db, {
+    checkRecord: ({ main, sub, kind }, record) => {
+      const stored = { main, sub, isDeletion: kind === rowKind.deletion, record: isBlank(record) ? noRecord : record };
+      checkRecord(stored, last);
+      last = stored;
+    },
+  });
+  for (const _ of slices);
 }

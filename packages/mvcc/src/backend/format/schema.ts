@@ -5,6 +5,7 @@ import { type MvccFault, MvccError } from "../../mvcc-error.js";
 import { corruption } from "../verify/corruption.js";
 import { createPrivateFile, fileBytes, realPathOf } from "../file/files.js";
 import { partitionChecksum, metaChecksum } from "./row-checksums.js";
+import { hasUnusedPagesTable } from "./unused-pages.js";
 
 /** The connection type of better-sqlite3. */
 export type Connection = Database.Database;
@@ -150,7 +151,12 @@ export function openForCopy(settings: WriterSettings): Connection {
 export function reopenForBuilding(settings: WriterSettings): Connection {
   return withOpenErrors(settings.path, () => {
     const db = new Database(settings.path, { fileMustExist: true });
-    closeOnError(db, () => setUpForBuilding(db, settings));
+    closeOnError(db, () => {
+      setUpForBuilding(db, settings);
+      // The side table rows that are removed must leave no trace, and the estimate of unused space is the original's.
+      setPragma(db, "secure_delete", 1);
+      if (hasUnusedPagesTable(db)) db.exec("DELETE FROM slack");
+    });
     return db;
   });
 }

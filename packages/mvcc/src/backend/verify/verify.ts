@@ -6,7 +6,7 @@ import { areBytes, isConverted, readPartitions, readState, walkBuckets } from ".
 import { inconsistency, isProbableBug } from "./corruption.js";
 import { crossCheck } from "./cross-check.js";
 import { reportGarbage } from "../threads/garbage.js";
-import { HistoryScan } from "../query/history-scan.js";
+import { HistoryScan, type ScannedRow } from "../query/history-scan.js";
 import { isCompressedAt } from "../format/record-decoder.js";
 import { type Connection, checkSchema, limitParameter } from "../format/schema.js";
 import { LatestScan } from "./latest-scan.js";
@@ -21,7 +21,12 @@ const noKey = Buffer.alloc(0);
 /** Work in slices. Each yields the fraction that is done; no transaction is open in between. */
 type Slices<Result> = Generator<number, Result>;
 
-type VerifyOptions = Readonly<{ decodes: boolean; skipsRecords?: boolean }>;
+type VerifyOptions = Readonly<{
+  decodes: boolean;
+  skipsRecords?: boolean;
+  /** With `decodes`, it is called with each row of the history and its original record, and may throw. */
+  checkRecord?: (row: ScannedRow, record: Uint8Array) => void;
+}>;
 
 /**
  * Verifies every row of a database, which may be written meanwhile.
@@ -68,16 +73,19 @@ export function verifyStructure(db: Connection): void {
   })();
 }
 
-function* verifyHistory(db: Connection, { decodes }: VerifyOptions): Slices<ScrubResult> {
+function* verifyHistory(db: Connection, { decodes, checkRecord }: VerifyOptions): Slices<ScrubResult> {
   const { scan, state } = db.transaction(() => ({ scan: new HistoryScan(db), state: readState(db) }))();
   const result = { records: 0, uncheckedRecords: 0 };
   const slab = new ByteSlab();
   const verifySlice = db.transaction((fromRowId: number): number | undefined => {
     let next: number | undefined;
-    for (const { rowId, bytes, start, end } of scan.slice(fromRowId, state.lastRowId + 1, historyRowsPerSlice)) {
+    for (const row of scan.slice(fromRowId, state.lastRowId + 1, historyRowsPerSlice)) {
+      const { rowId, bytes, start, end } = row;
       result.records++;
       if (end === bytes.length || bytes[end] === bytes[start]) result.uncheckedRecords++; // No trailer follows.
-      if (decodes && isCompressedAt(bytes, end)) reportGarbage(scan.decoder.decompress(bytes, start, end, slab).length);
+      const original = decodes && isCompressedAt(bytes, end) && scan.decoder.decompress(bytes, start, end, slab);
+      checkRecord?.(row, original || bytes.subarray(start, end));
+      if (original) reportGarbage(original.length);
       next = rowId + 1;
     }
     return next;

@@ -63,6 +63,22 @@ describe("Kubernetes objects", () => {
     expect(await diffPairs(three, pair(deployment(message([1, 3]), "helm")))).toEqual([hash, hash]);
   });
 
+  it("are compared without the values of a Secret", async () => {
+    const secret = (password: string | Buffer) => {
+      const annotation = message([1, "last-applied"], [2, `{"password":"${password}"}`]);
+      const data = message([1, "password"], [2, password]);
+      const object = message([1, message([1, "db"], [12, annotation])], [2, data], [3, "Opaque"]);
+      return pair(Buffer.concat([Buffer.from("k8s\0"), message([1, message([1, "v1"], [2, "Secret"])], [2, object])]));
+    };
+    expect(await diffPairs(secret("old"), secret("new\nlines"))).toEqual([
+      ...["@@ -1,6 +1,7 @@", " type: v1 Secret", " name: db"],
+      ...["-annotation: last-applied=(hidden)", "+annotation: last-applied=(hidden)", " 2.1: password"],
+      ...["-2.2: (hidden)", "+2.2: (hidden)", "+2.2| (hidden)", " 3: Opaque"],
+    ]);
+    expect(await diffPairs(secret(message([1, "nested"])), undefined)).toContain("-2.2.1: (hidden)");
+    expect(await kubernetesLines(secret("old"))).toContain("2.2: old");
+  });
+
   it("are indented if they are JSON, unlike other values", async () => {
     const [one, two] = ['{"a":1,"b":1}', '{"a":1,"b":2}'];
     expect(changed(await diffPairs(pair(one), pair(two)))).toEqual(['-  "b": 1', '+  "b": 2']);

@@ -67,6 +67,16 @@ export async function kubernetesLines(pair: KeyValue): Promise<string[] | undefi
   ];
 }
 
+/**
+ * Hides the values in a diff of `kubernetesLines` if the object is a Secret, as `kubectl diff` does. The names of its
+ * entries (2.1) and its type (3) stay. Annotations are hidden too, because `kubectl apply` copies the values into one.
+ * @param sides the two texts that were compared.
+ */
+export function withoutSecrets(hunks: readonly string[], sides: readonly string[]): readonly string[] {
+  if (!sides.some((text) => text.startsWith("type: v1 Secret\n"))) return hunks;
+  return hunks.map((line) => line.replace(/^(.(?:annotation: [^=]*=|[24]\.2[.\d]*[:|] )).*/s, "$1(hidden)"));
+}
+
 function jsonLines(bytes: ByteString): string[] | undefined {
   const text = toText(bytes);
   if (text === undefined || !text.startsWith("{") || !isJson(text) || isTooDeep(JSON.parse(text), 0)) return undefined;

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import type { KeyValue } from "@quorate/proto";
 import { structuredPatch } from "diff";
 import { printableText } from "../../output/printable-text.js";
-import { binarySummary, kubernetesLines } from "./kubernetes-text.js";
+import { binarySummary, kubernetesLines, withoutSecrets } from "./kubernetes-text.js";
 
 /** Texts with more edits than this are treated as binary, because the cost of the diff is quadratic in the edits. */
 const editsMax = 5_000;
@@ -11,8 +11,10 @@ const editsMax = 5_000;
 export async function diffPairs(from: KeyValue | undefined, to: KeyValue | undefined): Promise<readonly string[]> {
   const decode = async (pair: KeyValue | undefined) => (pair ? (await kubernetesLines(pair))?.join("\n") : "");
   const [left, right] = [await decode(from), await decode(to)];
-  const hunks = left === undefined || right === undefined ? undefined : diffTexts(left, right);
-  if (hunks !== undefined && hunks.length > 0) return hunks;
+  if (left !== undefined && right !== undefined) {
+    const hunks = diffTexts(left, right) ?? [];
+    if (hunks.length > 0) return withoutSecrets(hunks, [left, right]);
+  }
   // Equal binary values would be shown as two equal hashes.
   return from && to && Buffer.compare(from.value, to.value) === 0 ? [] : diffValues(from?.value, to?.value);
 }

@@ -25,6 +25,12 @@ export async function planRestore(
   timelineName?: string,
 ): Promise<Plan> {
   const { id, branch } = parseTimelineName(timelineName);
+  if (branch !== undefined && target.kind === "revision") {
+    // The listing ends with the branch that has the most entries. The other one can still have more revisions.
+    const listedEnd = intendedTimeline(catalog, id).end.revision;
+    if (target.value > listedEnd)
+      return { ...(await planRestore(archive, catalog, { kind: "latest" }, timelineName)), target, isOpenEnded: false };
+  }
   const plan = await choosePointReportingLosses(archive, catalog, target, id);
   const fork = await findFork(archive, plan.timeline.log.overlaps);
   if (branch === undefined) {

@@ -66,7 +66,7 @@ export class ArchiveHistory implements KeyHistory {
     }
     const isAfterEnd = this.#timelines().every(({ end, ranges }) => point.atMs > (ranges.at(-1)?.to ?? end).timeMs);
     const plan = await this.#plan(isAfterEnd ? { kind: "latest" } : targetOf(point));
-    const revision = isAfterEnd && !plan.isOpenEnded ? BigInt(plan.range.to.revision) : await this.#replay(plan);
+    const revision = await (isAfterEnd ? this.#lastRevision(plan) : this.#replay(plan));
     this.#bounds.set(point.text, { revision, timeline: plan.timeline });
     return revision;
   }
@@ -74,13 +74,11 @@ export class ArchiveHistory implements KeyHistory {
   /** Replays the log from one base to the next, newest first, until the limit is reached. */
   async readLog(query: LogQuery): Promise<Log> {
     const { first = 1n, limit } = query;
-    let plan = await this.#planEndOfLog(query.last);
+    let { plan, last } = await this.#planEndOfLog(query.last);
     const { timeline } = plan;
     const timelineName = timelineNameOf(plan);
     this.#requireOneTimeline(timeline);
-    const newest = BigInt(plan.range.to.revision);
-    if (first > newest && !query.isFirstFromTime) throw futureFailure(first, newest, "last");
-    let last = query.last === undefined || query.last > newest ? newest : query.last;
+    if (first > last && !query.isFirstFromTime) throw futureFailure(first, last, "last");
     let rows: Row[] = [];
     while (first <= last && rows.length < limit) {
       const { range } = plan;
@@ -109,14 +107,23 @@ export class ArchiveHistory implements KeyHistory {
     return { rows, compacted: 0n };
   }
 
-  async #planEndOfLog(last: bigint | undefined): Promise<Plan> {
-    if (last !== undefined && this.#hasRevision(last)) return this.#plan(revisionTarget(last));
-    const following = last === undefined ? undefined : this.#rangeFollowingGap(last);
-    if (following !== undefined) return this.#planFirstBase(following);
+  /** The last revision of a log that should end at `wanted`, and the plan with which to begin reading it. */
+  async #planEndOfLog(wanted: bigint | undefined): Promise<{ plan: Plan; last: bigint }> {
+    if (wanted !== undefined) {
+      if (this.#hasRevision(wanted)) return { plan: await this.#plan(revisionTarget(wanted)), last: wanted };
+      const following = this.#rangeFollowingGap(wanted);
+      if (following !== undefined) return { plan: await this.#planFirstBase(following), last: wanted };
+    }
     const latest = await this.#plan({ kind: "latest" });
-    if (latest.isOpenEnded === true) return latest;
+    const newest = await this.#lastRevision(latest);
+    const last = wanted === undefined || wanted > newest ? newest : wanted;
     // The latest base may have been taken after the last change, and is of no use then.
-    return this.#plan(revisionTarget(BigInt(latest.range.to.revision)), timelineNameOf(latest));
+    return { plan: await this.#plan(revisionTarget(last), timelineNameOf(latest)), last };
+  }
+
+  /** The listing does not show where a branch of a fork ends, so that takes a replay. */
+  async #lastRevision(latest: Plan): Promise<bigint> {
+    return latest.isOpenEnded === true ? this.#replay(latest) : BigInt(latest.range.to.revision);
   }
 
   #requireOneTimeline(timeline: Timeline): void {

@@ -54,8 +54,8 @@ export const readBackup: BackupReader = async (context, selection, work) => {
   } catch (error) {
     if (error instanceof CommandFailure || error instanceof ClientError || error instanceof ClosedPipe) throw error;
     signal.throwIfAborted();
-    // The archive's errors recommend a flag of `backup restore`.
-    const message = failureText(error).replaceAll("--to-revision", "a revision");
+    // The archive's errors recommend flags of `backup restore`.
+    const message = failureText(error).replaceAll("--to-revision", "a revision").replaceAll("--to-index=", "at index ");
     throw new CommandFailure(ExitCode.Error, message, { cause: error });
   } finally {
     progress.end();

@@ -66,9 +66,14 @@ async function bundleProgram(name, { input, starts }) {
   }
   const main = output.find((file) => file.isEntry);
   const cache = `require("node:path").join(__dirname, "../../../../node_modules/.cache/quorate")`;
-  const path = `${directory}/${main.fileName}`;
-  writeCodeCache(path, `${path}.code`, programParameters);
-  const built = { node: `${process.version}-${process.arch}`, checksum: crc32(readFileSync(`${path}.code`)) };
+  const built = { node: `${process.version}-${process.arch}`, checksums: {} };
+  // The chunks that the entry imports statically, such as the storage, are needed by most commands.
+  for (const chunk of output.filter((file) => file.isEntry || main.imports.includes(file.fileName))) {
+    if (chunk === helpers) continue;
+    const path = `${directory}/${chunk.fileName}`;
+    writeCodeCache(path, `${path}.code`, programParameters);
+    built.checksums[`./${chunk.fileName}`] = crc32(readFileSync(`${path}.code`));
+  }
   const load = `loadProgram("./${main.fileName}", require, ${cache}, ${JSON.stringify(built)})`;
   for (const [start, run] of Object.entries(starts)) {
     writeFileSync(`${directory}/${start}`, `${finalText(loader.code)}${load}.${run}();\n`);

@@ -7,8 +7,8 @@ import { dirname } from "node:path";
 /** The parameters of the CommonJS wrapper function in which the build compiles a bundle. */
 export const programParameters = ["exports", "require", "module", "__filename", "__dirname"];
 
-/** Identifies the code cache from the build: the Node version and architecture that it is for, and its CRC-32. */
-export type PrebuiltCodeCache = Readonly<{ node: string; checksum: number }>;
+/** Identifies the code caches from the build: their Node version and architecture, and the CRC-32 for each file. */
+export type PrebuiltCodeCache = Readonly<{ node: string; checksums: Readonly<Record<string, number>> }>;
 
 /**
  * Loads a program, and has Node cache its compiled code. That cache depends on the files alone, and never on arguments or variables.
@@ -19,23 +19,29 @@ export type PrebuiltCodeCache = Readonly<{ node: string; checksum: number }>;
  */
 export function loadProgram(file: string, require: NodeJS.Require, cache: string, built: PrebuiltCodeCache): unknown {
   if (enableCompileCache(cache).status !== constants.compileCacheStatus.FAILED) return require(file);
-  const path = require.resolve(file);
-  const cachedData = readPrebuiltCache(`${path}.code`, built);
-  if (cachedData === undefined) return require(file);
-  const vm = process.getBuiltinModule("node:vm");
-  const run = vm.compileFunction(readFileSync(path, "latin1"), programParameters, {
-    filename: path,
-    cachedData,
-    importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
-  });
-  const module = { exports: {}, loaded: true };
-  require.cache[path] = module as NodeJS.Module; // Lazily loaded chunks require this module back.
-  run(module.exports, require, module, path, dirname(path));
-  return module.exports;
+  if (built.node !== `${process.version}-${process.arch}`) return require(file);
+  // All chunks of a bundle are in one directory, so they can share this function.
+  const load = Object.assign((id: string): unknown => {
+    const checksum = built.checksums[id];
+    if (checksum === undefined) return require(id);
+    const path = require.resolve(id);
+    const cachedData = path in require.cache ? undefined : readPrebuiltCache(`${path}.code`, checksum);
+    if (cachedData === undefined) return require(id);
+    const vm = process.getBuiltinModule("node:vm");
+    const run = vm.compileFunction(readFileSync(path, "latin1"), programParameters, {
+      filename: path,
+      cachedData,
+      importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
+    });
+    const module = { exports: {}, loaded: true };
+    require.cache[path] = module as NodeJS.Module; // Lazily loaded chunks require this module back.
+    run(module.exports, load, module, path, dirname(path));
+    return module.exports;
+  }, require);
+  return load(file);
 }
 
-function readPrebuiltCache(path: string, { node, checksum }: PrebuiltCodeCache): Buffer | undefined {
-  if (node !== `${process.version}-${process.arch}`) return undefined;
+function readPrebuiltCache(path: string, checksum: number): Buffer | undefined {
   try {
     const code = readFileSync(path);
     return process.getBuiltinModule("node:zlib").crc32(code) === checksum ? code : undefined;

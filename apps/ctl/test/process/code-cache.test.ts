@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -12,6 +12,7 @@ function install() {
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const bundle = join(root, "apps/ctl/dist/bundle");
   cpSync(join(import.meta.dirname, "../../dist/bundle"), bundle, { recursive: true });
+  symlinkSync(join(import.meta.dirname, "../../node_modules"), join(root, "apps/ctl/node_modules")); // for SQLite
   const cache = join(root, "node_modules/.cache/quorate");
   return {
     cache,
@@ -47,8 +48,12 @@ describe("the code cache of the command line", () => {
         return run;
       };`,
     );
-    const words = ["--require", observer, join(bundle, "start.cjs"), "ctl", "version"];
-    const said = () => spawnSync(process.execPath, words, { env: {}, encoding: "utf8" }).stdout;
+    const said = (start = "start.cjs", command = ["version"]) => {
+      const words = ["--require", observer, join(bundle, start), "ctl", ...command];
+      return spawnSync(process.execPath, words, { env: {}, encoding: "utf8" }).stdout;
+    };
+    // The storage code is in chunks beside the entry.
+    expect(said("start-offline.cjs", ["snapshot", "status", observer])).toMatch(/^(rejected: false\n){3,}$/);
     expect(said()).toMatch(/^rejected: false\n.* version: /);
     for (const name of readdirSync(bundle).filter((one) => one.endsWith(".code")))
       writeFileSync(join(bundle, name), readFileSync(join(bundle, name)).fill(7, 5000, 5100));

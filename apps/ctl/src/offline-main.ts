@@ -7,6 +7,12 @@ import { runProcess } from "./process/run-process.js";
 
 /** Runs `quorateutl`. */
 export function run(): void {
+  // The launcher passes the program's name first. `history` has the global flags of `quoratectl`, and so is a program of its own.
+  const [, , name, command] = process.argv;
+  if (command === "history") {
+    process.argv.splice(2, 2, `${name} history`);
+    return runHistory();
+  }
   // `tuneForArchive` adapts the runtime for commands that read a backup archive.
   ifPlatformWorks(() => runProcess(offlineProgram, "quorateutl", { tuneForArchive }));
 }

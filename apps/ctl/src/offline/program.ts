@@ -15,9 +15,11 @@ import { version } from "./version.js";
 
 /** Builds the command tree of `quorateutl`, which works on data directories and snapshots and contacts no member. */
 export function offlineProgram(programName: string): Command {
+  const short = "An offline administration tool for data directories and snapshots of Quorate and etcd.";
   const root: Command = {
     name: programName,
-    short: "An offline administration tool for data directories and snapshots of Quorate and etcd.",
+    short,
+    long: `${short}\n\n"${programName} history" runs log, diff and restore of quoratectl, whose single-file build cannot read backups.`,
     memoryBytes: 32 * 1024 * 1024,
     globals: offlineFlags,
     commands: [

@@ -188,6 +188,11 @@ describe("arguments about the past", () => {
   }
 });
 
+it("names the command that reads backups in a build that cannot", async () => {
+  const { exitCode, stderr } = await runFake(["log", "a", "--snapshot=a"]);
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('run "quorateutl history" with the same arguments')]);
+});
+
 describe("diffValues", () => {
   const cases: [string, Uint8Array | undefined, Uint8Array | undefined, string[]][] = [
     ["lines", bytes("a\nb\nc"), bytes("a\nx\nc"), ["@@ -1,3 +1,3 @@", " a", "-b", "+x", " c"]],

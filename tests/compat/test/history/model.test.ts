@@ -1,6 +1,8 @@
 // Two members get the same random writes. One compacts and has a backup. The other keeps its whole history, and is the
 // model for what `log`, `diff` and `restore` must read from the backup.
+import { execFileSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { type Client, createClient, rpcs } from "@quorate/client";
@@ -8,7 +10,7 @@ import { DeleteRangeRequest, PutRequest, type RequestOp } from "@quorate/proto";
 import { DataGenerator } from "@quorate/tests-data";
 import { eventually, MemberProcess } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { BackupWorkspace } from "./backup-source.js";
+import { BackupWorkspace, connectionFlags } from "./backup-source.js";
 
 const seed = Number(process.env.SEED ?? 1);
 const random = new DataGenerator(seed);
@@ -205,6 +207,33 @@ describe(`the history in a backup (seed ${seed})`, { timeout: 300_000 }, () => {
     for (let at = 2n; at <= end(3); at++) await client.text.put("app/phase", "other");
     expect(await work.output(other, "diff", "app/phase", snapshot, "--to=now")).toContain("\n-3\n+other\n");
     expect(await work.output(other, "restore", "app/phase", snapshot)).toContain("restored  app/phase\n");
+  });
+
+  it("keeps what others write while the backup is read", async () => {
+    using own = new BackupWorkspace();
+    const [keyFile, pipe] = [join(own.directory, "key"), join(own.directory, "pipe")];
+    writeFileSync(keyFile, "ab".repeat(32), { mode: 0o600 });
+    await using other = await MemberProcess.launch({ flags: [...own.memberFlags, `--backup-key-file=${keyFile}`] });
+    await using client = createClient({ endpoints: other.clientUrl, timeoutMs: 60_000 });
+    await client.text.put("app/phase", "old");
+    await own.output(other, "backup", "now");
+    await client.text.put("app/phase-before", "deleted");
+    // The command waits at this pipe for the archive's key, after its first request to the cluster.
+    execFileSync("mkfifo", [pipe]);
+    const words = ["restore", ...keys, "--rev=2", own.archive, `--key-file=${pipe}`];
+    const result = own.ctl(other, ...words);
+    await using key = await open(pipe, "w");
+    for (const name of ["app/phase", "app/phase-new"]) await client.text.put(name, "meanwhile");
+    await key.writeFile(readFileSync(keyFile));
+    await key.close();
+    expect(await result).toMatchObject({ code: 1, stdout: expect.stringContaining("0 restored, 1 deleted, 2 left") });
+    expect(await own.output(other, "get", ...keys)).toBe("app/phase\nmeanwhile\napp/phase-new\nmeanwhile\n");
+  });
+
+  it("is read by quorateutl history, too", async () => {
+    const words = ["diff", ...keys, `--from=${end(2)}`, "--to=now", work.archive];
+    const result = await work.start("quorateutl", ["history", ...connectionFlags(backed), ...words]).result;
+    expect(result).toEqual({ code: 0, stdout: await work.output(backed, ...words), stderr: "" });
   });
 
   it("finds the keys of an earlier timeline", async () => {

@@ -35,3 +35,4 @@ export function skipReasonFor(
 }
 
 export const leaseEnded = "its lease has ended";
+export const modifiedConcurrently = "it was modified concurrently";

@@ -3,7 +3,7 @@ import type { Session } from "../../connection/session.js";
 import { executeWrites, type ConditionalWrite } from "./conditional-writes.js";
 import type { LiveLeases } from "./live-leases.js";
 import { isTooLarge } from "./request-size.js";
-import { leaseEnded, skipReasonFor } from "./restore-plan.js";
+import { leaseEnded, modifiedConcurrently, skipReasonFor } from "./restore-plan.js";
 import type { RestoreReport } from "./restore-report.js";
 
 /** The target size of a transaction. Members accept 1.5 MiB by default, which a single value may need in full. */
@@ -95,7 +95,7 @@ export class RestoreWriter {
     if (!isDryRun) report.committed();
     for (const [index, { key, put }] of writes.entries()) {
       if (areDone[index] === true) report.done(key, put === undefined ? "deleted" : "restored");
-      else report.left(key, "it was modified concurrently");
+      else report.left(key, modifiedConcurrently);
     }
   }
 

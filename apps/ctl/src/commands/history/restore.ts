@@ -10,10 +10,10 @@ import { badArguments } from "../message-forms.js";
 import { ClusterHistory } from "./cluster-history.js";
 import { readDifferences } from "./differences.js";
 import { parseHistoryPoint } from "./history-point.js";
-import type { KeyHistory, KeyState } from "./key-history.js";
+import type { KeyState } from "./key-history.js";
 import { parseKeySelection } from "./key-selection.js";
 import { LiveLeases } from "./live-leases.js";
-import { writeFor } from "./restore-plan.js";
+import { modifiedConcurrently, writeFor } from "./restore-plan.js";
 import { RestoreReport } from "./restore-report.js";
 import { RestoreWriter } from "./restore-writer.js";
 import { findBackupReader, requireOutputFormat, sourceFlags } from "./source.js";
@@ -68,17 +68,27 @@ appears: stop them before you restore objects that depend on each other. Objects
     const session = await context.connect();
     requireOutputFormat(context, ["simple", "json"]);
     const cluster = new ClusterHistory(session, selection, { timeoutMs, world });
-    // The current state is taken second, because the cluster may compact while a backup is read.
-    const restoreFrom = async (history: KeyHistory) =>
-      writeState(context, session, { to: await history.stateAt(point), from: await cluster.stateAt(undefined) });
-    if (readBackup === undefined) return restoreFrom(cluster);
-    await cluster.stateAt(undefined); // An unreachable cluster is reported before the backup is read.
-    return readBackup(context, selection, restoreFrom);
+    if (readBackup === undefined) {
+      const [to, from] = [await cluster.stateAt(point), await cluster.stateAt(undefined)];
+      return writeState(context, session, { from, to, startRevision: from.revision });
+    }
+    const { revision: startRevision } = await cluster.stateAt(undefined);
+    return readBackup(context, selection, async (backup) => {
+      // The cluster is read second, because it may compact while the backup is read.
+      const [to, from] = [await backup.stateAt(point), await cluster.stateAt(undefined)];
+      return writeState(context, session, { from, to, startRevision });
+    });
   },
 });
 
-/** `from` is the state of the cluster when the restore began, and `to` is the state to restore. */
-type States = { readonly from: KeyState; readonly to: KeyState };
+type States = {
+  /** The state of the cluster before the first write. */
+  readonly from: KeyState;
+  /** The state to restore. */
+  readonly to: KeyState;
+  /** The cluster's revision when the command began. Reading a backup can take minutes, so `from` may be much later. */
+  readonly startRevision: bigint;
+};
 
 /** Writes the differences into the cluster, and reports each key. @returns the exit code. */
 async function writeState(context: CommandContext<typeof flags>, session: Session, states: States): Promise<number> {
@@ -94,7 +104,9 @@ async function writeState(context: CommandContext<typeof flags>, session: Sessio
       for await (const difference of readDifferences(states, { isMissingOnly: flags["missing-only"] })) {
         if (interrupted.aborted) throw new CommandFailure(ExitCode.Error, "interrupted");
         const write = writeFor(difference, { ignoresKubernetes: flags["ignore-kubernetes"] });
-        if (write !== undefined) await writer.add(write);
+        if (write === undefined) continue;
+        if (write.modRevision > states.startRevision) report.left(write.key, modifiedConcurrently);
+        else await writer.add(write);
       }
       if (interrupted.aborted) throw new CommandFailure(ExitCode.Error, "interrupted");
       await writer.finish();

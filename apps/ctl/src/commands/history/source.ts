@@ -45,7 +45,7 @@ export async function findBackupReader(context: SourceContext): Promise<BackupRe
   const reader = await world.loadBackupReader?.();
   if (reader !== undefined) return reader;
   const reason = `this build of ${world.programName} cannot read archives and snapshots`;
-  throw new CommandFailure(ExitCode.Error, `${reason}: use the one that is installed with the server`);
+  throw new CommandFailure(ExitCode.Error, `${reason}: run "quorateutl history" with the same arguments`);
 }
 
 /** Rejects an output format before the work whose result could not be printed. @throws CommandFailure */

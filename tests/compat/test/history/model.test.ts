@@ -120,6 +120,7 @@ describe(`the history in a backup (seed ${seed})`, { timeout: 300_000 }, () => {
 
   it("has the times of an archive", async () => {
     const { changes } = JSON.parse(await work.output(backed, ...wholeLog, work.archive, "-w=json"));
+    expect(changes.length).toBeGreaterThan(50);
     for (const { revision, time = "" } of changes as Change[]) {
       // Times are rounded down to the second.
       const isLater = Date.parse(time) > Date.parse(pause) - 1000;

@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import type { Context, ContextManager } from "@opentelemetry/api";
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { everything } from "../src/index.js";
 import { buildClient, errorOf, until } from "./build.js";
 import { FakeMember } from "./fake/fake-member.js";
 import { Rejection } from "./fake/fake-store.js";
@@ -204,4 +205,22 @@ describe("an application's trace", () => {
       );
     },
   );
+});
+
+describe("a view's listener", () => {
+  it("runs in the trace of a sampled write, and outside it for the next write", async () => {
+    await using member = await FakeMember.start();
+    await using client = buildClient(member, {}, { tracer });
+    await using view = await client.text.view(everything);
+    const active: (string | undefined)[] = [];
+    view.on("change", () => active.push(trace.getActiveSpan()?.spanContext().spanId));
+    const delivery = { traceId: "0123456789abcdef".repeat(2), spanId: "fedcba9876543210" };
+    for (const stream of member.watchStreams) stream.traces = [{ revision: view.revision + 1n, ...delivery }];
+    exporter.reset();
+    for (const value of ["sampled", "unsampled"]) await client.text.put("a", value);
+    await until(() => active.length === 2);
+    const handling = exporter.getFinishedSpans().filter(({ name }) => name === "client.watch-event");
+    expect(handling).toMatchObject([{ parentSpanContext: delivery }]);
+    expect(active).toEqual([handling[0]?.spanContext().spanId, undefined]);
+  });
 });

@@ -1,8 +1,11 @@
 import { Event_EventType, type Event, type WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
+import { WatchTraces } from "@quorate/proto/internal";
 import { type FakeStore, isIn, Rejection } from "./fake-store.js";
 
 /** The member's side of one Watch stream. */
 export class FakeWatchStream {
+  /** The trace contexts that each response carries. */
+  traces: WatchTraces["traces"] = [];
   readonly #store: FakeStore;
   readonly #send: (bytes: Uint8Array) => void;
   readonly #watchers = new Map<bigint, { request: WatchCreateRequest; next: bigint }>();
@@ -97,6 +100,7 @@ export class FakeWatchStream {
   }
 
   #respond(response: Partial<WatchResponse>): void {
-    this.#send(WatchResponse.encode({ header: this.#store.header, ...response }));
+    const bytes = WatchResponse.encode({ header: this.#store.header, ...response });
+    this.#send(Buffer.concat([bytes, WatchTraces.encode({ traces: this.traces })]));
   }
 }

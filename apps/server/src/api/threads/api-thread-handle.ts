@@ -1,11 +1,11 @@
 import { Worker } from "node:worker_threads";
-import type { Clock, SpanContext, Timer, Tracer } from "@quorate/common";
+import type { Clock, Timer, Tracer } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
-import type { FromCore, ApiState, ToCore } from "../../core/contract/core-link.js";
+import type { FromCore, ApiState } from "../../core/contract/core-link.js";
 import { isSameService } from "../../core/contract/service-level.js";
 import { ResponsePacker } from "./packed-responses.js";
 import type { FromApiThread, ApiThreadData, ToApiThread } from "./thread-messages.js";
-import { ThreadWaits, type ThreadWaitsMessage } from "./thread-waits.js";
+import { ThreadWaits } from "./thread-waits.js";
 
 /**
  * When run from source, as in tests, the worker loads the built file, because Node does not resolve `.js` imports to
@@ -23,20 +23,17 @@ const threadFile = new URL(
 const youngGeneration = { mebibytesMax: 24, shareOfLimit: 1 / 48 };
 /** A state update that is not urgent waits up to this long, to be batched with other messages. */
 const stateDelayMs = 100;
-/** The most sampled requests that are remembered until their responses. A cancelled one gets no response. */
-const tracedMax = 10_000;
 
 /**
  * The main thread's handle on one API thread, a worker that serves clients. It starts the worker, and batches the
  * core's responses and state updates to it.
  */
 export class ApiThreadHandle {
+  /** Undefined without tracing. */
+  readonly waits: ThreadWaits | undefined;
   readonly #worker: Worker;
   readonly #clock: Clock;
   readonly #responses = new ResponsePacker();
-  readonly #waits: ThreadWaits;
-  /** The spans of the sampled requests that have no response yet, by serial. */
-  readonly #traced = new Map<number, SpanContext>();
   #sentState: ApiState | undefined;
   #pendingState: Extract<FromCore, { kind: "state" }> | undefined;
   #stateTimer: Timer | undefined;
@@ -56,7 +53,7 @@ export class ApiThreadHandle {
   ) {
     const name = `front ${data.threadSlot.threadIndex}`;
     this.#clock = ports.clock;
-    this.#waits = new ThreadWaits(ports);
+    this.waits = ports.tracer && new ThreadWaits(ports);
     const affordableMebibytes = Math.floor((data.config.memory.limitBytes / 2 ** 20) * youngGeneration.shareOfLimit);
     const maxYoungGenerationSizeMb = Math.min(youngGeneration.mebibytesMax, affordableMebibytes);
     this.#worker = new Worker(threadFile, { workerData: data, name, resourceLimits: { maxYoungGenerationSizeMb } });
@@ -84,31 +81,11 @@ export class ApiThreadHandle {
     } else {
       this.#packPendingState();
       this.#responses.add(message);
-      if (this.#traced.size > 0 && "serial" in message) this.#traceResponse(message.serial);
+      this.waits?.sendingResponse(message);
     }
     if (this.#isFlushScheduled) return;
     this.#isFlushScheduled = true;
     queueMicrotask(() => this.flush());
-  }
-
-  /** These sampled requests are in the next batch from the thread. */
-  traceRequests(message: ThreadWaitsMessage): void {
-    this.#waits.received(message);
-  }
-
-  /** A request from the thread is about to reach the core. */
-  handling(request: ToCore): void {
-    const trace = this.#waits.handling(request);
-    if (trace === undefined || !("serial" in request)) return;
-    this.#traced.set(request.serial, trace);
-    if (this.#traced.size > tracedMax) this.#traced.delete(this.#traced.keys().next().value as number);
-  }
-
-  #traceResponse(serial: number): void {
-    const trace = this.#traced.get(serial);
-    if (trace === undefined) return;
-    this.#traced.delete(serial);
-    this.#waits.sending(serial, trace);
   }
 
   /** Posts the queued messages. */
@@ -116,7 +93,7 @@ export class ApiThreadHandle {
     this.#isFlushScheduled = false;
     this.#packPendingState();
     if (this.#responses.isEmpty || this.#isEnding) return;
-    const waits = this.#waits.take();
+    const waits = this.waits?.take();
     if (waits !== undefined) this.#worker.postMessage(waits);
     // Takes the packed responses, and starts a new batch.
     const packed = this.#responses.onMessage();

@@ -33,7 +33,6 @@ import { RemoteTraceStore } from "./remote-trace-store.js";
 import { RemotePages } from "./remote-pages.js";
 import type { FromApiThread, ApiThreadData, ToApiThread } from "./thread-messages.js";
 import { ThreadWaits } from "./thread-waits.js";
-import { ifSampled } from "../../core/tracing/sampled.js";
 
 /**
  * The calls that may wait before a thread pauses flooding connections: one for each `limitBytesEach` of the memory
@@ -124,7 +123,7 @@ class ApiThread {
   #receive(message: ToApiThread): void {
     if (message instanceof ArrayBuffer) {
       readResponses(message, (response) => {
-        this.#waits?.handling(response);
+        this.#waits?.handlingResponse(response);
         this.#pendingCalls.onResponse(response);
         if (this.#localReads?.receive(response) !== true) this.#api?.receive(response);
       });
@@ -215,9 +214,7 @@ class ApiThread {
     this.#pendingCalls.onRequest(message);
     if (message.kind === "cancel") this.#scheduler.writesDequeued();
     this.#requests.add(message);
-    if (this.#waits === undefined || !("trace" in message) || message.kind === "watch-request") return;
-    const trace = ifSampled(message.trace);
-    if (trace !== undefined) this.#waits.sending(message.serial, trace);
+    this.#waits?.sendingRequest(message);
   }
 
   #scheduleFlush(): void {

@@ -218,13 +218,13 @@ export class ApiThreads {
       const core = this.#member?.core;
       if (core === undefined) return;
       return thread.requestUnpacker.read(message, (request) => {
-        thread.handle.handling(request);
+        thread.handle.waits?.handlingRequest(request);
         core.send(request);
       });
     }
     switch (message.kind) {
       case "waits":
-        return thread.handle.traceRequests(message);
+        return thread.handle.waits?.received(message);
       case "listening":
         return thread.listening(message.failure);
       case "line":

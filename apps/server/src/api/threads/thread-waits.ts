@@ -1,6 +1,10 @@
 import type { SpanContext } from "@opentelemetry/api";
 import type { FromCore, ToCore } from "../../core/contract/core-link.js";
+import { isSampled } from "../../core/tracing/sampled.js";
 import { startPastWait, type WaitPorts } from "../../core/tracing/wait-span.js";
+
+/** The most sampled requests that are remembered until their responses. Beyond this, the oldest are forgotten. */
+const tracedMax = 10_000;
 
 /** A sampled request or its response, and since when it has been on its way to the other thread, on the wall clock. */
 export type ThreadWait = Readonly<{ serial: number; trace: SpanContext; sinceMs: number }>;
@@ -10,20 +14,47 @@ export type ThreadWaitsMessage = Readonly<{ kind: "waits"; waits: readonly Threa
 
 /**
  * Traces the time that a message between an API thread and the main thread spends in the queue of a busy receiver. The
- * times travel in a separate message, so that the batches of unsampled requests do not change.
+ * times travel in a separate message, so that the batches of unsampled requests do not change. Each side has one instance.
  */
 export class ThreadWaits {
   readonly #ports: WaitPorts;
   readonly #unsent: ThreadWait[] = [];
   readonly #unhandled = new Map<number, ThreadWait>();
+  /** On the main thread: the spans of the sampled requests that have no response yet, by serial. */
+  readonly #unanswered = new Map<number, SpanContext>();
 
   constructor(ports: WaitPorts) {
     this.#ports = ports;
   }
 
-  /** A message of a sampled request was added to the next batch. */
-  sending(serial: number, { traceId, spanId, traceFlags }: SpanContext): void {
-    this.#unsent.push({ serial, trace: { traceId, spanId, traceFlags }, sinceMs: this.#ports.clock.wallMs() });
+  /** The API thread has added a request to its next batch. */
+  sendingRequest(request: ToCore): void {
+    const { trace } = request as { trace?: SpanContext };
+    if (trace !== undefined && isSampled(trace) && "serial" in request) this.#sending(request.serial, trace);
+  }
+
+  /** The main thread is about to pass a request to the core. */
+  handlingRequest(request: ToCore): void {
+    // Neither a cancelled request nor the wait for a lock gets a response.
+    if (this.#unanswered.size > 0 && request.kind === "cancel") this.#unanswered.delete(request.serial);
+    const wait = this.#endWait(request);
+    if (wait === undefined || request.kind === "lock-wait") return;
+    this.#unanswered.set(wait.serial, wait.trace);
+    if (this.#unanswered.size > tracedMax) this.#unanswered.delete(this.#unanswered.keys().next().value as number);
+  }
+
+  /** The main thread has added a response to its next batch. */
+  sendingResponse(response: FromCore): void {
+    if (this.#unanswered.size === 0 || !("serial" in response)) return;
+    const trace = this.#unanswered.get(response.serial);
+    if (trace === undefined) return;
+    this.#unanswered.delete(response.serial);
+    this.#sending(response.serial, trace);
+  }
+
+  /** The API thread is about to handle a response. */
+  handlingResponse(response: FromCore): void {
+    this.#endWait(response);
   }
 
   /** The message to post before the next batch, if any. */
@@ -36,12 +67,15 @@ export class ThreadWaits {
     for (const wait of waits) this.#unhandled.set(wait.serial, wait);
   }
 
-  /** A message of a batch is about to be handled. @returns the span of its request, if that is sampled. */
-  handling(message: ToCore | FromCore): SpanContext | undefined {
+  #sending(serial: number, { traceId, spanId, traceFlags }: SpanContext): void {
+    this.#unsent.push({ serial, trace: { traceId, spanId, traceFlags }, sinceMs: this.#ports.clock.wallMs() });
+  }
+
+  #endWait(message: ToCore | FromCore): ThreadWait | undefined {
     const wait = this.#unhandled.size > 0 && "serial" in message ? this.#unhandled.get(message.serial) : undefined;
     if (wait === undefined) return undefined;
     this.#unhandled.delete(wait.serial);
     startPastWait(this.#ports, "core.wait-thread", wait.trace, wait.sinceMs)?.end();
-    return wait.trace;
+    return wait;
   }
 }

@@ -209,9 +209,10 @@ export class ResponsePacer {
     this.#memoryRetryTimer?.cancel();
   }
 
-  #trace({ account: { request } }: PacedJob, phase: ResponsePhase): void {
-    if (this.#waits !== undefined && request !== undefined && "serial" in request)
-      this.#waits.responding(request.serial, phase);
+  #trace(job: PacedJob, phase: ResponsePhase): void {
+    if (this.#waits?.isIdle !== false) return;
+    const { request } = job.account;
+    if (request !== undefined && "serial" in request) this.#waits.responding(request.serial, phase);
   }
 
   #enqueue(job: PacedJob, sends: boolean): void {

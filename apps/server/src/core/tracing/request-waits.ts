@@ -40,6 +40,11 @@ export class RequestWaits {
     this.#ports = ports;
   }
 
+  /** True when no sampled request is in progress. */
+  get isIdle(): boolean {
+    return this.#requests.size === 0;
+  }
+
   /** A sampled request has reached the core. */
   arrived(serial: number, parent: SpanContext, { needsLeader }: { needsLeader: boolean }): void {
     if (this.#requests.has(serial)) return;
@@ -95,7 +100,7 @@ export class RequestWaits {
   }
 
   #find(serial: number): Request | undefined {
-    return this.#requests.size === 0 ? undefined : this.#requests.get(serial);
+    return this.isIdle ? undefined : this.#requests.get(serial);
   }
 
   #enter(wait: Wait, phase: ResponsePhase): void {

@@ -2,14 +2,15 @@
 # `quoratectl diagnose` gives more detail. Each runbook_url is a path in Quorate's repository.
 #
 # One fault should raise one alert. A rule for a symptom therefore waits longer than the rules for its causes, and is
-# muted by them through the series ALERTS.
+# muted by them through the series ALERTS. A warning never mutes a critical alert, because nobody would be paged.
 groups:
   - name: quorate
     rules:
       # Members
       - alert: QuorateWithoutLeader
         # The value is the number of members that respond. A stopped member has no metrics, so a cluster is also
-        # recognized by the members that it has had, and by the name of its job.
+        # recognized by the members that it has had, and by the name of its job. A learner has no election timer, so it
+        # never notices that its leader is gone.
         expr: |-
           (
             count by (job) (etcd_server_id)
@@ -19,7 +20,7 @@ groups:
               or up{job=~"(.*[/-])?quorate"}
             )
           )
-          unless on (job) etcd_server_has_leader == 1
+          unless on (job) (etcd_server_has_leader == 1 unless etcd_server_is_learner == 1)
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -35,7 +36,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Member {{ $labels.name }} of {{ $labels.job }} is down."
-          description: "Neither its peers nor Prometheus can reach it, so the cluster tolerates one failure fewer. Start it, or replace it."
+          description: "Neither its peers nor Prometheus can reach it, so the cluster tolerates one failure fewer, unless it is a learner. Start it, or replace it."
           runbook_url: docs/troubleshooting.md#a-member-does-not-start-or-exits
       - alert: QuorateMemberNotScraped
         expr: |-
@@ -46,6 +47,14 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}, although no member is known to be down."
           description: "Its faults would go unnoticed. Check its --listen-metrics-urls, or remove the target if the member has been removed."
+          runbook_url: docs/monitoring.md#scrape-with-prometheus
+      - alert: QuorateClustersShareJob
+        expr: count by (job) (etcd_server_is_leader == 1) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} has {{ $value }} leaders, so it scrapes several clusters, or one member twice."
+          description: "Give each cluster its own job. Otherwise a healthy cluster hides the outage of another."
           runbook_url: docs/monitoring.md#scrape-with-prometheus
       - alert: QuorateMemberRestarting
         expr: |-
@@ -58,12 +67,12 @@ groups:
           runbook_url: docs/troubleshooting.md#a-member-does-not-start-or-exits
       - alert: QuorateMemberWithoutLeader
         expr: |-
-          etcd_server_has_leader == 0 and on (job) etcd_server_has_leader == 1
+          etcd_server_has_leader == 0 and on (job) (etcd_server_has_leader == 1 unless etcd_server_is_learner == 1)
         for: 2m
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is cut off from the leader."
-          description: "It cannot serve writes. Run quoratectl diagnose with the endpoints of all members."
+          description: "It cannot serve writes, and the cluster tolerates one failure fewer. Run quoratectl diagnose with the endpoints of all members."
           runbook_url: docs/troubleshooting.md#faulty-links
       - alert: QuorateManyElections
         # Each restart excuses one change. A pod can restart at a new address, and then appears as a new target.
@@ -170,7 +179,7 @@ groups:
       - alert: QuorateSlowCommits
         expr: |-
           histogram_quantile(0.99, sum by (job, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket[5m]))) > 0.25
-          unless on (job) ALERTS{alertstate="firing",alertname=~"Quorate(SlowDisk|DiskStalled|DiskFull)"}
+          unless on (job, instance) ALERTS{alertstate="firing",alertname=~"Quorate(SlowDisk|DiskStalled|DiskFull)"}
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -318,7 +327,7 @@ groups:
             sum by (job, grpc_method) (rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary",grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m]))
             / sum by (job, grpc_method) (rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary"}[2m]))
           ) > 0.05
-          unless on (job) ALERTS{alertstate="firing",alertname=~"Quorate(WithoutLeader|MemberWithoutLeader|ManyElections|LinkCut|SlowLink|DiskFull|DiskStalled|SlowDisk|RefusesWrites|DataDiffers|CorruptionNotRepaired|ShortOfMemory|FaultMasked)"}
+          unless on (job) ALERTS{alertstate="firing",alertname=~"Quorate(WithoutLeader|MemberWithoutLeader|DiskFull|DiskStalled|RefusesWrites|DataDiffers|CorruptionNotRepaired|ShortOfMemory)"}
         for: 10m
         labels: { severity: critical }
         annotations:

@@ -130,6 +130,13 @@ describe("what contrib/ has for Prometheus and Grafana", () => {
     }
   });
 
+  it("never mutes a critical alert by a warning", () => {
+    const warnings = rules.filter(({ labels }) => labels.severity === "warning").map(({ alert }) => alert);
+    for (const { alert, expr } of rules.filter(({ labels }) => labels.severity === "critical"))
+      for (const [, causes] of expr.matchAll(/alertname=~?"(.*?)"/g))
+        expect([alert, ...warnings.filter((name) => new RegExp(`^${causes}$`).test(name))]).toEqual([alert]);
+  });
+
   it("would notice a name that does not exist", () => {
     expect(missingIn('sum by (nobody) (rate(etcd_no_such_total{a="b"}[5m]))', [])).toEqual([
       "etcd_no_such_total",

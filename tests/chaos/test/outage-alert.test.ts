@@ -5,12 +5,12 @@ import { lacksPromtool, testAlertRules } from "./alert-rules.js";
 const members = [1, 2, 3];
 const minutes = 40;
 /** The members that run in a minute, and the pairs whose link is cut, such as "12". */
-type State = Readonly<{ running: readonly number[]; cut?: readonly string[] }>;
+type State = Readonly<{ running: readonly number[]; cut?: readonly string[]; learner?: number; leaders?: number }>;
 
 function seriesOf(stateAt: (minute: number) => State) {
   const series = new Map<string, string[]>();
   for (let minute = 0; minute <= minutes; minute++) {
-    const { running, cut = [] } = stateAt(minute);
+    const { running, cut = [], learner, leaders = 1 } = stateAt(minute);
     for (const member of members) {
       const isUp = running.includes(member);
       const set = (metric: string, value: number | boolean, more = ""): void => {
@@ -21,7 +21,10 @@ function seriesOf(stateAt: (minute: number) => State) {
       const reaches = (peer: number) => running.includes(peer) && !cut.includes([member, peer].sort().join(""));
       set("up", isUp);
       set("etcd_server_id", 1, `,server_id="${member}"`);
-      set("etcd_server_has_leader", peers.some(reaches));
+      set("etcd_server_is_learner", member === learner);
+      const hasLeader = member === learner || peers.some((peer) => peer !== learner && reaches(peer));
+      set("etcd_server_has_leader", hasLeader);
+      set("etcd_server_is_leader", hasLeader && running.indexOf(member) < leaders);
       set("quorate_service_level", peers.some(reaches) ? 0 : 5, ',cause="no-quorum"');
       for (const peer of peers) {
         set("quorate_peer_connected", reaches(peer), `,To="${peer}",name="m${peer}"`);
@@ -54,6 +57,10 @@ it.skipIf(lacksPromtool)("each outage raises one alert, and rebooting the hosts 
     scenario("MemberDown", () => ({ running: [1, 2] })),
     scenario("WithoutLeader", () => ({ running: [1] })),
     scenario("WithoutLeader", () => ({ running: [] })),
+    // A learner keeps reporting the leader that it has last seen.
+    scenario("WithoutLeader", () => ({ running: [1, 3], learner: 3 })),
+    scenario("WithoutLeader", () => ({ running: members, cut: ["12"], learner: 3 })),
+    scenario("ClustersShareJob", () => ({ running: members, leaders: 2 })),
     // The last member is in a crash loop.
     scenario("WithoutLeader", (minute) => ({ running: minute % 2 === 0 ? [1] : [] })),
     scenario("WithoutLeader", () => ({ running: members, cut: ["12", "13", "23"] })),

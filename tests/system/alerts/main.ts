@@ -1,7 +1,7 @@
 // Injects faults into real clusters under a constant load, and checks which alerts a real Prometheus raises.
 // It mounts a small file system, so run it in its own mount namespace: `unshare -rm node main.ts`.
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync, statfsSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -78,9 +78,14 @@ async function withSite(options: Partial<ClusterOptions>, run: (site: Site) => P
   }
 }
 
-function ctl({ process }: ChaosMember, ...words: string[]) {
+/** It does not block, because this process runs the peer proxies of all clusters. */
+function ctl({ process }: ChaosMember, ...words: string[]): Promise<{ status: unknown; stdout: string }> {
   const program = join(dirname(memberBinary()), "quoratectl");
-  return spawnSync(program, [`--endpoints=${process.clientUrl}`, ...words], { encoding: "utf8" });
+  return new Promise((resolve) => {
+    execFile(program, [`--endpoints=${process.clientUrl}`, ...words], (error, stdout) =>
+      resolve({ status: error?.code ?? 0, stdout }),
+    );
+  });
 }
 
 describe("the alerts", { concurrency: 3 }, () => {
@@ -121,6 +126,21 @@ describe("the alerts", { concurrency: 3 }, () => {
       await site.cluster.heal();
       await site.expectEnd();
     }));
+
+  it("report an outage that a learner does not notice", async () => {
+    await using cluster = await ChaosCluster.start({ size: 1 });
+    const [voter] = cluster.members as [ChaosMember];
+    const { member } = await cluster.prepareNewcomer();
+    assert.equal(
+      (await ctl(voter, "member", "add", member.name, "--learner", `--peer-urls=${member.peerUrl}`)).status,
+      0,
+    );
+    member.process.start();
+    await until("the learner's start", async () => (await ctl(member, "get", "key", "--consistency=s")).status === 0);
+    await using prometheus = await Prometheus.start("store", targetsOf(cluster));
+    await cluster.kill(voter);
+    await eventually(async () => assert.deepEqual(await prometheus.everFired(), ["QuorateWithoutLeader"]));
+  });
 
   it("report a cluster that was already down when Prometheus started", async () => {
     await using cluster = await ChaosCluster.start({ size: 1 });
@@ -185,7 +205,7 @@ describe("the alerts", { concurrency: 3 }, () => {
       m3.process.explain(/disk is full/);
       leaveFree("first", 24 * megabyte);
       await site.expectOnly("QuorateDiskFilling", new RegExp(`:${m3.process.clientPort} is filling: [56]\\S*%`));
-      const { status, stdout } = ctl(m1, "diagnose", "--check");
+      const { status, stdout } = await ctl(m1, "diagnose", "--check");
       assert.match(stdout, /The disk of member m3 is nearly full: \d+ MiB of 400 MiB are free/);
       assert.equal(status, 1);
       leaveFree("second", 4 * megabyte);

@@ -1,6 +1,6 @@
 // What an operator checks before a change, on real members.
 import { execFile } from "node:child_process";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createClient } from "@quorate/client";
@@ -47,6 +47,26 @@ it("member can-stop refuses the member that holds a cluster with a cut link toge
   await m2.process.stop("SIGTERM");
   await expectOutput(() => run("put", "key", "value"), /^0 OK/);
   expect(await run("member", "can-stop", "m3")).toMatch(/^1 .*Member m2 does not respond/s);
+});
+
+it("member can-stop lets one of two voters stop only while the other can use the witness", async () => {
+  await using cluster = await ChaosCluster.start({ size: 2 });
+  const [m1, m2] = cluster.members as [ChaosMember, ChaosMember];
+  const run = (...words: string[]) => ctl([m1.process, m2.process], ...words);
+  expect(await run("member", "can-stop", "m1")).toMatch(/^1 .*Without a witness/s);
+  const [store, moved] = [scratch(), join(scratch(), "moved")];
+  await expectOutput(() => run("witness", "add", `file://${store}`), /^0 /);
+  expect(await run("member", "can-stop", "m1", "--wait=1m")).toMatch(/^0 /);
+  renameSync(store, moved);
+  const withoutStore = await run("member", "can-stop", "m1");
+  renameSync(moved, store);
+  expect(withoutStore).toMatch(/^1 .*cannot use the witness/s);
+  expect(await run("member", "can-stop", "m1", "--wait=1m")).toMatch(/^0 /);
+  await cluster.kill(m1);
+  expect(await run("member", "can-stop", "m2")).toMatch(/^1 /);
+  await expectOutput(() => run("put", "key", "value"), /^0 OK/);
+  expect(await run("member", "can-stop", "m2")).toMatch(/^1 .*Member m1 does not respond/s);
+  expect(await run("member", "can-stop", "m1")).toMatch(/^0 .*m2 already serves alone/s);
 });
 
 it("diagnose names the settings that differ, and not two spellings of one value", async () => {

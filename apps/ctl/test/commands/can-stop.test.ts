@@ -39,8 +39,8 @@ function diagnosis(changes: Changes = {}, link = "good", voters = ids): Uint8Arr
 }
 
 /** The calls that etcd serves. Member N is at port N. */
-function etcdCalls(cutOff: readonly number[] = []): NonNullable<FakeSettings["answers"]> {
-  const members = ids.map((ID) => Member.create({ ID, name: `m${ID}`, clientURLs: [`http://127.0.0.1:${ID}`] }));
+function etcdCalls(cutOff: readonly number[] = [], voters = ids): NonNullable<FakeSettings["answers"]> {
+  const members = voters.map((ID) => Member.create({ ID, name: `m${ID}`, clientURLs: [`http://127.0.0.1:${ID}`] }));
   return {
     "/etcdserverpb.Cluster/MemberList": () => MemberListResponse.encode({ header: ResponseHeader.create(), members }),
     "/etcdserverpb.Maintenance/Status": () => StatusResponse.encode({ leader: 1n }),
@@ -87,6 +87,15 @@ describe("member can-stop", () => {
     expect(await run("m3", [diagnosis({ 3: change })])).toMatch(/^0 /);
   });
 
+  it("counts the voters that a quorum confirms, and not those that a lagging member knows", async () => {
+    const four = [...ids, 4n];
+    const promoted = diagnosis({ 4: { learner: true, appliedIndex: 99n } }, "good", four);
+    for (const outdated of [promoted, diagnosis()])
+      expect(await run("m2", [outdated], etcdCalls([], four))).toMatch(/^1 .*needs 3 of the 4 voting members/s);
+    const unconfirmed = { "/etcdserverpb.Cluster/MemberList": () => "silent" as const };
+    expect(await run("m2", [diagnosis()], unconfirmed, "300ms")).toMatch(/^1 .*has no leader/s);
+  });
+
   it("ignores a lag that is made up at once, however busy the cluster is", async () => {
     const later = diagnosis({ 1: { committedIndex: 90_000n }, 3: { appliedIndex: 100n } });
     expect(await run("m2", [diagnosis({ 3: { appliedIndex: 1n } }), later])).toMatch(/^0 /);
@@ -113,7 +122,7 @@ describe("member can-stop", () => {
     const status = (sentences: string[]) => {
       const findings = sentences.map((sentence) => Finding.create({ sentence }));
       const response = { url: witness.url, redundant: findings.length === 0, findings };
-      return { "/quoratepb.Witness/Status": () => WitnessStatusResponse.encode(response) };
+      return { ...etcdCalls([], [1n, 2n]), "/quoratepb.Witness/Status": () => WitnessStatusResponse.encode(response) };
     };
     expect(await run("m1", [pair], status([]))).toMatch(/^0 .*with the witness/s);
     expect(await run("m1", [pair], status(["It is lost."]))).toMatch(/^1 .*It is lost/s);

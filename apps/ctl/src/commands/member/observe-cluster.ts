@@ -9,6 +9,7 @@ import { CommandFailure } from "../../command-failure.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
 import { diagnoseAll } from "../diagnose-all.js";
+import { isOutage } from "../probe-endpoints.js";
 import type { ClusterState, WitnessState } from "./stop-verdict.js";
 
 /** A member is up to date if it applies within this time what the cluster has committed. */
@@ -42,10 +43,15 @@ export async function observeCluster(context: Context, session: Session): Promis
       return faultOf(condition) ?? (isBehind(condition) ? "has not caught up with the leader" : undefined);
     return etcd?.current.has(id) ? undefined : "does not serve a linearizable read at its client URL";
   };
+  const reportedLeader = diagnosis === undefined ? etcd?.leader : leaderOf(diagnosis);
+  const confirmed = reportedLeader === undefined ? undefined : await confirmMembers(session, timeoutMs);
+  const leader = confirmed && reportedLeader;
   const listed =
-    diagnosis?.members.map(({ memberId: id, memberName: name, learner: isLearner }) => ({ id, name, isLearner })) ??
-    (etcd?.members ?? []).map(({ ID: id, name, isLearner }) => ({ id, name: name || id.toString(16), isLearner }));
-  const leader = diagnosis === undefined ? etcd?.leader : leaderOf(diagnosis);
+    (confirmed ?? etcd?.members)?.map(({ ID: id, name, isLearner }) => ({
+      id,
+      name: name || id.toString(16),
+      isLearner,
+    })) ?? conditions.map(({ memberId: id, memberName: name, learner: isLearner }) => ({ id, name, isLearner }));
   return {
     members: listed
       .map((member) => ({ ...member, problem: problemOf(member.id) }))
@@ -64,6 +70,25 @@ export async function observeCluster(context: Context, session: Session): Promis
 
 export function pause({ world }: Context, ms: number): Promise<void> {
   return new Promise((resolve) => world.clock.after(ms, resolve));
+}
+
+/**
+ * The member list as a quorum confirms it, or undefined if none does. A diagnosis is not enough, because a member that
+ * lags may have missed an addition, or its own promotion.
+ */
+async function confirmMembers(session: Session, timeoutMs: number): Promise<readonly Member[] | undefined> {
+  const cancellation = new AbortController();
+  const options = { timeoutMs, signal: cancellation.signal, isQuiet: true };
+  const list = (endpoint: string) => session.call(rpcs.memberList, { linearizable: true }, { ...options, endpoint });
+  try {
+    return (await Promise.any(session.endpoints.map(list))).members;
+  } catch (error) {
+    const { errors } = error as AggregateError;
+    if (errors.some((one) => one instanceof ClientError && isOutage(one))) return undefined;
+    throw errors[0];
+  } finally {
+    cancellation.abort();
+  }
 }
 
 /** For etcd, a diagnosis shows only that the member runs. */

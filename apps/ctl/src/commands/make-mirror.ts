@@ -15,6 +15,8 @@ import { badArguments } from "./message-forms.js";
 
 const pageKeys = 1_000n;
 const concurrentPuts = 32;
+/** Fewer puts overlap if they are large, so that they do not flood the destination or the link to it. */
+const concurrentBytes = 4_194_304;
 const reportEveryMs = 30_000;
 
 const mirrorFlags = {
@@ -149,17 +151,23 @@ class Mirror {
 
   /** Each key gets a revision of its own, as with etcdctl. The puts overlap, so that they share round trips and syncs. */
   async #copyPairs(pairs: readonly KeyValue[]): Promise<void> {
+    // The first put goes alone. It has a timeout, which could expire on a slow link if others shared it.
+    const alone = this.#respondedSessions.has(this.#to) ? 0 : 1;
+    await this.#putEach(pairs.slice(0, alone));
     // The writers share a generator, so the first one that fails ends it for all.
     const remaining = (function* () {
-      yield* pairs;
+      yield* pairs.slice(alone);
     })();
-    const write = async (): Promise<void> => {
-      for (const { key, value } of remaining) {
-        await this.#call(this.#to, rpcs.put, { key: this.#renamed(key), value });
-        this.#copied += 1;
-      }
-    };
-    await Promise.all(Array.from({ length: concurrentPuts }, write));
+    const largestBytes = Math.max(1, ...pairs.map(({ key, value }) => key.length + value.length));
+    const writers = Math.min(concurrentPuts, Math.ceil(concurrentBytes / largestBytes));
+    await Promise.all(Array.from({ length: writers }, () => this.#putEach(remaining)));
+  }
+
+  async #putEach(pairs: Iterable<KeyValue>): Promise<void> {
+    for (const { key, value } of pairs) {
+      await this.#call(this.#to, rpcs.put, { key: this.#renamed(key), value });
+      this.#copied += 1;
+    }
   }
 
   /** Writes the changes of each revision in one transaction, or in several if they exceed --max-txn-ops. */

@@ -19,6 +19,23 @@ export async function withScratch(side: Side, work: (path: string) => Promise<nu
   }
 }
 
+/** Times a `get` of all keys. Its output is discarded then, so a first run checks that it has `marker` once for each key. */
+export function getAll(marker: string, ...flags: string[]): (side: Side) => Promise<number> {
+  const words = ["get", "--prefix", "/data/", ...flags];
+  const checked = new Set<Side>();
+  return async (side) => {
+    const store = await side.store();
+    if (!checked.has(side)) {
+      const output = await side.ctlOutput(store, ...words);
+      let keys = 0;
+      for (let at = output.indexOf(marker); at >= 0; at = output.indexOf(marker, at + 1)) keys++;
+      if (keys !== store.keys) throw new Error(`${words.join(" ")} has printed ${keys} of ${store.keys} keys`);
+      checked.add(side);
+    }
+    return side.ctl(store, ...words);
+  };
+}
+
 /** Mirrors one of the hundred groups of keys into an empty member. */
 export async function mirror(side: Side): Promise<number> {
   const [source, { member, endpoint }] = [await side.store(), await side.store(0)];

@@ -52,7 +52,7 @@ export function interfacesText(run: InterfacesRun): string {
   return `## Other interfaces and commands
 
 \`pnpm bench interfaces\` (${conditionsOf(run)}) uses one member with ${shown(keys)} JSON values of ${valueBytes} bytes, or ${shown(largeKeys)} in the large store. Figures are medians of ${turns} turns, and a bold one misses its goal.
-A floor is what Node achieves without any of the store's work.
+A floor measures only the steps that it names, one after another on one thread.
 
 ${interfacesTables(run)}`;
 }

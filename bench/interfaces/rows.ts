@@ -1,7 +1,7 @@
 // The rows of the benchmark, with their goals and floors.
 import { bulkInsert, checkedCopy, exportedRecords, scannedKeys, scannedRecords } from "./database-floors.ts";
 import { bareHttp, type Floor, hashedSnapshot, nodeStart } from "./floors.ts";
-import { convertInPlace, joinEtcd, mirror, withCopy, withScratch } from "./operations.ts";
+import { convertInPlace, getAll, joinEtcd, mirror, withCopy, withScratch } from "./operations.ts";
 import { type Flags, permissionCount, type Side, type Target } from "./side.ts";
 
 /** Measured on both sides. A load gives operations a second, and a command its seconds. */
@@ -54,10 +54,6 @@ const json = (id: string, name: string, load: string, flags: Flags, goal = 1) =>
 const jsonOverTls = (id: string, name: string, flags: Flags) =>
   overTls(id, name, "json-get", flags, { floor: bareHttp("json-get", flags, "https") });
 
-const getAll =
-  (...flags: string[]) =>
-  async (side: Side) =>
-    side.ctl(await side.store(), "get", "--prefix", "/data/", ...flags);
 const save = async (side: Side, store: Target, ...flags: string[]) =>
   withScratch(side, (file) => side.ctl(store, "snapshot", "save", ...flags, file));
 const restore = (side: Side, file: string) =>
@@ -71,9 +67,9 @@ const permissions = `${permissionCount.toLocaleString("en")} permissions`;
 /** The commands come first, because the loads leave a longer history on the faster side. */
 // biome-ignore format: one line for each row
 export const rows: readonly Row[] = [
-  command("ctl-get-all", "`get --prefix`, all keys", getAll()),
-  command("ctl-get-json", "`get -w json`", getAll("-w", "json"), { goal: 1.5, floor: nodeStart }),
-  command("ctl-get-keys", "`get --keys-only`", getAll("--keys-only"), { goal: 1.5, floor: scannedKeys(nodeStart) }),
+  command("ctl-get-all", "`get --prefix`, all keys", getAll("/item-")),
+  command("ctl-get-json", "`get -w json`", getAll('"mod_revision"', "-w", "json"), { goal: 1.5, floor: nodeStart }),
+  command("ctl-get-keys", "`get --keys-only`", getAll("/item-", "--keys-only"), { goal: 1.5, floor: scannedKeys(nodeStart) }),
   command("ctl-mirror", "`make-mirror`, 1% of the keys", mirror, { goal: 1.5, floor: nodeStart }),
   command("snapshot-save", "`snapshot save`", async (side) => save(side, await side.store()), { floor: exportedRecords(nodeStart) }),
   command("snapshot-restore-etcd", "`snapshot restore`, etcd's format", async (side) => restore(side, await usual(side)), { goal: 0.5, floor: bulkInsert(hashedSnapshot(usual)) }),

@@ -21,6 +21,8 @@ export const permissionCount = 1000;
 /** The rows of TLS and authentication measure the cost of a request, for which a small store is enough. */
 const securedKeysMax = 10_000;
 
+const ctlFlags = ({ endpoint }: Target): string[] => [`--endpoints=${endpoint}`, "--command-timeout=10m"];
+
 export class Side {
   readonly side: string;
   readonly binary: string;
@@ -49,8 +51,13 @@ export class Side {
   }
 
   /** @returns the seconds that the command takes. */
-  ctl({ endpoint }: Target, ...words: string[]): Promise<number> {
-    return timeCommand(this.tool("etcdctl"), [`--endpoints=${endpoint}`, "--command-timeout=10m", ...words]);
+  ctl(target: Target, ...words: string[]): Promise<number> {
+    return timeCommand(this.tool("etcdctl"), [...ctlFlags(target), ...words]);
+  }
+
+  async ctlOutput(target: Target, ...words: string[]): Promise<Buffer> {
+    const options = { encoding: "buffer", maxBuffer: Number.POSITIVE_INFINITY } as const;
+    return (await promisify(execFile)(this.tool("etcdctl"), [...ctlFlags(target), ...words], options)).stdout;
   }
 
   /** @returns the seconds that the command takes. */

@@ -164,18 +164,15 @@ export function quoteGoText(text: string): string {
 export function quoteGoBytes(bytes: Uint8Array): string {
   let quoted = '"';
   // Decodes one code point at a time. A byte that starts no valid sequence is written as \xNN.
-  const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+  const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   for (let at = 0; at < bytes.length; ) {
     const first = bytes[at] ?? 0;
     const length = first < 0x80 ? 1 : first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
-    let rune: string | undefined;
-    try {
-      rune = decoder.decode(bytes.subarray(at, at + length));
-    } catch {
-      rune = undefined; // not UTF-8
-    }
-    quoted += rune === undefined ? `\\x${hex(first, 2)}` : quoteRune(rune);
-    at += rune === undefined ? 1 : length;
+    const rune = length === 1 ? String.fromCharCode(first) : decoder.decode(bytes.subarray(at, at + length));
+    // The decoder marks errors with U+FFFD, which can also be the content. Exceptions would be far slower.
+    const isValid = !rune.includes("\ufffd") || (first === 0xef && bytes[at + 1] === 0xbf && bytes[at + 2] === 0xbd);
+    quoted += isValid ? quoteRune(rune) : `\\x${hex(first, 2)}`;
+    at += isValid ? length : 1;
   }
   return `${quoted}"`;
 }

@@ -151,5 +151,6 @@ describe("quotes", () => {
 
   it("show bytes that are not UTF-8 one by one", () => {
     expect(quoteGoBytes(Uint8Array.of(0x61, 0xff, 0xc3, 0xa9, 0xc3))).toBe('"a\\xffé\\xc3"');
+    expect(quoteGoBytes(Uint8Array.of(0xf0, 0xef, 0xbf, 0xbd, 0xef, 0xbf))).toBe('"\\xf0\ufffd\\xef\\xbf"');
   });
 });

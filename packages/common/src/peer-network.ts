@@ -147,6 +147,8 @@ export interface SnapshotSink {
   readonly receivedBytes: number;
   /** `chunk` belongs to the sink from now on. */
   write(chunk: Uint8Array): Promise<void>;
+  /** Instead of all writes, takes over a complete and synced file from the receiver's own directory. */
+  moveFrom?(path: string): Promise<void>;
   /** Called when all bytes have arrived with the right checksum. Resolves when the receiver has accepted them. */
   finish(): Promise<void>;
   /** Called when the transfer fails. The received bytes may be kept for the next attempt, unless they are corrupt. */

@@ -1,7 +1,7 @@
-import { open } from "node:fs/promises";
+import { open, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
-import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { assert, type LogIndex, type MemberId, type Term } from "@quorate/common";
 import { formatGoBytes, formatGoDuration, inheritOwnerInBackground } from "@quorate/common/internal";
 import { convertInThread, DatadirError } from "@quorate/datadir";
 import { checkFreeSpaceAsync } from "@quorate/datadir/internal";
@@ -115,18 +115,9 @@ async function deliverToCore(
   { receiver }: EtcdPeers,
   { from, header, path }: Readonly<{ from: MemberId; header: Uint8Array; path: string }>,
 ): Promise<void> {
-  // Opened first: the core removes all partly received files when a snapshot begins.
-  const handle = await open(path);
-  try {
-    const { size } = await handle.stat();
-    await checkFreeSpaceAsync(dirname(path), size);
-    const sink = receiver.snapshot(from, header, size);
-    if (sink === undefined) return;
-    for await (const chunk of handle.createReadStream({ highWaterMark: chunkBytes, autoClose: false })) {
-      await sink.write(chunk);
-    }
-    await sink.finish();
-  } finally {
-    await handle.close();
-  }
+  const sink = receiver.snapshot(from, header, (await stat(path)).size);
+  if (sink === undefined) return;
+  assert(sink.moveFrom !== undefined, "the core takes a snapshot as a file");
+  await sink.moveFrom(path);
+  await sink.finish();
 }

@@ -38,7 +38,7 @@ export class CopyReceiver {
     return { partialPath: file.partialPath, bytes: file.bytes, sizeBytes: transfer.sizeBytes };
   }
 
-  accept(transfer: Transfer, hooks: TransferHooks): SnapshotSink {
+  accept(transfer: Transfer, hooks: TransferHooks): Required<SnapshotSink> {
     const incoming = this.#resume(transfer) ?? this.#open(transfer, hooks);
     const { file, spaceReady } = incoming;
     const drop = (error: unknown): Promise<void> => {
@@ -58,6 +58,7 @@ export class CopyReceiver {
           if (file.bytes + chunk.length > transfer.sizeBytes) throw new Error("more bytes than were announced");
           await file.append(chunk);
         }),
+      moveFrom: (path) => runOrDiscard(() => file.moveFrom(path, transfer.sizeBytes)),
       finish: () =>
         runOrDiscard(async () => {
           if (file.bytes !== transfer.sizeBytes) throw new Error("fewer bytes than were announced");

@@ -88,6 +88,13 @@ export class ReceivedFile {
     await this.#file.startSync();
   }
 
+  /** Replaces the content by moving a synced file of this size here. */
+  async moveFrom(path: string, bytes: number): Promise<void> {
+    this.#checkOpen();
+    await this.#fileQueue.rename(path, this.partialPath);
+    this.bytes = bytes;
+  }
+
   /**
    * Makes the file durable and gives it its final name.
    * @param check throws when the database is not the expected one.

@@ -101,6 +101,7 @@ export class SnapshotReceiver {
         await sink.write(chunk);
         if (this.#options.hasStoreThread) await this.#dependencies.pacing?.rest(this.#clock.monotonicMs() - fromMs);
       },
+      moveFrom: sink.moveFrom,
       finish: async () => {
         const syncedFromMs = this.#clock.monotonicMs();
         await sink.finish();

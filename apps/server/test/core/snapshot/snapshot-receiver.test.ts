@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LogIndex, type MemberId, silentLogger, silentMeter, type Term } from "@quorate/common";
@@ -103,6 +103,22 @@ describe.each([{ writesHere: true }, { writesHere: false }])("receiving with %o"
     expect(pushed).toMatchObject([
       { kind: "message", from: two, message: { kind: "snapshot", snapshot: { index: 70 } } },
     ]);
+  });
+
+  it.each([
+    ["takes over a converted file", 70, ["0000000000000046.snap.db"]],
+    ["discards a converted file of another entry", 71, []],
+  ])("%s", async (_, index, kept) => {
+    const image = await buildImage(70);
+    const { begin, files, pushed, directory } = buildReceiver(writesHere);
+    const converted = join(directory, "etcd-converted.snap.db.part");
+    writeFileSync(converted, image);
+    const sink = begin(headerOf(index), image.length);
+    await sink.moveFrom?.(converted);
+    if (kept.length === 0) await expect(sink.finish()).rejects.toThrow("not of the entry");
+    else await sink.finish();
+    expect([files(), pushed.length]).toEqual([kept, kept.length]);
+    for (const name of kept) expect(readFileSync(join(directory, name)).equals(image)).toBe(true);
   });
 
   it("goes on after a break with what it has, of the same copy only", async () => {

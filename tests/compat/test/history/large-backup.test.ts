@@ -10,10 +10,13 @@ import { BackupWorkspace, connectionFlags } from "./backup-source.js";
 const [keyCount, valueBytes, keysPerWrite] = [40_000, 8_000, 100];
 /** Less than the values alone, although the runtime and the caches of a replay take most of it. */
 const peakBytesMax = 256 * 1024 * 1024;
+/** How much more memory twice the data may take. Keeping a fifth of the additional values would exceed it. */
+const growthBytesMax = (keyCount * valueBytes) / 2 / 5;
 const work = new BackupWorkspace();
 const snapshot = `--snapshot=${work.directory}/snapshot.db`;
 const keys = ["--prefix", "big/"];
 const lastWrite = 1 + keyCount / keysPerWrite;
+const halfWritten = 1 + keyCount / keysPerWrite / 2;
 let member: MemberProcess;
 
 beforeAll(async () => {
@@ -46,8 +49,8 @@ afterAll(async () => {
 
 const start = (...words: string[]) => work.start("quoratectl", [...connectionFlags(member), ...words]);
 
-/** Runs a command that must succeed within the memory limit. @returns its output. */
-async function runBounded(...words: string[]): Promise<string> {
+/** Runs a command that must succeed within the memory limit. */
+async function measure(words: readonly string[]): Promise<{ stdout: string; peakBytes: number }> {
   const { child, result } = start(...words);
   let peakBytes = 0;
   const timer = setInterval(() => {
@@ -60,7 +63,18 @@ async function runBounded(...words: string[]): Promise<string> {
   expect(peakBytes).toBeGreaterThan(0);
   expect(peakBytes).toBeLessThan(peakBytesMax);
   expect(work.temporaryFiles).toEqual([]);
-  return stdout;
+  return { stdout, peakBytes };
+}
+
+/**
+ * Runs a command on half of the data and then on all of it, which must take about the same memory.
+ * @returns the output for all data.
+ */
+async function runBounded(words: readonly string[], more: { half: string[]; all: string[] }): Promise<string> {
+  const half = await measure([...words, ...more.half]);
+  const all = await measure([...words, ...more.all]);
+  expect(all.peakBytes - half.peakBytes).toBeLessThan(growthBytesMax);
+  return all.stdout;
 }
 
 describe("a backup with 320 MB under one prefix", { timeout: 600_000 }, () => {
@@ -85,19 +99,28 @@ describe("a backup with 320 MB under one prefix", { timeout: 600_000 }, () => {
     expect(work.temporaryFiles).toEqual([]);
   });
 
-  it("is listed in bounded memory, with a revision that deletes all keys", async () => {
-    const listed = (await runBounded("log", ...keys, "--limit=5000", work.archive)).match(/(?<= deleted +)big\/\d+/g);
+  it("is listed in bounded memory", async () => {
+    const revisions = { half: [`--rev=..${halfWritten}`], all: [`--rev=..${lastWrite}`] };
+    expect((await runBounded(["log", ...keys, work.archive], revisions)).match(/ created /g)).toHaveLength(100);
+  });
+
+  it("is listed with a revision that deletes all keys", async () => {
+    const { stdout } = await measure(["log", ...keys, "--limit=5000", work.archive]);
     const all = Array.from({ length: keyCount }, (_, n) => `big/${n}`).sort();
-    expect(listed).toEqual(all.slice(-5000).reverse());
+    expect(stdout.match(/(?<= deleted +)big\/\d+/g)).toEqual(all.slice(-5000).reverse());
   });
 
   it("is compared in bounded memory", async () => {
-    expect((await runBounded("diff", ...keys, "--from=1", snapshot)).match(/^\+8000 bytes/gm)).toHaveLength(keyCount);
+    const output = await runBounded(["diff", ...keys, "--from=1", snapshot], {
+      half: [`--to=${halfWritten}`],
+      all: [],
+    });
+    expect(output.match(/^\+8000 bytes/gm)).toHaveLength(keyCount);
   });
 
   it("is restored in bounded memory", async () => {
-    expect(await runBounded("restore", ...keys, `--rev=${lastWrite}`, "--missing-only", work.archive)).toContain(
-      `\n${keyCount} restored, 0 deleted, 0 left as they are`,
-    );
+    const revisions = { half: [`--rev=${halfWritten}`, "--dry-run"], all: [`--rev=${lastWrite}`] };
+    const words = ["restore", ...keys, "--missing-only", work.archive];
+    expect(await runBounded(words, revisions)).toContain(`\n${keyCount} restored, 0 deleted, 0 left as they are`);
   });
 });

@@ -46,6 +46,11 @@ export class BackupWorkspace implements Disposable {
     return stdout;
   }
 
+  /** Uploads a base. A member that has just started refuses that until it has a leader and an uploader. */
+  async firstBase(member: MemberProcess): Promise<void> {
+    await eventually(() => this.output(member, "backup", "now"), { withinMs: 120_000, everyMs: 1_000 });
+  }
+
   /** Waits until the archive has the revision. */
   async archived(member: MemberProcess, revision: bigint): Promise<void> {
     const check = async () =>

@@ -26,7 +26,7 @@ function rollBack(directory: string, copy: string): void {
 
 beforeAll(async () => {
   member = await MemberProcess.launch({ flags: work.memberFlags });
-  await work.output(member, "backup", "now");
+  await work.firstBase(member);
   await work.output(member, "put", "a", "common");
   await work.archived(member, 2n);
   await member.stop();

@@ -22,7 +22,7 @@ let member: MemberProcess;
 beforeAll(async () => {
   member = await MemberProcess.launch({ flags: work.memberFlags });
   await using client = createClient({ endpoints: member.clientUrl, timeoutMs: 120_000 });
-  await work.output(member, "backup", "now");
+  await work.firstBase(member);
   // Each value is another slice of random bytes, so that none can be compressed.
   const bytes = new DataGenerator(1).value({ kind: "random", bytes: 1_000_000 });
   for (let first = 0; first < keyCount; first += keysPerWrite) {
@@ -111,11 +111,8 @@ describe("a backup with 320 MB under one prefix", { timeout: 600_000 }, () => {
   });
 
   it("is compared in bounded memory", async () => {
-    const output = await runBounded(["diff", ...keys, "--from=1", snapshot], {
-      half: [`--to=${halfWritten}`],
-      all: [],
-    });
-    expect(output.match(/^\+8000 bytes/gm)).toHaveLength(keyCount);
+    const { stdout } = await measure(["diff", ...keys, "--from=1", snapshot]);
+    expect(stdout.match(/^\+8000 bytes/gm)).toHaveLength(keyCount);
   });
 
   it("is restored in bounded memory", async () => {

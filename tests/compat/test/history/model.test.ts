@@ -47,6 +47,8 @@ async function writePhase(phase: number): Promise<void> {
   for (const client of clients) for (const ID of leases) await client.call(rpcs.leaseGrant, { ID, TTL: 3600n });
   const name = () => `${random.pick(["app/", "app/", "app0", "ap"])}${random.int(10, 40)}`;
   for (let step = 0; step < 40; step++) {
+    // A replay passes this compaction, which removes changes that the log must still show.
+    if (step === 8 && phase !== 2) await clients[1]?.call(rpcs.compact, { revision });
     const key = name();
     const value = () => random.value({ bytesMax: 6000 });
     if (random.int(0, 5) === 0) await write(remove(key, `${key.slice(0, -1)}9`));
@@ -63,7 +65,7 @@ beforeAll(async () => {
   model = await MemberProcess.launch();
   backed = await MemberProcess.launch({ flags: work.memberFlags });
   clients = [model, backed].map(({ clientUrl }) => createClient({ endpoints: clientUrl, timeoutMs: 60_000 }));
-  await work.output(backed, "backup", "now");
+  await work.firstBase(backed);
   for (const phase of [0, 1, 2, 3]) {
     await writePhase(phase);
     // The second base lacks some history since the first, and the third has all since the second.
@@ -217,7 +219,7 @@ describe(`the history in a backup (seed ${seed})`, { timeout: 300_000 }, () => {
     await using other = await MemberProcess.launch({ flags: [...own.memberFlags, `--backup-key-file=${keyFile}`] });
     await using client = createClient({ endpoints: other.clientUrl, timeoutMs: 60_000 });
     await client.text.put("app/phase", "old");
-    await own.output(other, "backup", "now");
+    await own.firstBase(other);
     await client.text.put("app/phase-before", "deleted");
     // The command waits at this pipe for the archive's key, after its first request to the cluster.
     execFileSync("mkfifo", [pipe]);
@@ -250,7 +252,7 @@ describe(`the history in a backup (seed ${seed})`, { timeout: 300_000 }, () => {
     expect(restored.code, restored.stderr).toBe(0);
     backed.start();
     await backed.waitForPort(backed.clientPort);
-    await work.output(backed, "backup", "now");
+    await work.firstBase(backed);
     const lease = /^lease (\w+)/.exec(await work.output(backed, "lease", "grant", "10"))?.[1];
     await work.output(backed, "put", "app/brief", "1", `--lease=${lease}`);
     await eventually(

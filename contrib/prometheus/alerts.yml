@@ -110,7 +110,7 @@ groups:
             and on (job, To) (quorate_peer_connected == 1 or label_replace(etcd_server_id, "To", "$1", "server_id", "(.*)"))
           )
           unless on (job) ALERTS{alertstate="firing",alertname=~"Quorate(WithoutLeader|MemberWithoutLeader)"}
-        for: 3m
+        for: 4m
         labels: { severity: warning }
         annotations:
           summary: "In {{ $labels.job }}, running members cannot connect:{{ range printf `quorate_peer_connected{job=%q} == 0` $labels.job | query }} {{ .Labels.instance }} to {{ .Labels.name }};{{ end }} the cluster still has a leader."

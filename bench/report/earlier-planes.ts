@@ -25,7 +25,7 @@ export function earlierPlanesText(runs: readonly [PlaneRun, ...PlaneRun[]]): str
   return `## A control plane against an earlier release
 
 Ratios from one run of \`pnpm bench control-plane --seconds ${first.seconds}\` for each [scenario](control-plane/scenarios.ts), with both releases at the same time: ${conditionsOf({ ...first, peer: first.peerVersion })}.
-The goal is ${ratioMax}. [Four changes of design](../docs/decisions/0061-cost-follows-the-load.md#idle-cpu-time) were tried.
+The goal is ${ratioMax}. [Four changes of design](../contributing/decisions/0061-cost-follows-the-load.md#idle-cpu-time) were tried.
 
 ${markdownTable(["Quorate / earlier", ...earlierScenarios.map((name) => `\`${name}\``)], lines)}`;
 }

@@ -35,7 +35,7 @@ export function largeStoresText(result: PodsResult): string {
   return `## Goals for large stores
 
 [One alternating run](README.md#runs-outside-the-qualification) with ${shown(peer.fileGB)} GB of incompressible pods, in the page cache: ${conditionsOf(result)}.
-[Decision 0074](../docs/decisions/0074-cost-of-a-compaction.md#large-stores-beside-etcd) says what limits the rows that fall short.
+[Decision 0074](../contributing/decisions/0074-cost-of-a-compaction.md#large-stores-beside-etcd) says what limits the rows that fall short.
 
 ${markdownTable(["Quorate / etcd", "seconds", "ratio", "goal", "write p99, ms"], lines)}
 
@@ -59,5 +59,5 @@ The single member gets 300 pod updates and 300 small puts a second, and peaks at
 ${markdownTable(["step", "seconds", "write p99, ms", "longest watch delay, ms"], lines)}
 
 The last row is a separate run at commit ${joined.machine.commit}, with ${shown(join.failed)} failed requests. In the first run, ${shown(all.failed)} requests timed out during that step and none during the others.
-The probable cause is that its build freed the transferred copy at once, and not [in steps](../docs/decisions/0058-writes-on-rationed-disks.md).`;
+The probable cause is that its build freed the transferred copy at once, and not [in steps](../contributing/decisions/0058-writes-on-rationed-disks.md).`;
 }

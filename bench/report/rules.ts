@@ -39,7 +39,7 @@ These were measured on two Intel Xeon cores at 2 GHz. The first row has 200 writ
 | no TurboFan below 192 MiB | \`control-plane --scenario tiny\`: the memory guard stops the member for 3 to 5 s during the set-up, in three runs of three |
 | no reader threads for a small store, a young generation that shrinks, and 2 MiB of replicated log instead of 8 | \`control-plane --scenario three\`: the idle peak was 31 MiB higher, in one run of each with phases of different lengths |
 
-After [three changes of design](../docs/decisions/0014-bundled-daemon.md), **a start falls short of the goal, half the CPU time of 0.5.0.**
+After [three changes of design](../contributing/decisions/0014-bundled-daemon.md), **a start falls short of the goal, half the CPU time of 0.5.0.**
 These are ratios to 0.5.0 from \`pnpm bench start\`, on two busy cores, as medians of five simultaneous starts:
 
 | empty member | CPU time until the first write | until a second later | anonymous memory then |

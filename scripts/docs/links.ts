@@ -2,8 +2,8 @@ import { posix } from "node:path";
 import { parsePage } from "./parse-page.ts";
 import type { Repository } from "./repository.ts";
 
-/** A page of the manual, named from the repository's root. It may follow `../`, but no other directory. */
-const manualPath = /(?<![\w-]|[\w-]\/)docs\/[\w/-]+\.md(?:#[\w-]+)?/g;
+/** A page for users or contributors, named from the repository's root. It may follow `../`, but no other directory. */
+const manualPath = /(?<![\w-]|[\w-]\/)(?:docs|contributing)\/[\w/-]+\.md(?:#[\w-]+)?/g;
 const sourceFile = /\.([cm]?[jt]sx?|json|ya?ml|sh|go|py|proto|service|html)$|(^|\/)[^./]+$/;
 
 /**

@@ -1,4 +1,4 @@
-// `write` fills the generated sections of docs/reference from the built code.
+// `write` fills the generated sections of docs/reference and contributing/ from the built code.
 // `check` fails when one of them is stale, when the list of spans is, or when a link is broken.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -31,8 +31,8 @@ const pages: Readonly<Record<string, Sections>> = {
   "docs/reference/flags.md": flagSections(),
   "docs/reference/metrics.md": metricSections(repository),
   "docs/reference/probes-and-alerts.md": probeSections(),
-  "docs/reference/safety-rules.md": safetyRuleSections(repository),
-  "docs/reference/suites.md": suiteListSections(),
+  "contributing/safety-rules.md": safetyRuleSections(repository),
+  "contributing/suites.md": suiteListSections(),
 };
 
 const problems = spanListProblems(repository, "docs/reference/spans.md");

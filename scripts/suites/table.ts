@@ -162,7 +162,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["part", "checks", 120, "npm test -- checks", ["**/*.md", "{docs,bench,.github}/**", "*/*/bench/**", "{biome,knip}.json", "scripts/*/test/**",
     "scripts/{cluster,docs,qualify,tidy}/**", "tests/released/**"], { ...alone, needs: ["linux"] }],
   ["default", "fresh-start", 50, node("fresh-start.ts"), ["@server"], alone],
-  ["default", "etcd-suite-lists", 1, node("etcd-suites/judge.test.ts"), [...etcdSuites, "docs/reference/etcd-suites.md"]],
+  ["default", "etcd-suite-lists", 1, node("etcd-suites/judge.test.ts"), [...etcdSuites, "contributing/etcd-suites.md"]],
   ["default", "copies", 1, node("copies.ts"), ["**/testdata/**"], { needs: ["originals"] }],
   ["slow", "long-tests", 2160, "QUORATE_TESTS=long pnpm run test:packages --only --force", [], { skips: packageSkips }],
   ["slow", "sim", 790, `seeds=\${SIM_SEEDS:-200}; nice pnpm sim --from \${SEED:-1} --seeds $seeds $([ $seeds -lt 100 ] || echo --coverage)`, ["@tests-sim"]],

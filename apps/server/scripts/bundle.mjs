@@ -1,5 +1,5 @@
 // Makes the files that bin/quorate starts: the daemon and its threads, each with everything it needs, so that a start has a few files to find
-// and read instead of some hundred (docs/decisions/0014-bundled-daemon.md).
+// and read instead of some hundred (contributing/decisions/0014-bundled-daemon.md).
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";

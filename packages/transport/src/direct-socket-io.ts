@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 
 // Socket reads and writes that bypass Node's streams, because for a short message the stream costs more than the system
 // call. Both rely on undocumented internals of `net.Socket`, and fall back to the stream if those are missing
-// (docs/decisions/0002-own-http2-engine.md).
+// (contributing/decisions/0002-own-http2-engine.md).
 
 /** The native object behind a `net.Socket`. */
 type Handle = { readonly fd?: number; useUserBuffer?: (buffer: Uint8Array) => void };

@@ -6,7 +6,7 @@ import { crc32c } from "./crc32c.js";
 // detects missing, reordered and stale records.
 //
 // A record is: CRC (4 bytes), data length (4), type (4), index (8), data, padding. All numbers are little-endian. See
-// docs/decisions/0003-log-format.md.
+// contributing/decisions/0003-log-format.md.
 
 /** The first eight bytes of every segment. */
 export const magic = new Uint8Array([0x51, 0x55, 0x4f, 0x52, 0x2d, 0x57, 0x41, 0x4c]); // "QUOR-WAL"

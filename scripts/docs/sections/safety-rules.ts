@@ -11,8 +11,8 @@ export function safetyRuleSections(repository: Repository): Sections {
     return [
       String(index + 1),
       rule.rule,
-      `[${code(rule.file.replace(/^\w+\/([\w-]+)\/src\//, "$1/"))}](../../${rule.file})`,
-      `[${code(basename(test))}](../../${test})`,
+      `[${code(rule.file.replace(/^\w+\/([\w-]+)\/src\//, "$1/"))}](../${rule.file})`,
+      `[${code(basename(test))}](../${test})`,
     ];
   });
   return { rules: table(["", "rule", "enforced in", "tested in"], rows) };

@@ -45,6 +45,12 @@ test("missing files, anchors and images are reported, also in tables, references
   ]);
 });
 
+test("contributors' pages that source files name must exist", () => {
+  const page = (name) => ["contributing", name].join("/");
+  const repository = repositoryOf({ [page("a.md")]: "# A", "src/x.ts": `// ${page("a.md")}, ${page("b.md")}` });
+  assert.deepEqual(brokenLinks(repository), [`src/x.ts: ${page("b.md")}: no such file`]);
+});
+
 test("pages that source files name must exist", () => {
   const repository = repositoryOf({
     [manual("a.md")]: `# A\nSee \`${manual("c.md")}\`.`,

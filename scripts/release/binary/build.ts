@@ -1,4 +1,4 @@
-// Makes the single executable of a built checkout and of the Node that runs this (docs/decisions/0035-single-executable.md).
+// Makes the single executable of a built checkout and of the Node that runs this (contributing/decisions/0035-single-executable.md).
 // Usage: build.ts OUTPUT-DIRECTORY WORK-DIRECTORY. Prints the path of the executable.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";

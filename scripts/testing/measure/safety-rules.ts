@@ -1,5 +1,5 @@
 // The rules whose breach loses data or lets someone in. `pnpm test:measure rules` plants each breach, and
-// docs/reference/safety-rules.md is generated from this table.
+// contributing/safety-rules.md is generated from this table.
 import type { Fault } from "./faults.ts";
 
 export type SafetyRule = Readonly<{

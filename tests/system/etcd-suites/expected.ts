@@ -1,4 +1,4 @@
-// The tests of etcd that do not pass. docs/reference/etcd-suites.md explains each group, and must name the same tests.
+// The tests of etcd that do not pass. contributing/etcd-suites.md explains each group, and must name the same tests.
 import type { SuiteName } from "./build.ts";
 import type { Exception } from "./judge.ts";
 

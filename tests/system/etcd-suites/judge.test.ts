@@ -65,7 +65,7 @@ test("a process that crashes or runs nothing is a problem", () => {
 });
 
 test("the reference page names exactly the listed tests", () => {
-  const page = readFileSync(join(import.meta.dirname, "../../../docs/reference/etcd-suites.md"), "utf8");
+  const page = readFileSync(join(import.meta.dirname, "../../../contributing/etcd-suites.md"), "utf8");
   const listed = Object.values(exceptions).flatMap((suite) => suite.flatMap(({ tests }) => tests));
   assert.deepEqual(new Set(page.match(/(?<=`)Test\w+(?=`)/g)), new Set([...listed, ...withEtcdctl].map(topLevel)));
 });

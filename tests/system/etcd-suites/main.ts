@@ -1,4 +1,4 @@
-// Runs one of etcd's own test suites on Quorate. docs/reference/etcd-suites.md has the results and the options.
+// Runs one of etcd's own test suites on Quorate. contributing/etcd-suites.md has the results and the options.
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";

@@ -25,7 +25,7 @@ const responseWindow = 4 * 1024 * 1024;
 
 /**
  * Creates a gRPC transport for one endpoint, which connects on the first call. It uses our own small HTTP/2 client,
- * because loading `node:http2` takes longer than the rest of a command (docs/decisions/0015-command-line.md).
+ * because loading `node:http2` takes longer than the rest of a command (contributing/decisions/0015-command-line.md).
  */
 export function openHttp2Transport(endpoint: Endpoint, options: TransportOptions): Transport {
   return new Http2Transport(endpoint, options);

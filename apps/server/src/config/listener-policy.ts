@@ -1,6 +1,6 @@
 // What each port of a member does, for gRPC and HTTP alike: its protocols, TLS, callers' identity, pings and limits.
 // A `ListenerPlan` is one socket to listen on, with its address and protocols.
-// docs/decisions/0060-listener-policy.md has the rules as a table, and tests/differential compares them with etcd.
+// contributing/decisions/0060-listener-policy.md has the rules as a table, and tests/differential compares them with etcd.
 import { join } from "node:path";
 import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir/internal";
 import { txnMessagesMax } from "@quorate/state-machine";

@@ -4,7 +4,7 @@
 // the same data and IDs.
 //
 // Callers pass in what they have read, and perform the writes that are returned.
-// docs/decisions/0090-one-owner-of-the-origin.md has the states and the limits.
+// contributing/decisions/0090-one-owner-of-the-origin.md has the states and the limits.
 import { createHash } from "node:crypto";
 import type { LogIndex, MemberId } from "@quorate/common";
 import type { DataOrigin, Fingerprint } from "@quorate/datadir";

@@ -1,5 +1,5 @@
 // The container of every object: a header, then frames that are compressed and sealed one by one.
-// docs/reference/backup-format.md has the layout.
+// contributing/backup-format.md has the layout.
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from "node:crypto";
 import { finished } from "node:stream/promises";
 import { promisify } from "node:util";

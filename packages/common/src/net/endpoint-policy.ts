@@ -73,7 +73,7 @@ const monitorMs = 2_000;
  *
  * An endpoint counts as slow only in comparison with the others, so that an overload of the whole cluster moves no
  * work. An avoided endpoint is used again only after a successful probe. Probes are triggered by calls, so an idle
- * client has no timer, and a sole endpoint is never probed. See docs/decisions/0068-endpoint-policy.md.
+ * client has no timer, and a sole endpoint is never probed. See contributing/decisions/0068-endpoint-policy.md.
  */
 export class EndpointPolicy<Endpoint> {
   readonly #ports: EndpointPolicyPorts<Endpoint>;

@@ -1,4 +1,4 @@
-// OpenSSL's verdict on a certificate chain, where Node does not report it by itself (docs/decisions/0060-listener-policy.md).
+// OpenSSL's verdict on a certificate chain, where Node does not report it by itself (contributing/decisions/0060-listener-policy.md).
 import type { X509Certificate } from "node:crypto";
 import process from "node:process";
 import type { SecureContext, TLSSocket } from "node:tls";

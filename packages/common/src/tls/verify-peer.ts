@@ -1,6 +1,6 @@
 // Verifies the certificate of the other end of a TLS connection, for both clients and servers. The chain is validated
 // again by Go's rules, because they differ from OpenSSL's and etcd uses them
-// (docs/decisions/0054-paths-are-validated-again.md).
+// (contributing/decisions/0054-paths-are-validated-again.md).
 import type { X509Certificate } from "node:crypto";
 import type { SecureContextOptions } from "node:tls";
 import { certificatesIn } from "./certificate-problems.js";

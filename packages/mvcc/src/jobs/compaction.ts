@@ -64,7 +64,7 @@ type Stage =
 
 /**
  * Whether writing a new file costs less than removing the rows in place. `bench/compaction.bench.ts` measures this cost
- * model. @see docs/decisions/0058-writes-on-rationed-disks.md
+ * model. @see contributing/decisions/0058-writes-on-rationed-disks.md
  */
 export function isRewriteCheaper({ bytes, leafBytes, runs }: RemovalEstimate, size: BackendSize): boolean {
   const keptBytes = inUseBytesOf(size) - bytes;

@@ -43,7 +43,7 @@ type Obstacle = Readonly<{ kind: "mount-point" } | { kind: "no-space"; neededByt
  * One defragmentation: it rewrites the database into a new file, which then takes its place. Without
  * space for that, it shrinks the file in place until there is enough, or nothing more can be freed.
  * A file that is a mount point is only shrunk in place, and one that a compaction has just rewritten stays.
- * @see docs/decisions/0051-defragmentation.md
+ * @see contributing/decisions/0051-defragmentation.md
  */
 export class Defragmentation implements BackgroundTask {
   readonly #parts: DefragmentationParts;

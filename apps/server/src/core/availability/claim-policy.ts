@@ -13,7 +13,7 @@ const { leader: limits, link: linkLimits, service, time } = thresholds;
  * it should release that claim, so that a quorum needs both again. A claim gives up redundancy, so it is made only if
  * the peer blocks writes. Times are counted in ticks, and a period is about one election timeout. `claims.ts`
  * guarantees safety, whatever is decided here.
- * @see docs/decisions/0078-witness-claims.md
+ * @see contributing/decisions/0078-witness-claims.md
  */
 export class ClaimPolicy {
   readonly #peerLag = new ApplyLag();

@@ -40,7 +40,7 @@ type Attempt = {
  * leader refuses connections, is silent or is unusable; later when the leader is throttled.
  * Each is only a hint. Members that are still in contact with the leader ignore the pre-vote, the leader's next
  * message ends the attempt, and `VoteDelay` protects its lease.
- * @see docs/decisions/0037-fast-failover.md
+ * @see contributing/decisions/0037-fast-failover.md
  */
 export class ElectionTimer {
   readonly #settings: Settings;

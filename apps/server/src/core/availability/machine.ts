@@ -29,7 +29,7 @@ const noActions: readonly Action[] = [];
  *
  * It has no clock, timer or socket: it receives facts and events, and queues actions. A wrong decision costs time,
  * never safety.
- * @see docs/decisions/0067-fault-masking.md
+ * @see contributing/decisions/0067-fault-masking.md
  */
 export class AvailabilityMachine {
   /** These three directly receive the events of the peer network, of the disk and of Raft's messages. */

@@ -46,7 +46,7 @@ type Network = Pick<PeerNetwork, "status">;
 /**
  * Reports which features other members support. A member declares that at the handshake, except for etcd and a member
  * that is repairing its corrupt data. Nothing is remembered here, because a peer may return with another release.
- * @see docs/decisions/0079-declared-capabilities.md
+ * @see contributing/decisions/0079-declared-capabilities.md
  */
 export class Capabilities {
   /** What this member declares. */

@@ -69,7 +69,7 @@ type Dependencies = Readonly<{
  * A proposal is *bound* to a term if only that term's leader may append it. Once an entry of a later term is applied,
  * so is everything that earlier terms will ever commit. A bound proposal that is still missing then is proposed again.
  * An unbound one fails, because a delayed message or the old leader can still deliver it to the new leader.
- * @see docs/decisions/0067-fault-masking.md
+ * @see contributing/decisions/0067-fault-masking.md
  */
 export class ForwardedProposals {
   readonly #dependencies: Dependencies;

@@ -44,7 +44,7 @@ const applyBudgets = 4;
  * ticks, lease renewals and probes do not queue here, so they wait for a few budgets at most.
  *
  * Apply draws on the budget first. Client work runs at once while there is budget and nobody waits; otherwise it
- * runs at the end of this or a later iteration, in fair order. docs/decisions/0055-fair-scheduling.md has the reasons.
+ * runs at the end of this or a later iteration, in fair order. contributing/decisions/0055-fair-scheduling.md has the reasons.
  */
 export class Scheduler {
   /** Called with all time that is charged to an account, several times for each request. */

@@ -40,7 +40,7 @@ type Ports = Pick<CorePorts, "clock" | "logger" | "random"> & Readonly<{ failed(
  *
  * A member claims only at a store where a check has passed. A later failure there changes only the status, unless it
  * proves that the stores differ.
- * @see docs/decisions/0078-witness-claims.md
+ * @see contributing/decisions/0078-witness-claims.md
  */
 export class StoreCheck {
   /** Why this member's own part of the last check failed. */

@@ -43,7 +43,7 @@ type LogState = Readonly<{ log: number; checkpointed: number }>;
  * Sends SQLite's dirty pages to the disk in small steps. Otherwise a checkpoint's sync would queue them all at once,
  * and the syncs of the Raft WAL would wait behind them. Durability does not depend on it: SQLite syncs both files as
  * usual.
- * @see docs/decisions/0058-writes-on-rationed-disks.md
+ * @see contributing/decisions/0058-writes-on-rationed-disks.md
  */
 export class WriteBack {
   readonly #db: Connection;

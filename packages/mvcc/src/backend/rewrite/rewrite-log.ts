@@ -10,7 +10,7 @@ export const frameHeaderBytes = 24;
  * After a failed sync, the kernel marks the pages as clean. Reads still find them in its cache, but later syncs succeed
  * without writing them, and a power failure loses them. SQLite relies on a synced log while it copies pages into the
  * database. Without that log, a power failure during a checkpoint would leave the database partly old.
- * @see docs/decisions/0003-log-format.md for the same measure in the Raft WAL.
+ * @see contributing/decisions/0003-log-format.md for the same measure in the Raft WAL.
  */
 export function rewriteLog(db: Connection, path: string): void {
   const [row] = db.pragma("wal_checkpoint(NOOP)") as { log: number }[];

@@ -10,7 +10,7 @@ import { StreamFailover } from "./stream-failover.js";
  * Sends clients to other members while this member is faulty, by rejecting their calls with a retryable error. The core
  * decides the *service level*, which says how impaired the member is, and this class enforces it. It rejects only
  * clients that have opted in, and, for a bounded time, clients that are known to retry. All others wait, as on etcd.
- * @see docs/decisions/0067-fault-masking.md
+ * @see contributing/decisions/0067-fault-masking.md
  */
 export class ClientFailover {
   readonly streams: StreamFailover;

@@ -111,7 +111,8 @@ describe("a backup with 320 MB under one prefix", { timeout: 600_000 }, () => {
   });
 
   it("is compared in bounded memory", async () => {
-    const { stdout } = await measure(["diff", ...keys, "--from=1", snapshot]);
+    const revisions = { half: [`--to=${halfWritten}`], all: [] };
+    const stdout = await runBounded(["diff", ...keys, "--from=1", snapshot], revisions);
     expect(stdout.match(/^\+8000 bytes/gm)).toHaveLength(keyCount);
   });
 

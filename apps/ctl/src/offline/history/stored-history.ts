@@ -106,17 +106,22 @@ export class StoredHistory {
     if (revision < this.compacted) throw compactedFailure(revision, this.compacted);
   }
 
+  /** Does not use `openRange`, which ignores `keysOnly` and cannot pause among keys that did not exist yet. */
   async *#keysAt(revision: Revision): AsyncGenerator<KeyValue, undefined> {
-    const cursor = this.#store.openRange({ range: this.#range, revision, keysOnly: true });
+    const snapshot = this.#store.openSnapshot({ oldest: revision });
     try {
+      const found: KeyValue[] = [];
+      const steps = snapshot.range({ range: this.#range, revision, keysOnly: true }, (records) => {
+        for (const record of records) found.push(KeyValue.decode(record));
+      });
       for (;;) {
-        const { records, done } = cursor.next({ maxRecords: stepKeys, maxBytes: stepBytes });
-        yield* records.map((record) => KeyValue.decode(record));
-        if (done) return undefined;
+        const { done } = steps.next();
+        yield* found.splice(0);
+        if (done === true) return undefined;
         await this.#workspace.throwIfInterrupted();
       }
     } finally {
-      cursor.close();
+      snapshot.close();
     }
   }
 

@@ -69,7 +69,7 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
     "etcdctl command-line offline-tools binary guides",
     "apps/ctl/{src/*.*,src/!(offline|commands)/**,scripts/**,*.json}",
     "apps/ctl/src/commands/{completion,defrag,help,snapshot,version,offline-commands,{du,message}-forms}.ts",
-    "apps/ctl/src/commands/{archive-flags.ts,key-range.ts,concurrency/interrupts.ts,history/**}",
+    "apps/ctl/src/commands/{archive-flags.ts,key-range.ts,options.ts,concurrency/interrupts.ts,history/**}",
     "apps/ctl/src/offline/history/**",
   ],
   "`quorateutl`": ["offline-tools exchange binary guides", "apps/ctl/src/offline/{*,backup/snapshot-file.ts}"],

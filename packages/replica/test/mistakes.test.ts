@@ -46,7 +46,10 @@ describe("openReplica", () => {
     [{ machine: { apply } }, /snapshot and restore/],
     [{ machine: { apply, snapshotStream: () => [] } }, /restoreStream/],
     [{ machine: { apply: async () => {}, snapshot, restore } }, /apply must be synchronous/],
-    [{ machine: { apply, snapshot() {}, restore } }, /snapshot of the machine: JSON cannot represent the value: value is undefined/],
+    [
+      { machine: { apply, snapshot() {}, restore } },
+      /snapshot of the machine: JSON cannot represent the value: value is undefined/,
+    ],
     [{ machine: { apply, snapshot: () => ({ keys: new Map() }), restore } }, /value.keys is an instance of Map/],
     [{ codec: JSON }, /codec must have the functions encode and decode/],
     [{ snapshotCodec: { encode: String, decode: Number } }, /must return a Uint8Array/],

@@ -1,9 +1,8 @@
 // The container of every object: a header, then frames that are compressed and sealed one by one.
 // contributing/backup-format.md has the layout.
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from "node:crypto";
-import { finished } from "node:stream/promises";
 import { promisify } from "node:util";
-import { constants, createZstdCompress, zstdDecompress, zstdDecompressSync } from "node:zlib";
+import { constants, zstdCompress, zstdDecompress, zstdDecompressSync } from "node:zlib";
 import { ArchiveError, corrupt } from "../archive-error.js";
 import { freeBuffer } from "../free-buffer.js";
 import { ChunkReader, type Chunks } from "./chunk-reader.js";
@@ -95,18 +94,16 @@ async function sealFrame(sealer: FrameSealer, plain: Buffer, isLast: boolean): P
   return [frameHeader, body, tag];
 }
 
-/**
- * Compresses in the thread pool. `zstdCompress` would return a copy, and leave its own output buffer until the next full
- * garbage collection.
- */
+type Compressed = Readonly<{ buffer: Buffer; engine: { _outBuffer: Buffer } }>;
+
 async function compress(plain: Buffer): Promise<Buffer> {
   // Each chunk of output waits for a turn of the event loop, so one chunk has to hold the frame.
   const chunkSize = plain.length + (plain.length >> 6) + 1024;
-  const pieces: Buffer[] = [];
-  const stream = createZstdCompress({ chunkSize, params: { [constants.ZSTD_c_compressionLevel]: 1 } });
-  await finished(stream.on("data", (piece: Buffer) => pieces.push(piece)).end(plain));
-  const compressed = Buffer.concat(pieces);
-  for (const piece of pieces) freeBuffer(piece);
+  const options = { chunkSize, params: { [constants.ZSTD_c_compressionLevel]: 1 }, info: true };
+  const { buffer, engine } = (await promisify(zstdCompress)(plain, options)) as unknown as Compressed;
+  // The compressor would keep its buffers until the next full garbage collection.
+  const compressed = Buffer.from(buffer);
+  for (const kept of [buffer, engine._outBuffer]) freeBuffer(kept);
   return compressed;
 }
 

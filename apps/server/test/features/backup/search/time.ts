@@ -56,7 +56,7 @@ export function makeRepeatable(random: SimulatedRandom): () => void {
   const atOnce =
     (work: typeof zlib.zstdCompressSync) =>
     (bytes: Buffer, options: zlib.ZstdOptions, done: (error: null, result: Buffer) => void) =>
-      done(null, Buffer.from(work(bytes, options)));
+      done(null, work(bytes, options));
   Object.assign(crypto, { randomBytes: (count: number) => Buffer.from(random.bytes(count)) });
   Object.assign(zlib, { zstdCompress: atOnce(zlib.zstdCompressSync), zstdDecompress: atOnce(zlib.zstdDecompressSync) });
   syncBuiltinESMExports();

@@ -1,7 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 import type { Clock } from "@quorate/client";
 import type { Endpoint, Transport } from "@quorate/client/internal";
-import type { BackupReader } from "./commands/history/source.js";
 import type { TlsSettings, TransportOptions } from "./connection/transport-options.js";
 
 /** An output stream. Writes are synchronous, so standard output and standard error keep their relative order. */
@@ -115,11 +114,6 @@ export interface World {
   startJob(argv: readonly string[], env: ProgramOptions["env"]): Promise<Job>;
   /** Runs a `quorateutl` command line. @returns its exit code, or undefined if `quorateutl` is not installed. */
   runOffline?(argv: readonly string[]): Promise<number | undefined>;
-  /**
-   * Loads the code that reads archives and snapshots. It may do so by running the command line anew in another bundle,
-   * and then never settles. @returns undefined if that code is not installed.
-   */
-  loadBackupReader?(): Promise<BackupReader | undefined>;
   /**
    * Installs `run` as the handler of the signals, by default SIGINT and SIGTERM, which otherwise end the program.
    * @returns a function that removes the handler.

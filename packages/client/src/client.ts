@@ -27,7 +27,7 @@ import { commitTxn, type Txn, type TxnResult } from "./kv/txn.js";
 import { Leases } from "./lease/leases.js";
 import { Namespace } from "./namespace/namespace.js";
 import { namespacedTransport } from "./namespace/namespaced-transport.js";
-import { clientNames, portNames, tlsNames } from "./option-names.js";
+import type { AllNames } from "./option-names.js";
 import { PersistentStream, type PersistentStreamHooks } from "./persistent-stream.js";
 import type { Rpc, StreamRpc } from "./rpc.js";
 import { readStream } from "./server-stream.js";
@@ -35,6 +35,36 @@ import { type Credentials, TokenSource } from "./token-source.js";
 import { traced } from "./tracing.js";
 import type { Transport } from "./transport.js";
 import { WatchHub } from "./watch/watch-hub.js";
+
+const clientNames = {
+  endpoints: "any",
+  namespace: "any",
+  tls: "any",
+  credentials: "any",
+  timeoutMs: "any",
+  connectTimeoutMs: "any",
+  retryWrites: "any",
+  attemptsMax: "any",
+  retryBackoff: "any",
+  hasLeader: "boolean",
+  pings: "any",
+} satisfies AllNames<ClientOptions>;
+
+const tlsNames = {
+  ca: "any",
+  cert: "any",
+  key: "any",
+  serverName: "any",
+  insecureSkipVerify: "boolean",
+} satisfies AllNames<TlsOptions>;
+
+const portNames = {
+  tracer: "any",
+  logger: "any",
+  clock: "any",
+  random: "function",
+  transport: "function",
+} satisfies AllNames<ClientPorts>;
 
 /** Settings of a client. */
 export type ClientOptions = {

@@ -8,7 +8,9 @@ import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
 import { type WaitQueuePorts, WaitQueue } from "./wait-queue.js";
 import type { Ownership } from "./ownership.js";
-import { lockNames } from "../option-names.js";
+import type { OwnNames } from "../option-names.js";
+
+const lockNames = { ttlSeconds: "any", lease: "any" } satisfies OwnNames<LockOptions>;
 
 /** The options of a lock. */
 export type LockOptions = Pick<CallOptions, "signal"> & {

@@ -12,7 +12,9 @@ import { Operations } from "../kv/operation.js";
 import { commitTxn } from "../kv/txn.js";
 import type { Lock } from "./lock.js";
 import { type StmView, View } from "./stm-view.js";
-import { transactNames } from "../option-names.js";
+import type { OwnNames } from "../option-names.js";
+
+const transactNames = { runsMax: "any", lock: "any" } satisfies OwnNames<StmOptions>;
 
 /** The options of `transact`. */
 export type StmOptions = CallOptions & {

@@ -1,7 +1,8 @@
 import { ClientError, type ErrorCode } from "../client-error.js";
 import { bytes, type Bytes, prefixed, text, toBytes } from "../codec.js";
 import type { Leases } from "../lease/leases.js";
-import { Keyspace, type KeyspacePorts } from "../kv/keyspace.js";
+import { Keyspace } from "../kv/keyspace.js";
+import type { KeyspacePorts } from "../kv/keyspace-ports.js";
 import { prefix, type Span } from "../span.js";
 import { detached, linkToEvent, traced } from "../tracing.js";
 import type { WatchOptions } from "../watch/watch.js";

@@ -1,18 +1,16 @@
 import { checkOneOf } from "@quorate/common/internal";
 import { callOptionsOf, type CallOptions } from "../call-options.js";
-import type { Caller } from "../caller.js";
 import { checkCallOptions, checked } from "../checks.js";
 import { bytes, encodeCopy } from "../codec.js";
-import type { Leases } from "../lease/leases.js";
 import { LiveView, type ViewOptions } from "../live/live-view.js";
 import { type RegisterOptions, Registration } from "../live/registration.js";
 import { rpcs } from "../rpc.js";
 import type { Span } from "../span.js";
 import { traceWatch } from "../tracing.js";
 import { Watch, type WatchOptions } from "../watch/watch.js";
-import type { WatchHub } from "../watch/watch-hub.js";
 import { Comparisons } from "./comparison.js";
 import { type Codecs, codecsFor, type Entry } from "./entry.js";
+import type { KeyspacePorts } from "./keyspace-ports.js";
 import {
   type DeleteOptions,
   type DeleteResult,
@@ -28,16 +26,21 @@ import {
   rangeRequest,
   readResult,
   touchRequest,
+  readNames,
 } from "./operation.js";
 import { type Page, type PageOptions, readPages, streamEntries } from "./pages.js";
-import { readNames, watchNames } from "../option-names.js";
+import type { OwnNames } from "../option-names.js";
 
-/** What a keyspace needs of its client. `hubFor` returns the stream that watches with these options share. */
-export type KeyspacePorts = {
-  readonly caller: Caller;
-  readonly leases: Leases;
-  readonly hubFor: (options: WatchOptions) => WatchHub;
-};
+const watchNames = {
+  startRevision: "any",
+  previous: "boolean",
+  only: "any",
+  progress: "boolean",
+  giveUpAfterMs: "any",
+  bufferedEventsMax: "any",
+  fragment: "boolean",
+  onBadValue: "function",
+} satisfies OwnNames<WatchOptions>;
 
 /** The store seen through codecs for its keys and values. */
 export class Keyspace<K, V> {

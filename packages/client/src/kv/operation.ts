@@ -17,7 +17,24 @@ import { ClientError } from "../client-error.js";
 import { type Span, wireRange } from "../span.js";
 import { decodeAfterWrite, type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
-import { deleteNames, putNames, readNames } from "../option-names.js";
+import type { OwnNames } from "../option-names.js";
+
+export const readNames = {
+  revision: "any",
+  serializable: "boolean",
+  limit: "any",
+  sort: "any",
+  keysOnly: "boolean",
+  countOnly: "boolean",
+  minModRevision: "any",
+  maxModRevision: "any",
+  minCreateRevision: "any",
+  maxCreateRevision: "any",
+} satisfies OwnNames<ReadOptions>;
+
+const putNames = { lease: "any", keepLease: "boolean", previous: "boolean" } satisfies OwnNames<PutOptions>;
+
+const deleteNames = { previous: "boolean" } satisfies OwnNames<DeleteOptions>;
 
 /** The options of a read. */
 export type ReadOptions = {

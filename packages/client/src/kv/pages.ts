@@ -9,7 +9,14 @@ import type { Span } from "../span.js";
 import { type Codecs, codecsFor, type Entry, entryOf } from "./entry.js";
 import { type Header, headerOf } from "./header.js";
 import { type ReadOptions, rangeRequest } from "./operation.js";
-import { pageNames } from "../option-names.js";
+import type { OwnNames } from "../option-names.js";
+
+const pageNames = {
+  revision: "any",
+  serializable: "boolean",
+  keysOnly: "boolean",
+  pageSize: "any",
+} satisfies OwnNames<PageOptions>;
 
 /** The options of a paginated read. All pages are read at one revision. */
 export type PageOptions = Omit<StreamOptions, "timeoutMs"> &

@@ -9,7 +9,13 @@ import { readStream } from "../server-stream.js";
 import { detached, traced } from "../tracing.js";
 import { HeldLease } from "./held-lease.js";
 import { KeepAliveHub, type LeaseListener } from "./keep-alive-hub.js";
-import { grantNames, holdNames, renewalNames } from "../option-names.js";
+import type { OwnNames } from "../option-names.js";
+
+const grantNames = { id: "any" } satisfies OwnNames<GrantOptions>;
+
+const renewalNames = { onLost: "function", onRenewed: "function" } as const;
+
+const holdNames = { ...grantNames, ...renewalNames, ttlSeconds: "any" } satisfies OwnNames<HoldOptions>;
 
 /** A lease as it was granted. */
 export type GrantedLease = { readonly header: Header; readonly id: bigint; readonly ttlSeconds: number };

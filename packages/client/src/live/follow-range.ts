@@ -3,7 +3,7 @@ import { ClientError } from "../client-error.js";
 import type { Codec } from "../codec.js";
 import type { Entry } from "../kv/entry.js";
 import type { Header } from "../kv/header.js";
-import type { KeyspacePorts } from "../kv/keyspace.js";
+import type { KeyspacePorts } from "../kv/keyspace-ports.js";
 import { readPages } from "../kv/pages.js";
 import type { Span } from "../span.js";
 import { inEventTrace } from "../tracing.js";

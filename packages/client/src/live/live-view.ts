@@ -6,13 +6,15 @@ import { backoffMs } from "../clock.js";
 import { encodeCopy, latin1Of } from "../codec.js";
 import { Emitter } from "../emitter.js";
 import type { Codecs, Entry } from "../kv/entry.js";
-import type { KeyspacePorts } from "../kv/keyspace.js";
-import { viewNames } from "../option-names.js";
+import type { KeyspacePorts } from "../kv/keyspace-ports.js";
+import type { OwnNames } from "../option-names.js";
 import { between, type Span, wireRange } from "../span.js";
 import { detached } from "../tracing.js";
 import { followRange, type RangeSink, type RawEvent } from "./follow-range.js";
 import { startWithin } from "./start-within.js";
 import { changeOf, type Item, isBad, itemOf, type ViewChange, validEntry } from "./view-items.js";
+
+const viewNames = { pageSize: "any" } satisfies OwnNames<ViewOptions>;
 
 /** The options of a view. `signal` and `timeoutMs` apply only to the first load. */
 export type ViewOptions = StreamOptions & {

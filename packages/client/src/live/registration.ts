@@ -6,12 +6,15 @@ import { backoffMs } from "../clock.js";
 import { encodeCopy } from "../codec.js";
 import { Emitter } from "../emitter.js";
 import type { Codecs, Entry } from "../kv/entry.js";
-import type { Keyspace, KeyspacePorts } from "../kv/keyspace.js";
+import type { KeyspacePorts } from "../kv/keyspace-ports.js";
+import type { PutOptions } from "../kv/operation.js";
 import type { HeldLease } from "../lease/held-lease.js";
-import { registerNames } from "../option-names.js";
+import type { OwnNames } from "../option-names.js";
 import { detached } from "../tracing.js";
 import type { LiveView } from "./live-view.js";
 import { startWithin } from "./start-within.js";
+
+const registerNames = { ttlSeconds: "any" } satisfies OwnNames<RegisterOptions>;
 
 /** The options of a registration. `signal` and `timeoutMs` apply only to the first write. */
 export type RegisterOptions = Pick<CallOptions, "signal" | "timeoutMs"> & {
@@ -27,8 +30,14 @@ export type RegistrationEvents = {
   registered: undefined;
 };
 
-/** `store` reads and writes the encoded key and value. */
-type RegistrationPorts = KeyspacePorts & { readonly store: Keyspace<Uint8Array, Uint8Array> };
+/** The part of a keyspace that reads and writes the encoded key and value. */
+type EncodedStore = {
+  get(key: Uint8Array, options: CallOptions): Promise<Entry<Uint8Array, Uint8Array> | undefined>;
+  put(key: Uint8Array, value: Uint8Array, options: CallOptions & PutOptions): Promise<unknown>;
+  view(key: Uint8Array, options: CallOptions): Promise<LiveView<Uint8Array, Uint8Array>>;
+};
+
+type RegistrationPorts = KeyspacePorts & { readonly store: EncodedStore };
 
 /**
  * Keeps a key in the store, on a lease of its own, until it is released. It writes the key again after the lease is

@@ -25,6 +25,17 @@ export type BackupReader = <T>(
   work: (history: KeyHistory) => Promise<T>,
 ) => Promise<T>;
 
+// This port is declared here, because its type depends on the commands, which depend on `World`.
+declare module "../../world.js" {
+  interface World {
+    /**
+     * Loads the code that reads archives and snapshots. It may do so by running the command line anew in another
+     * bundle, and then never settles. @returns undefined if that code is not installed.
+     */
+    loadBackupReader?(): Promise<BackupReader | undefined>;
+  }
+}
+
 /**
  * Returns the reader if the flags name an archive or a snapshot. Call it before any input is read or a password is
  * asked for, because loading the reader can start the command anew.

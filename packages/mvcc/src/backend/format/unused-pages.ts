@@ -1,4 +1,4 @@
-import type { Connection } from "./schema.js";
+import type { Database as Connection } from "better-sqlite3";
 
 // Stores the file's unused space ("slack"): the number of pages that a rewrite would save in addition to the free ones,
 // because pages are partly empty. It describes one file rather than the data, so it has its own table, which copies

@@ -17,9 +17,12 @@ it("every exported error class has a code", () => {
   const classes = modules.flatMap(Object.values).filter((value) => value?.prototype instanceof Error);
   expect(classes.map(({ name }) => name)).toContain("WalError");
   for (const Class of classes) {
-    const error = new Class(
-      ...({ ReplicaError: ["test/code"], GrpcError: [5, "test"] }[Class.name] ?? [{ code: "test/code" }]),
-    );
+    const special = {
+      ReplicaError: ["test/code"],
+      GrpcError: [5, "test"],
+      PeerError: [{ code: "peer/timeout", member: 1n }],
+    };
+    const error = new Class(...(special[Class.name] ?? [{ code: "test/code" }]));
     expect(error.code, Class.name).toMatch(/^[a-z]+\/[a-z-]+$/);
     expect(systemCodeOf(error)).toBeUndefined();
   }

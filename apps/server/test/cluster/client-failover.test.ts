@@ -399,6 +399,9 @@ describe("a member with healthy links", () => {
     const { cluster, at, around, cutOff, load, causeAt } = await started();
     await cutOff(0);
     await load(3000, 20_000);
+    // The link returns between two heartbeats. Otherwise the leader's report can wait behind the missed entries, and
+    // the member then gives "no-leader" as its reason until it has caught up.
+    await cluster.advance(50);
     cluster.network.heal();
     around(at, { bytesPerSecond: 1_000_000 });
     await cluster.until(() => causeAt(at) === "catching-up", 1000);

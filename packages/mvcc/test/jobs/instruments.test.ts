@@ -93,6 +93,8 @@ it("traces reads in steps, cursors, hashes and large writes below their parent, 
     { "mvcc.single_key": true, "error.type": "mvcc/future-revision" },
     range(4, 3, 2),
     { "db.operation.name": "txn", "raft.index": 4, "mvcc.aborted": true },
+    // The hash has a span for its wait, which has no attributes.
+    {},
     { "mvcc.revision": 2 },
     // The write is first tried in memory.
     { "mvcc.aborted": true },

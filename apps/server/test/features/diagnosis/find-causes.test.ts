@@ -135,7 +135,7 @@ describe("the causes of a diagnosis", () => {
         links: { "1-3": "down", "2-3": "down" },
         more: { hasLeader: false },
       },
-      ["no-leader :", "member-away 3:"],
+      ["no-leader :", "member-away 3:", "two-voters 1,2:"],
     ],
     [
       "a leader's disk that has recovered",

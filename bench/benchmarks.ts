@@ -27,7 +27,6 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["neighbors", "neighbors/main.ts", "a well-behaved client beside a noisy one", "--scenarios puts --seconds 1 --keys 1000", ["go"]],
   ["pods", "pods/main.ts", "gigabytes of Kubernetes pods, and maintenance on them", "--pods 10000 --pod-bytes 500 --phases list", ["go"]],
   ["control-plane", "control-plane/main.ts", "the store's cost under a Kubernetes control plane", "--nodes 1 --seconds 2", plane],
-  ["kubernetes", "control-plane/kubernetes.mjs", "throughput and CPU time behind an API server", "--peer BUILD --seconds 1 --objects 50", plane],
 
   ["gray-failures", "gray-failures/main.ts", "downtime while one member or link is faulty", "--scenarios quiet --warm-up 2s --fault 6s", network],
   ["diagnosis", "diagnosis/main.ts", "how often findings and traces name the causes of random faults", "--seeds 3 --fault 3", [...network, "openssl", "cgroups"]],
@@ -38,7 +37,6 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["restore", "recovery/restore.ts", "a base backup and its restore", "--sizes 10"],
   ["archive", "archive/main.ts", "restore, verification and retention of three days of backups", "--hours 0.05 --extents whole --limit 0 --seconds 3"],
   ["migration", "migration/main.ts", "a rolling swap of etcd members", "--peer ETCD --size 10MB", ["etcd"]],
-  ["beside-etcd", "migration/beside-etcd.ts", "what a Quorate learner or voter costs etcd's clients", "--peer ETCD --size 10MB --minutes 0.1", ["etcd", "cgroups"]],
 
   ["scale", "scale/main.mjs", "many watchers, leases, connections and keys", "--kinds leases --most 10000 --seconds 0.2"],
   ["memory", "scale/memory.ts", "peak memory under a container's limit", "--keys 10000 --limits 0 --seconds 0.2"],
@@ -66,7 +64,6 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["caches", "micro/caches.ts", "the gain of each cache of the store", "--rounds 1 --share 0.02"],
   ["compaction", "micro/compaction.ts", "a routine compaction in stores of different sizes", "--megabytes 1,10 --updates 200 --cycles 1"],
   ["profile", "cpu-profile/main.mjs", "CPU and allocation profiles of the main thread", "--ops put --seconds 0.5"],
-  ["scheduling", "cpu-profile/scheduling.ts", "the CPU time that fair scheduling adds to a request", "--rows get-hot --seconds 0.5"],
 ];
 
 const programs: Readonly<Record<string, string>> = { BUILD: build, ETCD: etcd };

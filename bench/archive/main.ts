@@ -16,6 +16,8 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { parseArgs } from "node:util";
 import { type ObjectInfo, openObjectStore } from "@quorate/backup";
+import { machineFacts, ownVersion } from "../machine.mjs";
+import type { ArchiveRun } from "../report/archive.ts";
 import { generate } from "./generate.ts";
 import { runRetention, runTool } from "./measure.ts";
 import { environment, startMinio } from "./minio.ts";
@@ -42,7 +44,9 @@ Object.assign(process.env, environment);
 
 const directory = values.keep ?? mkdtempSync(join(tmpdir(), "quorate-archive-"));
 const steps = values.steps.split(",");
-const results: object[] = [];
+const about = { date: new Date().toISOString(), machine: machineFacts(), version: ownVersion };
+const [delayMs, limitMiB, seconds] = [Number(values["delay-ms"]), Number(values.limit), Number(values.seconds)];
+const rows: ArchiveRun["rows"] = [];
 
 try {
   const [hours, spacingSeconds] = [Number(values.hours), Number(values.spacing)];
@@ -67,7 +71,7 @@ try {
     if (files === undefined) throw new Error(`there is no extent "${extent}"`);
     await using bucket = values.minio
       ? await startMinio(directory, archive.objects, files)
-      : await serveBucket(archive.objects, files, Number(values["delay-ms"]));
+      : await serveBucket(archive.objects, files, delayMs);
     const { endpoint } = bucket;
     const revision = Number(/-r(\d+)-/.exec(files.at(-1)?.name ?? "")?.[1]);
     // Retention goes last, because it changes the archive.
@@ -76,26 +80,29 @@ try {
       if (step === "verify" && (extent === "recent" || extent === "base")) continue;
       const figures =
         step === "retention"
-          ? await runRetention(archive, { endpoint, limitMiB: Number(values.limit), expires: extent === "whole" })
+          ? await runRetention(archive, { endpoint, limitMiB, expires: extent === "whole" })
           : await runTool(step, { ...archive, revision }, endpoint);
-      const { seconds, cpuSeconds, peakMiB } = figures;
-      const columns = [seconds, cpuSeconds, peakMiB].map((value) => value.toFixed(1).padStart(7));
+      const columns = [figures.seconds, figures.cpuSeconds, figures.peakMiB].map((value) =>
+        value.toFixed(1).padStart(7),
+      );
       console.log(
         `${step.padEnd(10)}${String(files.length).padStart(7)} objects ${columns[0]} s ${columns[1]} CPU s ${columns[2]} MiB`,
       );
-      results.push({ step, extent, objects: files.length, ...figures });
+      rows.push({ step, extent, objects: files.length, ...figures });
     }
   }
 
-  if (steps.includes("requests")) {
-    const month = await countRequests(archive, all, {
-      delayMs: Number(values["delay-ms"]),
-      seconds: Number(values.seconds),
-    });
-    console.table(month);
-    results.push({ step: "requests", month });
-  }
-  if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(results, undefined, 2)}\n`);
+  const month = steps.includes("requests") ? await countRequests(archive, all, { delayMs, seconds }) : [];
+  if (month.length > 0) console.table(month);
+  const { busyHours, bases, segments, bytes } = archive;
+  const run: ArchiveRun = {
+    ...about,
+    settings: { hours, busyHours, spacingSeconds, delayMs, limitMiB, seconds },
+    archive: { bases, segments, bytes },
+    rows,
+    month,
+  };
+  if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(run, undefined, 2)}\n`);
 } finally {
   if (values.keep === undefined) rmSync(directory, { recursive: true });
 }

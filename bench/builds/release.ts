@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { runLoad } from "../load/unary.mjs";
 import { machineFacts } from "../machine.mjs";
-import { type BuildCosts, type CpuTime, releaseTable } from "../report/release.ts";
+import { type BuildCosts, type CpuTime, releaseTable } from "./release-table.ts";
 import { smallKeys } from "../requests/rows.mjs";
 import { quorateBinary, Server } from "../server.mjs";
 

@@ -1,4 +1,4 @@
-// The section of docs/performance.md for bench/results/connections.json and connection-churn.json.
+// The section of docs/performance.md for bench/results/connections.json, and what `pnpm bench connection-churn` prints.
 import { type Conditions, conditionsOf, provenance } from "../report/runs.ts";
 import { markdownTable } from "../table.mjs";
 
@@ -33,7 +33,7 @@ export function connectionsText(run: ConnectionsRun): string {
   const compared = peer.length === 0 ? "" : `, and etcd ${outcome(peer)}`;
   return `## Many connections
 
-In \`node bench/connections/main.ts\` (${run.peer === undefined ? provenance(run) : conditionsOf(run)}), each connection uses Go's TLS with an ECDSA client certificate, and has one watch. Then each puts 256 bytes to the key that it watches, and then 2 KB, which [makes a connection grow](sizing.md#connections). Nothing is retried.
+In \`pnpm bench connections\` (${run.peer === undefined ? provenance(run) : conditionsOf(run)}), each connection uses Go's TLS with an ECDSA client certificate, and has one watch. Then each puts 256 bytes to the key that it watches, and then 2 KB, which [makes a connection grow](sizing.md#connections). Nothing is retried.
 
 ${markdownTable(["limit, MiB", "connections served", "idle, MiB", "KiB for each", "256 B puts served", "2 KB puts served", "afterwards, MiB"], rows)}
 
@@ -51,7 +51,7 @@ export function growthOf(run: ChurnRun): Figures<"addedBytes" | "noiseBytes"> {
 
 export function churnText(run: ChurnRun): string {
   const { addedBytes } = growthOf(run);
-  return `\`node bench/connections/churn.ts\` (${provenance(run)}) warmed up for ${run.warmUpMinutes} minutes, then made ${whole(run.connections)} short connections from distinct addresses to a member without a memory limit, and ${whole(run.failures)} failed.
+  return `\`pnpm bench connection-churn\` (${provenance(run)}) warmed up for ${run.warmUpMinutes} minutes, then made ${whole(run.connections)} short connections from distinct addresses to a member without a memory limit, and ${whole(run.failures)} failed.
 Half of them are HTTP and TCP probes. The others open ${whole(2 * run.connections)} watches, a tenth of them over TLS.
 Mean anonymous memory went from ${mib(run.startBytes)} to ${mib(mean(tenthOf(run, 10)))} MiB. The last half of the run changed it by ${mib(addedBytes)} MiB.`;
 }

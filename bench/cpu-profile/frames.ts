@@ -24,12 +24,8 @@ export function placeOf({ url: name, lineNumber }: Runtime.CallFrame): Place {
   return found === undefined ? { url, line } : { url: new URL(found.source, bundle).href, line: found.line };
 }
 
-/**
- * The self time of each node of a profile, except for the profiler's own.
- * @param shared files whose functions count for their callers, as native ones do.
- */
-export function selfTimesOf({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile, shared?: RegExp): SelfTime[] {
-  const isShared = (frame: Runtime.CallFrame): boolean => frame.url === "" || shared?.test(placeOf(frame).url) === true;
+/** The self time of each node of a profile, except for the profiler's own. */
+export function selfTimesOf({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): SelfTime[] {
   const parents = new Map(nodes.flatMap((node) => (node.children ?? []).map((child) => [child, node] as const)));
   const times = new Map<number, number>();
   for (const [i, id] of samples.entries()) times.set(id, (times.get(id) ?? 0) + (timeDeltas[i] ?? 0));
@@ -37,7 +33,7 @@ export function selfTimesOf({ nodes, samples = [], timeDeltas = [] }: Profiler.P
     const [{ callFrame }, us] = [node, times.get(node.id)];
     if (us === undefined || callFrame.url === "node:inspector") return [];
     let above: Profiler.ProfileNode | undefined = node;
-    while (above !== undefined && isShared(above.callFrame)) above = parents.get(above.id);
+    while (above !== undefined && above.callFrame.url === "") above = parents.get(above.id);
     return [{ callFrame, caller: above?.callFrame ?? callFrame, us }];
   });
 }

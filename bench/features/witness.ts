@@ -11,9 +11,8 @@ import { missedGoalsStatus } from "../../scripts/qualify/regressions.ts";
 import { prepareS3Target, until } from "@quorate/tests-harness";
 import { runLoad } from "../load/unary.mjs";
 import { machineFacts, ownVersion } from "../machine.mjs";
-import { type Cost, costTable } from "../report/witness.ts";
 import { quorateBinary, Server } from "../server.mjs";
-import { median } from "../table.mjs";
+import { markdownTable, median, shown } from "../table.mjs";
 
 const given = (fallback: string) => ({ type: "string", default: fallback }) as const;
 const { values } = parseArgs({
@@ -39,6 +38,19 @@ const cpuUsOf = (server: Server): number =>
   Object.values<number>(server.cpuByThread()).reduce((sum, us) => sum + us, 0);
 
 /** @param samples of each cluster, in the order of the rounds. */
+/** `ratio` is that of the cluster with a witness, and `noise` that of a second one without. */
+type Cost = Readonly<{ name: string; without: number; ratio: number; noise: number }>;
+
+function costTable(costs: readonly Cost[]): string {
+  const lines = costs.map(({ name, without, ratio, noise }) => [
+    name,
+    shown(without),
+    ratio.toFixed(2),
+    noise.toFixed(2),
+  ]);
+  return markdownTable(["both members", "no witness", "ratio with one", "ratio of a copy"], lines);
+}
+
 function costOf(name: string, [without = [], again = [], witnessed = []]: readonly number[][]): Cost {
   const ratioOf = (samples: number[]): number => median(samples.map((sample, at) => sample / Number(without[at])));
   return { name, without: median(without), ratio: ratioOf(witnessed), noise: ratioOf(again) };

@@ -1,5 +1,5 @@
-// The section of docs/performance.md for bench/results/interfaces.json.
-import { type Conditions, conditionsOf } from "../report/runs.ts";
+// The results of `pnpm bench interfaces`, and the tables in which it compares them with their goals.
+import type { Conditions } from "../report/runs.ts";
 import { markdownTable, median, shown } from "../table.mjs";
 import type { Row } from "./rows.ts";
 import type { Settings } from "./side.ts";
@@ -16,7 +16,7 @@ export interface InterfacesRun extends Conditions {
 }
 
 /** Quorate's speed as a multiple of etcd's, or by how much the time grows with ten times the data. */
-function ratioOf({ kind, samples: [first, second] }: Result): number {
+export function ratioOf({ kind, samples: [first, second] }: Result): number {
   const ratio = median(first.map((sample, turn) => sample / (second[turn] ?? Number.NaN)));
   return Number((kind === "command" ? 1 / ratio : ratio).toFixed(2));
 }
@@ -45,14 +45,4 @@ export function interfacesTables({ rows }: InterfacesRun): string {
     return lines.length === 0 ? [] : [markdownTable(heading, lines)];
   });
   return tables.join("\n\n");
-}
-
-export function interfacesText(run: InterfacesRun): string {
-  const { keys, largeKeys, valueBytes, turns } = run.settings;
-  return `## Other interfaces and commands
-
-\`pnpm bench interfaces\` (${conditionsOf(run)}) uses one member with ${shown(keys)} JSON values of ${valueBytes} bytes, or ${shown(largeKeys)} in the large store. Figures are medians of ${turns} turns, and a bold one misses its goal.
-A floor measures only the steps that it names, one after another on one thread.
-
-${interfacesTables(run)}`;
 }

@@ -21,7 +21,7 @@ export function latencyTable({ rows }: LatencyRun): string {
 export function latencyText(run: LatencyRun): string {
   return `## Latency on a network
 
-In \`node bench/latency/main.ts\` (${conditionsOf(run)}), one Go client uses one of ${run.members} warm members, with 256-byte values. The round trip applies between all hosts, including the client's. Authentication adds none.
+In \`pnpm bench latency\` (${conditionsOf(run)}), one Go client uses one of ${run.members} warm members, with 256-byte values. The round trip applies between all hosts, including the client's. Authentication adds none.
 
 ${latencyTable(run)}`;
 }

@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import { check, finishChecks } from "@quorate/tests-harness";
 import { conditions, save } from "../connections/stage.ts";
-import { leaksTable, type MemberSeries, type PhaseResult } from "../report/leaks.ts";
+import { leaksTable, type MemberSeries, type PhaseResult } from "./report.ts";
 import { memoryGauges } from "./checkpoint.ts";
 import { clients } from "./clients.ts";
 import { changeToWitness, claims, faults, keptOfRemovedMembers, replacements } from "./faults.ts";

@@ -1,10 +1,11 @@
-// The section of bench/RESULTS.md for bench/results/client-library.json.
+// The section of docs/performance.md for bench/results/client-library.json.
 import { markdownTable, median, shown } from "../table.mjs";
-import { provenance, type Run } from "./runs.ts";
+import { type Conditions, conditionsOf } from "./runs.ts";
 
 /** One burst. `cpuUs` is the client process's CPU time for each key, request or event. */
 export type Sample = Readonly<{ perSecond: number; cpuUs: number }>;
 export type LibraryRow = Readonly<{ name: string; own: readonly Sample[]; etcd3: readonly Sample[] }>;
+export type LibraryRun = Conditions & Readonly<{ etcd3: string; rows: readonly LibraryRow[] }>;
 
 export const medianOf = (samples: readonly Sample[], field: keyof Sample): number =>
   median(samples.map((sample) => sample[field]));
@@ -28,12 +29,10 @@ export function libraryTable(rows: readonly LibraryRow[]): string {
   );
 }
 
-export function libraryText(
-  run: Pick<Run, "date" | "machine"> & { etcd3: string; rows: readonly LibraryRow[] },
-): string {
+export function libraryText(run: LibraryRun): string {
   return `## The client library
 
-Beside \`etcd3\` ${run.etcd3}, against one Quorate member, with text values of 100 bytes (\`pnpm bench client-library\`, ${provenance(run)}).
+\`pnpm bench client-library\` (${conditionsOf(run)}) compares \`@quorate/client\` with the npm package \`etcd3\` ${run.etcd3}. Both use one Quorate member, with text values of 100 bytes.
 Figures are medians of ${run.rows[0]?.own.length} alternating bursts. CPU time is the client's. \`etcd3\` has no view, so it only lists the keys, in one request.
 
 ${libraryTable(run.rows)}`;

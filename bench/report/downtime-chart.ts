@@ -1,5 +1,5 @@
 // docs/downtime.svg: the downtime of a Go client with all endpoints under each fault, for each store that was measured.
-import { faultTitles, type GrayRun } from "./gray-failures.ts";
+import { durationOf, faultTitles, type GrayRun } from "./gray-failures.ts";
 
 const width = 760;
 const labelWidth = 250;
@@ -7,7 +7,7 @@ const barWidthMax = 380;
 const barHeight = 14;
 const top = 62;
 
-export function makeDowntimeChart(run: GrayRun & { peer?: string; shape: readonly string[] }): string {
+export function makeDowntimeChart(run: GrayRun): string {
   const bars = run.rows.flatMap(({ scenario, side, median: { balanced } }) =>
     scenario === "quiet" || balanced === undefined ? [] : [{ scenario, side, seconds: balanced.down_s }],
   );
@@ -30,7 +30,7 @@ export function makeDowntimeChart(run: GrayRun & { peer?: string; shape: readonl
     }
     y += 8;
   }
-  const fault = run.shape.find((option) => option.startsWith("-fault="))?.split("=")[1];
+  const fault = durationOf(run, "fault");
   const title = `Downtime during a fault${fault === undefined ? "" : ` of ${fault}`} (lower is better)`;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${y + 4}" font-family="sans-serif" font-size="12" role="img">`,

@@ -2,7 +2,7 @@
 import { markdownTable, median, shown } from "../table.mjs";
 import { type Conditions, conditionsOf } from "./runs.ts";
 
-/** What `bench/failover.ts --json` writes. */
+/** What `pnpm bench failover --json` writes. */
 export interface FailoverRun extends Conditions {
   rounds: number;
   rows: { members: number; peerTls: boolean; quorateMs: number[]; peerMs: number[]; ratio: number }[];
@@ -17,7 +17,7 @@ export function failoverText({ rounds, rows, ...conditions }: FailoverRun): stri
   return [
     "## Failover",
     "",
-    `\`node bench/failover.ts\` measures the time from \`kill -9\` of the leader until a follower acknowledges a write, with default timing. These are medians of ${rounds} interleaved`,
+    `\`pnpm bench failover\` measures the time from \`kill -9\` of the leader until a follower acknowledges a write, with default timing. These are medians of ${rounds} interleaved`,
     `rounds (${conditionsOf(conditions)}).`,
     "",
     markdownTable(["cluster", "Quorate, ms", "etcd, ms"], lines),

@@ -6,6 +6,8 @@ import { type Conditions, conditionsOf } from "./runs.ts";
 /** What `pnpm bench gray-failures --json` writes. */
 export interface GrayRun extends Omit<Conditions, "peer"> {
   peer?: string;
+  /** Flags such as `-fault=30s`. */
+  shape: readonly string[];
   rows: { scenario: string; side: string; median: Result; runs: Result[] }[];
 }
 
@@ -16,6 +18,8 @@ export const faultTitles: Readonly<Record<string, string>> = {
   "rolling-restart": "all members restart in turn",
   "leader-vanishes": "the leader's host vanishes",
   "leader-isolated": "the leader is cut off",
+  "follower-vanishes": "a follower's host vanishes",
+  "witness-lost": "the witness is lost",
   "leader-deaf": "the leader receives nothing",
   "follower-isolated": "a follower is cut off",
   "one-link-cut": "one link is cut",
@@ -28,12 +32,18 @@ export const faultTitles: Readonly<Record<string, string>> = {
   "survivor-starved": "one is down, the leader short of CPU",
 };
 
+/** One of the durations in a run's shape, with a space before its unit. */
+export function durationOf({ shape }: GrayRun, name: "rtt" | "warm-up" | "fault"): string | undefined {
+  const flag = shape.find((one) => one.startsWith(`-${name}=`));
+  return flag?.replace(/.*=([\d.]+)/, "$1 ");
+}
+
 function figuresOf({ balanced, others }: Result): (number | undefined)[] {
   return [balanced?.down_s, balanced?.failed, balanced?.watch_lag_s, others?.down_s, others?.failed];
 }
 
 export function grayFailuresText(run: GrayRun): string {
-  const { rows, peer } = run;
+  const { rows } = run;
   const own = rows.filter(({ side }) => side === "quorate");
   const ofPeer = (scenario: string) => rows.find((row) => row.side === "peer" && row.scenario === scenario)?.median;
   const lines = own.map(({ scenario, median }) => {
@@ -55,13 +65,11 @@ export function grayFailuresText(run: GrayRun): string {
   ];
   const plainLag = both("follower-isolated", ({ balanced }) => balanced?.plain_watch_lag_s);
   const plain = `The watches ask for progress notifications. [A plain watch](availability.md#watches) at a follower that is cut off lags by ${plainLag} s.`;
-  const count = own[0]?.runs.length;
-  const source = count === 1 ? "from one run" : `medians of ${count} runs`;
   return [
     "## With a faulty member or link",
     "",
-    "Go clients during a [fault](availability.md) of 30 s, after 5 s of load, with three members 2 ms apart. Downtime is the share of requests that fail or take over 500 ms, times the duration.",
-    `These are ${source} of [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures)${peer ? ", beside one run on etcd" : ""} (${conditionsOf(run)}).`,
+    `In [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures) (${conditionsOf(run)}), Go clients use three members that are ${durationOf(run, "rtt")} apart. After ${durationOf(run, "warm-up")} of load, a [fault](availability.md) lasts for ${durationOf(run, "fault")}.`,
+    "Downtime is the share of requests that fail or take over 500 ms, times the duration.",
     "",
     markdownTable(["fault", ...headings], lines),
     "",

@@ -1,17 +1,18 @@
 // docs/performance.md: the main results, their method and the known weak points.
-import { type ChurnRun, churnText, type ConnectionsRun, connectionsText } from "../connections/report.ts";
+import { type ConnectionsRun, connectionsText } from "../connections/report.ts";
 import { type LightRun, lightText } from "../control-plane/light/report.ts";
 import { type PlaneRun, planeText } from "../control-plane/report.ts";
-import { type InterfacesRun, interfacesText } from "../interfaces/report.ts";
+import type { InterfacesRun } from "../interfaces/report.ts";
 import { type LatencyRun, latencyText } from "../latency/report.ts";
-import { floodText, type NeighborsResult, neighborsText } from "../neighbors/report.ts";
+import { type NeighborsResult, neighborsText } from "../neighbors/report.ts";
 import { markdownTable } from "../table.mjs";
+import { type ArchiveRun, archiveText } from "./archive.ts";
+import { type LibraryRun, libraryText } from "./client-library.ts";
 import { type FailoverRun, failoverText } from "./failover.ts";
-import { type GrayClientsRun, grayClientsText } from "./gray-clients.ts";
-import { grayFailuresText, type GrayRun } from "./gray-failures.ts";
 import { goFiguresOf, pairCells } from "./go-figures.ts";
-import { threeDaysOfBackups, weakPoints } from "./notes.ts";
-import { podsLargeText, type PodsPair, type PodsResult, podsText } from "./pods.ts";
+import { grayFailuresText, type GrayRun } from "./gray-failures.ts";
+import { interfacesText } from "./interfaces.ts";
+import { type PodsPair, podsText } from "./pods.ts";
 import { conditionsOf, type Run } from "./runs.ts";
 
 function goText(run: Run): string {
@@ -42,57 +43,64 @@ ${table("p99 in ms", "p99Ms")}
 ${markdownTable(["largest member, over the fresh loads", "Quorate, MB", "etcd, MB"], memory)}`;
 }
 
+const weakPoints = `## Known weak points
+
+- **A lightly loaded member** [takes more memory than etcd](#under-a-kubernetes-control-plane), much of it for Node itself, and [releases it in steps](sizing.md#near-the-limit).
+- **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares the CPUs with V8's compiler threads for the first seconds.
+- **An empty etcd starts sooner**, with [far less CPU time and memory](../bench/RESULTS.md#memory-start-time-and-other-costs), and \`etcdctl\` starts faster than \`quoratectl\`.
+- **Maintenance of a large store** [can take longer than in etcd](#with-gigabytes-of-kubernetes-pods). An incompressible value is written to disk three times instead of twice.
+- **On saturated CPUs**, a large list or a member that catches up delays writes. Bulk writes can wait for seconds if the write buffer fills during a SQLite checkpoint, which \`quorate_mvcc_checkpoint_duration_seconds\` shows.
+- **With a cold database on a network volume**, writes can wait for seconds beside a list if their keys were not [preloaded](sizing.md#memory), or on slow cores just after a reboot.`;
+
 const method = `## Method
 
-- Quorate and etcd run on one machine and share its CPUs with the client. Except for the large data set, their loads alternate in short bursts, because the machine's speed drifts.
-- Single-client figures vary by a fifth between runs. Figures from different sections are not comparable.
+- Quorate and etcd run on one machine and share its CPUs with the client. Most benchmarks run them at the same time or in alternating bursts, because the machine's speed drifts.
+- A figure is from a single run unless its section names a median. Single-client figures vary by a fifth between runs, and figures from different sections are not comparable.
 - Anonymous memory is \`RssAnon\`. It excludes file-backed pages, such as etcd's memory-mapped database.
 
-[The benchmarks](../bench/README.md) explain how to repeat the runs. [Further results](../bench/RESULTS.md) covers start time, scale and other workloads.`;
+\`npm run figures\` measures everything on this page, and [the benchmarks](../bench/README.md) explain how to repeat one part. [Further results](../bench/RESULTS.md) cover reads, watches, start time and two members with a witness.`;
 
 export function makeManual(data: {
-  planes: readonly PlaneRun[];
+  plane: PlaneRun;
+  limitedPlane: PlaneRun;
   light?: LightRun;
   goClient: Run;
-  latency?: LatencyRun;
+  latency: LatencyRun;
   interfaces?: InterfacesRun;
+  clientLibrary?: LibraryRun;
+  pods: PodsPair;
+  neighbors: NeighborsResult;
   connections: ConnectionsRun;
-  churn: ChurnRun;
   failover: FailoverRun;
   grayFailures: GrayRun;
-  grayClients: GrayClientsRun;
-  pods: PodsPair;
-  podsOnVolume: PodsPair;
-  podsLarge?: PodsResult;
-  neighbors?: NeighborsResult;
-  flood: NeighborsResult;
+  archive?: ArchiveRun;
 }): string {
   const sections = [
-    planeText(data.planes),
+    planeText(data.plane, data.limitedPlane),
     ...(data.light ? [lightText(data.light)] : []),
     goText(data.goClient),
-    ...(data.latency ? [latencyText(data.latency)] : []),
+    latencyText(data.latency),
     ...(data.interfaces ? [interfacesText(data.interfaces)] : []),
-    podsText(data.pods, data.podsOnVolume),
-    ...(data.podsLarge ? [podsLargeText(data.podsLarge)] : []),
-    ...(data.neighbors ? [neighborsText(data.neighbors)] : []),
-    floodText(data.flood),
+    ...(data.clientLibrary ? [libraryText(data.clientLibrary)] : []),
+    podsText(data.pods),
+    neighborsText(data.neighbors),
     connectionsText(data.connections),
-    churnText(data.churn),
     failoverText(data.failover),
     grayFailuresText(data.grayFailures),
-    grayClientsText(data.grayClients),
-    threeDaysOfBackups,
+    data.archive
+      ? archiveText(data.archive)
+      : "## Three days of backups\n\n### Time and memory\n\n`pnpm bench archive` measures them.",
     weakPoints,
     method,
   ];
   // Each section has its conditions in parentheses, and keeps them only if they differ from the usual ones.
   const usual = conditionsOf(data.goClient);
+  const withoutPeer = conditionsOf({ ...data.goClient, peer: undefined });
   return `${[
     "# Performance",
     "<!-- Generated by `pnpm bench:report` from bench/results and bench/report; do not edit. -->",
     "With many clients and small values, Quorate has more throughput than etcd. It also fails over sooner, and restarts sooner with a large store. It is usually slower for a single client or a light load, and has [other weak points](#known-weak-points).",
     `Unless a section says otherwise, it compares ${usual}. A pair of figures has Quorate's first.`,
-    ...sections.map((section) => section.replaceAll(` (${usual})`, "")),
+    ...sections.map((section) => section.replaceAll(` (${usual})`, "").replaceAll(` (${withoutPeer})`, "")),
   ].join("\n\n")}\n`;
 }

@@ -1,10 +1,10 @@
 // The table of headline figures in README.md.
-import type { PlaneRun } from "../control-plane/report.ts";
+import { type PlaneRun, planeConditions } from "../control-plane/report.ts";
 import { markdownTable, median } from "../table.mjs";
 import type { FailoverRun } from "./failover.ts";
 import { goFiguresOf, type Pair, pairCells } from "./go-figures.ts";
 import type { PodsPair } from "./pods.ts";
-import { conditionsOf, type Run } from "./runs.ts";
+import { conditionsOfAll, type Run } from "./runs.ts";
 
 /** `plane` has three members, the usual deployment. */
 type Headlines = Readonly<{ plane: PlaneRun; goClient: Run; failover: FailoverRun; pods: PodsPair }>;
@@ -40,15 +40,13 @@ export function fillReadme(text: string, { plane, goClient, failover, pods: [pod
     if (!figures?.every(Number.isFinite)) throw new Error(`the results lack the README's row "${title}"`);
     return [title, ...pairCells(figures)];
   });
-  const conditions = new Set(
-    [{ ...plane, peer: plane.peerVersion }, goClient, failover, pods, random].map(conditionsOf),
-  );
+  const conditions = conditionsOfAll([planeConditions(plane), goClient, failover, pods, random]);
   const table = markdownTable(["on one machine; three members unless stated", "Quorate", "etcd"], lines);
-  return replaceBetween(text, "performance", `${table}\n\n${[...conditions].join(";\n")}.\n`);
+  return replaceBetween(text, "performance", `${table}\n\n${conditions}.\n`);
 }
 
 /** Replaces the generated part of a page, which lies between two comments with its name. */
-export function replaceBetween(text: string, name: string, generated: string): string {
+function replaceBetween(text: string, name: string, generated: string): string {
   const [begin, end] = [`<!-- ${name}: made by pnpm bench:report -->`, `<!-- ${name}: end -->`];
   const [from, to] = [text.indexOf(begin), text.indexOf(end)];
   if (from < 0 || to < from) throw new Error(`the page has no place for the table: ${begin} and ${end}`);

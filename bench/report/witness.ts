@@ -1,36 +1,30 @@
 // The section of bench/RESULTS.md on two members with a witness.
 import { survivorOf } from "../gray-failures/goals.ts";
-import { markdownTable, shown } from "../table.mjs";
-import type { GrayRun } from "./gray-failures.ts";
-import { provenance, type Run } from "./runs.ts";
+import { markdownTable } from "../table.mjs";
+import { durationOf, faultTitles, type GrayRun } from "./gray-failures.ts";
+import { conditionsOf } from "./runs.ts";
 
-/** `ratio` is that of the cluster with a witness, and `noise` that of a second one without. */
-export type Cost = Readonly<{ name: string; without: number; ratio: number; noise: number }>;
-export type CostRun = Pick<Run, "date" | "machine"> & Readonly<{ settings: Record<string, string>; costs: Cost[] }>;
+/** These stand for the other scenarios, and include the worst ones. */
+export const publishedWitnessFaults = [
+  "witness-lost",
+  "leader-killed",
+  "leader-vanishes",
+  "follower-vanishes",
+  "one-link-cut",
+  "leader-starved",
+];
 
-export function costTable(costs: readonly Cost[]): string {
-  const lines = costs.map(({ name, without, ratio, noise }) => [
-    name,
-    shown(without),
-    ratio.toFixed(2),
-    noise.toFixed(2),
-  ]);
-  return markdownTable(["both members", "no witness", "ratio with one", "ratio of a copy"], lines);
-}
-
-export function witnessText(faults: GrayRun & { shape: string[] }, cost: CostRun): string {
-  const lines = faults.rows.map(({ scenario, median }) => [
-    scenario,
-    ...[survivorOf(median), median.balanced].map((seen) => `${seen?.down_s} (${seen?.failed})`),
-  ]);
+export function witnessText(run: GrayRun): string {
+  const lines = run.rows
+    .filter(({ scenario }) => publishedWitnessFaults.includes(scenario))
+    .map(({ scenario, median }) => [
+      faultTitles[scenario] ?? scenario,
+      ...[survivorOf(median), median.balanced].map((seen) => `${seen?.down_s} (${seen?.failed})`),
+    ]);
   return `## Two members with a witness
 
-Seconds of downtime (failed requests) in one run of [\`pnpm bench gray-failures --witness\`](README.md#gray-failures) with \`${faults.shape.map((flag) => `-${flag}`).join(" ")}\`, ${provenance(faults)}. The witness is SeaweedFS on the clients' host.
-Clients of both members have no goal if one vanishes or is starved, because it cannot send them away in time.
+In [\`pnpm bench gray-failures --witness\`](README.md#gray-failures) (${conditionsOf(run)}), the members are ${durationOf(run, "rtt")} apart, a fault lasts for ${durationOf(run, "fault")}, and the witness is SeaweedFS on the clients' host.
+The table has the seconds of downtime, and the failed requests in parentheses. A member that vanishes or is short of CPU time cannot send its clients away in time.
 
-${markdownTable(["fault", "clients of the surviving member", "clients of both"], lines)}
-
-\`pnpm bench witness\` runs three healthy clusters side by side, one with a witness. Under load, ratios are medians of ${cost.settings.rounds} alternating bursts, and are too noisy to show less than a fifth; ${provenance(cost)}.
-
-${costTable(cost.costs)}`;
+${markdownTable(["fault", "clients of the surviving member", "clients of both"], lines)}`;
 }

@@ -15,7 +15,7 @@ import { connections } from "./connections.mjs";
 import { keys } from "./keys.mjs";
 import { leases } from "./leases.mjs";
 import { watchers } from "./watchers.mjs";
-import { stepsTable } from "../report/scale.mjs";
+import { stepsTable } from "./table.mjs";
 
 const kinds = [watchers, leases, connections, keys];
 const text = { type: "string" };

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { cellsOf, interfacesText } from "../interfaces/report.ts";
+import { cellsOf } from "../interfaces/report.ts";
+import { interfacesText } from "../report/interfaces.ts";
 
 const samples = [
   [30, 20, 90],
@@ -25,16 +26,17 @@ describe("the report of the interfaces", () => {
     assert.equal(cellsOf(row("scaling", 2))[2], "**3.00**");
   });
 
-  it("has a table only for the kinds of rows that were run", () => {
+  it("publishes the kinds of rows that were run, with their floors and without their goals", () => {
     const text = interfacesText({
       date: "2027-01-05",
       version: "1",
       machine: { commit: "abc", processors: 2, processor: "CPU" },
       settings: { keys: 200_000, largeKeys: 1_000_000, valueBytes: 300, turns: 3 },
-      rows: [row("command", 1), row("load", 1)],
+      rows: [row("command", 1, { floor: { name: "a read", samples: [7] } }), row("load", 1)],
     });
     assert.match(text, /200,000 JSON values of 300 bytes.*\| load \|.*\| command \|/s);
-    assert.doesNotMatch(text, /growth|undefined|NaN/);
+    assert.ok(text.includes("| command | 30.0 / 10.0 | 0.33 | 7.00: a read |"), text);
+    assert.doesNotMatch(text, /growth|goal|undefined|NaN/);
   });
 });
 

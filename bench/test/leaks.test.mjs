@@ -5,7 +5,7 @@ import { getHeapSnapshot } from "node:v8";
 import { findGrowth } from "../leaks/growth.ts";
 import { takeCensus } from "../leaks/heap-census.ts";
 import { editBundle } from "../leaks/instrumented-build.ts";
-import { growthBound, leaksTable } from "../report/leaks.ts";
+import { growthBound, leaksTable } from "../leaks/report.ts";
 
 it("each edit of the instrumented build matches the bundle once", () => {
   assert.match([...editBundle().values()].join(""), /planted\?\.leak\("elections"\)/);

@@ -2,11 +2,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { makeDowntimeChart } from "../report/downtime-chart.ts";
-import { explanations } from "../report/explanations.mjs";
-import { volumeText } from "../report/pods.ts";
 import { fillReadme } from "../report/readme.ts";
-import { currentResults, titleOf } from "../report/runs.ts";
-import { makeReport } from "../report/main.mjs";
+import { publishedRequests } from "../report/requests.ts";
+import { makeReport, readResult } from "../report/main.mjs";
 import { rows } from "../requests/rows.mjs";
 
 describe("the report", () => {
@@ -16,52 +14,29 @@ describe("the report", () => {
     });
   }
 
-  it("explains each row of the benchmark, and no other", () => {
-    assert.deepEqual(Object.keys(explanations).sort(), rows.map(({ id }) => id).sort());
+  it("has no table that mixes builds or processors", () => {
+    for (const names of [
+      ["pods", "pods-random"],
+      ["control-plane-three", "go-client", "failover", "pods"],
+    ]) {
+      const origins = names
+        .map(readResult)
+        .map(({ version, machine }) => `${version}+${machine.commit}, ${machine.processor}`);
+      assert.equal(new Set(origins).size, 1, `${names}: ${origins.join("; ")}`);
+    }
+  });
+
+  it("publishes only requests that the benchmark has", () => {
+    const unknown = publishedRequests.filter((id) => !rows.some((row) => row.id === id));
+    assert.deepEqual(unknown, []);
   });
 });
 
-const row = (id, value) => ({ id, name: "old title", unit: "1/s", quorate: [{ value }], peer: [{ value: 1 }] });
 const run = (date, commit, ...measured) => ({
   date,
   machine: { processors: 2, processor: "CPU", commit, isCommitClean: true },
   settings: { valueBytes: 256 },
   rows: measured,
-});
-const full = run("2026-01-02", "aaaaaaa", row("put-1", 100), row("put-random", 200));
-const headlineOn = (date) => run(date, "bbbbbbb", row("put-random", 300), row("memory-peak", 400));
-
-describe("currentResults", () => {
-  const figures = (results) => results.rows.map((one) => [one.id, one.quorate[0].value, titleOf(one).endsWith("†")]);
-
-  it("replaces, adds and marks the rows of a newer headline run", () => {
-    assert.deepEqual(figures(currentResults(full, headlineOn("2026-01-03"))), [
-      ["put-1", 100, false],
-      ["put-random", 300, true],
-      ["memory-peak", 400, true],
-    ]);
-  });
-
-  it("ignores a headline run that is older than the full run", () => {
-    assert.deepEqual(currentResults(full, headlineOn("2026-01-01")), currentResults(full));
-  });
-});
-
-describe("the comparison on a volume", () => {
-  const result = (quorate, peer) => ({
-    shape: { pods: 9, volume: { iops: 3000, mibPerSecond: 125, latencyMs: 0.5 } },
-    figures: { quorate: { fileGB: 1, compactSeconds: 7, ...quorate }, peer: { fileGB: 4, compactSeconds: 8, ...peer } },
-  });
-
-  it("is published if the stores read their files only after the reboot", () => {
-    assert.match(volumeText([result({ fillReadMB: 2 }), result({}, { rebootReadMB: 4000 })]), /\| 7 \/ 8 s \|/);
-  });
-
-  it("is left out if either store lost cached pages before", () => {
-    for (const evicted of [result({ fillReadMB: 30 }), result({}, { historyReadMB: 400 })]) {
-      assert.equal(volumeText([result(), evicted]), "");
-    }
-  });
 });
 
 describe("the chart of downtime", () => {

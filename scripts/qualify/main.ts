@@ -22,12 +22,13 @@ const root = join(import.meta.dirname, "../..");
 const generateManual = ["bench/report/main.mjs"];
 
 /** How the three commands differ. Without a `directory` for its results, a run cannot resume. */
-function planOf(target: string) {
+function planOf(target: string, figuresVersion: string | undefined) {
   const current = versionOf(root);
   if (target === "nightly") return { version: current, previous: previousRelease(root), all: stages };
   if (target === "figures") {
     const all = stages.filter(({ publishes }) => publishes !== undefined);
-    return { version: current, previous: previousRelease(root, current), all, directory: "dist/figures" };
+    const version = figuresVersion ?? current;
+    return { version, previous: previousRelease(root, version), all, directory: "dist/figures" };
   }
   const previous = previousRelease(root, target);
   return { version: target, previous, all: gateOf(target, previous.version), directory: gateDirectory };
@@ -53,8 +54,9 @@ function show(stage: Stage, results: Results | undefined): void {
 }
 
 /** @returns whether the chosen stages have passed. */
-async function run({ target, choice, defect, isStatus, isAgain }: ReturnType<typeof readOptions>): Promise<boolean> {
-  const { version, previous, all, directory } = planOf(target);
+async function run(options: ReturnType<typeof readOptions>): Promise<boolean> {
+  const { target, figuresVersion, choice, defect, isStatus, isAgain } = options;
+  const { version, previous, all, directory } = planOf(target, figuresVersion);
   const chosen = choose(all, choice);
   using work = mkdtempDisposableSync(join(tmpdir(), "qualify-"));
   chmodSync(work.path, 0o755); // Some suites start members as other users.
@@ -87,7 +89,8 @@ async function run({ target, choice, defect, isStatus, isAgain }: ReturnType<typ
     provideNeeds(pending, { cwd: clone, env });
     const runAndRecord = async (stage: Stage): Promise<void> => {
       const logFile = join(root, "dist/qualification", `${fileNameOf(stage)}.log`);
-      const resultFile = join(work.path, "result.json");
+      // Beside the log, so that the measurements of a stage that fails are not lost.
+      const resultFile = logFile.replace(/log$/, "json");
       console.log(`\n=== ${stage.name}\nlog: ${logFile}`);
       const outcome = await runStage(stage, { cwd: clone, env, logFile }, resultFile);
       requireSameFile();

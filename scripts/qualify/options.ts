@@ -4,7 +4,7 @@ import { defects } from "./defects.ts";
 
 const usage = `usage: npm run qualify -- VERSION [STAGE...]   the gate that a release must pass
        npm run nightly -- [STAGE...]           every stage
-       npm run figures -- [STAGE...]           measure the published figures
+       npm run figures -- [VERSION] [STAGE...] measure the published figures, with VERSION on its candidate
   --status         print the state of each stage, and run nothing
   --again          also run the stages that have passed
   --shard K/N      run only the Kth of N parts
@@ -21,6 +21,7 @@ export function readOptions() {
   const defect = defects[values.plant ?? ""];
   if (defect !== undefined && !/\d/.test(target)) throw new Error("only the gate accepts --plant");
   if (defect !== undefined && names.length === 0) names.push(defect.stage);
+  const figuresVersion = target === "figures" && /^\d/.test(names[0] ?? "") ? names.shift() : undefined;
   const choice = { names, shard: values.shard, without: values.without };
-  return { target, choice, defect: defect?.code, isStatus: values.status, isAgain: values.again };
+  return { target, figuresVersion, choice, defect: defect?.code, isStatus: values.status, isAgain: values.again };
 }

@@ -34,26 +34,27 @@ function goalOf({ of, ratioMax, max }: Figure, { quorate, peer }: LightSides): s
   return `${ratioMax} × etcd's, ${of(quorate) <= ratioMax * of(peer) ? "met" : "missed"}`;
 }
 
+const headings = ["", "Quorate", "etcd", "Node's floor"];
+
+const cellsOf = ({ name, of }: Figure, { quorate, peer, floor }: LightSides): string[] => [
+  name,
+  ...[quorate, peer, floor].map((side) => (side === undefined ? "" : shown(of(side)))),
+];
+
 export function lightTable(sides: LightSides): string {
-  const { quorate, peer, floor } = sides;
-  return markdownTable(
-    ["", "Quorate", "etcd", "Node's floor", "goal"],
-    figures.map((figure) => [
-      figure.name,
-      ...[quorate, peer, floor].map((side) => (side === undefined ? "" : shown(figure.of(side)))),
-      goalOf(figure, sides),
-    ]),
-  );
+  const lines = figures.map((figure) => [...cellsOf(figure, sides), goalOf(figure, sides)]);
+  return markdownTable([...headings, "goal"], lines);
 }
 
 export function lightText(run: LightRun): string {
   const during = ([from, to]: readonly [number, number]): string =>
     `from ${Math.round(from * run.seconds)} to ${Math.round(to * run.seconds)} s`;
+  const lines = figures.map((figure) => cellsOf(figure, run));
   return `## Under a light load
 
 The command is \`pnpm bench control-plane --scenario light\` (${conditionsOf({ ...run, peer: run.peerVersion })}).
 Each store runs two clusters of three members, with mutual TLS and kubeadm's probes, all at the same time. The Go client sends conditional updates to the leader of one and watches them (measured ${during(windows.loaded)}); the other gets no requests (${during(windows.idle)}). Memory is the median.
 Node's floor is three processes that only pass each write and heartbeat over TLS and sync the writes, without a protocol, a store or probes.
 
-${lightTable(run)}`;
+${markdownTable(headings, lines)}`;
 }

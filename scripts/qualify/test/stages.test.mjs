@@ -25,22 +25,25 @@ it("every gate has the tests, upgrade and rollback, a stage for each planted def
     for (const { stage } of Object.values(defects)) assert.equal(choose(gate, { names: [stage] }).length, 1, stage);
     assert.deepEqual(choose(gate, { names: [], without: "cgroup-v1" }), gate);
   }
-  for (const name of ["etcd-common", "etcd-e2e", "etcd-robustness", "leaks"])
+  for (const name of ["etcd-common", "etcd-e2e", "etcd-robustness", "leaks", "backup-search", "console"])
     assert.ok(namesOf(minor).includes(name), name);
   assert.ok(filesToPlantIn(project).length > 0);
 });
 
-it("every suite and every published result has a stage, and every stage its own file", () => {
+it("every suite has a stage, and every stage its own file", () => {
   const suites = namesOf(everything).filter((name) => !namesOf(stages).includes(name));
   assert.deepEqual(suites, ["copies"]);
-  // A full run supersedes the partial ones. The large database and the earlier release are measured on demand.
-  const exempt = /^(gate$|go-client|headline|pods-large|(pods|control-plane)-earlier|pods-goals)/;
-  const files = readdirSync(join(project, "bench/results")).filter((file) => !exempt.test(file));
+  assert.equal(new Set(stages.map(fileNameOf)).size, stages.length);
+});
+
+it("`npm run figures` renews every published result within 130 minutes", () => {
+  const figures = stages.filter(({ publishes }) => publishes !== undefined);
+  const files = readdirSync(join(project, "bench/results")).filter((file) => file !== "gate");
   assert.deepEqual(
-    files.filter((file) => !stages.some(({ publishes }) => `${publishes}.json` === file)),
+    files.filter((file) => !figures.some(({ publishes }) => `${publishes}.json` === file)),
     [],
   );
-  assert.equal(new Set(stages.map(fileNameOf)).size, stages.length);
+  assert.ok(minutesOf(figures) <= 130, `${minutesOf(figures)} minutes`);
 });
 
 it("shards divide the stages evenly, and each stage belongs to exactly one", () => {

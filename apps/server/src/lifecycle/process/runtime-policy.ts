@@ -1,6 +1,5 @@
 // Decides how V8 and the allocator are tuned, as a pure function of the resource limits and of periodic load samples. A
-// light load favors a small footprint, and a heavy one favors throughput. Decision 0061 gives the reasons, and
-// bench/RESULTS.md the measurements.
+// light load favors a small footprint, and a heavy one favors throughput. Decision 0061 gives the reasons.
 
 const mebibyte = 1024 * 1024;
 

@@ -1,6 +1,5 @@
-// The section of bench/RESULTS.md on what a year without a restart adds.
+// The table of what a year without a restart adds. bench/README.md explains its columns.
 import { markdownTable } from "../table.mjs";
-import { provenance, type Run } from "./runs.ts";
 
 /** Bytes at each checkpoint, and what has grown in every round. `added` is in bytes for a holder in the heap. */
 export type MemberSeries = Readonly<Record<"heap" | "allocated" | "resident", readonly number[]>> &
@@ -10,9 +9,6 @@ export type PhaseResult = Readonly<{
   workloads: readonly Readonly<{ name: string; repetition: string; perYear: number; perRound: number }>[];
   members: readonly MemberSeries[];
 }>;
-
-export type LeaksRun = Pick<Run, "date" | "machine"> &
-  Readonly<{ form: "quick" | "full"; phases: readonly PhaseResult[] }>;
 
 const mebibyte = 2 ** 20;
 const goalBytes = 20 * mebibyte;
@@ -77,25 +73,4 @@ export function leaksTable(phases: readonly PhaseResult[]): string {
     ...[found, resolution, ...bounds].map(inMebibytes),
   ]);
   return markdownTable(head, lines);
-}
-
-export function leaksText(run: LeaksRun): string {
-  const year = projectYear(run.phases);
-  // Each row of a phase already assumes all the growth of that phase.
-  const total = (column: "found" | "resolution"): string =>
-    inMebibytes(sum(run.phases.map((phase) => Math.max(...projectYear([phase]).map((row) => row[column])))));
-  return `## A projected year
-
-\`pnpm bench leaks${run.form === "quick" ? " --quick" : ""}\` ([method](README.md#leaks)), ${provenance(run)}. The goal is that a year adds at most 20 MiB to a member whose bounded histories and caches are full.
-The growth that was found amounts to **${total("found")} MiB a year**. The table has repetitions at one member, and MiB a year at the leader or the follower, whichever is worse.
-
-${leaksTable(run.phases)}
-
-- *Growth found* is in heap objects whose number rose in every round. *Resolution* is the smallest leak that this finds, one small object in a round, and is ${total("resolution")} MiB for all workloads together. In a collection whose size fluctuates, a leak must exceed the fluctuation, and leaked numbers in a \`Map\` with other changes are often missed.
-- The last three columns are upper bounds from totals: the slope plus two standard errors, as if that workload alone had caused it. **Figures in italics are too coarse to show the goal.** They reflect noise and warm-up, multiplied by the ratio of a year to the run, and do not exclude a slow leak of native memory.
-
-${markdownTable(
-  ["workload", "one repetition"],
-  year.map(({ name, repetition }) => [name, repetition]),
-)}`;
 }

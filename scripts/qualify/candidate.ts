@@ -12,7 +12,7 @@ import { partOf } from "./fingerprint.ts";
 const etcdRelease = "3.7.5";
 /** Variables that would shorten a suite, replace a program under test or lead back to the checkout. */
 const ignored =
-  /^(QUORATE|ETCD|RELEASED_|npm_(package|lifecycle|config_local)|((SIM_|CHAOS_)?(SEEDS?|ROUNDS|RUNS)|NODE_OPTIONS)$)/;
+  /^(QUORATE|ETCD|RELEASED_|npm_(package|lifecycle|config_local)|((SIM_|CHAOS_|ARCHIVE_)?(SEEDS?|ROUNDS|RUNS)|NODE_OPTIONS)$)/;
 
 export type Release = Readonly<{ commit: string; version: string }>;
 

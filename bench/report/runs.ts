@@ -33,4 +33,5 @@ export function conditionsOf({ version, peer, date, machine }: Conditions): stri
 }
 
 /** For a table with the results of several runs. They differ only after an incomplete `npm run figures`. */
-export const conditionsOfAll = (runs: readonly Conditions[]): string => [...new Set(runs.map(conditionsOf))].join("; ");
+export const conditionsOfAll = (runs: readonly Conditions[]): string =>
+  [...new Set(runs.map(conditionsOf))].join(";\n");

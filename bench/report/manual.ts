@@ -45,7 +45,7 @@ ${markdownTable(["largest member, over the fresh loads", "Quorate, MB", "etcd, M
 
 const weakPoints = `## Known weak points
 
-- **A lightly loaded member** [takes more memory than etcd](#under-a-kubernetes-control-plane), much of it for Node itself, and [releases it in steps](sizing.md#near-the-limit).
+- **A lightly loaded member** [takes more memory than etcd](#under-a-kubernetes-control-plane), much of it for Node itself, and [releases it in steps](reference/memory.md#near-the-limit).
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares the CPUs with V8's compiler threads for the first seconds.
 - **An empty etcd starts sooner**, with [far less CPU time and memory](../bench/RESULTS.md#memory-start-time-and-other-costs), and \`etcdctl\` starts faster than \`quoratectl\`.
 - **Maintenance of a large store** [can take longer than in etcd](#with-gigabytes-of-kubernetes-pods). An incompressible value is written to disk three times instead of twice.

@@ -231,7 +231,7 @@ groups:
         annotations:
           summary: "A database of {{ $labels.job }} uses only {{ $value | humanizePercentage }} of its file."
           description: "The member has not defragmented itself. Run quoratectl defrag --cluster, which says why if it fails."
-          runbook_url: docs/maintenance.md#defragmentation
+          runbook_url: docs/reference/storage.md#defragmentation
       - alert: QuorateDataDiffers
         expr: max by (job, server_id) (etcd_debugging_server_alarms{alarm_type="CORRUPT"}) == 1
         labels: { severity: critical }

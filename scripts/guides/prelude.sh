@@ -22,6 +22,25 @@ fails() { if "$@"; then return 1; fi; }
 # listing GUIDE LANGUAGE: prints the guide's code in that language, which its reader would save as a file.
 listing() { awk -v fence='```'"$2" '/^```/ { inside = $0 == fence; next } inside' "$REPOSITORY/docs/$1.md"; }
 
+# section GUIDE HEADING: prints the `sh` blocks between that heading and the next, and fails if there are none.
+section() {
+  awk -v heading="$2" '
+    /^```/ { fenced = !fenced; inside = chosen && $0 == "```sh"; next }
+    !fenced && sub(/^#+ /, "") { chosen = $0 == heading }
+    inside { print; found = 1 }
+    END { exit !found }' "$REPOSITORY/docs/$1.md"
+}
+
+# run_section GUIDE HEADING: runs the commands of a section that the reader is told to follow.
+run_section() {
+  local commands
+  commands=$(section "$@")
+  eval "$commands"
+}
+
+# current_revision: prints the cluster's revision.
+current_revision() { quoratectl get any -w fields | awk '/^"Revision"/ { print $3 }'; }
+
 # skip REASON: ends the guide as a named skip.
 skip() {
   echo "$*" >"$GUIDE_STATE/skipped"
@@ -48,20 +67,26 @@ in_checkout() {
   export ETCD_HEARTBEAT_INTERVAL=250 ETCD_ELECTION_TIMEOUT=2500
 }
 
-# practice_cluster: runs the commands with which docs/deploy.md starts a practice cluster.
-practice_cluster() {
+# three_hosts: the reader's machine, in a clone, and the empty hosts of docs/deploy.md.
+three_hosts() {
+  needs openssl curl setpriv
   in_checkout
-  eval "$(listing deploy bash)"
+  export HOME=$PWD AWS_EC2_METADATA_DISABLED=true
+  . "$REPOSITORY/scripts/guides/hosts.sh"
 }
 
-# secure_cluster: starts the practice cluster with TLS and authentication, and makes the shell's clients root.
-secure_cluster() {
-  needs openssl
-  in_checkout
-  export PATH=$PATH:$PWD/bin:$PWD/contrib
-  cd "$(mktemp -d)"
-  practice-cluster create-secure
-  . ./client.env
+# deployed_cluster: runs all commands of docs/deploy.md, which leave the shell ready for the following pages.
+deployed_cluster() {
+  three_hosts
+  eval "$(listing deploy sh)"
+}
+
+# prepare_host NAME: runs the loops with which docs/deploy.md installs and configures a host, for a further one.
+prepare_host() {
+  local heading
+  for heading in Install 'Create certificates' Configure; do
+    eval "$(section deploy "$heading" | sed -n "/^for m in/,\$ { s/^for m in m1 m2 m3/for m in $1/; p }")"
+  done
 }
 
 # Runs a client with long timeouts, and again if an election or a stalled member interrupts the request.

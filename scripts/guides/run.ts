@@ -3,16 +3,16 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
+import { basename, delimiter, dirname, join } from "node:path";
 
 export const repository = join(import.meta.dirname, "../..");
 
@@ -43,16 +43,16 @@ function tail(title: string, path: string, count: number): string[] {
 }
 
 function describeFailure(script: string, state: string, cause: string): string {
-  const work = read(join(state, "directory"));
+  const directories = [...new Set([join(state, "work"), read(join(state, "directory"))])].filter(existsSync);
   const block = read(join(state, "block"));
   const line = Number(read(join(state, "failed")));
-  const logs = (existsSync(work) ? readdirSync(work) : []).filter((name) => name.endsWith(".log"));
+  const logs = directories.flatMap((cwd) => globSync("*.log", { cwd }).map((name) => join(cwd, name)));
   return [
     line > 0
       ? `line ${line} ${cause}: ${script.split("\n")[line - 1]}`
       : `${cause} in or after the block at line ${block}`,
     ...tail(`output since line ${block}`, join(state, `output-${block}`), 30),
-    ...logs.flatMap((name) => tail(name, join(work, name), 6)),
+    ...logs.flatMap((path) => tail(basename(path), path, 6)),
   ].join("\n  ");
 }
 

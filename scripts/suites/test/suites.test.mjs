@@ -63,7 +63,7 @@ it("a file selects the suites that read it from elsewhere", () => {
     "apps/ctl/src/offline/snapshot.ts": "offline-tools",
     "apps/ctl/test/fixtures/ca.crt": "binary",
     "contrib/prometheus/alerts.yml": "tests-chaos:test",
-    "docs/security.md": "kube-bench",
+    "docs/deploy.md": "kube-bench",
     "scripts/docs/parse-page.ts": "packs",
     "tests/compat/differences.md": "tests-differential:test",
     "tests/compat/python/cluster.py": "partitions",

@@ -40,10 +40,12 @@ export async function checkBenchmark(directory: string, { inside, restart }: Mac
   // These two only forbid self-signed certificates.
   assert.deepEqual(await passedChecks(), ["2.3", "2.6"]);
 
-  const guide = (name: string): string => readFileSync(join(root, "docs", name), "utf8");
-  const createCertificates = /^```sh\n(.*?)^```/ms.exec(guide("security.md"))?.[1];
-  await run(["bash", "-ec", `${createCertificates} chown quorate ca.crt member.*`], { cwd: "/etc/quorate" });
-  const settings = /^## Use TLS.*?^```ini\n(.*?)^```/ms.exec(guide("deploy.md"))?.[1] ?? "";
+  const guide = readFileSync(join(root, "docs/deploy.md"), "utf8");
+  const issue = /^issue\(\) \{.*?^\}/ms.exec(guide)?.[0];
+  const createAuthority = /^## Create certificates.*?^```sh\n(.*?)^```/ms.exec(guide)?.[1];
+  const createMember = "issue member /CN=member IP:127.0.0.1; chown quorate ca.crt member.*";
+  await run(["bash", "-ec", [issue, createAuthority, createMember].join("\n")], { cwd: "/etc/quorate" });
+  const settings = /^ETCD_CERT_FILE=.*?(?=^END)/ms.exec(guide)?.[0] ?? "";
   const urls = [
     "ETCD_LISTEN_CLIENT_URLS=https://127.0.0.1:2379",
     "ETCD_ADVERTISE_CLIENT_URLS=https://127.0.0.1:2379",

@@ -1,4 +1,4 @@
-// What entry points, operators and monitors match in etcd's log and in the process list. docs/programs.md names them.
+// What entry points, operators and monitors match in etcd's log and in the process list. docs/install.md and docs/reference/diagnosis.md name them.
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Cluster, eventually, MemberProcess, memberBinary } from "@quorate/tests-harness";

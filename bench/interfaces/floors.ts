@@ -4,8 +4,9 @@ import { once } from "node:events";
 import { createReadStream, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect, createServer as createTcpServer } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { type Flags, type Side, secondsOf, timeCommand } from "./side.ts";
 
 export type Floor = Readonly<{ name: string; measure(quorate: Side): Promise<number> }>;
@@ -34,6 +35,25 @@ export function bareHttp(load: string, flags: Flags, scheme: "http" | "https" = 
     }
   };
   return { name: `bare \`node:${scheme}\``, measure };
+}
+
+/** The row's load through a proxy that only passes on the bytes of each connection to Quorate's member. */
+export function bareRelay(load: string): Floor {
+  const measure = async (side: Side) => {
+    const { endpoint, keys } = await side.store();
+    const { hostname: host, port } = new URL(endpoint);
+    // The client ends its connections abruptly. Any earlier failure fails its load.
+    const server = createTcpServer({ noDelay: true }, (client) =>
+      pipeline(client, connect({ host, port: Number(port), noDelay: true }), client, () => {}),
+    );
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    try {
+      return await side.load(load, { endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, keys });
+    } finally {
+      server.close();
+    }
+  };
+  return { name: "a bare TCP relay to the member", measure };
 }
 
 export const nodeStart: Floor = { name: "Node's start", measure: () => timeCommand(process.execPath, ["-e", "0"]) };

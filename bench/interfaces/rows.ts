@@ -1,6 +1,6 @@
 // The rows of the benchmark, with their goals and floors.
 import { bulkInsert, checkedCopy, exportedRecords, scannedKeys, scannedRecords } from "./database-floors.ts";
-import { bareHttp, type Floor, hashedSnapshot, nodeStart } from "./floors.ts";
+import { bareHttp, bareRelay, type Floor, hashedSnapshot, nodeStart } from "./floors.ts";
 import { convertInPlace, getAll, joinEtcd, mirror, withCopy, withScratch } from "./operations.ts";
 import { type Flags, permissionCount, type Side, type Target } from "./side.ts";
 
@@ -98,7 +98,7 @@ export const rows: readonly Row[] = [
   direct("watch-history", "watch events from the history", "watch-history"),
   direct("json-watch-history", "JSON watch events from the history", "json-watch-history"),
   direct("websocket-watch-history", "WebSocket watch events from the history", "websocket-watch-history"),
-  proxied("proxy-watch-history", "gRPC proxy, watch events from the history", "watch-history"),
+  proxied("proxy-watch-history", "gRPC proxy, watch events from the history", "watch-history", {}, { floor: bareRelay("watch-history") }),
   json("json-get-1", "JSON gets, 1 client", "json-get", { clients: 1 }),
   json("json-get-50", "JSON gets, 50 clients", "json-get", { clients: 50 }, 2),
   json("json-get-reconnect", "JSON gets, a new connection each", "json-get", { clients: 4, reconnect: true }, 1.2),

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
+import { witnessGoals } from "../gray-failures/goals.ts";
 import { makeDowntimeChart } from "../report/downtime-chart.ts";
 import { fillReadme } from "../report/readme.ts";
 import { publishedRequests } from "../report/requests.ts";
 import { makeReport, readResult } from "../report/main.mjs";
+import { publishedWitnessFaults } from "../report/witness.ts";
 import { rows } from "../requests/rows.mjs";
 
 describe("the report", () => {
@@ -26,9 +28,13 @@ describe("the report", () => {
     }
   });
 
-  it("publishes only requests that the benchmark has", () => {
-    const unknown = publishedRequests.filter((id) => !rows.some((row) => row.id === id));
-    assert.deepEqual(unknown, []);
+  it("publishes only requests and faults that the benchmarks have", () => {
+    for (const id of publishedRequests)
+      assert.ok(
+        rows.some((row) => row.id === id),
+        id,
+      );
+    for (const id of publishedWitnessFaults) assert.ok(id in witnessGoals, id);
   });
 });
 

@@ -73,7 +73,7 @@ export const stages: readonly Stage[] = [
   published("control-plane-tiny", 440, `${plane} tiny`, "cgroups"),
   published("control-plane-light", 760, `${plane} light`, "go"),
   published("latency", 170, `latency ${peer}`),
-  published("interfaces", 550, `interfaces ${peer}`),
+  published("interfaces", 600, `interfaces ${peer}`),
   published("client-library", 70, "client-library"),
   published("neighbors", 390, `neighbors ${peer}`),
   published("connections", 200, `connections ${peer}`),

@@ -257,9 +257,6 @@ importers:
       '@quorate/tests-harness':
         specifier: workspace:*
         version: link:../tests/harness
-      '@quorate/tests-programs':
-        specifier: workspace:*
-        version: link:../tests/programs
       '@quorate/transport':
         specifier: workspace:*
         version: link:../packages/transport

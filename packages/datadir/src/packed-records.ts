@@ -44,7 +44,9 @@ export function* packRecords(
 }
 
 /** The offsets that records of these lengths would have, without any bytes. They suffice to compute a file's layout. */
-export function* packLengths(records: Iterable<Change & Readonly<{ bytes: number }>>): Generator<PackedEntries> {
+export function* packLengths(
+  records: Iterable<Readonly<{ isDeletion: boolean; bytes: number }>>,
+): Generator<PackedEntries> {
   const bytes = new Uint8Array(0);
   let offsets = [0];
   for (const change of records) {

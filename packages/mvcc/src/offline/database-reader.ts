@@ -119,30 +119,29 @@ export class DatabaseReader {
     if (count !== rows) throw corruption(this.#db.name, `there are ${count} changes, and ${rows} are counted`);
   }
 
-  /** The same changes with the lengths of their records, which are not read. */
-  *recordLengths(): Generator<Omit<StoredRecord, "record"> & Readonly<{ bytes: number }>> {
+  /** The kinds of the same changes and the lengths of their records. Nothing is verified until they are read. */
+  *recordLengths(): Generator<Readonly<{ isDeletion: boolean; bytes: number }>> {
     const bytes =
       formatOf(this.#db) === 1
         ? "octet_length(record)"
         : `ifnull(size, octet_length(record) - iif(checksum IS NULL, 0, ${trailer.plainBytes}))`;
+    // Each number that SQL turns into text costs about as much as visiting a row, so a row has only one.
     const slice = this.#db
       .prepare(
-        `SELECT group_concat(concat_ws(',', seq, main, sub, kind, bytes))
-         FROM (SELECT seq, main, sub, kind, ${bytes} AS bytes FROM history WHERE seq > ? AND seq < ? ORDER BY seq ${limitParameter})`,
+        `SELECT max(seq), group_concat(number)
+         FROM (SELECT seq, 2 * ${bytes} + (kind = ${rowKind.deletion}) AS number FROM history
+               WHERE seq > ? AND seq < ? ORDER BY seq ${limitParameter})`,
       )
-      .pluck();
+      .raw();
     for (let after = 0; ; ) {
-      const text = slice.get(after, this.#history.endRowId, sliceRows) as string | null;
+      const [lastRowId, text] = slice.get(after, this.#history.endRowId, sliceRows) as [number, string | null];
       if (text === null) return;
+      if (!(lastRowId > after)) throw corruption(this.#db.name, "the rows of the history are out of order");
+      after = lastRowId;
       for (const numbers = new NumberList(text); !numbers.isOver; ) {
-        const rowId = numbers.number();
-        const main = numbers.number();
-        const sub = numbers.number();
-        const kind = numbers.number();
-        const length = numbers.number();
-        if (!(rowId > after)) throw corruption(this.#db.name, "the rows of the history are out of order");
-        after = rowId;
-        yield { main, sub, isDeletion: kind === rowKind.deletion, bytes: length === blankRecord.length ? 0 : length };
+        const number = numbers.number();
+        const length = Math.floor(number / 2);
+        yield { isDeletion: number % 2 === 1, bytes: length === blankRecord.length ? 0 : length };
       }
     }
   }

@@ -255,7 +255,7 @@ it.each([1, 2] as const)(
   async (format) => {
     const path = await writeFile(format);
     const reader = DatabaseReader.open(path, { isFrozen: true });
-    const lengths = [...reader.records()].map(({ record, ...place }) => ({ ...place, bytes: record.length }));
+    const lengths = [...reader.records()].map(({ record, isDeletion }) => ({ isDeletion, bytes: record.length }));
     expect([
       [...reader.recordLengths()],
       lengths.map(({ isDeletion }) => isDeletion),

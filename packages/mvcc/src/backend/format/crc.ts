@@ -12,7 +12,8 @@ const beforeInitial = rewind(-1, 32);
 /** Runs the CRC register backwards over this many zero bits. */
 function rewind(later: number, bits: number): number {
   let register = later | 0;
-  for (let bit = 0; bit < bits; bit++) register = register < 0 ? ((register ^ polynomial) << 1) | 1 : register << 1;
+  // A branch on the highest bit would be mispredicted every second time.
+  for (let bit = 0; bit < bits; bit++) register = (register << 1) ^ ((register >> 31) & ((polynomial << 1) | 1));
   return register;
 }
 

@@ -66,6 +66,7 @@ export class Hasher {
   readonly #chunk: HashChunk = { endRowId: 0, crc: 0, bytes: 0, isOutdated: false, isOneRow: false };
   /** The key of a record in etcd, with the mark that only a deletion has. */
   readonly #recordKey = Buffer.from(`${"\0".repeat(8)}_${"\0".repeat(8)}t`);
+  readonly #recordKeyView = new DataView(this.#recordKey.buffer, this.#recordKey.byteOffset);
 
   /** @param earlier the previous compaction's summary. It is consumed even if this hash never finishes. */
   constructor(
@@ -185,7 +186,7 @@ export class Hasher {
     chunk.isOneRow = chunk.bytes === 0;
     chunk.bytes += rowBytes;
     chunk.endRowId = rowId + 1;
-    writeRevision(this.#recordKey, main, sub);
+    writeRevision(this.#recordKeyView, main, sub);
     chunk.crc = tableCrc32c(this.#recordKey, 0, keyBytes, chunk.crc);
     if (isBlank) return;
     const crc = original?.crc ?? plainCrcAt(bytes, end);
@@ -227,9 +228,9 @@ export class Hasher {
 }
 
 /** Writes the main and the sub revision, 8 bytes big endian each, around the underscore. */
-function writeRevision(out: Buffer, main: number, sub: number): void {
-  out.writeUInt32BE(Math.floor(main / 0x100000000), 0);
-  out.writeUInt32BE(main >>> 0, 4);
-  out.writeUInt32BE(Math.floor(sub / 0x100000000), 9);
-  out.writeUInt32BE(sub >>> 0, 13);
+function writeRevision(out: DataView, main: number, sub: number): void {
+  out.setUint32(0, main / 0x100000000);
+  out.setUint32(4, main);
+  out.setUint32(9, sub / 0x100000000);
+  out.setUint32(13, sub);
 }

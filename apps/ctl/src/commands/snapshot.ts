@@ -160,7 +160,9 @@ async function fetchInto(
       tryFileOperation(() => file.write(chunk.bytes), `could not write ${partialPath} (write ${partialPath}`);
     }
     if (size % pageBytes !== digestBytes) throw interrupted(`sha256 checksum not found [bytes: ${size}]`);
-    tryFileOperation(() => file.sync(), `could not sync ${partialPath} (sync ${partialPath}`);
+    await file.sync().catch((error: unknown) => {
+      throw fileFailure(`could not sync ${partialPath} (sync ${partialPath}`, error);
+    });
   } catch (error) {
     if (downloadOptions.signal.aborted) throw interrupted("interrupted: nothing was saved", error);
     if (!(error instanceof ClientError) || isLoginFailure(error)) throw error;
@@ -182,8 +184,12 @@ function tryFileOperation<T>(run: () => T, messagePrefix: string): T {
   try {
     return run();
   } catch (error) {
-    throw interrupted(`${messagePrefix}: ${systemErrorText(error)})`, error);
+    throw fileFailure(messagePrefix, error);
   }
+}
+
+function fileFailure(messagePrefix: string, error: unknown): CommandFailure {
+  return interrupted(`${messagePrefix}: ${systemErrorText(error)})`, error);
 }
 
 /** A failed save. As in etcdctl, it has the exit code `Interrupted` whatever the cause. */

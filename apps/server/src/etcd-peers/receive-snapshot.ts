@@ -1,7 +1,7 @@
 import { open, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { assert, type LogIndex, type MemberId, type Term } from "@quorate/common";
+import { assert, collectGarbage, type LogIndex, type MemberId, type Term } from "@quorate/common";
 import { formatGoBytes, formatGoDuration, inheritOwnerInBackground } from "@quorate/common/internal";
 import { convertInThread, DatadirError } from "@quorate/datadir";
 import { checkFreeSpaceAsync } from "@quorate/datadir/internal";
@@ -13,6 +13,8 @@ import { chunkBytes, removeTemporary, temporaryPath } from "./snapshot-files.js"
 
 /** An upload does not announce its size, so free space is checked again after this many bytes. */
 const checkEveryBytes = 8_388_608;
+/** Left to itself, V8 would free the received buffers with a full collection every few megabytes. */
+const collectEveryBytes = 2_097_152;
 
 /**
  * Converts a snapshot from an etcd leader into Quorate's database format, and gives it to the core (which runs Raft)
@@ -98,6 +100,7 @@ async function saveUpload(file: AsyncIterable<Uint8Array>, path: string): Promis
         checkedBytes = bytes + checkEveryBytes;
       }
       bytes += chunk.length;
+      if (bytes % collectEveryBytes < chunk.length) collectGarbage("young");
       yield chunk;
     }
   }

@@ -1,7 +1,8 @@
-// What SQLite and the disk need for the rows that read or write a whole store, with nothing done to the records.
+// What SQLite and the disk need for the rows that read or write a whole store.
 import { closeSync, copyFileSync, fsyncSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { crc32 } from "node:zlib";
 import type { Floor } from "./floors.ts";
 import { type Side, secondsOf } from "./side.ts";
 
@@ -26,14 +27,27 @@ function plus(base: Floor, name: string, work: Work, keysOf = (side: Side) => si
   return { name: `${base.name}, ${name}`, measure };
 }
 
-function scan(db: DatabaseSync, columns: string): void {
+/** Selects aggregates over consecutive parts of the history. */
+function* scan(db: DatabaseSync, columns: string): Generator<Record<string, unknown>> {
   const slice = db.prepare(`SELECT ${columns} FROM history WHERE seq > ? AND seq <= ?`);
   const last = Number(db.prepare("SELECT max(seq) AS last FROM history").get()?.last);
-  for (let after = 0; after < last; after += rowsPerQuery) slice.get(BigInt(after), BigInt(after + rowsPerQuery));
+  for (let after = 0; after < last; after += rowsPerQuery) {
+    yield slice.get(BigInt(after), BigInt(after + rowsPerQuery)) ?? {};
+  }
 }
 
-const scanRecords = (db: DatabaseSync): void =>
-  scan(db, "CAST(group_concat(record, '') AS BLOB), group_concat(main), group_concat(sub)");
+/** No data is used before it has been verified, for which each column must be read, and each record pass through a CRC. */
+function verifyRecords(db: DatabaseSync): void {
+  const numbers = "sum(checksum = seq + main + sub + kind + ifnull(previous, 0) + ifnull(size, 0))";
+  const columns = `CAST(group_concat(record, '') AS BLOB) AS records, group_concat(main), group_concat(sub), ${numbers}`;
+  for (const { records } of scan(db, columns)) crc32(records as Uint8Array);
+}
+
+function verifyKeys(db: DatabaseSync): void {
+  const numbers = ["seq", "created", "mod", "version", "lease", "checksum"].map((column) => `group_concat(${column})`);
+  const row = db.prepare(`SELECT CAST(group_concat(key, '') AS BLOB) AS keys, ${numbers.join()} FROM latest`).get();
+  crc32(row?.keys as Uint8Array);
+}
 
 function sync(path: string): void {
   const file = openSync(path, "r+");
@@ -41,36 +55,41 @@ function sync(path: string): void {
   closeSync(file);
 }
 
-const copy: Work = (_, { source, scratch }) => {
-  copyFileSync(source, scratch);
+/** A copy of the file's bytes would keep compacted values. */
+const rewrite: Work = (db, { scratch }) => {
+  db.exec("PRAGMA synchronous = 0");
+  db.prepare("VACUUM INTO ?").run(scratch);
   sync(scratch);
+  verifyRecords(db);
+  verifyKeys(db);
 };
 
 export const scannedRecords = (base: Floor, keysOf: (side: Side) => number): Floor =>
-  plus(base, "reading the records from SQLite", scanRecords, keysOf);
+  plus(base, "reading and checksumming the records", verifyRecords, keysOf);
 
-export const scannedKeys = (base: Floor): Floor =>
-  plus(base, "reading the keys and their revisions from SQLite", (db) => {
-    const revisions = "group_concat(concat_ws(',', created, mod, version))";
-    db.prepare(`SELECT CAST(group_concat(key, '') AS BLOB), ${revisions} FROM latest`).get();
-  });
+export const scannedKeys = (base: Floor): Floor => plus(base, "reading and checksumming the keys", verifyKeys);
 
 /** The first page of etcd's format says where the file ends, so the lengths of all records are needed first. */
 export const exportedRecords = (base: Floor): Floor =>
-  plus(base, "reading the lengths and the records from SQLite, writing the file", (db, paths) => {
-    scan(db, "group_concat(octet_length(record))");
-    scanRecords(db);
-    copy(db, paths);
+  plus(base, "reading the lengths, reading and checksumming the records, a synced copy", (db, { source, scratch }) => {
+    for (const _ of scan(db, "group_concat(octet_length(record))"));
+    verifyRecords(db);
+    copyFileSync(source, scratch);
+    sync(scratch);
   });
 
-export const checkedCopy = (base: Floor): Floor =>
-  plus(base, "a copy, SQLite's `integrity_check`", (db, paths) => {
-    copy(db, paths);
+const rewriteName = "a synced `VACUUM INTO`, reading and checksumming the records and the keys";
+
+export const rewrittenRows = (base: Floor): Floor => plus(base, rewriteName, rewrite);
+
+export const checkedRewrite = (base: Floor): Floor =>
+  plus(base, `${rewriteName}, \`integrity_check\``, (db, paths) => {
+    rewrite(db, paths);
     db.exec("PRAGMA integrity_check");
   });
 
 export const bulkInsert = (base: Floor): Floor =>
-  plus(base, "`INSERT … SELECT` of the sorted rows", (db, { source, scratch }) => {
+  plus(base, "a synced `INSERT … SELECT` of the sorted rows", (db, { source, scratch }) => {
     using target = new DatabaseSync(scratch);
     target.exec("PRAGMA auto_vacuum = 2; PRAGMA journal_mode = MEMORY; PRAGMA synchronous = 0");
     target.prepare("ATTACH ? AS source").run(source);

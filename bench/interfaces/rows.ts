@@ -1,6 +1,13 @@
 // The rows of the benchmark, with their goals and floors.
-import { bulkInsert, checkedCopy, exportedRecords, scannedKeys, scannedRecords } from "./database-floors.ts";
-import { bareHttp, bareRelay, type Floor, hashedSnapshot, nodeStart } from "./floors.ts";
+import {
+  bulkInsert,
+  checkedRewrite,
+  exportedRecords,
+  rewrittenRows,
+  scannedKeys,
+  scannedRecords,
+} from "./database-floors.ts";
+import { bareHttp, bareRelay, type Floor, hashedSnapshot, nodeStart, receivedSnapshot } from "./floors.ts";
 import { convertInPlace, getAll, joinEtcd, mirror, withCopy, withScratch } from "./operations.ts";
 import { type Flags, permissionCount, type Side, type Target } from "./side.ts";
 
@@ -71,12 +78,12 @@ export const rows: readonly Row[] = [
   command("ctl-get-json", "`get -w json`", getAll('"mod_revision"', "-w", "json"), { goal: 1.5, floor: nodeStart }),
   command("ctl-get-keys", "`get --keys-only`", getAll("/item-", "--keys-only"), { goal: 1.5, floor: scannedKeys(nodeStart) }),
   command("ctl-mirror", "`make-mirror`, 1% of the keys", mirror, { goal: 1.5, floor: nodeStart }),
-  command("snapshot-save", "`snapshot save`", async (side) => save(side, await side.store()), { floor: exportedRecords(nodeStart) }),
+  command("snapshot-save", "`snapshot save`", async (side) => save(side, await side.store()), { floor: exportedRecords(hashedSnapshot(usual)) }),
   command("snapshot-restore-etcd", "`snapshot restore`, etcd's format", async (side) => restore(side, await usual(side)), { goal: 0.5, floor: bulkInsert(hashedSnapshot(usual)) }),
-  command("snapshot-restore-native", "`snapshot restore`, own format", async (side) => restore(side, await native(side)), { floor: checkedCopy(hashedSnapshot(native)) }),
+  command("snapshot-restore-native", "`snapshot restore`, own format", async (side) => restore(side, await native(side)), { floor: checkedRewrite(hashedSnapshot(native)) }),
   command("offline-hashkv", "offline `hashkv`", async (side) => withCopy(side, await usual(side), (copy) => side.utl("hashkv", copy)), { floor: nodeStart }),
-  command("offline-defrag", "offline `defrag`", async (side) => withCopy(side, await side.dataDirectory(), (copy) => side.utl("defrag", `--data-dir=${copy}`)), { floor: nodeStart }),
-  command("join", "a learner joins an etcd cluster", joinEtcd, { floor: bulkInsert(nodeStart) }),
+  command("offline-defrag", "offline `defrag`", async (side) => withCopy(side, await side.dataDirectory(), (copy) => side.utl("defrag", `--data-dir=${copy}`)), { floor: rewrittenRows(nodeStart) }),
+  command("join", "a learner joins an etcd cluster", joinEtcd, { floor: bulkInsert(receivedSnapshot(usual)) }),
 
   scaling("import", "`import`", async (side, keys, etcd) => {
     const source = await etcd.dataDirectory(keys);

@@ -8,9 +8,9 @@ const rows: readonly (readonly [name: string, seconds: number, releases: "all" |
   ["sim", 1540, "all"],
   ["previous/footprint", 170, "all"],
   ["npm-test", 510, "all"],
-  ["sim-witness", 590, "minor"],
   ["backup-search", 600, "minor"],
-  ["console", 320, "minor"],
+  ["console", 320, "minor"], // It checks diagnoses, so it runs beside the search, which has a low priority.
+  ["sim-witness", 590, "minor"],
   ["binary", 50, "all"],
   ["upgrade", 120, "all"],
   ["chaos", 120, "all"],

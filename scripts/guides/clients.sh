@@ -15,7 +15,7 @@ check_coredns() {
 check_patroni() {
   listing security yaml | sed "s/PASSWORD/$(<patroni.password)/" >patroni.yml
   quoratectl put /service/shop/config '{"ttl": 30}'
-  patronictl --config-file=patroni.yml edit-config shop --set=ttl=45 --force
+  timeout 120 patronictl --config-file=patroni.yml edit-config shop --set=ttl=45 --force
   quoratectl get /service/shop/config | grep '"ttl": *45'
 }
 

@@ -26,7 +26,7 @@ is_serving() {
   until [ "$(wc -l <written)" -ge $((count + 4)) ]; do sleep 0.2; done
   cat written
   [ ! -e write-failed ]
-  for m in m1 m2 m3; do curl -fs --cacert ca.crt --cert m1.crt --key m1.key "https://$m:2380/version"; done
+  for m in m1 m2 m3; do ssh m1 "cd /etc/quorate && curl -fs --cacert ca.crt --cert member.crt --key member.key https://$m:2380/version"; done
 }
 
 presents_new_certificates() {

@@ -68,7 +68,7 @@ export async function runScript(script: string, limitMs: number, stop?: AbortSig
       join(state, "guide.sh"),
       `. "$REPOSITORY/scripts/guides/prelude.sh"; ${script}\n: >"$GUIDE_STATE/finished"\n`,
     );
-    const inherited = Object.entries(process.env).filter(([name]) => !/^(ETCD|QUORATE|OTEL_)|_proxy$/i.test(name));
+    const inherited = Object.entries(process.env).filter(([name]) => !/^(ETCD|QUORATE|OTEL_|AWS_)|_proxy$/i.test(name));
     const child = spawn("unshare", [...namespaces, "bash", join(state, "guide.sh")], {
       cwd: work,
       env: {

@@ -13,9 +13,11 @@ check_coredns() {
 
 # patronictl reads and writes through the same code as Patroni itself. tests/programs runs Patroni with PostgreSQL.
 check_patroni() {
+  local patronictl=$REPOSITORY/tests/programs/.venv/bin/patronictl
+  needs "$patronictl"
   listing security yaml | sed "s/PASSWORD/$(<patroni.password)/" >patroni.yml
   quoratectl put /service/shop/config '{"ttl": 30}'
-  timeout 120 patronictl --config-file=patroni.yml edit-config shop --set=ttl=45 --force
+  timeout 120 "$patronictl" --config-file=patroni.yml edit-config shop --set=ttl=45 --force
   quoratectl get /service/shop/config | grep '"ttl": *45'
 }
 

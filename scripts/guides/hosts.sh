@@ -32,6 +32,7 @@ for number in {1..5}; do
     for directory in /etc /usr/local/bin /var/lib; do mount -t tmpfs -o mode=755 tmpfs $directory; done
     mkdir -p /etc/systemd/system
     cp "$GUIDE_STATE/hosts" /etc/hosts
+    echo root:x:0:0::/:/bin/bash >/etc/passwd
     echo "hosts: files" >/etc/nsswitch.conf
     echo $$ >"$0.new" && mv "$0.new" "$0"
     exec sleep infinity' "$GUIDE_STATE/host-m$number" &

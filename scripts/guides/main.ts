@@ -5,6 +5,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { report, skip } from "../../tests/harness/dist/index.js";
+import { installPatroni } from "../../tests/programs/src/patroni/installation.ts";
 import { extract } from "./extract.ts";
 import { guides } from "./guides.ts";
 import { findObstacle, repository, runScript } from "./run.ts";
@@ -43,7 +44,8 @@ for (const signal of ["SIGINT", "SIGTERM"]) {
 }
 const obstacle = findObstacle();
 if (obstacle === undefined) {
-  // A guide has no network, so the modules of the tutorial's Go program must be in Go's cache.
+  // A guide has no network, so Patroni and the modules of the tutorial's Go program must be installed first.
+  if (queue.includes("security")) installPatroni();
   if (queue.includes("tutorial")) {
     spawnSync("go", ["mod", "download"], { cwd: join(repository, "tests/compat/go"), stdio: "inherit" });
   }

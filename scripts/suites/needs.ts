@@ -29,7 +29,6 @@ const sources = {
   shells: { probe: "has zsh fish", apt: "zsh fish" },
   protoc: { probe: "has protoc && ls /usr/include/google/protobuf", apt: "protobuf-compiler libprotobuf-dev" },
   postgres: { probe: "has postgres || ls /usr/lib/postgresql/*/bin/postgres", apt: "postgresql" },
-  patronictl: { apt: "patroni python3-etcd python3-idna" },
   chromium: { apt: "chromium fonts-noto-cjk" },
   podman: { probe: "has podman runc mmdebstrap", apt: "podman runc mmdebstrap" },
   mkfs: { probe: "has mkfs.btrfs mkfs.xfs lsattr", apt: "btrfs-progs xfsprogs e2fsprogs" },

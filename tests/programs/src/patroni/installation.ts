@@ -23,18 +23,25 @@ export function findInstallation(): Installation | string {
   const postgres = findPostgres();
   if (postgres === undefined) return "PostgreSQL";
   const user = findUser();
-  // Its own search of the path, as that user: root's python3 may be in root's home directory.
-  const search = ["-c", "import ensurepip, sys, venv; print(sys.executable)"];
-  const python = spawnSync("python3", search, { ...user, cwd: "/", encoding: "utf8" });
-  if (python.status !== 0) return "python3 with venv";
-  const environment = join(root, ".venv");
-  install(python.stdout.trim(), environment);
+  const environment = installPatroni();
+  if (environment === undefined) return "python3 with venv";
   const copyPatroni = (directory: string) => {
     // The checkout may be where that user cannot read. Python compiles again what has another time.
     cpSync(environment, directory, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true });
     return (program: string) => [join(directory, "bin/python"), join(directory, "bin", program)] as const;
   };
   return { postgres, user, copyPatroni };
+}
+
+/** Installs Patroni into a virtual environment. @returns its directory, or undefined if Python cannot create one */
+export function installPatroni(): string | undefined {
+  // Its own search of the path, as the user of PostgreSQL: root's python3 may be in root's home directory.
+  const search = ["-c", "import ensurepip, sys, venv; print(sys.executable)"];
+  const python = spawnSync("python3", search, { ...findUser(), cwd: "/", encoding: "utf8" });
+  if (python.status !== 0) return undefined;
+  const environment = join(root, ".venv");
+  install(python.stdout.trim(), environment);
+  return environment;
 }
 
 function findPostgres(): string | undefined {

@@ -4,6 +4,7 @@
 import { readdirSync } from "node:fs";
 import { readText } from "@quorate/common/internal";
 import type { JobSignal } from "../world.js";
+import type { Reap } from "./subreaper.js";
 
 /** The processes of a job: its command, and everything that the command has started. */
 export interface JobProcesses {
@@ -27,7 +28,7 @@ const stopRoundsMax = 20;
  * Tracks a job as all descendants of this process, which must be a subreaper. No process can escape, and the job keeps
  * the terminal and the process group of this process. Call it before the command starts.
  */
-export function descendants(reap: (pid: number) => void): JobProcesses {
+export function descendants(reap: Reap): JobProcesses {
   // Children from before the shell's `exec`, such as the `tee` of `> >(tee log)`, are not part of the job.
   const inherited = new Set(listProcesses().flatMap(({ pid, parent }) => (parent === process.pid ? [pid] : [])));
   /** Parents come before their children. */
@@ -71,17 +72,31 @@ export function descendants(reap: (pid: number) => void): JobProcesses {
 }
 
 /**
- * Tracks a job as a process group, on systems without subreapers. The job has no terminal, and a process can escape.
+ * Tracks a job as a process group, on systems without subreapers or without a usable /proc. The job has no terminal, and
+ * a process can escape.
+ * @param reap is given if this process is a subreaper. An orphan that has ended stays in the group until it is reaped,
+ * and the first process of a container may never do that.
  */
-export const processGroup: JobProcesses = {
-  isDetached: true,
-  anyRemain: ({ pid }) => sendSignal(-pid, 0),
-  signalAll({ pid }, signal) {
-    sendSignal(-pid, signal);
-    sendSignal(-pid, "SIGCONT");
-  },
-  isInForeground: () => false,
-};
+export function processGroup(reap: Reap | undefined): JobProcesses {
+  return {
+    isDetached: true,
+    anyRemain({ pid, hasEnded }) {
+      // Node reaps the command itself.
+      while (hasEnded && reap?.(-pid));
+      return sendSignal(-pid, 0);
+    },
+    signalAll({ pid }, signal) {
+      sendSignal(-pid, signal);
+      sendSignal(-pid, "SIGCONT");
+    },
+    isInForeground: () => false,
+  };
+}
+
+/** False without /proc, and with that of another PID namespace, which would name the wrong processes. */
+export function canListProcesses(): boolean {
+  return readText("/proc/self/stat")?.startsWith(`${process.pid} `) === true;
+}
 
 /** @returns whether the process or group exists, even if it belongs to another user and so gets no signal. */
 function sendSignal(target: number, signal: NodeJS.Signals | 0): boolean {

@@ -1,6 +1,6 @@
 import type { Job } from "../world.js";
 import { startProgram } from "./child.js";
-import { descendants, type JobProcesses, processGroup } from "./job-processes.js";
+import { canListProcesses, descendants, type JobProcesses, processGroup } from "./job-processes.js";
 import { becomeSubreaper } from "./subreaper.js";
 
 /**
@@ -48,8 +48,8 @@ export async function startJob(
   };
 }
 
-/** Tracks the job as the descendants of this process if it can adopt orphans, and otherwise as a process group. */
+/** Tracks the job as the descendants of this process if it can adopt and list them, or else as a process group. */
 function chooseProcesses(): JobProcesses {
   const reap = becomeSubreaper();
-  return reap === undefined ? processGroup : descendants(reap);
+  return reap !== undefined && canListProcesses() ? descendants(reap) : processGroup(reap);
 }

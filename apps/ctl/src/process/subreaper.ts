@@ -1,21 +1,27 @@
-import { readlinkSync } from "node:fs";
 import { createRequire } from "node:module";
 import { loadSystemCalls, type SystemCall } from "@quorate/common/internal";
 
 const PR_SET_CHILD_SUBREAPER = 36;
 const WNOHANG = 1;
 
+/** Reaps a child if it has ended, or for a negative ID one child in that process group. @returns whether it did. */
+export type Reap = (pid: number) => boolean;
+
 /**
  * Makes this process a Linux subreaper, which adopts its orphaned descendants in place of init.
- * @returns a function that reaps an ended child, or undefined if this system cannot adopt and list orphans.
+ * @returns undefined if this system cannot adopt orphans.
  */
-export function becomeSubreaper(): ((pid: number) => void) | undefined {
+export function becomeSubreaper(): Reap | undefined {
   try {
-    // The /proc of another PID namespace would name the wrong processes.
-    if (readlinkSync("/proc/self") !== `${process.pid}`) return undefined;
     const { prctl, waitpid } = loadCalls();
     if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0) return undefined;
-    return (pid) => void waitpid(pid, null, WNOHANG);
+    return (pid) => {
+      try {
+        return waitpid(pid, null, WNOHANG) > 0;
+      } catch {
+        return false; // There is no such child.
+      }
+    };
   } catch {
     return undefined; // This is not Linux, koffi is missing, or a sandbox refuses the call.
   }

@@ -1,20 +1,17 @@
 import { describe, expect, it } from "vitest";
-import { descendants, processGroup } from "../../src/process/job-processes.js";
+import { processGroup } from "../../src/process/job-processes.js";
 import { startJob } from "../../src/process/job.js";
 import { becomeSubreaper } from "../../src/process/subreaper.js";
 
 describe.each([
   ["by a subreaper", undefined],
-  ["as a process group", processGroup],
+  ["as a process group", processGroup(becomeSubreaper())],
 ])("a job that is followed %s", (_, processes) => {
   it("lasts until its background process has been stopped", async () => {
-    // This process reaps the orphan of a group, because the init of a container may never do so.
-    const orphans = descendants(becomeSubreaper() ?? (() => {}));
     const job = await startJob(["sh", "-c", "sleep 120 & exit 3"], {}, processes);
     expect(await job.commandEnded).toEqual({ kind: "exited", code: 3 });
     expect(await Promise.race([job.ended, new Promise((resolve) => setImmediate(resolve, "runs"))])).toBe("runs");
     job.signalAll("SIGTERM");
-    await expect.poll(() => orphans.anyRemain({ pid: 0, hasEnded: true }), { timeout: 60_000 }).toBe(false);
     expect(await job.ended).toEqual({ kind: "exited", code: 3 });
   });
 

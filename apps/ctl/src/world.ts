@@ -31,7 +31,7 @@ export interface InputStream {
 export interface OutputFile {
   write(bytes: Uint8Array): void;
   /** Makes the written data durable (fsync). */
-  sync(): Promise<void>;
+  sync(): void;
   close(): void;
 }
 

@@ -162,7 +162,7 @@ function fakeFile(path: string, written: Map<string, Uint8Array>): OutputFile {
   written.set(path, new Uint8Array());
   return {
     write: (bytes) => void written.set(path, Buffer.concat([written.get(path) ?? new Uint8Array(), bytes])),
-    async sync() {},
+    sync() {},
     close() {},
   };
 }

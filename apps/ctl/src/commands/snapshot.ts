@@ -160,9 +160,7 @@ async function fetchInto(
       tryFileOperation(() => file.write(chunk.bytes), `could not write ${partialPath} (write ${partialPath}`);
     }
     if (size % pageBytes !== digestBytes) throw interrupted(`sha256 checksum not found [bytes: ${size}]`);
-    await file.sync().catch((error: unknown) => {
-      throw fileFailure(`could not sync ${partialPath} (sync ${partialPath}`, error);
-    });
+    tryFileOperation(() => file.sync(), `could not sync ${partialPath} (sync ${partialPath}`);
   } catch (error) {
     if (downloadOptions.signal.aborted) throw interrupted("interrupted: nothing was saved", error);
     if (!(error instanceof ClientError) || isLoginFailure(error)) throw error;
@@ -184,12 +182,8 @@ function tryFileOperation<T>(run: () => T, messagePrefix: string): T {
   try {
     return run();
   } catch (error) {
-    throw fileFailure(messagePrefix, error);
+    throw interrupted(`${messagePrefix}: ${systemErrorText(error)})`, error);
   }
-}
-
-function fileFailure(messagePrefix: string, error: unknown): CommandFailure {
-  return interrupted(`${messagePrefix}: ${systemErrorText(error)})`, error);
 }
 
 /** A failed save. As in etcdctl, it has the exit code `Interrupted` whatever the cause. */

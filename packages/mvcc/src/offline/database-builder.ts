@@ -2,7 +2,6 @@ import { assert, type Revision } from "@quorate/common";
 import type { Statement } from "better-sqlite3";
 import { BackendWriter } from "../backend/write/writer.js";
 import { syncFile } from "../backend/file/files.js";
-import { startWriteBack } from "../backend/file/write-back.js";
 import { readBuckets } from "../backend/format/backend-state.js";
 import { type Connection, isBlankSql, openForBuilding, reopenForBuilding } from "../backend/format/schema.js";
 import { reportGarbage } from "../backend/threads/garbage.js";
@@ -47,7 +46,6 @@ export class DatabaseBuilder {
   readonly #bucketChanges: BucketChange[] = [];
   readonly #batch: RecordBatch;
   #lastRowId = 0;
-  #writtenBackBytes = 0;
   /** Undefined until the records that were kept have been searched. */
   #lastBlankRowId: number | undefined;
   /** The position of the last record. */
@@ -130,7 +128,6 @@ export class DatabaseBuilder {
     const batch = this.#batch.take(firstRowId, (key) => (this.#latest.get(key) as number | undefined) ?? 0);
     const state = { lastRowId: this.#lastRowId, revision: this.revision };
     this.#writer.flush({ batches: [batch], bucketChanges: [], state, isPart: true });
-    this.#writtenBackBytes = startWriteBack(this.#path, this.#writtenBackBytes);
   }
 
   /**

@@ -1,5 +1,4 @@
 import { createPrivateFile, removeFile } from "../backend/file/files.js";
-import { startWriteBack } from "../backend/file/write-back.js";
 import { isConverted } from "../backend/format/backend-state.js";
 import { type Connection, rowKind, schemaOf, withCheckedDatabase } from "../backend/format/schema.js";
 import { unusedPagesTableSql } from "../backend/format/unused-pages.js";
@@ -28,10 +27,8 @@ export function copyIfReusable(from: string, to: string): boolean {
       db.prepare("VACUUM INTO ?").run(to);
       return true;
     });
-    if (!isCopied) return false;
-    startWriteBack(to);
-    withCheckedDatabase(to, verify);
-    return true;
+    if (isCopied) withCheckedDatabase(to, verify);
+    return isCopied;
   } catch (error) {
     if (!(error instanceof MvccError)) throw error;
     // A rebuild replaces a corrupt index, and reports what it cannot replace.

@@ -1,4 +1,3 @@
-import { fileBytes } from "./files.js";
 import { WritableFile } from "./writable-file.js";
 import { frameHeaderBytes, logHeaderBytes } from "../rewrite/rewrite-log.js";
 import type { Connection } from "../format/schema.js";
@@ -35,23 +34,6 @@ export function* stepsOfPages(pages: Iterable<number>, pageBytes: number): Gener
     bytes += pageBytes;
   }
   if (bytes > 0) yield [(first - 1) * pageBytes, last * pageBytes];
-}
-
-/**
- * Starts to write the end of a file that is being built to the disk, so that its final sync has less to wait for. It
- * releases SQLite's locks on the file, which therefore must not be in use elsewhere.
- * @returns where the next call continues.
- */
-export function startWriteBack(path: string, fromByte = 0): number {
-  const end = fileBytes(path);
-  if (end - fromByte < stepLimits.bytes) return fromByte;
-  const file = WritableFile.openIfPossible(path);
-  try {
-    file?.writeBack([[fromByte, end]], "start");
-  } finally {
-    file?.close();
-  }
-  return end;
 }
 
 /** The number of frames in SQLite's log, and how many of them have been copied into the database file. */

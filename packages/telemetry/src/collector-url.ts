@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { parseServerAddress, proxyFor, type SocketPlace } from "@quorate/common";
+import { type HttpProxy, parseServerAddress, proxyFor, type SocketPlace } from "@quorate/common";
 import { authorityOf, joinHostPort, withCode } from "@quorate/common/internal";
 
 const otlpGrpcPort = 4317;
@@ -44,10 +44,12 @@ export function prepareCollectorUrl(target: SocketPlace, environment: Record<str
   // the library from falling back to `no_proxy`.
   const direct = environment.no_grpc_proxy || ".invalid";
   environment.no_grpc_proxy = proxy === undefined ? `${direct},${target.host}` : direct;
-  if (proxy !== undefined) {
-    const user = proxy.credentials?.split(":").map(encodeURIComponent).join(":").concat("@") ?? "";
-    environment.grpc_proxy = `http://${user}${joinHostPort(proxy.host, proxy.port)}`;
-  }
+  if (proxy !== undefined) environment.grpc_proxy = proxyUrlOf(proxy);
   // The exporters drop a port that is the scheme's default, and gRPC then dials 443.
   return `${target.port === 80 ? "https" : "http"}://${authorityOf(target)}`;
+}
+
+export function proxyUrlOf({ host, port, credentials }: HttpProxy): string {
+  const user = credentials?.split(":").map(encodeURIComponent).join(":").concat("@") ?? "";
+  return `http://${user}${joinHostPort(host, port)}`;
 }

@@ -35,10 +35,11 @@ async function exporterFor(address: string | undefined, logger: Logger): Promise
       ? import("@opentelemetry/exporter-trace-otlp-http")
       : import("@opentelemetry/exporter-trace-otlp-proto"));
     const { collectorAgent } = await import("./collector-http.js");
+    const url = address === undefined ? undefined : httpUrlOf(address);
     return new OTLPTraceExporter({
       ...timeout,
-      ...(address === undefined ? {} : { url: httpUrlOf(address) }),
-      httpAgentOptions: (scheme: string) => collectorAgent("TRACES", scheme),
+      ...(url === undefined ? {} : { url }),
+      httpAgentOptions: (scheme: string) => collectorAgent("TRACES", scheme, url ?? variable("ENDPOINT") ?? ""),
     });
   }
   if (protocol !== "grpc")

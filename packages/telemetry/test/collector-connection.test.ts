@@ -15,7 +15,7 @@ const program = `
   import { startMetricsExport } from "./dist/internal.js";
   const [signal, address] = process.argv.slice(1);
   const logger = { warn: (message, { error }) => console.log(message + ": " + error) };
-  const options = { address, serviceName: "s", instanceId: "", samplingPerMillion: 1e6, intervalMs: 1e6, wallMs: Date.now };
+  const options = { address: address || undefined, serviceName: "s", instanceId: "", samplingPerMillion: 1e6, intervalMs: 1e6, wallMs: Date.now };
   const sending = signal === "spans"
     ? await startTracing(options, { logger })
     : await startMetricsExport({ ...options, metrics: createMetrics({ grpcMethods: [] }) }, { logger });
@@ -75,4 +75,20 @@ it("sends spans over HTTP through the proxy", async () => {
   const env = { OTEL_EXPORTER_OTLP_PROTOCOL: "http/json", HTTPS_PROXY: `127.0.0.1:${await listen(proxy)}` };
   expect(await exportOnce("spans", "https://collector.invalid", env)).toContain("403");
   expect(targets).toEqual(["collector.invalid:443"]);
+});
+
+it.each([
+  ["its address", "collector.invalid:4318", {}],
+  ["the variable", "", { OTEL_EXPORTER_OTLP_ENDPOINT: "http://collector.invalid:4318" }],
+])("has the proxy forward spans to a plain collector from %s, without a tunnel", async (_, address, endpoint) => {
+  const requests: unknown[] = [];
+  const proxy = createServer((request, response) => {
+    requests.push([request.url, request.headers["proxy-authorization"]]);
+    request.resume().on("end", () => response.end());
+  });
+  const HTTP_PROXY = `ann:p%40ss@127.0.0.1:${await listen(proxy)}`;
+  expect(
+    await exportOnce("spans", address, { OTEL_EXPORTER_OTLP_PROTOCOL: "http/json", HTTP_PROXY, ...endpoint }),
+  ).toBe("");
+  expect(requests).toEqual([["http://collector.invalid:4318/v1/traces", `Basic ${btoa("ann:p@ss")}`]]);
 });

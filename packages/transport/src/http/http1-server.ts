@@ -125,7 +125,7 @@ export class Http1Server {
    * A probe such as `printf ... | nc` half-closes and still reads the response. Otherwise a half-close is a disconnect.
    */
   private onHalfClose({ socket, activeRequest: exchange }: Http1Connection): void {
-    this.flushBeforeClose();
+    this.flushResponses();
     if (
       exchange instanceof Http1Call
         ? exchange.isUnansweredGet
@@ -136,8 +136,8 @@ export class Http1Server {
     } else socket.end();
   }
 
-  /** A response that is complete must leave before its connection is closed. */
-  private flushBeforeClose(): void {
+  /** A response that is complete must leave before its connection is closed or upgraded. */
+  private flushResponses(): void {
     this.ports.flushScheduler.flush();
   }
 
@@ -178,7 +178,7 @@ export class Http1Server {
     const connection = this.connectionOf(socket);
     const rejection = rejectionOf(request);
     if (rejection !== undefined) {
-      this.flushBeforeClose();
+      this.flushResponses();
       socket.end(rejection);
       return;
     }
@@ -236,17 +236,18 @@ export class Http1Server {
     const calls = this.calls as HttpCalls;
     const info = infoOf(request, connection.peer, "GET");
     socket.on("error", () => {}); // "close" follows
-    void import("./web-socket-call.js").then(({ openWebSocket }) =>
+    void import("./web-socket-call.js").then(({ openWebSocket }) => {
+      this.flushResponses();
       openWebSocket({ request, socket, head, info }, calls.handle, {
         messageBytesMax: calls.webSocketBytesMax,
         log: this.ports.limitLog,
         backlog: this.ports.backlog,
-      }),
-    );
+      });
+    });
   }
 
   private onClientError(error: Error & { code?: string }, socket: Socket): void {
-    this.flushBeforeClose();
+    this.flushResponses();
     const limit = limitOfError[error.code ?? ""];
     if (limit !== undefined && socket.writable) this.ports.limitLog.connectionClosed(limit, socket, error.message);
     const exchange = this.connections.get(socket)?.activeRequest;

@@ -317,6 +317,19 @@ describe("the response to a complete request", () => {
   ])("leaves before %s ends the connection", async (_, input) => {
     expect(await (await respond("short")).exchange(input)).toMatch(/^HTTP\/1.1 200 .*short/s);
   });
+
+  it("leaves before the handshake of a WebSocket that follows it", async () => {
+    const { socket, call } = await connect(request("POST /call", "Content-Length: 0"));
+    read(call);
+    await settle();
+    // The end of the iteration is held back, so that the handshake is certain to be ready first.
+    vi.useFakeTimers({ toFake: ["setImmediate"] });
+    call.answer(200, [], "short");
+    vi.useRealTimers();
+    socket.push(request("GET /call", ...upgrade));
+    await expect.poll(() => socket.output, often).toContain(" 101 ");
+    expect(socket.output).toMatch(/^HTTP\/1.1 200 .*shortHTTP\/1.1 101 /s);
+  });
 });
 
 describe("a call", () => {

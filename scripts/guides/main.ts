@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { report, skip } from "../../tests/harness/dist/index.js";
-import { installPatroni } from "../../tests/programs/src/patroni/installation.ts";
+import { installPatroni } from "../../tests/programs/dist/patroni/installation.js";
 import { extract } from "./extract.ts";
 import { guides } from "./guides.ts";
 import { findObstacle, repository, runScript } from "./run.ts";

@@ -1,22 +1,21 @@
 // What suites need from the machine, how to detect it, and how to install it.
 import { spawnSync } from "node:child_process";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** `probe` is a shell command, in which `has` looks for programs. It defaults to `has NAME`. */
 type Source = Readonly<{ probe?: string; apt?: string; conda?: string }>;
 
-const venv = "python3 -c 'import venv, ensurepip'";
+const python = `python${readFileSync(join(import.meta.dirname, "../../.python-version"), "utf8").trim()}`;
 const root = "[ $(id -u) = 0 ] &&";
 
 const sources = {
   go: {},
   cargo: {},
   java: { probe: "has java javac mvn" },
+  python: { probe: `has python3 && ${python} -c 'import venv, ensurepip'` },
   utilities: { probe: "has cc perl && script --version" },
   etcd: { probe: "has /usr/bin/etcd /usr/bin/etcdctl", apt: "etcd-server etcd-client" },
-  // The second one runs Patroni, as a user who may not be allowed to run the first.
-  python: { probe: `${venv} && /usr/bin/${venv}`, apt: "python3 python3-venv" },
   curl: { apt: "curl" },
   strace: { apt: "strace" },
   ip: { apt: "iproute2" },

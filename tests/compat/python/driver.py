@@ -159,7 +159,7 @@ class Driver:
 
         async def collect():
             while len(events) < step["count"]:
-                event = await iterator.__anext__()
+                event = await anext(iterator)
                 one = {"type": str(event.kind), "kv": self.kv(event.kv)}
                 if event.prev_kv is not None and event.prev_kv.version > 0:
                     one["prev"] = self.kv(event.prev_kv)
@@ -167,7 +167,7 @@ class Driver:
 
         try:
             await asyncio.wait_for(collect(), EVENTS_WITHIN_SECONDS)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             pass
         return {"events": events}
 

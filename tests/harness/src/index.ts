@@ -30,6 +30,7 @@ export { openModelStore } from "./open-model-store.js";
 export { type Cut, PeerProxy, type Slowness } from "./peer-proxy.js";
 export { anonymousBytesOf, cpuSecondsOf, directoryBytesOf, writtenBytesOf } from "./process-usage.js";
 export { type ProgramExit, type ProgramOptions, ProgramProcess } from "./program-process.js";
+export { isPythonEnvironment, pythonCommand } from "./python.js";
 export { prepareS3Target } from "./s3-target.js";
 export { serveModelStore } from "./serve-model-store.js";
 export { runSoak, type SoakStep, soakOptions } from "./soak.js";

@@ -1,8 +1,7 @@
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { isInstalled } from "@quorate/tests-harness";
+import { isInstalled, isPythonEnvironment, pythonCommand } from "@quorate/tests-harness";
 
 /** How to run a client's driver, or why that is not possible on this machine. */
 export type Preparation =
@@ -41,10 +40,10 @@ function prepareGo(): Preparation {
 
 /** Installs the Python clients and says how to run `python/<file>`. */
 export function preparePython(file: string): Preparation {
-  if (!isInstalled("python3")) return { kind: "missing", reason: "python3 is not installed" };
+  if (!isInstalled(pythonCommand)) return { kind: "missing", reason: `${pythonCommand} is not installed` };
   const environment = join(root, ".venv");
   const python = join(environment, "bin/python");
-  if (!existsSync(python)) mustRun("python3", ["-m", "venv", environment], root);
+  if (!isPythonEnvironment(environment)) mustRun(pythonCommand, ["-m", "venv", "--clear", environment], root);
   mustRun(
     python,
     ["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r", "python/requirements.txt"],

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isPythonEnvironment, pythonCommand } from "@quorate/tests-harness";
 
 /** The user that PostgreSQL runs as; undefined when it is the one that runs the tests. */
 export type User = { readonly uid: number; readonly gid: number } | undefined;
@@ -24,7 +25,7 @@ export function findInstallation(): Installation | string {
   if (postgres === undefined) return "PostgreSQL";
   const user = findUser();
   const environment = installPatroni();
-  if (environment === undefined) return "python3 with venv";
+  if (environment === undefined) return `${pythonCommand} with venv`;
   const copyPatroni = (directory: string) => {
     // The checkout may be where that user cannot read. Python compiles again what has another time.
     cpSync(environment, directory, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true });
@@ -35,9 +36,9 @@ export function findInstallation(): Installation | string {
 
 /** Installs Patroni into a virtual environment. @returns its directory, or undefined if Python cannot create one */
 export function installPatroni(): string | undefined {
-  // Its own search of the path, as the user of PostgreSQL: root's python3 may be in root's home directory.
+  // Its own search of the path, as the user of PostgreSQL: root's Python may be in root's home directory.
   const search = ["-c", "import ensurepip, sys, venv; print(sys.executable)"];
-  const python = spawnSync("python3", search, { ...findUser(), cwd: "/", encoding: "utf8" });
+  const python = spawnSync(pythonCommand, search, { ...findUser(), cwd: "/", encoding: "utf8" });
   if (python.status !== 0) return undefined;
   const environment = join(root, ".venv");
   install(python.stdout.trim(), environment);
@@ -71,7 +72,8 @@ function install(python: string, environment: string): void {
     });
     if (status !== 0) throw new Error(`${program} ${words.join(" ")}: ${error?.message ?? ""}\n${stderr}`);
   };
-  if (!existsSync(join(environment, "bin/patroni"))) mustRun(python, ["-m", "venv", environment]);
+  const isComplete = isPythonEnvironment(environment) && existsSync(join(environment, "bin/patroni"));
+  if (!isComplete) mustRun(python, ["-m", "venv", "--clear", environment]);
   const quietly = ["--quiet", "--disable-pip-version-check"];
   mustRun(join(environment, "bin/python"), ["-m", "pip", "install", ...quietly, "-r", "patroni/requirements.txt"]);
 }

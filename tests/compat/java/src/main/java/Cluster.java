@@ -7,9 +7,7 @@ import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import io.grpc.stub.StreamObserver;
-import java.io.BufferedReader;
 import java.io.File;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +25,6 @@ public final class Cluster {
   }
 
   private final String[] words;
-  private final BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
   private final Client client;
 
   private Cluster(String[] words) throws Exception {
@@ -35,7 +32,7 @@ public final class Cluster {
     this.client = connect(words[3]);
   }
 
-  public static void main(String[] words) throws Exception {
+  static void main(String[] words) throws Exception {
     new Cluster(words).run();
     System.exit(0); // the client's threads do not end by themselves
   }
@@ -64,15 +61,15 @@ public final class Cluster {
   private static void check(String name, Check check) {
     try {
       check.run();
-      System.out.println("ok " + name);
+      IO.println("ok " + name);
     } catch (Exception | AssertionError error) {
-      System.out.println("FAILED " + name + ": " + error.toString().replace('\n', ' '));
+      IO.println("FAILED " + name + ": " + error.toString().replace('\n', ' '));
     }
   }
 
   private void next() throws Exception {
-    System.out.println("next");
-    if (input.readLine() == null) System.exit(1);
+    IO.println("next");
+    if (IO.readln() == null) System.exit(1);
   }
 
   private static void expect(Object is, Object wanted) {
@@ -92,7 +89,7 @@ public final class Cluster {
 
   private String valueOf(String name) throws Exception {
     var kvs = get(client.getKVClient().get(key(name))).getKvs();
-    return kvs.isEmpty() ? "(none)" : kvs.get(0).getValue().toString();
+    return kvs.isEmpty() ? "(none)" : kvs.getFirst().getValue().toString();
   }
 
   private void run() throws Exception {
@@ -136,7 +133,7 @@ public final class Cluster {
     try {
       wanted.get(300, TimeUnit.MILLISECONDS);
       throw new AssertionError("two have one lock");
-    } catch (TimeoutException isHeld) {
+    } catch (TimeoutException _) {
       get(lock.unlock(held.getKey()));
     }
     get(lock.unlock(get(wanted).getKey()));

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 
 /** The session scenario (clients/README.md) with jetcd. */
 public final class Session {
-  public static void main(String[] args) throws Exception {
+  static void main(String[] args) throws Exception {
     Client client = Client.builder()
         .endpoints(args[0].split(","))
         .sslContext(builder -> builder.trustManager(new File(args[1])))
@@ -17,11 +17,11 @@ public final class Session {
         .password(bytes("app-password"))
         .build();
     long lease = client.getLeaseClient().grant(30).get().getID();
-    client.getLeaseClient().keepAlive(lease, Observers.observer(response -> {}));
+    client.getLeaseClient().keepAlive(lease, Observers.observer(_ -> {}));
     var options = WatchOption.builder().isPrefix(true).withRevision(1).build();
     client.getWatchClient().watch(bytes("app/events/"), options, Watch.listener(response -> {
       for (var event : response.getEvents())
-        System.out.println(event.getKeyValue().getModRevision() + " " + event.getKeyValue().getValue().size());
+        IO.println(event.getKeyValue().getModRevision() + " " + event.getKeyValue().getValue().size());
     }, error -> System.err.println(error)));
     client.getKVClient().put(bytes(args[2]), bytes(""), PutOption.builder().withLeaseId(lease).build()).get();
     System.in.read();

@@ -120,7 +120,8 @@ it.skipIf(spawnSync("cc", ["--version"]).status !== 0)(
     );
     await m3.stop();
     const [library, at] = [join(m3.directory, "bad-sector.so"), readFileSync(databaseOf(m3)).lastIndexOf(marked)];
-    execFileSync("cc", ["-shared", "-fPIC", "-o", library, join(import.meta.dirname, "support/bad-sector.c")]);
+    const source = join(import.meta.dirname, "support/bad-sector.c");
+    execFileSync("cc", ["-std=c23", "-shared", "-fPIC", "-o", library, source]);
     vi.stubEnv("LD_PRELOAD", library);
     vi.stubEnv("BAD_OFFSET", `${at - (at % 4096)}`);
     vi.stubEnv("BAD_INODE", `${statSync(databaseOf(m3)).ino}`);

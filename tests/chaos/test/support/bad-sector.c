@@ -12,7 +12,7 @@ static long bad_offset(int file, long from, long length) {
   struct stat status;
   long at = atol(getenv("BAD_OFFSET"));
   if (file < 0 || at < from || at >= from + length || fstat(file, &status) != 0) return -1;
-  return status.st_ino == strtoul(getenv("BAD_INODE"), NULL, 10) ? at : -1;
+  return status.st_ino == strtoul(getenv("BAD_INODE"), nullptr, 10) ? at : -1;
 }
 
 ssize_t pread64(int file, void *into, size_t length, off64_t from) {

@@ -32,6 +32,15 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: compiler
+          create-args: -c conda-forge gcc=16
+      - name: Make GCC 16 the default compiler
+        run: echo "$MAMBA_ROOT_PREFIX/envs/compiler/bin" >>"$GITHUB_PATH"
       - name: Fetch etcd's Raft test scripts
         run: git clone --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$RUNNER_TEMP/raft"
       - if: github.event_name == 'pull_request'
@@ -59,9 +68,34 @@ jobs:
           package-manager-cache: false
       - uses: actions/setup-go@v6
         with:
-          go-version: stable
+          go-version: "1.27"
+          check-latest: true
           cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - name: Install Rust and Maven
+        env:
+          MAVEN: 3.10.3
+          MAVEN_SHA512: 7d3df2acfb4fd2a6e0e2bd19509e336484cc7c205e6c26bdba4cf5656a6513ee64d97e8de0350eb484b8e905c9b4b0058b9a14086293fed788599b593a3c16ff
+        run: |
+          rustup toolchain install 1.100 --profile minimal
+          rustup default 1.100
+          cd "$RUNNER_TEMP"
+          curl -fsSo maven.tar.gz "https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/$MAVEN/apache-maven-$MAVEN-bin.tar.gz"
+          echo "$MAVEN_SHA512  maven.tar.gz" | sha512sum --check
+          tar -xzf maven.tar.gz
+          echo "$PWD/apache-maven-$MAVEN/bin" >>"$GITHUB_PATH"
       - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: compiler
+          create-args: -c conda-forge gcc=16
+      - name: Make GCC 16 the default compiler
+        run: echo "$MAMBA_ROOT_PREFIX/envs/compiler/bin" >>"$GITHUB_PATH"
       - name: Fetch etcd's Raft test scripts
         run: git clone --depth 1 --branch v3.7.0 https://github.com/etcd-io/raft "$RUNNER_TEMP/raft"
       # As root, it installs what it needs and can use namespaces and cgroups.
@@ -72,7 +106,7 @@ jobs:
           SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
         run: |
           sudo git config --system --add safe.directory '*'
-          sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "RAFT_TESTDATA=$RUNNER_TEMP/raft" \
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "RUSTUP_HOME=$HOME/.rustup" "RAFT_TESTDATA=$RUNNER_TEMP/raft" \
             npm run qualify -- "$TARGET" --shard "$SHARD" --without cgroup-v1
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4

@@ -7,6 +7,12 @@ import { join, resolve } from "node:path";
 /** The etcd that tests and benchmarks compare with. */
 export const referenceRelease = "3.7.5";
 
+/**
+ * The toolchain that this release names; tests/certificates/src/go.ts has the same one. With Go 1.27, etcd sends other
+ * HTTP/2 settings and accepts other certificates than its published executables do.
+ */
+const toolchain = "go1.26.12";
+
 /** The server's module has no command that can be built outside etcd's repository. */
 const serverMain = `package main
 
@@ -38,10 +44,11 @@ export function buildEtcd(release: string, directory: string, { replaces = false
     // Without a `go` line, Go picks newer dependencies than etcd names, and 3.5.37 does not compile with those.
     writeFileSync(join(source, "go.mod"), `module etcd\n\ngo 1.21\n\n${required.join("")}`);
     writeFileSync(join(source, "main.go"), serverMain);
+    const env = { ...process.env, GOTOOLCHAIN: `${toolchain}+auto`, CGO_ENABLED: "0" };
     for (const [name, path] of missing) {
       console.log(`building ${name} ${release}`);
       const words = ["build", "-mod=mod", "-ldflags=-s -w", "-o", resolve(directory, name), path];
-      execFileSync("go", words, { cwd: source, env: { ...process.env, CGO_ENABLED: "0" }, stdio: "pipe" });
+      execFileSync("go", words, { cwd: source, env, stdio: "pipe" });
     }
   } finally {
     rmSync(source, { recursive: true, force: true });

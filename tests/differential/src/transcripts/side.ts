@@ -36,6 +36,12 @@ function outcomeOf(aspects: Exchange["aspects"]): Exchange["aspects"] {
   return { status: `${field("grpc-status")} ${field("grpc-message")}`, messages: aspects.messages ?? "" };
 }
 
+/**
+ * Go's protobuf library puts one or two spaces between the fields of an alarm, by a hash of the executable. The recorded
+ * etcd 3.7.1 has two, and so must Quorate.
+ */
+const withRecordedSpacing = (text: string): string => text.replace(/(?<=memberID:\d+) (?=alarm:)/g, "  ");
+
 /** A cluster of etcd or of Quorate, and its transcript. */
 export class Side implements AsyncDisposable {
   readonly transcript = new Map<string, string>();
@@ -75,7 +81,7 @@ export class Side implements AsyncDisposable {
 
   /** Replaces IDs, ports and directories, which differ between any two clusters. */
   anonymize(text: string): string {
-    return text
+    return (this.isEtcd ? withRecordedSpacing(text) : text)
       .replace(/\b[0-9a-f]{12,20}\b/g, (id) => this.#names.get(id) ?? id)
       .replace(/127\.0\.0\.1:\d+/g, "ADDRESS")
       .replace(/quorate-member-\w{6}/g, "DIRECTORY");

@@ -66,9 +66,7 @@ func repeat(count, workers int, work func(n int) error) int64 {
 	var all sync.WaitGroup
 	var report sync.Once
 	for range workers {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+		all.Go(func() {
 			for n := int(next.Add(1)); n <= count; n = int(next.Add(1)) {
 				if err := work(n); err != nil {
 					report.Do(func() { log.Printf("first failure, at %d: %v", n, err) })
@@ -76,7 +74,7 @@ func repeat(count, workers int, work func(n int) error) int64 {
 					successes.Add(1)
 				}
 			}
-		}()
+		})
 	}
 	all.Wait()
 	return successes.Load()

@@ -66,7 +66,7 @@ func randomValue() []byte {
 
 // openClient returns once the client has been served.
 func openClient(index int, kind clientKind, endpoints []string, hasAuth bool) *drawnClient {
-	c := &drawnClient{experience: experience{Errors: map[string]int{}}, kind: kind, key: fmt.Sprint("/client/", index)}
+	c := &drawnClient{Errors: map[string]int{}, kind: kind, key: fmt.Sprint("/client/", index)}
 	switch kind.Library {
 	case "go":
 		c.useGo(connectGo(endpoints, hasAuth, kind.Attempts))

@@ -83,11 +83,9 @@ func main() {
 	for round := 0; round < *rounds; round++ {
 		var group sync.WaitGroup
 		for _, one := range cases {
-			group.Add(1)
-			go func() {
-				defer group.Done()
+			group.Go(func() {
 				one.run(ctx, connection)
-			}()
+			})
 		}
 		group.Wait()
 	}

@@ -45,10 +45,8 @@ func (p *program) stm(ctx context.Context) error {
 	}
 	failures := make(chan error, 4)
 	var all sync.WaitGroup
-	for worker := 0; worker < 4; worker++ {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+	for worker := range 4 {
+		all.Go(func() {
 			from, to := keys[worker%2], keys[(worker+1)%2]
 			_, err := concurrency.NewSTM(p.client, func(stm concurrency.STM) error {
 				var source, target int
@@ -59,7 +57,7 @@ func (p *program) stm(ctx context.Context) error {
 				return nil
 			}, concurrency.WithAbortContext(ctx))
 			failures <- err
-		}()
+		})
 	}
 	all.Wait()
 	close(failures)
@@ -76,7 +74,7 @@ func (p *program) mirror(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	prefix := p.prefix + "mirror/"
-	for at := 0; at < 5; at++ {
+	for at := range 5 {
 		if _, err := p.client.Put(ctx, fmt.Sprint(prefix, at), fmt.Sprint(at)); err != nil {
 			return err
 		}
@@ -134,7 +132,7 @@ func (p *program) ordering(ctx context.Context) error {
 	defer client.Close()
 	kv := ordering.NewKV(client.KV, ordering.NewOrderViolationSwitchEndpointClosure(client))
 	last := int64(0)
-	for at := 0; at < 30; at++ {
+	for at := range 30 {
 		if _, err := kv.Put(ctx, p.prefix+"ordering", fmt.Sprint(at)); err != nil {
 			return err
 		}

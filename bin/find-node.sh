@@ -6,13 +6,13 @@ if [ ! -x "$node" ]; then
   node=node
   # An older Node would end with "bad option" or, in the database, with a segmentation fault.
   case $(node --version 2>/dev/null) in
-    v22.1[5-9].* | v22.[2-9][0-9].* | v2[4-9].* | v[3-9][0-9].*) ;;
+    v26.1[5-9].* | v26.[2-9][0-9].* | v2[7-9].* | v[3-9][0-9].*) ;;
     v*)
-      echo "$name: this is Node $(node --version), and Quorate needs 24 or newer, or 22 from 22.15 on. Install one, or put one beside Quorate: npm install -g node@24" >&2
+      echo "$name: this is Node $(node --version), and Quorate needs 26.15 or newer. Install one, or put one beside Quorate: npm install -g node@26" >&2
       exit 1
       ;;
     *)
-      echo "$name: there is no node on the PATH, and Quorate needs Node 24 or newer, or 22 from 22.15 on" >&2
+      echo "$name: there is no node on the PATH, and Quorate needs Node 26.15 or newer" >&2
       exit 1
       ;;
   esac

@@ -19,7 +19,7 @@ const secondsSince = (startMs: number): number => Math.round((performance.now() 
 
 async function fill(client: Client): Promise<void> {
   await client.call(rpcs.put, precious, patience);
-  for (let next = 0; next * valueBytes < Number(values.megabytes) * 1e6; ) {
+  for (let next = 0; next * valueBytes < Number(values.megabytes) * 1e6;) {
     const keys = Array.from({ length: putsPerTransaction }, () => Buffer.from(`key/${next++}`));
     await client.transact((view) => keys.map((key) => view.put(client.bytes, key, randomBytes(valueBytes))));
   }

@@ -22,7 +22,7 @@ const chunks = new Map<number, Buffer>();
 
 /** Parts that were never written leave `bytes` as they are. */
 function transfer(direction: "read" | "write", position: number, bytes: Buffer): void {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const [number, offset] = [Math.floor((position + at) / chunkBytes), (position + at) % chunkBytes];
     if (direction === "read") chunks.get(number)?.copy(bytes, at, offset);
     else {

@@ -1,8 +1,9 @@
 // One trace through the application's own code, the client, a write-ahead log and a store.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { trace } from "@opentelemetry/api";
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
+import { context, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { InMemorySpanExporter, TracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { createClient } from "@quorate/client";
 import type { LogIndex, Term } from "@quorate/common";
 import { openMvcc } from "@quorate/mvcc";
@@ -11,8 +12,9 @@ import { startMember } from "quorate";
 
 // A real application uses an OTLP exporter here.
 const exporter = new InMemorySpanExporter();
-const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
-provider.register();
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
+trace.setGlobalTracerProvider(provider);
+context.setGlobalContextManager(new AsyncLocalStorageContextManager());
 
 // The client uses the global provider. The other packages take a tracer as a port.
 await using member = await startMember();

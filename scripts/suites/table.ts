@@ -179,7 +179,6 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "exchange", 200, script("compat", "exchange"), compat, { needs: ["etcd"] }],
   ["slow", "installed", 130, node("installed.mjs"), system],
   ["slow", "single-file", 360, node("single-file.mjs"), ["@client", "@transport", "apps/ctl/src/process/**"], { needs: ["etcd", "python", "shells", "pwsh", "utilities"] }],
-  ["slow", "oldest-node", 190, node("oldest-node.mjs"), system, { needs: ["ip", "user-namespaces"] }],
   ["default", "recorded", 300, vitest("tests-compat", "test/replay/api.test.ts test/replay/http.test.ts test/replay/expectations.test.ts"), []],
   ["part", "command-line", 420, `CTL_CASES='ctl/(?!etcd-|utl-)' ${vitest("tests-compat", "test/replay/ctl.test.ts test/ctl/")} && ${vitest("tests-certificates", "command-line")}`, [], { skips: packageSkips }],
   ["part", "offline-tools", 150, `CTL_CASES='ctl/utl-' ${vitest("tests-compat", "test/replay/ctl.test.ts etcd-tools stored-data restored-members")}`,

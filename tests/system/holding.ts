@@ -79,7 +79,7 @@ async function hold(kind: Kind): Promise<string> {
     const token = await fill(world, kind);
     const take = await kind.begin(world);
     let taken = 0;
-    for (let refused = 0; refused < refusedBatches; ) {
+    for (let refused = 0; refused < refusedBatches;) {
       if (await take()) refused++;
       else assert.ok(++taken < batchesMax, "the client has reached no limit");
     }

@@ -130,7 +130,7 @@ export function framed(message: Uint8Array): Buffer {
 
 function cut(bytes: Buffer): Buffer[] {
   const messages: Buffer[] = [];
-  for (let at = 0; at + 5 <= bytes.length; ) {
+  for (let at = 0; at + 5 <= bytes.length;) {
     const end = at + 5 + bytes.readUInt32BE(at + 1);
     messages.push(bytes.subarray(at + 5, end));
     at = end;

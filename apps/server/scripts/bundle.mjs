@@ -76,6 +76,8 @@ const input = {
       },
     },
   ],
+  // `ws` would look for two optional addons, which are not shipped.
+  transform: { define: { "process.env.WS_NO_BUFFER_UTIL": "true", "process.env.WS_NO_UTF_8_VALIDATE": "true" } },
   // Compiled code stays where its package manager has put it.
   external: [/^@node-rs\//, sqliteAddon],
 };

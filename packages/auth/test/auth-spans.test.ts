@@ -1,5 +1,5 @@
 import { SpanStatusCode } from "@opentelemetry/api";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import type { LogIndex } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "../src/index.js";
@@ -10,7 +10,7 @@ describe("AuthSpans", () => {
   it("fails a span for an unexpected error, but not for a refusal", () => {
     const exporter = new InMemorySpanExporter();
     const spans = new AuthSpans(
-      new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test"),
+      new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test"),
     );
     expect(() => spans.issue(parent, () => JSON.parse("{"))).toThrow(SyntaxError);
     expect(() => spans.issue(parent, () => new AuthStore().passwordHashOf("ann"))).toThrow("auth/not-enabled");
@@ -24,7 +24,7 @@ describe("AuthSpans", () => {
 
   it("shows the outcome of password, token and permission checks, and no secret", async () => {
     const exporter = new InMemorySpanExporter();
-    const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+    const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
     const spans = new AuthSpans(provider.getTracer("@quorate/auth"));
     const passwords = new Passwords({ cost: 4 });
     const store = new AuthStore({ tokens: new SimpleTokens({}, { clock: { monotonicMs: () => 0 } }) });

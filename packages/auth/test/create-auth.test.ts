@@ -1,4 +1,4 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { expect, it } from "vitest";
 import { type Auth, AuthStore, createAuth } from "../src/index.js";
 import { bytes, codeOf, HandClock } from "./build.js";
@@ -107,7 +107,7 @@ it.each<[string, (auth: Auth) => unknown]>([
 
 it("records outcomes in spans, and no secrets", async () => {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   const { auth, token } = await build({ tracer });
   await expect(auth.login("ann", "wrong")).rejects.toThrow();
   auth.can(token, "write", "a/1");

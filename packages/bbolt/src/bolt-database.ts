@@ -84,7 +84,7 @@ class Bucket implements BoltBucket {
   *packedEntries(): IterableIterator<PackedEntries> {
     for (const { tree } of new TreeWalk(this.#pages, this.#root).leaves()) {
       // bbolt leaves no gaps between the entries of a page, but the format allows them.
-      for (let i = 0; i < tree.count; ) {
+      for (let i = 0; i < tree.count;) {
         let at = tree.keyStart(i);
         const offsets = [at];
         for (; i < tree.count && tree.keyStart(i) === at; i++) {

@@ -51,7 +51,7 @@ export class BoltFile {
   write(position: number, chunks: readonly Uint8Array[]): void {
     let at = position;
     for (const chunk of chunks) {
-      for (let rest = chunk; rest.length > 0; ) {
+      for (let rest = chunk; rest.length > 0;) {
         const count = writevSync(this.#file, [rest], at);
         at += count;
         rest = rest.subarray(count);

@@ -165,7 +165,7 @@ export function quoteGoBytes(bytes: Uint8Array): string {
   let quoted = '"';
   // Decodes one code point at a time. A byte that starts no valid sequence is written as \xNN.
   const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes[at] ?? 0;
     const length = first < 0x80 ? 1 : first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
     const rune = length === 1 ? String.fromCharCode(first) : decoder.decode(bytes.subarray(at, at + length));

@@ -73,7 +73,8 @@ export { copyOwnerAndMode, inheritOwner, inheritOwnerInBackground } from "./syst
 export { findDirectoryProblem, findPathFlagProblem, findPathProblem } from "./system/path-encoding.js";
 export { ifAvailable, loadSystemCalls, type SystemCall, type SystemCalls } from "./system/system-calls.js";
 export { isolatedThreadOptions } from "./system/thread-options.js";
-export { ifV8Has, v8Features } from "./system/v8-features.js";
+export { bufferBound } from "./bound-buffers.js";
+export { ifKnownV8, isKnownV8 } from "./system/known-v8.js";
 export { type TlsFile, TlsFileError, type TlsFileErrorDetail, systemCaCertificates } from "./tls-files.js";
 export { certificatesIn, whyClientCertificateFails } from "./tls/certificate-problems.js";
 export { commonNameOf, matchesHostname, subjectAltNames } from "./tls/names.js";

@@ -7,9 +7,6 @@ import { withCode } from "./coded-error.js";
 export function checkNodeVersion(name: string): void {
   const { node } = process.versions;
   const [major = 0, minor = 0] = node.split(".").map(Number);
-  if (major >= 24 || (major === 22 && minor >= 15)) return;
-  throw withCode(
-    "node/unsupported",
-    new Error(`${name} needs Node 22.15 or later in the 22 line, or 24 and later; this is v${node}`),
-  );
+  if (major > 26 || (major === 26 && minor >= 15)) return;
+  throw withCode("node/unsupported", new Error(`${name} needs Node 26.15 or later; this is v${node}`));
 }

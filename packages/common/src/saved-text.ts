@@ -1,7 +1,6 @@
 /** The decoded text of a file, or the reason why it cannot be decoded. */
 export type SavedText =
-  | { readonly kind: "text"; readonly text: string }
-  | { readonly kind: "unreadable"; readonly reason: string };
+  { readonly kind: "text"; readonly text: string } | { readonly kind: "unreadable"; readonly reason: string };
 
 /**
  * Decodes a text file in the encodings that editors use: UTF-8 with or without a byte-order mark, and UTF-16, which

@@ -123,7 +123,7 @@ function copyRecords(
 ): void {
   let count = 0;
   for (const batch of packed(source.entries("key"))) {
-    for (const cursor = new RecordCursor(batch); cursor.next(); ) {
+    for (const cursor = new RecordCursor(batch); cursor.next();) {
       if (!cursor.isRecord) {
         const key = Buffer.from(batch.bytes.subarray(cursor.start, cursor.valueStart));
         const reason = `bucket key has an entry that is no record: ${key.toString("hex").slice(0, 80)}`;

@@ -45,7 +45,7 @@ export function fingerprintOf(database: EtcdDatabase): Fingerprint | undefined {
       hash.update(withLengths(batch));
       if (isData && batch.offsets.length > 1) isEmpty = false;
       if (bucket !== "key") continue;
-      for (const cursor = new RecordCursor(batch); cursor.next(); ) {
+      for (const cursor = new RecordCursor(batch); cursor.next();) {
         if (cursor.isRecord) revision = Math.max(revision, cursor.id.main);
       }
     }

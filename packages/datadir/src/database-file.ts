@@ -89,7 +89,7 @@ export function checkDigest(path: string): void {
 /** Each chunk overwrites the previous one. */
 function* chunksOf(file: number, bytes: number): Generator<Uint8Array> {
   const chunk = Buffer.allocUnsafe(chunkBytes);
-  for (let at = 0; at < bytes; ) {
+  for (let at = 0; at < bytes;) {
     const read = readSync(file, chunk, 0, Math.min(chunkBytes, bytes - at), at);
     if (read === 0) return;
     yield chunk.subarray(0, read);

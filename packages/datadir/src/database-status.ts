@@ -24,7 +24,7 @@ export function statusOf(database: EtcdDatabase): DatabaseStatus {
     for (const batch of packed(database.entries(name))) {
       hash = crc32c(contentOf(batch), hash);
       if (name !== "key") continue;
-      for (const cursor = new RecordCursor(batch); cursor.next(); ) {
+      for (const cursor = new RecordCursor(batch); cursor.next();) {
         if (!cursor.isRecord) continue;
         revision = cursor.id.main;
         cursor.applyTo(keys, 0);

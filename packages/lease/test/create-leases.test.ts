@@ -1,4 +1,4 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { silentLogger } from "@quorate/common";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { createLeases, type EndedLease } from "../src/index.js";
@@ -99,7 +99,7 @@ it("refuses mistakes before any effect", () => {
 
 it("traces an expiry by itself, with a link to the grant", async () => {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   createLeases({}, { tracer }).grant({ ttlSeconds: 1 }).renew();
   await vi.advanceTimersByTimeAsync(1010);
   const spans = exporter.getFinishedSpans();
@@ -133,7 +133,7 @@ it("lists a lease's keys while it lives, and forgets the owner of a detached key
 
 it("names the lease in each span, and in the log when onEnd fails", async () => {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   const logger = { ...silentLogger, error: vi.fn() };
   const error = new Error("failed");
   const random = { bytes: () => Uint8Array.of(0, 0, 0, 0, 0, 0, 1, 254) };

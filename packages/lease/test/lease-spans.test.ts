@@ -1,5 +1,5 @@
 import { SpanStatusCode } from "@opentelemetry/api";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import type { LeaseId, LogIndex, MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { LeaseError, LeaseSpans, Lessor } from "../src/index.js";
@@ -9,7 +9,7 @@ const id = 255n as LeaseId;
 
 function buildTraced() {
   const exporter = new InMemorySpanExporter();
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const spans = new LeaseSpans(provider.getTracer("@quorate/lease"));
   const lessor = new Lessor({}, { observe: spans.observe });
   lessor.promote(0, 0);

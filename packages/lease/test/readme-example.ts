@@ -5,9 +5,7 @@ import { type Envelope, emptyConfState, MemoryLog, RaftNode, type Ready } from "
 import { type LeaseEntry, LeaseExpiry, type LeaseLog, Lessor } from "../src/index.js";
 
 type Command =
-  | { grant: { id: LeaseId; ttlSeconds: number } }
-  | { attach: { id: LeaseId; key: string } }
-  | { work: LeaseEntry };
+  { grant: { id: LeaseId; ttlSeconds: number } } | { attach: { id: LeaseId; key: string } } | { work: LeaseEntry };
 const [clock, random] = [new RealClock(), new RealRandom()];
 const confState = { ...emptyConfState, voters: [1n, 2n, 3n] as MemberId[] };
 const network: Envelope[] = [];

@@ -136,7 +136,7 @@ describe("a defragmentation", () => {
     const { path, store, hooks } = await stepped();
     const content = await contentOf(store);
     let failures = 0;
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       let left = failures;
       hooks.between = () => (left-- === 0 ? Object.assign(new Error("full"), { code: "SQLITE_FULL" }) : undefined);
       await store.defragment().then(
@@ -303,7 +303,7 @@ describe("a defragmentation in the store thread", () => {
     }
     isOver = true;
     await others;
-    for (let done = false; !done; ) {
+    for (let done = false; !done;) {
       const chunk = cursor.next({ maxRecords: 100, maxBytes: 1e9 });
       read.push(...chunk.records.map((record) => Buffer.from(record)));
       done = chunk.done;

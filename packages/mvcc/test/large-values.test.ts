@@ -57,7 +57,7 @@ async function fill(mvcc: Mvcc, model: Model): Promise<void> {
 
 const drain = (mvcc: Mvcc, from: number): number => {
   let count = 0;
-  for (let next = revision(from); next <= mvcc.revision; ) {
+  for (let next = revision(from); next <= mvcc.revision;) {
     const batch = mvcc.history(next, { revisionsMax: 1000, bytesMax: 200_000 });
     expect(batch.changes.reduce((sum, change) => sum + change.record.length, 0)).toBeLessThan(300_000);
     count += batch.changes.length;
@@ -127,7 +127,7 @@ describe("a store with large values", () => {
     expect(drain(mvcc, 2), "history").toBe(2 * keys);
     const cursor = mvcc.openRange({ range: everything, revision: past });
     let read = 0;
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       const chunk = cursor.next({ maxRecords: 1000, maxBytes: 60_000 });
       expect(chunk.records.length).toBeLessThan(4);
       read += chunk.records.length;

@@ -83,9 +83,9 @@ it("says why it cannot open a store, and keeps no lock then", async () => {
 
 it("refuses to load on a Node that is too old", () => {
   const { stderr } = runScript(`
-    Object.defineProperty(process.versions, "node", { value: "22.14.0" });
+    Object.defineProperty(process.versions, "node", { value: "26.14.0" });
     require("@quorate/mvcc");`);
-  expect(stderr).toContain("@quorate/mvcc needs Node 22.15 or later in the 22 line, or 24 and later; this is v22.14.0");
+  expect(stderr).toContain("@quorate/mvcc needs Node 26.15 or later; this is v26.14.0");
 });
 
 it("prefixRange selects exactly the keys with the prefix", async () => {

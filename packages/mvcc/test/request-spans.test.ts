@@ -1,4 +1,4 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { afterEach, describe, expect, it } from "vitest";
 import { MvccError } from "../src/index.js";
 import { buildPorts, bytes, mustOpen, nextEntry, removeScratch } from "./support/open.js";
@@ -11,7 +11,7 @@ const parent = { traceId: "1".repeat(32), spanId: "2".repeat(16), traceFlags: 1 
 describe("spans of requests", () => {
   it("show transactions and ranges below the parent that is given, and nothing without one", async () => {
     const exporter = new InMemorySpanExporter();
-    const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+    const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
     const mvcc = mustOpen({}, buildPorts({ tracer: provider.getTracer("@quorate/mvcc") }));
     put(mvcc, "untraced", "1");
     mvcc.range({ range: everything });

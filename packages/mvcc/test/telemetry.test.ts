@@ -1,5 +1,5 @@
 import type { Meter } from "@quorate/common";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { afterEach, describe, expect, it } from "vitest";
 import { buildPorts, bytes, mustOpen, nextEntry, realClock, removeScratch } from "./support/open.js";
 import { compactFully, oneKey, put, remove } from "./support/write.js";
@@ -21,7 +21,7 @@ function recordingMeter(): { meter: Meter; totals: Map<string, number> } {
 describe("spans", () => {
   it("show each job of the store thread once, with numbers and without keys", async () => {
     const exporter = new InMemorySpanExporter();
-    const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+    const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
     const mvcc = mustOpen(
       { compactionSleepMs: 0, compactionBatchLimit: 1 },
       buildPorts({ tracer: provider.getTracer("mvcc") }),
@@ -56,7 +56,7 @@ describe("spans", () => {
 
   it("of a flush link to the requests whose changes it writes", async () => {
     const exporter = new InMemorySpanExporter();
-    const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+    const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
     const tracer = provider.getTracer("mvcc");
     const mvcc = mustOpen({}, buildPorts({ tracer }));
     const requests = [tracer.startSpan("request"), tracer.startSpan("request")].map((span) => span.spanContext());
@@ -76,7 +76,7 @@ describe("spans", () => {
 
   it("of a backup that fails is an error", async () => {
     const exporter = new InMemorySpanExporter();
-    const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+    const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
     const mvcc = mustOpen({ storeThread: true }, buildPorts({ tracer: provider.getTracer("mvcc") }));
     const abort = new AbortController();
     const backup = mvcc.backup(abort.signal);

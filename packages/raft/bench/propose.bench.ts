@@ -20,7 +20,7 @@ function buildMember(id: MemberId, voters: readonly MemberId[]): Member {
 
 /** Storage and network that lose no time: what is left is the core. Keeps the last 5,000 entries, as a server does. */
 function settle(members: readonly Member[]): void {
-  for (let isBusy = true; isBusy; ) {
+  for (let isBusy = true; isBusy;) {
     isBusy = false;
     for (const member of members) {
       const ready = member.node.takeReady();

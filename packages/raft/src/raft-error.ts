@@ -4,19 +4,11 @@ import { CodedError, type LogIndex, type MemberId, type Term } from "@quorate/co
  * Why a proposal was dropped. A retry may succeed later for "uncommitted-limit", and otherwise once there is a leader.
  */
 export type ProposalDropReason =
-  | "no-leader"
-  | "electing"
-  | "forwarding-disabled"
-  | "transferring"
-  | "not-a-member"
-  | "uncommitted-limit";
+  "no-leader" | "electing" | "forwarding-disabled" | "transferring" | "not-a-member" | "uncommitted-limit";
 
 /** Why a conf change became an empty entry. */
 export type ConfChangeRefusal =
-  | "another change may be unapplied"
-  | "must leave the joint configuration first"
-  | "not joint"
-  | InvalidConfChange;
+  "another change may be unapplied" | "must leave the joint configuration first" | "not joint" | InvalidConfChange;
 
 /** Why a change cannot be applied to a configuration. The messages are etcd's. */
 export type InvalidConfChange =

@@ -38,8 +38,7 @@ export type StreamingMachine<Command, Result, Item> = Commands<Command, Result> 
 };
 
 export type Machine<Command, Result, State> =
-  | ValueMachine<Command, Result, State>
-  | StreamingMachine<Command, Result, State>;
+  ValueMachine<Command, Result, State> | StreamingMachine<Command, Result, State>;
 
 /** Adapts either kind of machine to one interface, in which a snapshot is a stream of encoded records. */
 export type RecordMachine = Readonly<{

@@ -99,7 +99,7 @@ export class Membership {
   async #catchUp(name: string, id: string, signal: Signal): Promise<void> {
     const { applier } = this.#driver;
     const { clock } = this.#context.ports;
-    for (const endMs = clock.monotonicMs() + catchUpMs; clock.monotonicMs() < endMs; ) {
+    for (const endMs = clock.monotonicMs() + catchUpMs; clock.monotonicMs() < endMs;) {
       const target = applier.applied.index;
       const report = await this.#pollUntilReachable(name, signal);
       if (report.id !== id) throw membershipRejected(`"${name}" has lost its data; remove it, and add it again`);

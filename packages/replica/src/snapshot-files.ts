@@ -145,10 +145,10 @@ export class SnapshotReader {
 
   /** The records, which can be trusted once `chunks` has been read to its end. */
   async *records(): AsyncIterable<Uint8Array> {
-    for (let position = 0, wanted = chunkBytes; position < this.#expected.sizeBytes; ) {
+    for (let position = 0, wanted = chunkBytes; position < this.#expected.sizeBytes;) {
       const chunk = await this.#read(position, wanted);
       wanted = chunkBytes;
-      for (let at = 0; at + 4 <= chunk.length; ) {
+      for (let at = 0; at + 4 <= chunk.length;) {
         const length = 4 + chunk.readUInt32BE(at);
         if (at + length > chunk.length) {
           wanted = Math.max(chunkBytes, length);

@@ -74,7 +74,7 @@ describe("members whose outcomes differ", () => {
     await using world = await startMixed(new Set(["b"]), () => 0, ["a", "b"]);
     await fill(world, "a", 1, "new");
     const { clock } = world.cluster;
-    for (const endMs = clock.monotonicMs() + 1500; clock.monotonicMs() < endMs; ) await fill(world, "a", 1);
+    for (const endMs = clock.monotonicMs() + 1500; clock.monotonicMs() < endMs;) await fill(world, "a", 1);
     for (const name of world.names) expect(codes(world, name)).toEqual(["replica/members-differ"]);
   });
 

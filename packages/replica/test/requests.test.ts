@@ -1,5 +1,5 @@
 import { getEventListeners } from "node:events";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { reliableNetwork } from "@quorate/testkit/internal";
 import { describe, expect, it } from "vitest";
 import { createLists, fill, fillPastSnapshots, listMachine, readList, startLists } from "./support/list-world.js";
@@ -240,7 +240,7 @@ describe("backpressure", () => {
 
 it("traces a command through all members, and a read", async () => {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   await using world = await startLists(() => ({ ports: { tracer } }));
   const [, follower] = await world.roles();
   await fill(world, follower, 1);
@@ -268,7 +268,7 @@ it("traces a command through all members, and a read", async () => {
 
 it("times spans by its clock, and not by the SDK's whole milliseconds", async () => {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   await using world = await startLists(() => ({ ports: { tracer } }), ["a"]);
   await fill(world, "a", 1);
   const timesOf = (wanted: string): number[] => {

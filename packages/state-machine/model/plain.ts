@@ -1,12 +1,6 @@
 /** A message as tests write and compare it: bytes are latin1 text, everything else is as the codec gives it. */
 export type Plain =
-  | string
-  | number
-  | bigint
-  | boolean
-  | undefined
-  | readonly Plain[]
-  | { readonly [name: string]: Plain };
+  string | number | bigint | boolean | undefined | readonly Plain[] | { readonly [name: string]: Plain };
 export type PlainMessage = { readonly [name: string]: Plain };
 
 /** Turns the bytes of a decoded message into text, and copies them on the way. */

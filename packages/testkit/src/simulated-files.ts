@@ -196,7 +196,7 @@ function* pagesOf(change: Change): Iterable<number> {
 
 function* sectorParts(change: Extract<Change, { kind: "write" }>): Iterable<Extract<Change, { kind: "write" }>> {
   const { position, bytes } = change;
-  for (let from = 0; from < bytes.length; ) {
+  for (let from = 0; from < bytes.length;) {
     const inSector = (position + from) % sectorBytes;
     const length = Math.min(sectorBytes - inSector, bytes.length - from);
     yield { kind: "write", position: position + from, bytes: bytes.subarray(from, from + length) };

@@ -28,7 +28,7 @@ export function rewriteTail(file: DiskFile, synced: SegmentPosition, tail: Segme
 /** The running checksum after the records in `bytes`, or undefined if `bytes` does not end at a record boundary. */
 function checksumOfRecords(bytes: Uint8Array, initialChecksum: number): number | undefined {
   let checksum = initialChecksum;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     if (at + recordHeaderBytes > bytes.length) return undefined;
     const end = at + recordBytes(getUint32(bytes, at + 4));
     if (end > bytes.length) return undefined;

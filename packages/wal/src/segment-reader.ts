@@ -129,7 +129,7 @@ export class SegmentReader {
   looksTorn(at: number, claimedEnd: number | undefined): boolean {
     const end = claimedEnd ?? this.#likelyEnd(at);
     if (end > this.size) return true;
-    for (let from = at; from < end; ) {
+    for (let from = at; from < end;) {
       const partEnd = Math.min((Math.floor(from / sectorBytes) + 1) * sectorBytes, end);
       if (this.#bytes(partEnd - 1, 1)[0] === 0) return true;
       from = partEnd;
@@ -174,11 +174,11 @@ export class SegmentReader {
   /** The offset of the last byte from `from` on that is not zero; `from - 1` when there is none. */
   #lastNonZero(from: number): number {
     const scratch = new Uint8Array(Math.min(comparedBytes, Math.max(0, this.size - from)));
-    for (let end = this.size; end > from; ) {
+    for (let end = this.size; end > from;) {
       const start = Math.max(from, end - scratch.length);
       const bytes = this.#file.read(start, end - start, scratch);
       // Every start scans up to a whole segment of zeros before V8 has optimized this loop, so compare in native code.
-      for (let to = bytes.length; to > 0; ) {
+      for (let to = bytes.length; to > 0;) {
         const at = Math.max(0, to - zeros.length);
         if (Buffer.compare(bytes.subarray(at, to), zeros.subarray(0, to - at)) !== 0) {
           while (bytes[to - 1] === 0) to--;

@@ -16,9 +16,7 @@ export type ToWalThread = SlotMemory | { kind: "release"; upTo: LogIndex } | { k
 
 /** Messages from the WAL thread to the appender. Batch reports use shared memory instead. */
 export type FromWalThread =
-  | { kind: "space"; isFull: boolean }
-  | { kind: "failed"; errorDetail: WalFault; cause: unknown }
-  | { kind: "closed" };
+  { kind: "space"; isFull: boolean } | { kind: "failed"; errorDetail: WalFault; cause: unknown } | { kind: "closed" };
 
 /** The `workerData` of the WAL thread. */
 export type WalThreadData = Readonly<{

@@ -1,4 +1,4 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { type Meter, type MetricDefinition, silentLogger } from "@quorate/common";
 import { SimulatedClock } from "@quorate/testkit";
 import { expect, it, vi } from "vitest";
@@ -20,7 +20,7 @@ function build() {
   };
   const meter: Meter = { counter: metric, gauge: metric, histogram: metric };
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   const clock = new SimulatedClock({ wallMs: startMs });
   const [warn, noteSync] = [vi.fn(), vi.fn()];
   const pacing = { noteSync };

@@ -84,7 +84,7 @@ it.each(["openLog", "lockDirectory"])("%s refuses a Node that is too old", (name
   const { stderr } = runScript(`
     Object.defineProperty(process.versions, "node", { value: "20.19.0" });
     require("@quorate/wal").${name}(${JSON.stringify(temporaryDirectory())});`);
-  expect(stderr).toContain("@quorate/wal needs Node 22.15 or later in the 22 line, or 24 and later; this is v20.19.0");
+  expect(stderr).toContain("@quorate/wal needs Node 26.15 or later; this is v20.19.0");
 });
 
 it("leaves the caller's files in the log's directory alone", async () => {

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { describe, expect, it, vi } from "vitest";
 import { type Log, openLog } from "../src/index.js";
 import { mustOpen, temporaryDirectory } from "./fixtures.js";
@@ -107,7 +107,7 @@ it("stores the metadata by which every version recognises such a log", async () 
 
 it("traces appends and snapshots", async () => {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   await using log = await openLog(temporaryDirectory(), { thread: false }, { tracer });
   await log.append(["a", "b"]);
   await log.saveSnapshot(1);

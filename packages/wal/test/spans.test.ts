@@ -1,5 +1,5 @@
 import type { Meter, MetricDefinition, SpanContext } from "@quorate/common";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { describe, expect, it } from "vitest";
 import { buildEntry, mustOpen, temporaryDirectory } from "./fixtures.js";
 
@@ -12,7 +12,7 @@ for (const thread of [false, true]) {
   describe(`traces and metrics, ${thread ? "with a thread of its own" : "in the caller's thread"}`, () => {
     it("show append and sync in each request's trace, and each sync as a root that links to them", async () => {
       const exporter = new InMemorySpanExporter();
-      const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+      const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
       const { wal } = await mustOpen(
         { directory: `${temporaryDirectory()}/wal`, thread },
         { tracer: provider.getTracer("@quorate/wal") },

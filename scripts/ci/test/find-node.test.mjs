@@ -27,19 +27,19 @@ function find(root, path) {
 }
 
 describe("find-node.sh", () => {
-  for (const version of ["v22.15.0", "v22.21.1", "v24.9.0", "v26.0.0"]) {
+  for (const version of ["v26.15.0", "v26.21.1", "v27.0.0", "v30.1.0"]) {
     it(`takes ${version} from the PATH`, () => {
       fakeNode(join(work, version), version);
       assert.deepEqual(find(work, join(work, version)), { status: 0, node: "node", stderr: "" });
     });
   }
-  for (const version of ["v8.17.0", "v18.20.4", "v20.20.2", "v22.14.0", "v23.11.0"]) {
+  for (const version of ["v8.17.0", "v22.21.1", "v24.24.0", "v26.1.5", "v26.14.0"]) {
     it(`refuses ${version} in a sentence`, () => {
       fakeNode(join(work, version), version);
       const { status, node, stderr } = find(work, join(work, version));
       assert.equal(status, 1);
       assert.equal(node, "");
-      assert.match(stderr, new RegExp(`^quorate: this is Node ${version}, and Quorate needs 24 or newer`));
+      assert.match(stderr, new RegExp(`^quorate: this is Node ${version}, and Quorate needs 26.15 or newer`));
     });
   }
   it("says that there is none", () => {

@@ -22,15 +22,22 @@ const expectedPaths: Readonly<Record<string, readonly string[]>> = {
 };
 
 export const tracedPackages = Object.keys(expectedPaths);
-export const sdkDependencies = { "@opentelemetry/api": "1.10.0", "@opentelemetry/sdk-trace-node": "2.12.2" };
+export const sdkDependencies = {
+  "@opentelemetry/api": "1.10.0",
+  "@opentelemetry/context-async-hooks": "3.2.0",
+  "@opentelemetry/sdk-trace": "3.2.0",
+};
 
 const program = `
 import { globSync, writeFileSync } from "node:fs";
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
+import { context, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { InMemorySpanExporter, TracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 
 const exporter = new InMemorySpanExporter();
-const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
-provider.register();
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
+trace.setGlobalTracerProvider(provider);
+context.setGlobalContextManager(new AsyncLocalStorageContextManager());
 process.on("exit", () => {
   const spans = exporter.getFinishedSpans().map((span) => [span.spanContext().spanId, [span.name, span.parentSpanContext?.spanId]]);
   writeFileSync("spans.json", JSON.stringify(spans));

@@ -1,4 +1,4 @@
-// Go refuses all of these keys. OpenSSL accepts the exponent 1, and in Node 22 the others too.
+// Go refuses all of these keys. OpenSSL accepts the exponent 1.
 import { X509Certificate } from "node:crypto";
 import { authoritiesOf, loadPeerVerifier } from "@quorate/common";
 import { expect, test } from "vitest";

@@ -1,5 +1,5 @@
 import { ROOT_CONTEXT, trace } from "@opentelemetry/api";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { type Client, createClient } from "@quorate/client";
 import { until } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
@@ -12,7 +12,7 @@ type Root = Pick<ExportedSpan, "traceId" | "spanId">;
 /** A call by a client that is traced. @returns the span of its last attempt. */
 async function traced(member: ChaosMember, call: (client: Client) => Promise<unknown>): Promise<Root> {
   const exporter = new InMemorySpanExporter();
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   await using client = createClient(
     { endpoints: member.process.clientUrl, timeoutMs: 60_000 },
     { tracer: provider.getTracer("test") },
@@ -176,7 +176,7 @@ it("follows a put to the consumer of a watch at another member, and names the me
   await using cluster = await startTraced(collector, 0);
   const { leader, asked, other } = await rolesIn(cluster);
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   await using consumer = createClient({ endpoints: other.process.clientUrl, namespace: "k" }, { tracer });
   const watch = consumer.text.watch("ey");
   await watch.ready;
@@ -201,7 +201,7 @@ it("links a client's wait for a lock to the release", async () => {
   await using cluster = await ChaosCluster.start({ size: 1, flags });
   const { leader } = await cluster.waitForLeader();
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   await using client = createClient({ endpoints: leader.process.clientUrl }, { tracer });
   const find = (name: string) => exporter.getFinishedSpans().find((span) => span.name === name);
   await client.text.put("lock/holder", "");

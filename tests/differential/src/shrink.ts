@@ -11,7 +11,7 @@ export async function shrink<Step>(
   let steps = failing;
   for (let size = Math.ceil(steps.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
     // The last step is the one that fails, so it stays.
-    for (let from = 0; from < steps.length - 1 && mayContinue(); ) {
+    for (let from = 0; from < steps.length - 1 && mayContinue();) {
       const shorter = await attempt(steps.toSpliced(from, Math.min(size, steps.length - 1 - from)));
       if (shorter === undefined) from += size;
       else steps = shorter;

@@ -31,7 +31,7 @@ export async function shrink(
   const failedAtMs = failed.failure?.atMs ?? Number.POSITIVE_INFINITY;
   await attempt(best.plan.steps.filter(({ atMs }) => atMs < failedAtMs));
   for (let chunk = Math.ceil(best.plan.steps.length / 2); chunk >= 1; chunk = Math.floor(chunk / 2)) {
-    for (let from = 0; from < best.plan.steps.length; ) {
+    for (let from = 0; from < best.plan.steps.length;) {
       const { steps } = best.plan;
       const isShorter = await attempt([...steps.slice(0, from), ...steps.slice(from + chunk)]);
       if (!isShorter) from += chunk;

@@ -45,6 +45,7 @@ export class SimRuntimes {
         cpuWaitMs: () => 0,
         isThrottled: () => false,
         apply: () => {},
+        boundBuffers: () => {},
         release: () => {},
         reclaim: collect,
         shrink: collect,

@@ -88,7 +88,7 @@ export class Truth {
   /** @param isExpiry leases ended because their time was over. */
   changed(member: MemberId, committed: Committed, options: { atMs: number; isExpiry: boolean }): void {
     const { changes } = committed;
-    for (let from = 0; from < changes.length; ) {
+    for (let from = 0; from < changes.length;) {
       const { revision } = changes[from] as Change;
       let to = from;
       while (to < changes.length && (changes[to] as Change).revision === revision) to += 1;

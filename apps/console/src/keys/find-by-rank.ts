@@ -31,7 +31,7 @@ export async function findByRank(
   let high: RankedKey = { key: range.to === openEnd ? ("\xff\xff\xff\xff" as ByteString) : range.to, rank: total };
   // Keys often share long prefixes, so first binary-search the length of the prefix that the target shares with the
   // first key.
-  for (let [least, most] = [0, low.key.length]; least < most; ) {
+  for (let [least, most] = [0, low.key.length]; least < most;) {
     const length = Math.ceil((least + most) / 2);
     const end = prefixEnd(low.key.slice(0, length) as ByteString);
     const before = total - (await probe(end)).count;

@@ -21,7 +21,7 @@ export async function* findInKeys(
   const pattern = new RegExp(substring.replace(/[.*+?^${}()|[\]\\/-]/g, "\\$&"), isAscii(substring) ? "i" : "");
   const found: ByteString[] = [];
   let seen = 0;
-  for (let { from } = range; !isEmptyRange({ from, to: range.to }); ) {
+  for (let { from } = range; !isEmptyRange({ from, to: range.to });) {
     const { keys, count } = await read({ from, to: range.to }, pageKeys);
     for (const key of keys) if (found.length < matchesMax && pattern.test(key)) found.push(key);
     seen += keys.length;

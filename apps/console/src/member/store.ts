@@ -21,8 +21,7 @@ export type Keys = Readonly<{ keys: readonly ByteString[]; count: number }>;
 
 /** The result of a compare-and-swap. "overtaken" means that another client modified the key first. */
 export type WriteResult =
-  | Readonly<{ kind: "done"; revision: string }>
-  | Readonly<{ kind: "overtaken"; current: Entry | undefined }>;
+  Readonly<{ kind: "done"; revision: string }> | Readonly<{ kind: "overtaken"; current: Entry | undefined }>;
 
 export function entryOf(wire: WireKey): Entry {
   return {
@@ -79,7 +78,7 @@ export class Store {
   /** Counts in as few transactions as the member allows. */
   async #count(ranges: readonly KeyRange[], options: RequestOptions): Promise<number[]> {
     const counts: number[] = [];
-    for (let size = operationsMax; counts.length < ranges.length; ) {
+    for (let size = operationsMax; counts.length < ranges.length;) {
       const success = ranges
         .slice(counts.length, counts.length + size)
         .map((range) => ({ request_range: { ...wireRange(range), count_only: true } }));

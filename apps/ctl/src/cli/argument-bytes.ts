@@ -14,7 +14,7 @@ export function argumentBytes(text: string): Uint8Array {
 export function argumentText(bytes: Uint8Array): string {
   let text = "";
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes[at] ?? 0;
     const length = first < 0x80 ? 1 : first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
     try {

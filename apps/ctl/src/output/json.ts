@@ -3,14 +3,7 @@ import { OutputWriter } from "./output-writer.js";
 
 /** A value that can be printed as JSON. A `bigint` is written as an exact number. */
 export type JsonValue =
-  | string
-  | number
-  | bigint
-  | boolean
-  | null
-  | Uint8Array
-  | Iterable<JsonValue>
-  | { readonly [name: string]: JsonValue };
+  string | number | bigint | boolean | null | Uint8Array | Iterable<JsonValue> | { readonly [name: string]: JsonValue };
 
 /** Prints JSON as Go does: no whitespace, 64-bit integers as numbers, bytes in base64, and HTML characters escaped. */
 export function printJson(page: OutputWriter, value: JsonValue): void {

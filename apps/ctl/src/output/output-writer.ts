@@ -66,7 +66,7 @@ export class OutputWriter {
   quotedField(name: string, value: Uint8Array | string): this {
     const bytes = typeof value === "string" ? Buffer.from(value) : value;
     this.text(`"${name}" : "`);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       let end = at + sliceBytes;
       // Do not split a UTF-8 character, which has up to three continuation bytes.
       for (let left = 3; left > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80; left--) end++;

@@ -11,7 +11,7 @@ export function readSmallFile(path: string): Uint8Array {
   const file = openSync(path, "r");
   try {
     const chunks: Buffer[] = [];
-    for (let size = 0; size <= bytesMax; ) {
+    for (let size = 0; size <= bytesMax;) {
       const chunk = Buffer.allocUnsafe(chunkBytes);
       const length = readSync(file, chunk);
       if (length === 0) return Buffer.concat(chunks);

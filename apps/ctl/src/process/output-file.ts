@@ -9,7 +9,7 @@ export function createFile(path: string): OutputFile {
   const file = openSync(path, "wx", 0o600);
   return {
     write(bytes) {
-      for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at);
+      for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at);
     },
     sync: () => fsyncSync(file),
     close: () => closeSync(file),

@@ -21,7 +21,7 @@ export function standardOutput(descriptor: 1 | 2): OutputStream {
     },
     write(chunk) {
       const bytes = typeof chunk === "string" ? Buffer.from(chunk) : chunk;
-      for (let at = 0; at < bytes.length; ) at += writeSome(descriptor, bytes.subarray(at));
+      for (let at = 0; at < bytes.length;) at += writeSome(descriptor, bytes.subarray(at));
     },
   };
 }

@@ -21,7 +21,7 @@ export function authorityName(authority: X509Certificate): string {
 export function authorityOf(chain: readonly X509Certificate[], trusted: readonly X509Certificate[]): string {
   const unvisited = chain.slice(1);
   let issuerName = "";
-  for (let current = chain[0]; current !== undefined; ) {
+  for (let current = chain[0]; current !== undefined;) {
     const issued = current;
     const isIssuer = (one: X509Certificate): boolean => one.subject === issued.issuer && isSignedBy(issued, one);
     const authority = trusted.find(({ raw }) => raw.equals(issued.raw)) ?? trusted.find(isIssuer);

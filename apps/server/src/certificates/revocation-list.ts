@@ -65,7 +65,7 @@ function malformedCrl(): Error {
 type Element = Readonly<{ tag: number; start: number; end: number }>;
 
 function* elementsOf(bytes: Uint8Array, parent: Element): Generator<Element> {
-  for (let at = parent.start; at < parent.end; ) {
+  for (let at = parent.start; at < parent.end;) {
     const element = elementAt(bytes, at, parent.end);
     yield element;
     at = element.end;

@@ -322,7 +322,7 @@ class ServingMember implements RunningMember {
         this.#ports.turn(() => {
           run();
           flush();
-          this.#runtime?.guard.afterWork();
+          this.#runtime?.afterWork();
         }, after),
     };
   }

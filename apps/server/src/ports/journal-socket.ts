@@ -103,7 +103,7 @@ function memfdCreator(system: SystemCalls): (bytes: Uint8Array) => number {
   const control = system.call("int fcntl(int descriptor, int command, ...)");
   return (bytes) => {
     const file = create("quorate-log", mfdCloexec | mfdAllowSealing);
-    for (let written = 0; written < bytes.length; ) written += writeSync(file, bytes, written);
+    for (let written = 0; written < bytes.length;) written += writeSync(file, bytes, written);
     control(file, fAddSeals, "int", allSeals);
     return file;
   };

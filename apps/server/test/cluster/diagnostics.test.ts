@@ -1,5 +1,5 @@
 import { ROOT_CONTEXT, SpanKind } from "@opentelemetry/api";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { type MemberId, silentLogger } from "@quorate/common";
 import { DiagnoseResponse, TraceResponse, TracesResponse } from "@quorate/proto";
 import type { Finding, TraceSpan } from "@quorate/proto/internal";
@@ -80,7 +80,7 @@ describe("a trace that a member remembers", () => {
       [1n, 2n, 3n].map((id) => {
         const exporter = new InMemorySpanExporter();
         exporters.set(id as MemberId, exporter);
-        const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+        const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
         return [id as MemberId, provider.getTracer("@quorate/server")];
       }),
     );

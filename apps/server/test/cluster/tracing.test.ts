@@ -1,10 +1,5 @@
 import { ROOT_CONTEXT, type Span, SpanKind } from "@opentelemetry/api";
-import {
-  BasicTracerProvider,
-  InMemorySpanExporter,
-  type ReadableSpan,
-  SimpleSpanProcessor,
-} from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, type ReadableSpan, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import type { MemberId } from "@quorate/common";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
@@ -22,7 +17,7 @@ async function tracedCluster({ isVerbose = false } = {}) {
     [1n, 2n, 3n].map((id) => {
       const exporter = new InMemorySpanExporter();
       exporters.set(id as MemberId, exporter);
-      const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+      const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
       return [id as MemberId, provider.getTracer("@quorate/server")];
     }),
   );

@@ -39,7 +39,7 @@ export class WatchingMember {
 
   /** Lets everything through until nobody has anything more to say. */
   async settle(): Promise<void> {
-    for (let isQuiet = false; !isQuiet; ) {
+    for (let isQuiet = false; !isQuiet;) {
       isQuiet = true;
       for (const stream of this.streams) if (stream.step()) isQuiet = false;
       await Promise.resolve(); // what clients ask next follows behind the answer

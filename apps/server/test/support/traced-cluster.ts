@@ -1,5 +1,5 @@
 import { ROOT_CONTEXT, type Span, SpanKind } from "@opentelemetry/api";
-import { BasicTracerProvider, type ReadableSpan } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, type ReadableSpan } from "@opentelemetry/sdk-trace";
 import { type MemberId, preciseTracer, type Tracer } from "@quorate/common";
 import type { TimedSpan } from "@quorate/tests-harness";
 import type { ClusterHarness, ClusterHarnessOptions } from "./cluster-harness.js";
@@ -25,7 +25,7 @@ export class SpanRecorder {
       this.spans.push({ at, name, attributes, traceId, spanId, parentId: parentSpanContext?.spanId, links, ...times });
     };
     const processor = { onStart() {}, onEnd, async forceFlush() {}, async shutdown() {} };
-    const tracer = preciseTracer(new BasicTracerProvider({ spanProcessors: [processor] }).getTracer("test"), clock);
+    const tracer = preciseTracer(new TracerProvider({ spanProcessors: [processor] }).getTracer("test"), clock);
     this.#tracers.set(at, tracer);
     return { tracer };
   };

@@ -18,7 +18,7 @@ export class ChunkReader {
   /** Returns fewer bytes only at the end of the stream. */
   async read(bytes: number): Promise<Buffer> {
     const parts: Buffer[] = [];
-    for (let missing = bytes; missing > 0; ) {
+    for (let missing = bytes; missing > 0;) {
       const part = await this.readSome(missing);
       if (part.length === 0) break;
       parts.push(part);

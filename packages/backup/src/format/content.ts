@@ -108,7 +108,7 @@ export function encodeEntries(entries: readonly Entry[]): Buffer {
 export function decodeEntries(name: string, bytes: Buffer): Entry[] {
   const entries: Entry[] = [];
   try {
-    for (let offset = 0; offset < bytes.length; ) {
+    for (let offset = 0; offset < bytes.length;) {
       const length = bytes.readUInt32BE(offset);
       entries.push(decodeEntry(new Uint8Array(bytes.buffer, bytes.byteOffset + offset + 4, length)));
       offset += 4 + length;

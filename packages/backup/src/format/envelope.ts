@@ -32,7 +32,7 @@ export async function* seal(name: string, content: Chunks, key: ArchiveKey | und
   const sealer = new FrameSealer(name, header, key);
   const reader = new ChunkReader(content);
   try {
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const plain = await reader.borrow(frameBytes);
       isLast = plain.length < frameBytes;
       // The generators that pass a chunk on refer to it until the next one arrives. If that were the whole frame, it
@@ -63,7 +63,7 @@ export async function* unseal(name: string, stored: Chunks, key: ArchiveKey | un
       key?.legacy !== undefined && header.subarray(keyIdAt, saltAt).equals(key.legacy.id) ? key.legacy : key;
     checkHeader(name, header, matchingKey);
     const sealer = new FrameSealer(name, header, matchingKey);
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const frameHeader = await take(4);
       isLast = frameHeader.readUInt32BE() >= lastFlag;
       const length = frameHeader.readUInt32BE() % lastFlag;

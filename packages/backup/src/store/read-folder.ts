@@ -20,11 +20,11 @@ export async function* readFolder(
   call: InSlot,
 ): AsyncGenerator<(readonly [name: string, entry: Entry])[]> {
   // `above` is the last name read so far. Each pass reads the next names after it, separated by slashes.
-  for (let above = ""; above < filter.last; ) {
+  for (let above = ""; above < filter.last;) {
     const { names, hasMore } = await call((file) => file("firstNames", path, { ...filter, above }));
     const text = Buffer.from(names.buffer, names.byteOffset, names.length);
     try {
-      for (let at = 0; at < text.length; ) {
+      for (let at = 0; at < text.length;) {
         const batch: string[] = [];
         while (at < text.length && batch.length < entriesPerCall) {
           const end = text.indexOf(slash, at);

@@ -306,7 +306,7 @@ async function* partsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<{ byt
   const part = Buffer.allocUnsafe(partBytes);
   let filled = 0;
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (filled === partBytes) {
         yield { bytes: part, isLast: false };
         filled = 0;

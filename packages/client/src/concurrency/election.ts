@@ -102,7 +102,7 @@ export class Election {
     const options = { ...given, signal, hasLeader: given.hasLeader ?? true };
     const sort = { by: "create", order: "ascend" } as const;
     try {
-      for (let lastModRevision = 0n; ; ) {
+      for (let lastModRevision = 0n; ;) {
         const now = await this.#waitQueue.keyspace.read(prefix(""), { ...options, sort, limit: 1 });
         const [leader] = now.entries;
         if (leader !== undefined && leader.modRevision !== lastModRevision) {

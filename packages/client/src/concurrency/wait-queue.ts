@@ -83,7 +83,7 @@ export class WaitQueue {
   }
 
   async #waitUntilGone(queueKey: QueueKey, since: bigint, signal: AbortSignal): Promise<void> {
-    for (let revision: bigint | undefined = since; ; ) {
+    for (let revision: bigint | undefined = since; ;) {
       try {
         if (
           revision !== undefined &&

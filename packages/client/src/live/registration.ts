@@ -153,7 +153,7 @@ export class Registration<V> implements AsyncDisposable {
   async #maintain(): Promise<void> {
     const { caller } = this.#ports;
     const { signal } = this.#released;
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       if (failures > 0) await caller.pause(backoffMs(caller.retryBackoff, failures, caller.ports.random()), signal);
       else await caller.pause(Number.POSITIVE_INFINITY, signal, this.#suspicion.signal);
       if (signal.aborted || caller.isClosed) return;

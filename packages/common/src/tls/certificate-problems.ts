@@ -29,8 +29,8 @@ function weakKey(owner: string | undefined, kind: string): string {
 }
 
 /**
- * Why a certificate's key is refused on purpose, with the remedy. OpenSSL cannot be relied on for this: in Node 22 it accepts keys of
- * 80 bits of strength, and it always accepts the RSA exponent 1, with which anybody can sign.
+ * Why a certificate's key is refused on purpose, with the remedy. OpenSSL cannot be relied on for this, because it
+ * accepts the RSA exponent 1, with which anybody can sign.
  */
 export function whyWeakKey(certificate: X509Certificate): string | undefined {
   try {
@@ -39,7 +39,7 @@ export function whyWeakKey(certificate: X509Certificate): string | undefined {
     if (publicExponent === 1n) return weakKey(certificate.subject, "RSA, exponent 1");
     if (type?.startsWith("rsa")) return whyWeakRsaKey(modulusLength, certificate.subject);
     if (type === "dsa" && modulusLength < 2048) return weakKey(certificate.subject, `DSA, ${modulusLength} bits`);
-    // The name has the size, as in "secp160r1". `toLegacyObject` has it too, but crashes Node 24.0 for such curves.
+    // The name has the size, as in "secp160r1".
     const isWeakCurve = type === "ec" && !(Number(/\d{3}/.exec(namedCurve)?.[0]) >= 224);
     return isWeakCurve ? weakKey(certificate.subject, `ECDSA, ${namedCurve || "an unnamed curve"}`) : undefined;
   } catch {

@@ -66,7 +66,6 @@ export async function connectTls(
 
   async function findVerificationError(): Promise<Error | undefined> {
     if (!verifiesServer) return undefined;
-    // This must be read first, because Node 22 discards the certificate when the chain is read.
     const certificate = socket.getPeerCertificate();
     if (verify === undefined || authorities === undefined) return checkServer?.(certificate);
     const presented = presentedCertificates(socket);

@@ -23,7 +23,7 @@ export class FileWindow {
     if (start < this.#start || end > this.#end) {
       if (end - start > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(end - start);
       this.#start = start;
-      for (this.#end = start; this.#end < end; ) {
+      for (this.#end = start; this.#end < end;) {
         const filled = this.#end - start;
         const count = readSync(this.#file, this.#buffer, filled, this.#buffer.length - filled, this.#end);
         if (count === 0) throw withCode("datadir/file-changed", new Error("the file became shorter while it was read"));

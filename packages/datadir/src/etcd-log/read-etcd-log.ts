@@ -98,7 +98,7 @@ class EtcdLogReader {
   }
 
   addFile(path: string, file: FileWindow, isLast: boolean): void {
-    for (let at = 0; at + lengthBytes <= file.size; ) {
+    for (let at = 0; at + lengthBytes <= file.size;) {
       const lengthField = file.read(at, at + lengthBytes);
       const length = lengthField.readUIntLE(0, 6) + (lengthField[6] as number) * 2 ** 48;
       if (length === 0 && lengthField[7] === 0) return;
@@ -210,7 +210,7 @@ function tryDecode<T>(run: () => T): T | undefined {
 
 /** Whether a sector of the record is all zeros, which indicates a torn write. */
 function hasEmptySector(file: FileWindow, start: number, end: number): boolean {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const sectorEnd = Math.min(at - (at % sectorBytes) + sectorBytes, end);
     if (file.read(at, sectorEnd).every((byte) => byte === 0)) return true;
     at = sectorEnd;

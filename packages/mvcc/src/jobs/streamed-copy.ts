@@ -96,7 +96,7 @@ export class StreamedCopy implements StoreCopy {
   async *chunks(bytes: number, fromByte = 0): AsyncGenerator<Uint8Array> {
     assert(!this.#isRead && fromByte === 0, "a streamed copy is read once, from its start");
     this.#isRead = true;
-    for (let taken = 0; ; ) {
+    for (let taken = 0; ;) {
       const message = await this.#next();
       if (message === undefined) return;
       if (message.kind === "overflow") {

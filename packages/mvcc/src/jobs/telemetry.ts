@@ -6,12 +6,7 @@ import { RequestSpans } from "./request-spans.js";
 
 /** The background spans of this package: one for each job of the store thread. */
 export type MvccSpanName =
-  | "mvcc.flush"
-  | "mvcc.checkpoint"
-  | "mvcc.compact"
-  | "mvcc.hash"
-  | "mvcc.backup"
-  | "mvcc.defragment";
+  "mvcc.flush" | "mvcc.checkpoint" | "mvcc.compact" | "mvcc.hash" | "mvcc.backup" | "mvcc.defragment";
 
 type SpanCause = Readonly<{ parent?: SpanContext | undefined; links?: readonly SpanContext[] }>;
 

@@ -98,7 +98,7 @@ export class DatabaseReader {
   *deferredRecords(): Generator<Omit<StoredRecord, "record"> & Readonly<{ record: Uint8Array | DeferredRecord }>> {
     const scan = this.#scan;
     let count = 0;
-    for (let fromRowId = -1, next = 0; next > fromRowId; ) {
+    for (let fromRowId = -1, next = 0; next > fromRowId;) {
       fromRowId = next;
       const rows = scan.slice(fromRowId, this.#history.endRowId, sliceRows, sliceBytes);
       for (const { rowId, main, sub, kind, bytes, start, end } of rows) {
@@ -133,12 +133,12 @@ export class DatabaseReader {
                WHERE seq > ? AND seq < ? ORDER BY seq ${limitParameter})`,
       )
       .raw();
-    for (let after = 0; ; ) {
+    for (let after = 0; ;) {
       const [lastRowId, text] = slice.get(after, this.#history.endRowId, sliceRows) as [number, string | null];
       if (text === null) return;
       if (!(lastRowId > after)) throw corruption(this.#db.name, "the rows of the history are out of order");
       after = lastRowId;
-      for (const numbers = new NumberList(text); !numbers.isOver; ) {
+      for (const numbers = new NumberList(text); !numbers.isOver;) {
         const number = numbers.number();
         const length = Math.floor(number / 2);
         yield { isDeletion: number % 2 === 1, bytes: length === blankRecord.length ? 0 : length };

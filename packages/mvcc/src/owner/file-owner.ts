@@ -153,7 +153,7 @@ export class FileOwner {
   async acquire(fileUse: FileUse, signal: AbortSignal): Promise<void> {
     signal.addEventListener("abort", this.#notify);
     try {
-      for (let freedBytes = 0; ; ) {
+      for (let freedBytes = 0; ;) {
         signal.throwIfAborted();
         let { promise: changed } = this.#change;
         let decision = this.#decide(fileUse, undefined);

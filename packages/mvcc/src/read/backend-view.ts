@@ -178,7 +178,7 @@ export class BackendView {
   }
 
   #rowBefore(from: number, revision: Revision): BackendRow | undefined {
-    for (let rowId = from; rowId !== 0; ) {
+    for (let rowId = from; rowId !== 0;) {
       const row = this.#reader.row(rowId);
       // A missing row was removed by a compaction, so the key was deleted or is not visible at this revision.
       if (row === undefined) return undefined;
@@ -342,7 +342,7 @@ export class BackendView {
     }
     const after = { revision, rowId: this.rowIdOf((revision + 1) as Revision) };
     // Any number of older index entries may precede the next match. Yielding a key among them lets the caller pause.
-    for (let rest: Latin1Span | undefined = span; rest !== undefined; ) {
+    for (let rest: Latin1Span | undefined = span; rest !== undefined;) {
       const stop = this.#reader.sparseIndexKeyAfter(rest, deletionSearchRowsMax);
       const end = stop ?? span.end;
       let entry = this.#reader.nextInSparseIndex({ start: rest.start, end }, after);
@@ -375,7 +375,7 @@ export class BackendView {
     let { start } = span;
     let left = limit;
     let rowsMax = rowsOfSize(this.averageRecordBytes);
-    for (let partitionIndex = partitions.find(start); partitionIndex < partitions.length && left > 0; ) {
+    for (let partitionIndex = partitions.find(start); partitionIndex < partitions.length && left > 0;) {
       this.#partitionChecks.verify(partitionIndex);
       const partitionEnd = this.#partitionEnd(partitionIndex);
       const isLast = partitionEnd === undefined || (span.end !== undefined && span.end <= partitionEnd);
@@ -467,7 +467,7 @@ function* inChunks(
   read: (start: string, limit: number) => Iterable<BackendKey>,
 ): Generator<BackendKey> {
   let start = from;
-  for (let rows = Math.min(firstRows, chunkRowsMax); ; ) {
+  for (let rows = Math.min(firstRows, chunkRowsMax); ;) {
     let [count, bytes, last] = [0, 0, ""];
     for (const found of read(start, rows)) {
       count++;

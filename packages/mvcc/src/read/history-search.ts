@@ -106,7 +106,7 @@ export class IndexSearch implements HistorySearch {
 
   *#searchLatest(): Steps<void> {
     const { backend } = this.#store.view;
-    for (let rest: Latin1Span | undefined = this.#span; rest !== undefined; ) {
+    for (let rest: Latin1Span | undefined = this.#span; rest !== undefined;) {
       const keys = backend.keys(rest, this.#limits.stepRows);
       const updated: number[] = [];
       rest = undefined;
@@ -125,7 +125,7 @@ export class IndexSearch implements HistorySearch {
   *#searchSparseIndex(): Steps<void> {
     const { start, end } = this.#span;
     const endKey = end === undefined ? undefined : bytesFromLatin1(end);
-    for (let after: SparseIndexPosition = { key: bytesFromLatin1(start), revision: this.#from, rowId: 0 }; ; ) {
+    for (let after: SparseIndexPosition = { key: bytesFromLatin1(start), revision: this.#from, rowId: 0 }; ;) {
       const sparseIndexEntry = this.#store.reader.nextSparseIndexEntry(after, endKey);
       if (sparseIndexEntry === undefined) return;
       const { key, revision, rowId } = sparseIndexEntry;
@@ -141,7 +141,7 @@ export class IndexSearch implements HistorySearch {
   /** Adds a row and the older rows of its key, back to the previous one with a sparse index entry. */
   *#followLinks(newest: number): Steps<void> {
     const { reader, view } = this.#store;
-    for (let rowId = newest; rowId >= this.#firstRowId; ) {
+    for (let rowId = newest; rowId >= this.#firstRowId;) {
       const row = reader.row(rowId);
       if (row === undefined) throw reader.missingRowsError(rowId - 1);
       if (row.hasSparseIndexEntry && rowId !== newest) return;

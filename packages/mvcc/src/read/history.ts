@@ -190,7 +190,7 @@ export function* backendChanges(store: RowSource, firstRowId: number, last: numb
   // Compaction leaves gaps in the row IDs only up to its revision. A later gap means that rows were lost. `keptRowId`
   // is the previous row, if it is above that revision.
   let keptRowId: number | undefined;
-  for (let rowId = firstRowId; rowId <= lastRowId; ) {
+  for (let rowId = firstRowId; rowId <= lastRowId;) {
     const limit = Math.min(chunkRowsOf(store), lastRowId + 1 - rowId);
     const { rows, hasValues } = readChunk((options) => store.reader.history(rowId, limit, options));
     if (rows.length === 0 && keptRowId !== undefined) throw store.reader.missingRowsError(keptRowId);

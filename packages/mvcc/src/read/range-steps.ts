@@ -125,7 +125,7 @@ class FilteredOrSortedRead {
   /** Sorts a few hundred keys at a time, from the end of the span. */
   *#descending(span: Latin1Span, limit: number, sort: RangeSort): Steps<number> {
     let matches = 0;
-    for (let { end } = span; matches <= limit && !isEmptySpan({ start: span.start, end }); ) {
+    for (let { end } = span; matches <= limit && !isEmptySpan({ start: span.start, end });) {
       const before = this.#source.approximateKeyBefore(end);
       const start = spanContains(span, before) ? before : span.start;
       matches += yield* this.#sorted({ start, end }, limit - matches, sort);
@@ -140,7 +140,7 @@ class FilteredOrSortedRead {
     const options = { keysOnly: this.#scansKeysOnly, limit: recordsNeeded(this.#query) };
     // The sort key of the last record that an earlier pass has emitted.
     let after: Rank | undefined;
-    for (let emitted = 0; ; ) {
+    for (let emitted = 0; ;) {
       const bytes = pace.memory.reserveSort();
       try {
         const selection = new TopKSelection(sort, { after, count: limit - emitted, bytes });

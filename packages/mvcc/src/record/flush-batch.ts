@@ -97,7 +97,7 @@ export function encodeFlushBatch(changes: readonly BatchChange[], memory: FlushB
   const batch = memory.take(size);
   const view = new DataView(batch.buffer);
   let at = 0;
-  for (let next = 0; next < changes.length; ) {
+  for (let next = 0; next < changes.length;) {
     const first = changes[next++] as BatchChange;
     const { memory: source, start, longRecord } = first;
     let { end } = first;

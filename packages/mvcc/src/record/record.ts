@@ -293,7 +293,7 @@ export function modRevisionOf(record: Uint8Array): number {
 
 /** The varint after the tag `wanted`, or 0 if it is absent. It cannot find a field after the value. */
 function findField(record: Uint8Array, wanted: number, from: number, to: number): number {
-  for (let at = keyEndOf(record, from); at < to; ) {
+  for (let at = keyEndOf(record, from); at < to;) {
     const tag = record[at++] as number;
     let number = 0;
     for (let byte = 128, scale = 1; byte > 127; scale *= 128) {

@@ -147,7 +147,7 @@ export class EventList implements WatchBatch {
   split(bytesMax: number, eventBytes: number): Uint8Array[] {
     const weigh = (list: EventList | undefined): number => (list ? list.byteLength + list.count * eventBytes : 0);
     const groups: Uint8Array[] = [];
-    for (let end: EventList | undefined = this; end !== undefined; ) {
+    for (let end: EventList | undefined = this; end !== undefined;) {
       let start: EventList | undefined = end.before(end.lastRevision);
       while (start !== undefined) {
         const earlier = start.before(start.lastRevision);

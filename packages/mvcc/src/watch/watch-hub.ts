@@ -223,7 +223,7 @@ export class WatchHub<Handle> {
     const { changes } = committed;
     if (changes.length === 0) return;
     this.#enter();
-    for (let from = 0; from < changes.length; ) {
+    for (let from = 0; from < changes.length;) {
       const { revision } = changes[from] as Change;
       let to = from + 1;
       while (to < changes.length && changes[to]?.revision === revision) to += 1;

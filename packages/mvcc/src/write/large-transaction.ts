@@ -168,7 +168,7 @@ export class LargeTransaction {
 
   /** Deletes the keys that `read` finds in what is left of a span. */
   *#deleteAll(span: Latin1Span, read: ReadKeys): WaitingSteps<void> {
-    for (let [rest, rows] = [span, initialRows]; ; ) {
+    for (let [rest, rows] = [span, initialRows]; ;) {
       const before = this.#versions.rowId;
       const left = this.#deleteSome(rest, read(rest, rows));
       if (left === undefined) return;

@@ -30,7 +30,7 @@ it("removes the same rows in several rounds when its memory is small", async () 
     const db = new Database(`${path}-${foundBytesMax}`);
     const compactor = new Compactor(db, { foundBytesMax });
     let rounds = 0;
-    for (let afterRowId: number | undefined = 0; afterRowId !== undefined; ) {
+    for (let afterRowId: number | undefined = 0; afterRowId !== undefined;) {
       const slice = compactor.advance({ from: 0, to: end.lastRevision, afterRowId, rows: 7 }, end, {});
       if (slice.rows > 0 && slice.removed > 0) rounds++;
       ({ afterRowId } = slice);

@@ -1,4 +1,4 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import type { LogFields, Logger, Meter, MetricDefinition } from "@quorate/common";
 import type { Pacing } from "@quorate/common/internal";
 import { vi } from "vitest";
@@ -45,7 +45,7 @@ export function buildRecorder() {
   };
   const meter: Meter = { counter: define, gauge: define, histogram: define };
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   const clock = new ManualClock();
   clock.advance(5000);
   return {

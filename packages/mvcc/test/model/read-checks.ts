@@ -124,7 +124,7 @@ export class ReadChecks {
   cursor(span: ModelSpan, revision: number, maxRecords: number): void {
     const cursor = this.#store.openRange({ range: rangeOf(span), revision: at(revision) });
     const records: Uint8Array[] = [];
-    for (let done = false; !done; ) {
+    for (let done = false; !done;) {
       const chunk = cursor.next({ maxRecords, maxBytes: 10000 });
       if (chunk.records.length > maxRecords) expect.fail(`a chunk has ${chunk.records.length} records`);
       records.push(...chunk.records);

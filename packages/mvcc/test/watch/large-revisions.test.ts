@@ -20,7 +20,7 @@ class LargeSink extends FakeSink {
   read(handle: string) {
     const batch = this.large.get(handle) as LargeBatch;
     const parts: Uint8Array[] = [];
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const chunk = batch.next(500);
       expect(Buffer.concat(chunk.parts).length).toBeLessThan(1000);
       parts.push(...chunk.parts);

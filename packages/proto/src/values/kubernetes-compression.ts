@@ -41,7 +41,7 @@ async function inflate(bytes: ByteString, length: number): Promise<ByteString | 
     },
   });
   const reader = chunks.pipeThrough(new DecompressionStream("deflate-raw")).getReader();
-  for (let plain = ""; plain.length <= length; ) {
+  for (let plain = ""; plain.length <= length;) {
     const { done, value } = await reader.read();
     if (done) return plain.length === length ? (plain as ByteString) : undefined;
     plain += fromArray(value);

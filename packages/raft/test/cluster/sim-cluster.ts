@@ -202,7 +202,7 @@ export class SimCluster {
 
   /** Everything is delivered and written, without loss. */
   #settle(): void {
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       isBusy = false;
       for (const member of this.members) {
         while (member.turn()) isBusy = true;

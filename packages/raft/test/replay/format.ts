@@ -195,7 +195,7 @@ const shortEscapes = new Map([
 /** Bytes in double quotes, with Go's escapes. */
 export function quote(bytes: Uint8Array): string {
   let text = "";
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const character = characterAt(bytes, at);
     if (character === undefined) {
       text += `\\x${(bytes[at] as number).toString(16).padStart(2, "0")}`;

@@ -162,7 +162,7 @@ export class ClusterScript implements ScriptRunner {
   /** Everybody named (all, without names) works, then gets what was sent, until there is nothing to do. */
   #settle(ids: readonly MemberId[]): void {
     const taking = ids.length === 0 ? [...this.#members.keys()] : ids;
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       isBusy = false;
       for (const id of taking) {
         const member = this.#member(String(id));

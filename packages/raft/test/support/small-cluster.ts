@@ -141,7 +141,7 @@ export class SmallCluster {
   }
 
   settle(): void {
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       isBusy = false;
       for (const member of this.members) {
         const envelopes = turn(member);

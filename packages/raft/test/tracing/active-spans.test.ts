@@ -1,11 +1,6 @@
 import { context, ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
-import {
-  AlwaysOnSampler,
-  BasicTracerProvider,
-  InMemorySpanExporter,
-  SimpleSpanProcessor,
-} from "@opentelemetry/sdk-trace-base";
+import { AlwaysOnSampler, TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { beforeEach, expect, it } from "vitest";
 import type { RaftInput } from "../../src/index.js";
 import { buildConfState, bytes, id, type MemberSetup, SmallCluster } from "../support/small-cluster.js";
@@ -14,9 +9,7 @@ const exporter = new InMemorySpanExporter();
 context.setGlobalContextManager(new AsyncLocalStorageContextManager());
 // This sampler would also record the children of a span that is not sampled.
 const sampler = new AlwaysOnSampler();
-trace.setGlobalTracerProvider(
-  new BasicTracerProvider({ sampler, spanProcessors: [new SimpleSpanProcessor(exporter)] }),
-);
+trace.setGlobalTracerProvider(new TracerProvider({ sampler, spanProcessors: [new SimpleSpanProcessor({ exporter })] }));
 beforeEach(() => exporter.reset());
 
 /** Steps each input under its own span. @returns the children of each span. */

@@ -1,4 +1,4 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { describe, expect, it } from "vitest";
 import { type RaftInput, RaftSpans } from "../../src/index.js";
 import { buildConfState, bytes, id, SmallCluster, text } from "../support/small-cluster.js";
@@ -9,7 +9,7 @@ const parent = { traceId: "1".repeat(32), spanId: "2".repeat(16), traceFlags: 1 
 function buildTraced() {
   const cluster = new SmallCluster(buildConfState({ voters: [id(1), id(2), id(3)] }), 3, () => ({ isPreVoteOn: true }));
   const exporter = new InMemorySpanExporter();
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const spans = new RaftSpans({ id: id(1), keyOf: text }, { tracer: provider.getTracer("@quorate/raft") });
   const { node } = cluster.member(1);
   const [step, takeReady] = [node.step.bind(node), node.takeReady.bind(node)];

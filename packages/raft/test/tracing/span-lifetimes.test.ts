@@ -1,6 +1,6 @@
 // Shows RaftSpans single inputs and Readys, in orders that a cluster produces only under faults.
 import type { Tracer } from "@quorate/common";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { describe, expect, it } from "vitest";
 import { type Entry, type RaftEvent, type RaftMessage, RaftSpans, type Ready } from "../../src/index.js";
 import { at, buildEntry, bytes, id, term, text } from "../support/small-cluster.js";
@@ -18,7 +18,7 @@ const forward = (to: number) => envelope(to, { kind: "propose", entries: [entry]
 
 function build(options: { hasForwardSpan?: boolean } = {}, tracer?: Tracer) {
   const exporter = new InMemorySpanExporter();
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const spans = new RaftSpans({ id: id(0x1a), keyOf: text, ...options }, { tracer: tracer ?? provider.getTracer("") });
   const empty = { sendNow: [], sendAfterPersist: [], committed: [], readStates: [], refused: [], events: [] };
   const ready = (fields: Partial<Ready>) => spans.ready({ ...empty, ...fields } as Ready);

@@ -100,7 +100,7 @@ export function checkLeaseKeysPermission(
   lease: LeaseId,
 ): ErrorDetail | undefined {
   if (!lessor.has(lease)) return undefined;
-  for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined; ) {
+  for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
     const [key] = mvcc.leasedKeys(lease, from);
     if (key === undefined) return undefined;
     const errorDetail = checkKeysPermission(auth, identity, access, [key]);

@@ -35,7 +35,7 @@ export function decodeLeniently<T>(codec: MessageCodec<T>, bytes: Uint8Array): T
 function copyFields(type: string, cursor: Cursor, writer: Writer, depth: number): boolean {
   if (depth > loggedDepthMax) return false;
   const fields = messages.get(type)?.fields ?? [];
-  for (let groups = 0; groups > 0 || !cursor.isAtEnd; ) {
+  for (let groups = 0; groups > 0 || !cursor.isAtEnd;) {
     const found = cursor.next();
     if (found === undefined) return false;
     const { number, wireType, value } = found;

@@ -28,5 +28,4 @@ export type CallFailure = Readonly<{
 
 /** The result of a unary call. */
 export type CallOutcome =
-  | Readonly<{ kind: "answer"; message: Uint8Array }>
-  | Readonly<{ kind: "failed"; failure: CallFailure }>;
+  Readonly<{ kind: "answer"; message: Uint8Array }> | Readonly<{ kind: "failed"; failure: CallFailure }>;

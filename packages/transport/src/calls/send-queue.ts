@@ -25,7 +25,7 @@ export class SendQueue {
   /** Moves the next `size` bytes to the end of `target`. `size` must not exceed `length`. */
   take(size: number, target: Buffer[]): void {
     this.length -= size;
-    for (let left = size; left > 0; ) {
+    for (let left = size; left > 0;) {
       const chunk = this.#chunks[this.#first] as Buffer;
       const end = Math.min(chunk.length, this.#offset + left);
       target.push(this.#offset === 0 && end === chunk.length ? chunk : chunk.subarray(this.#offset, end));

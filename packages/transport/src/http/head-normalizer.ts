@@ -33,7 +33,7 @@ export class HeadNormalizer {
     const parts: Buffer[] = [];
     // The input before `copied` is already in `chunks`, or in `parts`, which make up the next chunk.
     let copied = 0;
-    for (let at = 0; at < input.length; ) {
+    for (let at = 0; at < input.length;) {
       if (this.#offersUpgrade && this.#state === "requestLine" && this.#bodyBytes === 0) {
         this.#offersUpgrade = false;
         if (at > 0) chunks.push(Buffer.concat([...parts.splice(0), input.subarray(copied, at)]));

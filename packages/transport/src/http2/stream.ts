@@ -272,7 +272,7 @@ export class Stream implements AdmissionCandidate {
   takeQueued(target: Buffer, at: number, length: number): void {
     const queue = this.queue as (Uint8Array | undefined)[];
     const end = at + length;
-    for (let offset = at; offset < end; ) {
+    for (let offset = at; offset < end;) {
       const first = queue[this.queueHead] as Uint8Array;
       const size = Math.min(end - offset, first.length - this.offset);
       target.set(size === first.length ? first : first.subarray(this.offset, this.offset + size), offset);

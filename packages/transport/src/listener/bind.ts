@@ -4,8 +4,7 @@ import { lookUpAddresses } from "@quorate/common/internal";
 
 /** The address to listen on. Port 0 lets the system choose. `sharesPort` sets SO_REUSEPORT where it is supported. */
 export type ListenAddress =
-  | { readonly host: string; readonly port: number; readonly sharesPort?: boolean }
-  | { readonly path: string };
+  { readonly host: string; readonly port: number; readonly sharesPort?: boolean } | { readonly path: string };
 
 /** The kernel lowers this to its own limit (`somaxconn`), which is what Go asks for. Node's default is 511. */
 const backlog = 65_535;

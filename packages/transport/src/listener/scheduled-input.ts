@@ -57,7 +57,7 @@ export class ScheduledInput {
   };
 
   #parse(bytesMax: number): void {
-    for (let left = bytesMax; left > 0 && this.#chunks.length > 0; ) {
+    for (let left = bytesMax; left > 0 && this.#chunks.length > 0;) {
       const chunk = this.#chunks[0] as Buffer;
       const part = chunk.subarray(0, left);
       // A chunk leaves the list only after it has been parsed, so that nothing that arrives meanwhile can pass it.

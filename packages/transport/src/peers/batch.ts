@@ -35,7 +35,7 @@ export function sealBatch(batch: Buffer): Buffer {
 export function readFrames(batch: Uint8Array, onMessage: (message: Uint8Array) => void): boolean {
   const bytes = batch instanceof Buffer ? batch : Buffer.from(batch.buffer, batch.byteOffset, batch.length);
   if (!isValidBatch(bytes)) return false;
-  for (let at = batchHeaderBytes; at < bytes.length; ) {
+  for (let at = batchHeaderBytes; at < bytes.length;) {
     const start = at + lengthBytes;
     at = start + bytes.readUInt32BE(at);
     onMessage(bytes.subarray(start, at));

@@ -73,7 +73,7 @@ export class MessageParser {
     const out = new Uint8Array(length);
     // The number of chunks that have been consumed completely.
     let used = 0;
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const chunk = this.chunks[used] as Uint8Array;
       const part = chunk.subarray(0, length - at);
       out.set(part, at);

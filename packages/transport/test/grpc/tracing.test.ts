@@ -1,10 +1,5 @@
 import { ROOT_CONTEXT, SpanKind, SpanStatusCode } from "@opentelemetry/api";
-import {
-  AlwaysOnSampler,
-  BasicTracerProvider,
-  InMemorySpanExporter,
-  SimpleSpanProcessor,
-} from "@opentelemetry/sdk-trace-base";
+import { AlwaysOnSampler, TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { type SamplingTracer, silentLogger } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import { GrpcApplication } from "../../src/grpc/grpc-application.js";
@@ -27,9 +22,9 @@ function begin(
   spansSeen: (string | undefined)[];
 } {
   const exporter = new InMemorySpanExporter();
-  const provider = new BasicTracerProvider({
+  const provider = new TracerProvider({
     sampler: new AlwaysOnSampler(),
-    spanProcessors: [new SimpleSpanProcessor(exporter)],
+    spanProcessors: [new SimpleSpanProcessor({ exporter })],
   });
   const services = new GrpcServices();
   const spansSeen: (string | undefined)[] = [];

@@ -28,7 +28,7 @@ function begin(limits: Partial<Limits> = {}) {
   /** Runs until nothing moves. @returns the most bytes that were held and handled at once. */
   const run = (clients: readonly Uploader[]): number => {
     let peak = 0;
-    for (let moved = 1; moved > 0; ) {
+    for (let moved = 1; moved > 0;) {
       moved = 0;
       for (const client of clients) moved += client.send();
       peak = Math.max(peak, engine.counts.heldBytes + engine.counts.handledBytes);

@@ -143,7 +143,7 @@ describe("receiving", () => {
     peer.send(callHeaders(1, "/t.S/Echo"));
     let streamWindow = 40_000;
     let connectionWindow = 70_000;
-    for (let at = 0; at < message.length; ) {
+    for (let at = 0; at < message.length;) {
       const size = Math.min(10_000, streamWindow, connectionWindow, message.length - at);
       expect(size).toBeGreaterThan(0);
       peer.send(frame(DATA, at + size === message.length ? 1 : 0, 1, message.subarray(at, at + size)));

@@ -56,7 +56,7 @@ function build(limits: Partial<PeerLimits> = {}, urls = ["a"]) {
     /** Advances to the next attempt. @returns how long that took. */
     pauseMs(): number {
       const [before, startMs] = [opened.length, clock.monotonicMs()];
-      for (clock.advance(0); opened.length === before; ) clock.advance(5);
+      for (clock.advance(0); opened.length === before;) clock.advance(5);
       return clock.monotonicMs() - startMs;
     },
   };

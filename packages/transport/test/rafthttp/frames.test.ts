@@ -15,7 +15,7 @@ describe("MessageParser", () => {
       const stream = Buffer.concat(messages.flatMap((message) => [lengthPrefix(message.length), message]));
       const frames = new MessageParser(40);
       const found: Uint8Array[] = [];
-      for (let at = 0; at < stream.length; ) {
+      for (let at = 0; at < stream.length;) {
         const end = at + random.integer(0, 30);
         frames.push(stream.subarray(at, end));
         at = end;
@@ -63,7 +63,7 @@ describe("AppendFrameParser", () => {
       const stream = Buffer.concat(frames.flatMap(encode));
       const cutter = new AppendFrameParser(140);
       const found: AppendFrame[] = [];
-      for (let at = 0; at < stream.length; ) {
+      for (let at = 0; at < stream.length;) {
         const end = at + random.integer(0, 30);
         cutter.push(stream.subarray(at, end));
         at = end;

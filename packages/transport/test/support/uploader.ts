@@ -32,7 +32,7 @@ export class Uploader {
   send(bytesMax = Number.POSITIVE_INFINITY): number {
     this.read();
     let total = 0;
-    for (let before = -1; total > before; ) {
+    for (let before = -1; total > before;) {
       before = total;
       for (const [id, upload] of this.#uploads) {
         const window = this.#initialWindow + upload.granted - upload.sent;

@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import { Readable } from "node:stream";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { describe, expect, it, vi } from "vitest";
 import type { StreamHost } from "../../src/http2/stream.js";
 import { Code, GrpcError, type GrpcInterceptor, jsonMethod, type StreamCall } from "../../src/index.js";
@@ -20,7 +20,7 @@ const method = jsonMethod<unknown, unknown>("/a.B/C");
 
 function buildSpans() {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   return { spans: new CallSpans(tracer), finished: () => exporter.getFinishedSpans() };
 }
 

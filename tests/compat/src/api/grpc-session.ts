@@ -21,8 +21,7 @@ function camelCase(name: string): string {
 }
 
 export type UnaryResponse =
-  | { readonly kind: "response"; readonly bytes: Uint8Array }
-  | { readonly kind: "error"; readonly error: Status };
+  { readonly kind: "response"; readonly bytes: Uint8Array } | { readonly kind: "error"; readonly error: Status };
 
 /** One connection to a member, through grpc-js, with messages as bytes. */
 export class GrpcSession {

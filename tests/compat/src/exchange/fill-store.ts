@@ -30,7 +30,7 @@ const leases = [1n, 7n, -3n, 0x7fffffffffffffffn];
 
 /** The same numbers each time. */
 function* numbers(seed: number): Generator<number, never> {
-  for (let state = seed; ; ) {
+  for (let state = seed; ;) {
     state = (state * 48_271) % 2_147_483_647;
     yield state;
   }

@@ -14,7 +14,7 @@ export class Http1Exchange {
   private constructor(socket: Socket, isHead: boolean) {
     this.answer = new ResponseReader({ isHead });
     this.#socket = socket;
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       try {
         this.answer.push(bytes);
       } catch (error) {

@@ -268,7 +268,7 @@ it(`answers as the model does, with SEED=${seed}`, async () => {
   await using client = createClient({ endpoints: cluster.members.map(({ clientPort }) => `127.0.0.1:${clientPort}`) });
   await client.leases.grant(100_000, { id: leaseId });
   const run = new Run(client);
-  for (const left = Array.from({ length: rounds }, () => run.spaces).flat(); left.length > 0; ) {
+  for (const left = Array.from({ length: rounds }, () => run.spaces).flat(); left.length > 0;) {
     const [space] = left.splice(left.indexOf(run.pick(left)), 1) as [Space];
     await run.exercise(space).catch((cause) => Promise.reject(new Error(`in the keyspace ${space.name}`, { cause })));
   }

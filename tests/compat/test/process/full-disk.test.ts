@@ -12,7 +12,7 @@ const etcdctl = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.
 function fill(path: string): void {
   const file = openSync(path, "a");
   try {
-    for (const chunk = new Uint8Array(4096); ; ) writeSync(file, chunk);
+    for (const chunk = new Uint8Array(4096); ;) writeSync(file, chunk);
   } catch (error) {
     expect(error).toMatchObject({ code: "ENOSPC" });
   } finally {

@@ -7,8 +7,7 @@ import { onTestFinished } from "vitest";
 
 /** The root of this checkout. */
 export const checkout = join(import.meta.dirname, "../../../..");
-/** The Node that runs the product. `tests/system/oldest-node.mjs` names others. */
-export const node = process.env.QUORATE_TEST_NODE ?? process.execPath;
+export const node = process.execPath;
 
 /** The server as npm installs it without optional packages, with copies of its native addons and its Node on the `PATH`. */
 export class InstalledCopy {

@@ -30,7 +30,7 @@ export class PairLiveness {
     const { world } = this.#parts;
     for (; this.counts.livenessEpisodes < episodes; this.counts.livenessEpisodes++) {
       await this.#episode();
-      for (const untilMs = world.nowMs() + redundantWithinMs; !this.#witness.isRedundant(); ) {
+      for (const untilMs = world.nowMs() + redundantWithinMs; !this.#witness.isRedundant();) {
         if (world.nowMs() > untilMs) throw new SimFailure("redundancy returns", "the record names one voter");
         await world.cluster.advance(500);
       }

@@ -27,7 +27,7 @@ export class PairReader {
 
   /** One pair for each lookup, in order. Each key must exist at its revision. @throws ClientError */
   async *read(lookups: readonly Lookup[]): AsyncGenerator<KeyValue, undefined> {
-    for (let at = 0; at < lookups.length; ) {
+    for (let at = 0; at < lookups.length;) {
       const pairs = await this.#readSome(lookups.slice(at, at + this.#batchKeys));
       at += pairs.length;
       yield* pairs;

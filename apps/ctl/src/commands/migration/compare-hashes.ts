@@ -22,8 +22,7 @@ export const compareFlag = {
 
 /** The voters' hashes at one revision, or why there are none. Learners do not serve HashKV. */
 export type Hashes =
-  | Readonly<{ revision: bigint; hashes: ReadonlyMap<ReachedMember, number> }>
-  | Readonly<{ reason: string }>;
+  Readonly<{ revision: bigint; hashes: ReadonlyMap<ReachedMember, number> }> | Readonly<{ reason: string }>;
 
 /** Describes to the user how a comparison of all data affects the cluster's clients. */
 export function costOfComparison({ reached, unreached }: ClusterSurvey): string {

@@ -44,7 +44,7 @@ export async function v2Finding(survey: ClusterSurvey): Promise<Finding> {
 /** A listing leaves out names that begin with an underscore, but the history of events has them. */
 async function hiddenKeys(survey: ClusterSurvey, v2Member: ReachedMember, writes: number): Promise<string[]> {
   const names = new Set<string>();
-  for (let index = Math.max(1, writes - historyEvents + 1); index <= writes; ) {
+  for (let index = Math.max(1, writes - historyEvents + 1); index <= writes;) {
     const event = await survey.fetch(v2Member, `/v2/keys/?wait=true&recursive=true&waitIndex=${index}`, eventTimeoutMs);
     const { key, modifiedIndex = 0 } = nodeOf(event?.body) ?? {};
     if (key === undefined) break;

@@ -67,7 +67,7 @@ export class StoredHistory {
         take(kind === "delete" ? rowOfDeletion(key, BigInt(revision)) : await rowOfPut(key, KeyValue.decode(record)));
       }
     };
-    for (let from = asRevision(revisions.first); from <= revisions.last; ) {
+    for (let from = asRevision(revisions.first); from <= revisions.last;) {
       const { changes, next } = this.#store.history(from, limits);
       await (next === from ? this.#readLargeRevision(from, takeAll) : takeAll(changes));
       from = Math.max(next, from + 1) as Revision;
@@ -80,7 +80,7 @@ export class StoredHistory {
     const span = latin1SpanOf(this.#range);
     const reader = this.#store.openRevision(revision);
     try {
-      for (let nextRowId = 0, isDone = false; !isDone; ) {
+      for (let nextRowId = 0, isDone = false; !isDone;) {
         const part: Change[] = [];
         let [count, bytes] = [0, 0];
         isDone = true;

@@ -181,7 +181,7 @@ export class ConnectionBudget implements ConnectionGate {
         if (nowMs < this.#replacedMs + replaceEveryMs) return false;
         this.#replacedMs = nowMs;
       }
-      for (const bytesMax = Math.max(reserve.bytes - entry.bytes, 0); reserve.bytes > bytesMax; )
+      for (const bytesMax = Math.max(reserve.bytes - entry.bytes, 0); reserve.bytes > bytesMax;)
         this.#close(reserve.largest().values().next().value as Entry);
     }
     reserve.add(entry);

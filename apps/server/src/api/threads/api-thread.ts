@@ -1,5 +1,6 @@
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { assert, collectGarbage, RealRandom } from "@quorate/common";
+import { bufferBound } from "@quorate/common/internal";
 import {
   type AppLogger,
   createLogger,
@@ -21,6 +22,7 @@ import { ApiLayer } from "../grpc/api-layer.js";
 import { observeClients } from "../listen/observe-clients.js";
 import { observeCore } from "../../metrics/observe-core.js";
 import { ApiServices } from "../../lifecycle/member/api-services.js";
+import { youngBufferBytesOf } from "../../lifecycle/process/runtime-policy.js";
 import { sumOfLoads } from "../../metrics/collect-traffic.js";
 import { countedMethods } from "../../metrics/daemon-metrics.js";
 import { ThreadClock } from "../../ports/thread-clock.js";
@@ -39,6 +41,8 @@ import { ThreadWaits } from "./thread-waits.js";
  * limit, up to `max`. Each takes memory here and in the core.
  */
 const waitingCalls = { max: 5000, limitBytesEach: 128 * 1024 };
+
+const boundYoungBuffers = bufferBound("young");
 
 /**
  * A worker thread that serves client connections (`--front-threads`). It runs its own listeners and API layer, and
@@ -129,6 +133,7 @@ class ApiThread {
       });
       this.#scheduler.writesDequeued();
       this.#clientServer?.flush();
+      this.#boundBuffers();
       return;
     }
     switch (message.kind) {
@@ -223,8 +228,13 @@ class ApiThread {
     realTurn(this.#flushRequests);
   }
 
+  #boundBuffers(): void {
+    boundYoungBuffers(youngBufferBytesOf(this.#data.config.memory.limitBytes));
+  }
+
   readonly #flushRequests = (): void => {
     this.#localReads?.flush();
+    this.#boundBuffers();
     this.#isFlushScheduled = false;
     if (this.#requests.isEmpty) return;
     const waits = this.#waits?.take();

@@ -283,7 +283,7 @@ export class Applier {
     const { progress } = this.#dependencies;
     if (applying.context.isAwaited) this.#suspendTimeout(applying.view.serial);
     try {
-      for (let wait = first; ; ) {
+      for (let wait = first; ;) {
         progress.applySteps++;
         yield wait;
         const step = steps.next();

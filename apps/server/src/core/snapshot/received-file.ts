@@ -74,7 +74,7 @@ export class ReceivedFile {
   }
 
   async append(chunk: Uint8Array): Promise<void> {
-    for (let from = 0; from < chunk.length; ) {
+    for (let from = 0; from < chunk.length;) {
       this.#checkOpen();
       const written = await this.#file.use((files, file) => files.write(file, [chunk.subarray(from)], this.bytes));
       from += written;

@@ -31,7 +31,7 @@ export function encodeBlock({ nextRevision, runs, names }: MetadataBlock): Uint8
 export function* decodeBlocks(file: Uint8Array): Generator<MetadataBlock, void> {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length);
   const magicBytes = new Uint8Array(Float64Array.of(magic).buffer);
-  for (let at = bytes.indexOf(magicBytes); at >= 0 && at + headerBytes <= file.length; ) {
+  for (let at = bytes.indexOf(magicBytes); at >= 0 && at + headerBytes <= file.length;) {
     const read = decodeBlock(file, at);
     if (read !== undefined) yield read.block;
     at = bytes.indexOf(magicBytes, read?.end ?? at + 1);

@@ -9,16 +9,7 @@ import type { NameOf } from "./span-tree.js";
 
 /** The values of `RequestWait.kind`. */
 export type WaitKind =
-  | "election"
-  | "unreachable"
-  | "link"
-  | "cpu"
-  | "stalled"
-  | "down"
-  | "disk"
-  | "queue"
-  | "work"
-  | "other";
+  "election" | "unreachable" | "link" | "cpu" | "stalled" | "down" | "disk" | "queue" | "work" | "other";
 
 /** What a request waited for, as the end of a sentence, and the members responsible. */
 export type WaitCause = Readonly<{ kind: WaitKind; description: string; culprits: readonly MemberId[] }>;

@@ -18,7 +18,7 @@ export async function checkWal(
   try {
     for (;;) {
       const startMs = ports.clock.monotonicMs();
-      for (let bytes = 0; bytes < sliceBytes; ) {
+      for (let bytes = 0; bytes < sliceBytes;) {
         const batch = batches.next();
         if (batch.done === true) return batch.value;
         bytes += batch.value;

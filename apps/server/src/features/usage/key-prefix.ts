@@ -72,7 +72,7 @@ const compareKeyField = 3;
 
 /** Prefers the key of an operation to that of a comparison, which often tests a lock under an unrelated prefix. */
 function keyOfTxn(outermost: Uint8Array | undefined): Uint8Array | undefined {
-  for (let txn = outermost; txn !== undefined; ) {
+  for (let txn = outermost; txn !== undefined;) {
     const operation = bytesField(txn, txnField.success) ?? bytesField(txn, txnField.failure);
     if (operation === undefined) return bytesField(bytesField(txn, txnField.compare), compareKeyField);
     const { range, put, deleteRange } = operationField;

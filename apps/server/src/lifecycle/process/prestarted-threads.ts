@@ -60,7 +60,7 @@ export class PrestartedThreads {
     this.#waiting.delete(file);
     if (!isDeepStrictEqual(options, waiting.options)) return void waiting.worker.terminate();
     waiting.removeListeners();
-    waiting.port.postMessage(workerData, transferList);
+    waiting.port.postMessage(workerData, transferList ?? []);
     Atomics.store(waiting.signal, 0, 1);
     Atomics.notify(waiting.signal, 0);
     return waiting.worker;

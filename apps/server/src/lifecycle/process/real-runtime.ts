@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import { measureMemory } from "node:vm";
 import { collectGarbage, type Logger } from "@quorate/common";
-import { containerMemory } from "@quorate/common/internal";
+import { bufferBound, containerMemory } from "@quorate/common/internal";
 import { readMemoryUsage } from "@quorate/telemetry/internal";
 import type { Config } from "../../config/config.js";
 import { resizeBudget } from "../../config/memory-budget.js";
@@ -65,6 +65,7 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, onMemor
       void collectInSteps().then(() => trimAllocator("callAside"));
     },
     release: () => trimAllocator("callAside"),
+    boundBuffers: bufferBound("young"),
   };
 }
 

@@ -32,11 +32,8 @@ export type LoadSample = Readonly<{
 export type Phase = "opening" | "receiving-snapshot" | "running";
 
 export type RuntimeSettings = Readonly<{
-  /**
-   * Set only at the start: the call counts at which a function is optimized, and the new buffer bytes that trigger a
-   * minor GC.
-   */
-  fixed: Readonly<{ maglevCalls: number; turbofanCalls: number; youngBufferBytes: number }>;
+  /** Set only at the start: the call counts at which a function is optimized. */
+  fixed: Readonly<{ maglevCalls: number; turbofanCalls: number }>;
   /** How far the heap and its buffers grow beyond what is live before a full collection. */
   heapGrowthPercent: number;
   growsYoungGeneration: boolean;
@@ -104,6 +101,10 @@ const spareMemoryFromBytes = 192 * mebibyte;
 /** Below this fraction of the limit, the heap may grow faster. It is well below the memory guard's first threshold. */
 const lowUsageFraction = 0.45;
 
+/** The bytes of new buffers after which a thread that serves clients runs a minor collection. */
+export const youngBufferBytesOf = (memoryBytes: number): number =>
+  (memoryBytes >= spareMemoryFromBytes ? 16 : 4) * mebibyte;
+
 /** @param state the state that the previous decision returned, or undefined for the first. */
 export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadSample, state?: PolicyState): Decision {
   const next = withLoad(state ?? initialState(sample), sample);
@@ -114,7 +115,7 @@ export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadS
   const maglevCalls = limits.millicores >= 200 ? 400 : 4000;
   const turbofanCalls = hasSpace && limits.millicores >= 2000 ? 1000 : 20_000;
   const settings = {
-    fixed: { maglevCalls, turbofanCalls, youngBufferBytes: (hasSpace ? 16 : 4) * mebibyte },
+    fixed: { maglevCalls, turbofanCalls },
     heapGrowthPercent: heapGrowthOf(limits, phase, sample, isHeavy),
     growsYoungGeneration: hasSpace && (isHeavy || phase !== "running"),
     runsTurbofan: fitsTurbofan && (phase === "opening" || next.contendedSamples % turbofan.contendedEvery === 0),

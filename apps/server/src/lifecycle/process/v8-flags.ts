@@ -1,5 +1,5 @@
 import { setFlagsFromString } from "node:v8";
-import { ifV8Has } from "@quorate/common/internal";
+import { ifKnownV8 } from "@quorate/common/internal";
 import type { RuntimeSettings } from "./runtime-policy.js";
 
 function fixedFlags({ fixed }: RuntimeSettings): string[] {
@@ -7,12 +7,9 @@ function fixedFlags({ fixed }: RuntimeSettings): string[] {
     "--expose-gc",
     // Once requests have survived collections in a queue, V8 would allocate all later ones in the old generation.
     "--no-allocation-site-pretenuring",
-    // Large values then cause a collection when much memory is in use, and not after every few of them.
-    ...ifV8Has("external-memory", "--external-memory-accounted-in-global-limit"),
-    // V8 allows four times this size. Young generations keep the sizes that their threads were given.
-    ...ifV8Has("young-buffers", `--scavenger-max-new-space-capacity-mb=${fixed.youngBufferBytes / 4 / 2 ** 20}`),
-    ...ifV8Has(
-      "compilers",
+    ...ifKnownV8(
+      // Large values then cause a collection when much memory is in use, and not after every few of them.
+      "--external-memory-accounted-in-global-limit",
       "--minimum-invocations-after-ic-update=100",
       "--concurrent-maglev-max-threads=1",
       `--invocation-count-for-maglev=${fixed.maglevCalls}`,
@@ -25,11 +22,13 @@ function fixedFlags({ fixed }: RuntimeSettings): string[] {
 function variableFlags(settings: RuntimeSettings): string[] {
   return [
     `--heap-growing-percent=${settings.heapGrowthPercent}`,
-    ...ifV8Has("young-growth", `--semi-space-growth-factor=${settings.growsYoungGeneration ? 2 : 1}`),
-    // Code that is compiled under --no-turbofan would never be optimized further.
-    ...ifV8Has("compilers", settings.runsTurbofan ? "--no-battery-saver-mode" : "--battery-saver-mode"),
-    // V8's default is 2. A function that is turned down asks again after its next few hundred calls.
-    ...ifV8Has("compilers", `--minimum-invocations-before-optimization=${settings.defersCompilers ? 2 ** 31 - 1 : 2}`),
+    ...ifKnownV8(
+      `--semi-space-growth-factor=${settings.growsYoungGeneration ? 2 : 1}`,
+      // Code that is compiled under --no-turbofan would never be optimized further.
+      settings.runsTurbofan ? "--no-battery-saver-mode" : "--battery-saver-mode",
+      // V8's default is 2. A function that is turned down asks again after its next few hundred calls.
+      `--minimum-invocations-before-optimization=${settings.defersCompilers ? 2 ** 31 - 1 : 2}`,
+    ),
   ];
 }
 

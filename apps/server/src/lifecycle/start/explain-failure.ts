@@ -28,12 +28,7 @@ import { hasLog } from "./prepare-start.js";
 
 /** The details of every coded error that can end a start or a running member. */
 export type FatalErrorDetail =
-  | WalFault
-  | MvccFault
-  | RecoverErrorDetail
-  | MigrationErrorDetail
-  | RaftFault
-  | TlsFileErrorDetail;
+  WalFault | MvccFault | RecoverErrorDetail | MigrationErrorDetail | RaftFault | TlsFileErrorDetail;
 
 /** The fields of the last log line: the error's code and fields followed by its cause in words, and the next step. */
 export type Explanation = Readonly<{ error: string; advice: string }>;

@@ -95,7 +95,7 @@ export class CopyFetch {
       encodeCopyRequest(Math.max(1, this.#parts.log.indexMin)),
     );
     let hasResponded = false;
-    for (let timeouts = 0; !this.#isOver; ) {
+    for (let timeouts = 0; !this.#isOver;) {
       const bytes = this.#receiver.incoming?.bytes;
       try {
         await network.ask(this.source, request, { timeoutMs: responseTimeoutMs });

@@ -21,7 +21,7 @@ describe("UnaryBodyReader", () => {
       );
       return { upload, body };
     });
-    for (let hasMoved = true; hasMoved; ) {
+    for (let hasMoved = true; hasMoved;) {
       hasMoved = false;
       for (const { upload, body } of uploads) {
         if (upload.isPaused || upload.chunksLeft < 0) continue;

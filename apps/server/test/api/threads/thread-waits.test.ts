@@ -1,4 +1,4 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { expect, it } from "vitest";
 import { ThreadWaits } from "../../../src/api/threads/thread-waits.js";
 import { anonymousCaller, type FromCore, type ToCore } from "../../../src/core/contract/core-link.js";
@@ -14,7 +14,7 @@ const list = (serial: number, traceFlags = 1): ToCore => ({
 /** Both sides of a link on which each message takes 5 ms. Each function returns the number of spans that it has caused. */
 function link() {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   let nowMs = 0;
   const ports = { clock: { wallMs: () => nowMs }, tracer };
   const [api, main] = [new ThreadWaits(ports), new ThreadWaits(ports)];

@@ -1,10 +1,10 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { expect, it } from "vitest";
 import { CatchUpSpans } from "../../../src/core/tracing/catch-up-spans.js";
 
 it("makes one span for each catch-up of a sampled stream, up to a limit", () => {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   const spans = new CatchUpSpans(tracer);
   for (const stream of [{}, { trace: tracer.startSpan("stream").spanContext() }]) {
     for (let round = 0; round < 1001; round++) {

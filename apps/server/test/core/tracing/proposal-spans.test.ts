@@ -1,5 +1,5 @@
 import { TraceFlags } from "@opentelemetry/api";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import type { Entry, RaftMessage } from "@quorate/raft";
 import { encodeEntry, EntryField } from "@quorate/state-machine";
@@ -12,7 +12,7 @@ const peer = 2n as MemberId;
 
 function buildSpans() {
   const exporter = new InMemorySpanExporter();
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const tracer = provider.getTracer("test");
   const clock = { wallMs: () => 0 };
   const entries = new TracedEntries({ slowestApply: () => undefined }, { clock });

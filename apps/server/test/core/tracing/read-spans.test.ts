@@ -1,4 +1,4 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import type { LogIndex, Term } from "@quorate/common";
 import { SimulatedRandom, SimulatedClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
@@ -12,7 +12,7 @@ it.each([
   [6, [["core.wait-applied", caller.spanId, { "raft.index": 6 }]]],
 ])("shows a wait for apply only if there is one: read index %d at applied index 5", (index, expected) => {
   const exporter = new InMemorySpanExporter();
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const spans = new ReadSpans({ clock: { wallMs: () => 0 }, tracer: provider.getTracer("test") });
   const progress = { applied: { index: 5 as LogIndex, term: 1 as Term } };
   let context: Uint8Array = new Uint8Array();

@@ -1,4 +1,4 @@
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { PeerMessenger } from "../../../src/core/peers/peer-messenger.js";
@@ -15,7 +15,7 @@ async function build({ members = 2, isReconfigStrict = true } = {}) {
   const store = new MemoryWitness();
   const storeOf = new Map<MemberId, MemoryWitness>();
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   const harness = await mustStart({
     members,
     tracer: () => tracer,

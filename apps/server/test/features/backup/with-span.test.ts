@@ -1,11 +1,11 @@
 import { SpanStatusCode } from "@opentelemetry/api";
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import { describe, expect, it } from "vitest";
 import { backedUpCluster } from "./backed-up-cluster.js";
 
 async function tracedBackup() {
   const exporter = new InMemorySpanExporter();
-  const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }).getTracer("test");
   return {
     ...(await backedUpCluster({ members: 1, tracer: () => tracer, settings: { baseEveryMs: 3000 } })),
     spans: (step: string) => exporter.getFinishedSpans().filter(({ name }) => name === `core.backup-${step}`),

@@ -1,10 +1,5 @@
 import { ROOT_CONTEXT, type Span, SpanKind, trace } from "@opentelemetry/api";
-import {
-  BasicTracerProvider,
-  InMemorySpanExporter,
-  type ReadableSpan,
-  SimpleSpanProcessor,
-} from "@opentelemetry/sdk-trace-base";
+import { TracerProvider, InMemorySpanExporter, type ReadableSpan, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import type { Tracer } from "@quorate/common";
 import { createListener, systemPorts } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
@@ -19,7 +14,7 @@ const mustStart = harnesses();
 /** A tracer that keeps every span, and how many were started. */
 function buildTracing() {
   const exporter = new InMemorySpanExporter();
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   return { exporter, tracer: provider.getTracer("@quorate/server") };
 }
 

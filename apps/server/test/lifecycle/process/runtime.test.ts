@@ -28,6 +28,7 @@ function start(given = {}) {
       release: () => actions.push("release"),
       reclaim: () => actions.push("reclaim"),
       shrink: () => {},
+      boundBuffers: (bytes) => actions.push(`bound to ${bytes / mebibyte}`),
       shrinkInSteps: () => {
         actions.push("collect");
         host.buffers = Math.min(host.buffers, 90);
@@ -67,6 +68,16 @@ describe("the settings", () => {
     const { applied, run } = start({ limit: 128, millicores: 100, used: 105 });
     expect(applied).toMatchObject([{ runsTurbofan: false, growsYoungGeneration: false, fixed: { maglevCalls: 4000 } }]);
     expect(await run(1)).toEqual(["collect"]);
+  });
+
+  it("bound new buffers more tightly under a small limit, and follow a resize", async () => {
+    const { host, runtime, run } = start({ limit: 128 });
+    runtime.afterWork();
+    expect(await run(0)).toEqual(["bound to 4"]);
+    host.limit = 1024;
+    await run(1);
+    runtime.afterWork();
+    expect(await run(0)).toEqual(["bound to 16"]);
   });
 
   it("let the heap grow for large values and snapshots while memory is plentiful", async () => {

@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
-import { v8Features } from "@quorate/common/internal";
+import { isKnownV8 } from "@quorate/common/internal";
 import { expect, it } from "vitest";
 import { flagWriter } from "../../../src/lifecycle/process/v8-flags.js";
 
 const settings = {
-  fixed: { maglevCalls: 100, turbofanCalls: 1000, youngBufferBytes: 2 ** 24 },
+  fixed: { maglevCalls: 100, turbofanCalls: 1000 },
   heapGrowthPercent: 35,
   growsYoungGeneration: true,
   runsTurbofan: true,
@@ -13,7 +13,7 @@ const settings = {
 };
 
 it("knows this version of V8", () => {
-  expect(v8Features, "check the flags and decision 0061 against the new version's source").toBeDefined();
+  expect(isKnownV8, "check the flags and decision 0061 against the new version's source").toBe(true);
 });
 
 it("changes only four flags after the start", () => {
@@ -23,7 +23,7 @@ it("changes only four flags after the start", () => {
   expect(flags.splice(0)).toContain("--invocation-count-for-maglev=100");
   write(settings);
   expect(flags).toEqual([]);
-  const fixed = { maglevCalls: 1, turbofanCalls: 1, youngBufferBytes: 1 };
+  const fixed = { maglevCalls: 1, turbofanCalls: 1 };
   const paused = { runsTurbofan: false, defersCompilers: true };
   write({ fixed, heapGrowthPercent: 20, growsYoungGeneration: false, ...paused, collectsInSteps: true });
   expect(flags).toEqual([

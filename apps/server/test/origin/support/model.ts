@@ -101,7 +101,7 @@ export function originModel(bounds: Bounds, rules: Rules = realRules): Model<Wor
   function futureOf(from: Hosts, adviceSteps = 0): Future {
     const path = new Set<string>();
     let future: Future | undefined;
-    for (let hosts = from; future === undefined; ) {
+    for (let hosts = from; future === undefined;) {
       const key = cluster.keyOf(hosts);
       path.add(key);
       future = futures.get(key);

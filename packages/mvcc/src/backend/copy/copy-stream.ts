@@ -58,7 +58,7 @@ export class CopyOutput {
 
   write(bytes: Uint8Array): void {
     assert(bytes.length <= this.#restBytes, "a copy has as many bytes as it has announced");
-    for (let rest = bytes; rest.length > 0; ) {
+    for (let rest = bytes; rest.length > 0;) {
       if (this.#filledBytes === 0 && this.#overflow === undefined) this.#awaitFreeSlot();
       const part = rest.subarray(0, ring.chunkBytes - this.#filledBytes);
       if (this.#overflow !== undefined) {

@@ -77,7 +77,7 @@ function* copyHistory(db: Connection, lastRowId: number): Generator<void> {
     )
     .raw();
   const copy = db.prepare("INSERT OR FAIL INTO main.history SELECT * FROM source.history WHERE seq > ? AND seq <= ?");
-  for (let after = 0; ; ) {
+  for (let after = 0; ;) {
     let [last, bytes] = [after, 0];
     for (const row of sizes.iterate(after, lastRowId, sliceRowsMax)) {
       const [rowId, length] = row as [number, number];

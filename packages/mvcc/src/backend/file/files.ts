@@ -122,10 +122,10 @@ export function rewriteFile(path: string, length: number): void {
   const file = openSync(path, "r+");
   try {
     const chunk = Buffer.allocUnsafeSlow(Math.min(length, rewrittenBytes));
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const read = readSync(file, chunk, 0, Math.min(chunk.length, length - at), at);
       if (read === 0) return;
-      for (let done = 0; done < read; ) done += writeSync(file, chunk, done, read - done, at + done);
+      for (let done = 0; done < read;) done += writeSync(file, chunk, done, read - done, at + done);
       at += read;
     }
   } finally {
@@ -184,7 +184,7 @@ export async function* readChunks(
   { bytes, fromByte, checksums }: { bytes: number; fromByte: number; checksums: readonly number[] | undefined },
 ): AsyncGenerator<Uint8Array> {
   const chunkBytes = checksums === undefined ? bytes : checkedChunkBytes;
-  for (let at = fromByte - (checksums === undefined ? 0 : fromByte % chunkBytes); ; ) {
+  for (let at = fromByte - (checksums === undefined ? 0 : fromByte % chunkBytes); ;) {
     const memory = Buffer.allocUnsafeSlow(chunkBytes);
     const chunk = memory.subarray(0, await file.read(memory, at));
     const { length } = chunk;

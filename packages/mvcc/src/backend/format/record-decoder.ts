@@ -72,7 +72,7 @@ export class RecordDecoder {
     const isVerified = !this.acceptsUnchecked && crc32c(joined) === 0;
     const starts: number[] = [];
     const ends: number[] = [];
-    for (let start = 0; start < joined.length; ) {
+    for (let start = 0; start < joined.length;) {
       const end = fieldsEnd(joined, start);
       if (end < 0) throw this.#corrupt(joined.subarray(start));
       const next = end + trailerBytesAt(joined, end);
@@ -189,7 +189,7 @@ function trailerBytesAt(bytes: Uint8Array, end: number): number {
 function fieldsEnd(bytes: Uint8Array, start: number): number {
   const { length } = bytes;
   if (bytes[start] !== keyTag) return -1;
-  for (let at = start, tag = keyTag; ; ) {
+  for (let at = start, tag = keyTag; ;) {
     at++;
     let number = 0;
     for (let scale = 1, byte = 128; byte >= 128; scale *= 128) {

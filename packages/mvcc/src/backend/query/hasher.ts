@@ -110,7 +110,7 @@ export class Hasher {
       this.#firstPassRowId = to;
       return undefined;
     }
-    for (const work = { rows: 0, bytes: 0 }; work.rows < limit && work.bytes < bytesPerAdvanceMax; ) {
+    for (const work = { rows: 0, bytes: 0 }; work.rows < limit && work.bytes < bytesPerAdvanceMax;) {
       if (this.#unchanged === undefined && this.#takeOldChunk()) work.rows += 1 / chunksPerRow;
       else if (this.#hashRowId < this.#readEndRowId) this.#hashNext(work, Math.ceil(limit - work.rows));
       else {

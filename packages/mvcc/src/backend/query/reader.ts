@@ -263,7 +263,7 @@ export class BackendReader {
   *#splitKeys([bytes, text]: KeysRow, span: Latin1Span): Generator<BackendKey> {
     if (bytes === null || text === null) return;
     const numbers = new NumberList(text);
-    for (let at = 0; !numbers.isOver; ) {
+    for (let at = 0; !numbers.isOver;) {
       const size = numbers.number();
       const rowId = numbers.number();
       const source = size > 0 ? bytes : keyOf(this.record(rowId));

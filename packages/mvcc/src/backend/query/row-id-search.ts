@@ -29,7 +29,7 @@ export function rowIdOfRevision(end: HistoryEnd, revision: number, rowAt: RowPro
   let low = 1;
   let high = end.lastRowId + 1;
   let isBracketed = false;
-  for (let probe = end.lastRowId - (end.lastRevision - revision), step = 1; low < high; ) {
+  for (let probe = end.lastRowId - (end.lastRevision - revision), step = 1; low < high;) {
     const at = Math.min(Math.max(probe, low), high - 1);
     const found = rowAt(at);
     if (found === undefined || found.main >= revision) high = at;

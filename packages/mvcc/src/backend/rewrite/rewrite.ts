@@ -239,7 +239,7 @@ export class Rewrite {
 
   /** Copies a slice, after `extraRows` rows that do not count for it. @returns true at the end of the history. */
   #copyHistory(extraRows: number): boolean {
-    for (let [rows, bytes] = [-extraRows, 0]; rows < sliceRows && bytes < sliceBytes; ) {
+    for (let [rows, bytes] = [-extraRows, 0]; rows < sliceRows && bytes < sliceBytes;) {
       const after = this.#copiedRowId;
       const batch = this.#copyBatch();
       if (batch.rows === 0) return true;
@@ -283,7 +283,7 @@ export class Rewrite {
   /** Reads the rows back from the new file, and copies the index rows of those that are newer than the start. */
   #verifyCopied(afterRowId: number): void {
     const { lastRowId, compactedPlusOne } = this.#start;
-    for (let [before, after] = [-1, afterRowId]; after > before; ) {
+    for (let [before, after] = [-1, afterRowId]; after > before;) {
       before = after;
       for (const row of this.#scan.slice(after + 1, Number.MAX_SAFE_INTEGER, sliceRows)) {
         const { bytes, start, end } = row;

@@ -120,7 +120,7 @@ export class SizeMeasurement {
       .pluck();
     const next = db.prepare(`SELECT ${key} ${rest} LIMIT 1 OFFSET ? + 0`).raw();
     let from = db.prepare(`SELECT ${key} FROM ${table} ORDER BY ${descending} LIMIT 1`).raw().get();
-    for (let limit = 64; from !== undefined; ) {
+    for (let limit = 64; from !== undefined;) {
       const before = this.#pages;
       for (const bytes of (slice.get(from, limit) as string | null)?.split(",") ?? []) {
         const cellBytes = this.#cellBytes(Number(bytes), localMax);

@@ -1,12 +1,11 @@
 import { getHeapStatistics } from "node:v8";
 import { isMainThread } from "node:worker_threads";
 import { collectGarbage } from "@quorate/common";
+import { bufferBound } from "@quorate/common/internal";
 
 const collectEveryBytes = 2 * 1024 * 1024;
 
 let unreportedBytes = 0;
-/** The least memory that this thread's buffers have taken since its last full collection. */
-let liveBytes = Number.POSITIVE_INFINITY;
 /** The memory of this thread's heap and buffers after `releaseGarbage` last collected. */
 let releasedToBytes = 0;
 
@@ -19,13 +18,7 @@ export function reportGarbage(bytes: number): void {
 }
 
 /** Collects the buffers that a worker thread's jobs have left behind, once they exceed `bytesMax`. */
-export function boundGarbage(bytesMax: number): void {
-  const bytes = getHeapStatistics().external_memory;
-  liveBytes = Math.min(liveBytes, bytes);
-  if (bytes - liveBytes < bytesMax) return;
-  collectGarbage("all");
-  liveBytes = getHeapStatistics().external_memory;
-}
+export const boundGarbage = bufferBound("all");
 
 /**
  * Returns a worker thread's garbage and free heap pages to the system, if its memory has grown by `bytesMin` since it

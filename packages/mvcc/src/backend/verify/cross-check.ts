@@ -87,7 +87,7 @@ function tallyHistory(db: Connection, first: number, rowsPerStatement: number) {
     )
     .raw();
   const tally = { rows: 0, kept: 0, sparseIndexEntries: 0, live: 0, liveSum: 0 };
-  for (let to = Number.NEGATIVE_INFINITY; ; ) {
+  for (let to = Number.NEGATIVE_INFINITY; ;) {
     const from = next.get(to) as number | null;
     if (from === null) return tally;
     if (from < to || !Number.isSafeInteger(from))

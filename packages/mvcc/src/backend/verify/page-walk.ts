@@ -250,7 +250,7 @@ function valuesOf(row: Buffer): RowValue[] {
   const cursor = { page: row, at: 0 };
   const headerBytes = takeVarint(cursor);
   const values: RowValue[] = [];
-  for (let at = headerBytes; cursor.at < headerBytes; ) {
+  for (let at = headerBytes; cursor.at < headerBytes;) {
     const code = takeVarint(cursor);
     const length = code >= 12 ? (code - 12) >>> 1 : (numberBytes[code] as number);
     if (code >= 12) values.push(row.subarray(at, at + length));

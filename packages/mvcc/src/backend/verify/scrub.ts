@@ -10,7 +10,7 @@ export function* scrubDatabase(path: string, host: JobHost): Slices<ScrubResult>
   const db = openForReading({ path, cacheBytes });
   try {
     const slices = verifyAll(db);
-    for (let reported = 0; ; ) {
+    for (let reported = 0; ;) {
       const slice = slices.next();
       if (slice.done === true) return slice.value;
       if (slice.value >= reported + 0.01) {

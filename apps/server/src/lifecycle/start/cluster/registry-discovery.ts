@@ -59,7 +59,7 @@ export async function joinByRegistry(token: string, self: InitialMember, ports: 
       revision,
     };
   };
-  for (let loggedCount = -1; ; ) {
+  for (let loggedCount = -1; ;) {
     const { size, members, revision } = await withRetries("cluster status check", readState, ports);
     const position = members.findIndex(({ key }) => key === ownKey);
     const initialMembers = members.slice(0, size);

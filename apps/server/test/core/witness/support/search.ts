@@ -21,7 +21,7 @@ type Path = Readonly<{ step: string; before: Path }> | undefined;
 export function search<State>({ start, keyOf, next, harmIn }: Model<State>): Outcome {
   const seen = new Set([keyOf(start)]);
   const steps = new Set<string>();
-  for (let level: [State, Path][] = [[start, undefined]]; level.length > 0; ) {
+  for (let level: [State, Path][] = [[start, undefined]]; level.length > 0;) {
     const following: typeof level = [];
     for (const [from, before] of level)
       for (const [step, state] of next(from)) {

@@ -80,7 +80,7 @@ export class Bucket {
       has: async (name, signal) => (await find(name, signal)) !== undefined,
       sizeOf: async (name, signal) => (await find(name, signal))?.length,
       async *list(prefix, signal, after = "") {
-        for (let last: string | undefined = after; last !== undefined; ) {
+        for (let last: string | undefined = after; last !== undefined;) {
           const from: string = last;
           const { found, hasMore } = await send("list", prefix, signal, () => page(prefix, from));
           yield* found;

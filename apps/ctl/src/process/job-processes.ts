@@ -74,15 +74,15 @@ export function descendants(reap: Reap): JobProcesses {
 /**
  * Tracks a job as a process group, on systems without subreapers or without a usable /proc. The job has no terminal, and
  * a process can escape.
- * @param reap is given if this process is a subreaper. An orphan that has ended stays in the group until it is reaped,
- * and the first process of a container may never do that.
+ * @param reap is needed if this is the first process of a container, which adopts all orphans. One that has ended stays
+ * in the group until it is reaped.
  */
-export function processGroup(reap: Reap | undefined): JobProcesses {
+export function processGroup(reap: Reap): JobProcesses {
   return {
     isDetached: true,
     anyRemain({ pid, hasEnded }) {
       // Node reaps the command itself.
-      while (hasEnded && reap?.(-pid));
+      while (hasEnded && reap(-pid));
       return sendSignal(-pid, 0);
     },
     signalAll({ pid }, signal) {

@@ -13,21 +13,24 @@ export type Reap = (pid: number) => boolean;
  */
 export function becomeSubreaper(): Reap | undefined {
   try {
-    const { prctl, waitpid } = loadCalls();
-    if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0) return undefined;
-    return (pid) => {
-      try {
-        return waitpid(pid, null, WNOHANG) > 0;
-      } catch {
-        return false; // There is no such child.
-      }
-    };
+    return loadCalls().prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0 ? undefined : reapChild;
   } catch {
     return undefined; // This is not Linux, koffi is missing, or a sandbox refuses the call.
   }
 }
 
-function loadCalls(): Readonly<Record<"prctl" | "waitpid", SystemCall>> {
+export const reapChild: Reap = (pid) => {
+  try {
+    return loadCalls().waitpid(pid, null, WNOHANG) > 0;
+  } catch {
+    return false; // There is no such child, or the call is not available.
+  }
+};
+
+let calls: ReturnType<typeof bindCalls> | undefined;
+const loadCalls = (): ReturnType<typeof bindCalls> => (calls ??= bindCalls());
+
+function bindCalls(): Readonly<Record<"prctl" | "waitpid", SystemCall>> {
   // The single-file build has no koffi, but its runtime has an FFI.
   if (process.versions.bun !== undefined) {
     return createRequire(import.meta.url)("bun:ffi").dlopen("libc.so.6", {

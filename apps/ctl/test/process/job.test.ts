@@ -5,7 +5,7 @@ import { becomeSubreaper } from "../../src/process/subreaper.js";
 
 describe.each([
   ["by a subreaper", undefined],
-  ["as a process group", processGroup(becomeSubreaper())],
+  ["as a process group", processGroup(becomeSubreaper() ?? (() => false))],
 ])("a job that is followed %s", (_, processes) => {
   it("lasts until its background process has been stopped", async () => {
     const job = await startJob(["sh", "-c", "sleep 120 & exit 3"], {}, processes);

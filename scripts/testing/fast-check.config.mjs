@@ -13,4 +13,4 @@ const share = process.env.QUORATE_TESTS === "quick" ? 1 / 5 : 1;
 const shortened = (run) => (property, parameters) =>
   run(property, { ...parameters, numRuns: Math.ceil((parameters?.numRuns ?? 100) * share) });
 
-export default { ...fc, assert: shortened(fc.assert), check: shortened(fc.check) };
+export default { ...fc, assert: shortened(fc.assert) };

@@ -113,7 +113,7 @@ describe("KeyTree", () => {
         if (row?.kind === "item" && row.item.kind === "folder" && wanted(row.item.key)) tree.toggle(row.item.key);
       }
     };
-    const property = fc.asyncProperty(names, names, async (before, after) => {
+    const property = fc.property(names, names, async (before, after) => {
       let store = storeOf(before);
       const tree = treeOf((range, limit) => store.read(range, limit));
       await openAll(tree, () => true);

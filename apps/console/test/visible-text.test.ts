@@ -31,18 +31,18 @@ describe("visibleText", () => {
     expect(visibleText(fromText("\\x41\t\n\r"), "block")).toBe("\\x41\t\n\\x0d");
   });
 
-  it("shows any bytes as a visible text that parseTypedBytes reads back", () => {
+  it("shows any bytes as a visible text that parseTypedBytes reads back", async () => {
     const property = fc.property(anyBytes, (bytes) => {
       const text = visibleText(bytes);
       expect(text).not.toMatch(/[\p{C}\p{Zl}\p{Zp}]/u);
       expect(parseTypedBytes(text)).toBe(bytes);
     });
-    fc.assert(property, { numRuns: 5000 });
+    await fc.assert(property, { numRuns: 5000 });
   });
 });
 
 describe("charactersOf", () => {
-  it("finds the characters that the platform's decoder finds", () => {
+  it("finds the characters that the platform's decoder finds", async () => {
     const property = fc.property(anyBytes, (bytes) => {
       const parts = [...charactersOf(bytes)];
       const decoded = Buffer.from(bytes, "latin1").toString();
@@ -50,6 +50,6 @@ describe("charactersOf", () => {
       expect(found.replaceAll("\ufffd", "")).toBe(decoded.replaceAll("\ufffd", ""));
       expect(parts.every((one) => typeof one === "string")).toBe(toText(bytes) !== undefined);
     });
-    fc.assert(property, { numRuns: 2000 });
+    await fc.assert(property, { numRuns: 2000 });
   });
 });

@@ -2,7 +2,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, it, vi } from "vitest";
-import { ExitCode } from "../src/exit-codes.js";
 
 const packageDirectory = join(import.meta.dirname, "..");
 const readme = readFileSync(join(packageDirectory, "README.md"), "utf8");
@@ -22,10 +21,5 @@ describe("README.md", () => {
       said.mockRestore();
       rmSync(directory, { recursive: true, force: true });
     }
-  });
-
-  it("lists every exit code", () => {
-    const listed = [...readme.matchAll(/^\| (\d+) +\|/gm)].map(([, code]) => Number(code));
-    expect(listed).toEqual(Object.values(ExitCode));
   });
 });

@@ -36,7 +36,7 @@ describe("KeySet", () => {
     expect(set.hasRange(range("zz", "a"))).toBe(false);
   });
 
-  it("answers as if it looked for the first key that is missing", () => {
+  it("answers as if it looked for the first key that is missing", async () => {
     // That is the start of what is asked for, or the first key after one of the grants.
     const key = fc.uint8Array({ minLength: 1, maxLength: 3, max: 2 });
     const anyRange: fc.Arbitrary<KeyRange> = fc.oneof(
@@ -51,7 +51,7 @@ describe("KeySet", () => {
       const end = endOf(one);
       return compareBytes(startOf(one), wanted) <= 0 && (end === undefined || compareBytes(wanted, end) < 0);
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyRange, { maxLength: 6 }), anyRange, (granted, asked) => {
         const ends = granted.map(endOf);
         const candidates = [startOf(asked), ...ends.filter((end) => end !== undefined)];

@@ -10,8 +10,8 @@ const content: Tree = new Map(
 const whole = writeTree(new Map([["6b6579", content]]), 1024).bytes;
 
 describe("a damaged file", () => {
-  it("is refused with a fault that names what is wrong, or is not damaged where it matters", () => {
-    fc.assert(
+  it("is refused with a fault that names what is wrong, or is not damaged where it matters", async () => {
+    await fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const file = new MemoryFile(whole);
         file.bytes[at] = (file.bytes[at] as number) ^ change;

@@ -5,8 +5,8 @@ import { MemoryFile } from "./memory-file.js";
 import { anyRoot, readTree, type Tree, writeTree } from "./tree.js";
 
 describe("BoltWriter and BoltDatabase", () => {
-  it("read what was written, whatever the sizes", () => {
-    fc.assert(
+  it("read what was written, whatever the sizes", async () => {
+    await fc.assert(
       fc.property(anyRoot, fc.constantFrom(1024, 4096, 65_536), (root, pageBytes) => {
         const file = writeTree(root, pageBytes);
         expect(readTree(new BoltDatabase(file).root)).toEqual(root);
@@ -17,8 +17,8 @@ describe("BoltWriter and BoltDatabase", () => {
     );
   });
 
-  it("find each key, and begin a walk anywhere", () => {
-    fc.assert(
+  it("find each key, and begin a walk anywhere", async () => {
+    await fc.assert(
       fc.property(anyRoot, fc.uint8Array({ minLength: 1, maxLength: 3 }), (root, from) => {
         const database = new BoltDatabase(writeTree(root, 1024));
         for (const [name, tree] of root) {

@@ -5,10 +5,10 @@ import { IdMap } from "../src/index.js";
 const byId = (entries: Map<number, number>) => [...entries].sort(([one], [other]) => one - other);
 
 describe("IdMap", () => {
-  it("behaves like a Map for dense, colliding and 48-bit ids", () => {
+  it("behaves like a Map for dense, colliding and 48-bit ids", async () => {
     const step = fc.tuple(fc.boolean(), fc.nat(60));
     const strides = fc.constantFrom(1, 2, 3, 8, 8192, 2 ** 32);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(2 ** 31 - 1), strides, fc.array(step, { size: "large" }), (start, stride, steps) => {
         const [map, model] = [new IdMap<number>(), new Map<number, number>()];
         for (const [value, [isSet, n]] of steps.entries()) {

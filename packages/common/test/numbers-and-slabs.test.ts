@@ -4,8 +4,8 @@ import { ByteSlab } from "../src/byte-slab.js";
 import { varintLength, writeVarint } from "../src/varint.js";
 
 describe("varints of counters", () => {
-  it("have the length that is told, and say the number again", () => {
-    fc.assert(
+  it("have the length that is told, and say the number again", async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), fc.nat(3), (value, at) => {
         const bytes = new Uint8Array(12);
         const end = writeVarint(bytes, at, value);

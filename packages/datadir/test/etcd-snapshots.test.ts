@@ -162,7 +162,7 @@ describe("snapshotFromEtcd", () => {
     expect(() => snapshotFromEtcd(upload(changes))).toThrow(wanted);
   });
 
-  it("refuses a file that is cut anywhere", () => {
+  it("refuses a file that is cut anywhere", async () => {
     const whole = readFileSync(goldenPath);
     const digestBytes = 32;
     const property = fc.property(fc.nat(whole.length - digestBytes - 1), (length) => {
@@ -170,7 +170,7 @@ describe("snapshotFromEtcd", () => {
       writeFileSync(snapshot.from, whole.subarray(0, length));
       expect(() => snapshotFromEtcd(snapshot)).toThrow(DatadirError);
     });
-    fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: 40 });
   });
 
   it("refuses a file in which a page of the tree is missing", () => {

@@ -150,8 +150,8 @@ function runReal(lessor: Lessor, command: Command, now: number): unknown {
 }
 
 describe("Lessor", () => {
-  it("answers as a naive model does, whatever the calls", () => {
-    fc.assert(
+  it("answers as a naive model does, whatever the calls", async () => {
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 120, size: "max" }), (commands) => {
         const lessor = new Lessor();
         const model = new NaiveLessor();
@@ -167,9 +167,9 @@ describe("Lessor", () => {
 });
 
 describe("DeadlineHeap", () => {
-  it("has the earliest first, after any insertions, moves and removals", () => {
+  it("has the earliest first, after any insertions, moves and removals", async () => {
     const step = fc.record({ item: fc.nat(20), dueMs: fc.option(fc.nat(50), { nil: undefined }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const items = Array.from({ length: 21 }, () => ({ dueMs: 0, heapIndex: undefined as number | undefined }));
         const schedule = new DeadlineHeap<(typeof items)[number]>();

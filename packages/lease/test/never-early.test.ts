@@ -214,9 +214,9 @@ function run(cluster: Cluster, step: Step): void {
 }
 
 describe("expiry", () => {
-  it("is never early, whatever leaders come and go, and happens in the end", () => {
+  it("is never early, whatever leaders come and go, and happens in the end", async () => {
     let expiries = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: "max" }), fc.boolean(), (steps, endsInElection) => {
         const cluster = new Cluster();
         cluster.elect(cluster.leader, 0);

@@ -67,9 +67,9 @@ function take(cluster: Cluster, { kind, who, id, ttlSeconds, count, ms }: Step):
   if (kind === "learn") cluster.learn(member);
 }
 
-it("no lease expires before an acknowledged renewal allows, every renewal is answered, and every lease ends", () => {
+it("no lease expires before an acknowledged renewal allows, every renewal is answered, and every lease ends", async () => {
   const totals = { renewals: 0, expiries: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 300, size: "max" }), options, (steps, chosen) => {
       const cluster = new Cluster(chosen);
       for (const each of steps) take(cluster, each);

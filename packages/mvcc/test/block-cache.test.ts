@@ -64,10 +64,10 @@ describe("Block", () => {
     ]);
   });
 
-  it("finds the place of any key among keys with common prefixes", () => {
+  it("finds the place of any key among keys with common prefixes", async () => {
     const key = fc.string({ unit: fc.constantFrom("\0", "a", "\xff"), minLength: 1, maxLength: 6 });
     const prefix = fc.constantFrom("", "/registry/", "p".repeat(125));
-    fc.assert(
+    await fc.assert(
       fc.property(prefix, fc.uniqueArray(key, { maxLength: 40, size: "max" }), key, (start, ends, other) => {
         const keys = ends.map((end) => start + end).sort();
         const block = new Block(Buffer.concat(keys.map((one) => recordOf(one, "v"))));

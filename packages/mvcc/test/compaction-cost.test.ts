@@ -155,7 +155,7 @@ describe("the hash of a compaction", () => {
       if (chunk?.isOutdated === false) unmarkedChunks++;
       return chunk;
     });
-    const property = fc.asyncProperty(fc.nat(), async (seed) => {
+    const property = fc.property(fc.nat(), async (seed) => {
       const twins = new Twins(new DataGenerator(seed), writes);
       try {
         twins.change(100);
@@ -165,7 +165,7 @@ describe("the hash of a compaction", () => {
       }
     });
     const numRuns = Number(process.env.RUNS ?? (process.env.QUORATE_TESTS === "quick" ? 8 : 40));
-    await fc.assert(property, { numRuns, unbiased: true, endOnFailure: true });
+    await fc.assert(property, { numRuns, plugins: [fc.unbiased()], endOnFailure: true });
     expect(unmarkedChunks).toBeGreaterThan(numRuns * 10);
   }, 600_000);
 

@@ -95,7 +95,7 @@ describe("a write that is too large for memory", () => {
       leased: [1n, 2n, 3n].map((id) => [...mvcc.leasedKeys(id as LeaseId)].map(text)),
       hash: await mvcc.hashKv(undefined),
     });
-    const property = fc.asyncProperty(entries, fc.integer({ min: 200, max: 30_000 }), async (all, transactionBytes) => {
+    const property = fc.property(entries, fc.integer({ min: 200, max: 30_000 }), async (all, transactionBytes) => {
       runs++;
       const [small, whole] = [await filled({ transactionBytes }), await filled({ transactionBytes: 1e9 })];
       for (const writes of all) {

@@ -65,7 +65,7 @@ const chosen = variants.filter(({ options }) => process.env.QUORATE_TESTS !== "q
 describe.each(chosen)("a store $title", ({ runs, keys, options, paths }) => {
   it("does what the model does", async () => {
     const reached = new ReachedPaths();
-    const property = fc.asyncProperty(starts, histories, async (start, operations) => {
+    const property = fc.property(starts, histories, async (start, operations) => {
       const run = new HistoryRun(start, keys, { ...options, path: `${scratchDirectory()}/db` }, reached);
       try {
         if (keys === manyKeys) for (const operation of [fillAll, { kind: "flush" } as const]) await run.run(operation);
@@ -79,7 +79,7 @@ describe.each(chosen)("a store $title", ({ runs, keys, options, paths }) => {
     });
     const missing = () => paths.filter((path) => !reached.has(path));
     const { seed = 1 } = fc.readConfigureGlobal();
-    const parameters = { unbiased: true, endOnFailure: process.env.SHRINK === undefined };
+    const parameters = { plugins: [fc.unbiased()], endOnFailure: process.env.SHRINK === undefined };
     await fc.assert(property, { ...parameters, numRuns: Number(process.env.RUNS ?? runs) });
     // A few histories of an unlucky seed can miss a path.
     for (let round = 1; round <= extraRoundsMax && missing().length > 0; round++) {

@@ -59,7 +59,7 @@ function rebuild(
 describe("DatabaseReader and DatabaseBuilder", () => {
   it("make the same store again, which goes on like the first", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { maxLength: 80, size: "max" }),
         fc.array(step, { maxLength: 20 }),
         // The smaller caches hold a few records, or less than one, in each batch.

@@ -146,7 +146,7 @@ describe("RecentKeys", () => {
     expect(recent.coversAllSince((together[23] as BufferedVersion).rowId - 1)).toBe(false);
   });
 
-  it("never answers with anything but the newest state, in bounded memory, and knows all since it says", () => {
+  it("never answers with anything but the newest state, in bounded memory, and knows all since it says", async () => {
     const key = fc.oneof(
       { weight: 20, arbitrary: fc.integer({ min: 0, max: 300 }).map((i) => `key/${i}`) },
       { weight: 1, arbitrary: fc.integer({ min: 900, max: 1100 }).map((length) => "long".padEnd(length, "x")) },
@@ -156,7 +156,7 @@ describe("RecentKeys", () => {
       value: fc.option(fc.string({ maxLength: 300 }), { freq: 5 }),
       lease: fc.option(fc.bigInt({ min: 1n, max: 9n }), { freq: 8 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(change, { maxLength: 60 }), { maxLength: 30 }), (flushes) => {
         const recent = new RecentKeys(16_384);
         const write = writer(recent);

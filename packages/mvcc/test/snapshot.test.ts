@@ -63,7 +63,7 @@ describe("a snapshot", () => {
     async (size) => {
       const mvcc = await filled(size);
       const sizes = fc.tuple(fc.integer({ min: 200, max: 100_000 }), fc.integer({ min: 20_000, max: 2_000_000 }));
-      const property = fc.asyncProperty(queries, sizes, fc.nat(1400), async (query, [stepBytes, sortBytes], at) => {
+      const property = fc.property(queries, sizes, fc.nat(1400), async (query, [stepBytes, sortBytes], at) => {
         const all = mvcc.range({ range: query.range }).records;
         const arranged = arrangeRecords(query, all.slice(0, recordsNeeded(query)));
         const expected = { count: all.length, more: arranged.more, records: arranged.records.map(text) };

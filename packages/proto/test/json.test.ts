@@ -77,8 +77,8 @@ describe("toJson", () => {
 });
 
 describe("fromJson", () => {
-  it.each([...messages.keys()])("reads what toJson wrote of %s", (name) => {
-    fc.assert(
+  it.each([...messages.keys()])("reads what toJson wrote of %s", async (name) => {
+    await fc.assert(
       fc.property(
         messageArbitrary(name),
         fc.constantFrom("proto", "json"),

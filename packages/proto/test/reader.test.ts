@@ -40,8 +40,8 @@ function refuses(name: string, ...bytes: number[]): unknown {
 }
 
 describe("damaged bytes", () => {
-  it.each(names)("of %s: each beginning is a message or refused", (name) => {
-    fc.assert(
+  it.each(names)("of %s: each beginning is a message or refused", async (name) => {
+    await fc.assert(
       fc.property(messageArbitrary(name, 2), (message) => {
         const bytes = codecOf(name).encode(message);
         for (let end = 0; end < Math.min(bytes.length, 300); end++) outcome(name, bytes.subarray(0, end));
@@ -50,9 +50,9 @@ describe("damaged bytes", () => {
     );
   });
 
-  it.each(names)("of %s: with some bytes changed", (name) => {
+  it.each(names)("of %s: with some bytes changed", async (name) => {
     const changes = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(name, 2), changes, (message, list) => {
         const bytes = codecOf(name).encode(message);
         for (const [at, value] of list) if (bytes.length > 0) bytes[at % bytes.length] = value;
@@ -62,8 +62,8 @@ describe("damaged bytes", () => {
     );
   });
 
-  it.each(names)("of %s: random ones, and nothing beyond the end is read", (name) => {
-    fc.assert(
+  it.each(names)("of %s: random ones, and nothing beyond the end is read", async (name) => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.uint8Array({ maxLength: 12 }), (bytes, behind) => {
         const alone = outcome(name, bytes);
         const inside = Uint8Array.of(...behind, ...bytes, ...behind);

@@ -22,10 +22,10 @@ const longFromString = (protobuf.util.Long as unknown as { fromString(text: stri
 type Properties = Record<string, unknown>;
 
 describe("protobufjs", () => {
-  it.each([...messages.keys()])("writes the same bytes of %s", (name) => {
+  it.each([...messages.keys()])("writes the same bytes of %s", async (name) => {
     const codec = codecOf(name);
     const type = root.lookupType(name);
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(name), (message) => {
         const bytes = codec.encode(message);
         expect(Uint8Array.from(type.encode(toReflected(name, message as Properties)).finish())).toEqual(bytes);
@@ -34,10 +34,10 @@ describe("protobufjs", () => {
     );
   });
 
-  it.each([...messages.keys()])("reads the same out of %s", (name) => {
+  it.each([...messages.keys()])("reads the same out of %s", async (name) => {
     const codec = codecOf(name);
     const type = root.lookupType(name);
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(name), (message) => {
         const bytes = codec.encode(message);
         expect(fromReflected(name, type.decode(bytes) as unknown as Properties)).toStrictEqual(message);

@@ -4,10 +4,10 @@ import { codecOf, KeyValue, messages, PutRequest, Writer } from "../src/index.js
 import { messageArbitrary } from "./message-arbitrary.js";
 
 describe("every message", () => {
-  it.each([...messages.keys()])("%s survives encode and decode", (name) => {
+  it.each([...messages.keys()])("%s survives encode and decode", async (name) => {
     const codec = codecOf(name);
     const writer = new Writer({ chunkBytes: 64 });
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(name), (message) => {
         const bytes = codec.encode(message);
         expect(codec.decode(bytes)).toStrictEqual(message);
@@ -28,10 +28,10 @@ describe("every message", () => {
     expect(codec.encode(codec.create() as object)).toHaveLength(0);
   });
 
-  it.each([...messages.keys()])("%s has its properties in one order, however it was made", (name) => {
+  it.each([...messages.keys()])("%s has its properties in one order, however it was made", async (name) => {
     const codec = codecOf(name);
     const keys = Object.keys(codec.create() as object);
-    fc.assert(
+    await fc.assert(
       fc.property(messageArbitrary(name), (message) => {
         expect(Object.keys(codec.decode(codec.encode(message)) as object)).toEqual(keys);
         expect(Object.keys(codec.create(message) as object)).toEqual(keys);

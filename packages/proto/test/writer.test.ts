@@ -18,8 +18,8 @@ describe("varints", () => {
     expect(written((writer) => writer.int32(-1))).toEqual([...Array(9).fill(255), 1]);
   });
 
-  it("of counters and of bigints are the same bytes", () => {
-    fc.assert(
+  it("of counters and of bigints are the same bytes", async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), (value) => {
         expect(written((writer) => writer.counter(value))).toEqual(written((writer) => writer.int64(BigInt(value))));
       }),

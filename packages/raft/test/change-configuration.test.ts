@@ -39,8 +39,8 @@ function isSubsetOf(some: readonly MemberId[], all: readonly MemberId[]): boolea
 }
 
 describe("changeConfiguration", () => {
-  it("keeps voters and learners apart, lists ascending, and leaves nothing joint behind", () => {
-    fc.assert(
+  it("keeps voters and learners apart, lists ascending, and leaves nothing joint behind", async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 20 }), (history) => {
         for (const confState of walk(history)) {
           const { voters, votersOutgoing, learners, learnersNext, autoLeave } = confState;
@@ -55,8 +55,8 @@ describe("changeConfiguration", () => {
     );
   });
 
-  it("changes one voter at most without a joint configuration, so that old and new majorities meet (thesis, section 4.1)", () => {
-    fc.assert(
+  it("changes one voter at most without a joint configuration, so that old and new majorities meet (thesis, section 4.1)", async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 20 }), changes, (history, more) => {
         const before = walk(history).at(-1) as ConfState;
         const result = changeConfiguration(before, { kind: "simple", changes: more });
@@ -69,8 +69,8 @@ describe("changeConfiguration", () => {
     );
   });
 
-  it("keeps the old voters as a half of a joint configuration until it is left (thesis, section 4.3)", () => {
-    fc.assert(
+  it("keeps the old voters as a half of a joint configuration until it is left (thesis, section 4.3)", async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 20 }), changes, (history, more) => {
         const before = walk(history).at(-1) as ConfState;
         const entered = changeConfiguration(before, { kind: "enter-joint", changes: more, autoLeave: true });
@@ -94,8 +94,8 @@ describe("changeConfiguration", () => {
 });
 
 describe("restoreConfiguration", () => {
-  it("reaches every configuration that changes can reach", () => {
-    fc.assert(
+  it("reaches every configuration that changes can reach", async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 20 }), (history) => {
         for (const confState of walk(history)) {
           if (confState.voters.length === 0) continue;

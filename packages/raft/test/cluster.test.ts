@@ -34,9 +34,9 @@ function live(seed: number, trouble: Trouble): { cluster: SimCluster; hasRecover
 
 describe("a cluster keeps Raft's promises (Raft paper, figure 3; thesis, sections 4 and 6.4)", () => {
   for (const [name, trouble] of Object.entries(worlds)) {
-    it(`through ${name}`, () => {
+    it(`through ${name}`, async () => {
       const total = { lives: 0, recovered: 0, elections: 0, reads: 0, committed: 0 };
-      fc.assert(
+      await fc.assert(
         fc.property(fc.integer(), (seed) => {
           const { cluster, hasRecovered } = live(seed, trouble);
           total.lives++;

@@ -119,8 +119,8 @@ function decodesOrRefuses(decode: (bytes: Uint8Array) => unknown, bytes: Uint8Ar
 }
 
 describe("the codec", () => {
-  it("reads back every message", () => {
-    fc.assert(
+  it("reads back every message", async () => {
+    await fc.assert(
       fc.property(message, (value) => {
         expect(decodeMessage(encodeMessage(value))).toEqual(value);
       }),
@@ -128,9 +128,9 @@ describe("the codec", () => {
     );
   });
 
-  it("writes the same with an encoder that keeps the entries of the message before", () => {
+  it("writes the same with an encoder that keeps the entries of the message before", async () => {
     const encoder = new MessageEncoder();
-    fc.assert(
+    await fc.assert(
       fc.property(message, term, (value, otherTerm) => {
         expect(encoder.encode(value)).toEqual(encodeMessage(value));
         expect(new Uint8Array(Buffer.concat(encoder.encodeParts(value)))).toEqual(encodeMessage(value));
@@ -144,8 +144,8 @@ describe("the codec", () => {
     );
   });
 
-  it("writes the same out of shared memory, entry after entry", () => {
-    fc.assert(
+  it("writes the same out of shared memory, entry after entry", async () => {
+    await fc.assert(
       fc.property(fc.array(entry), fc.nat(20_000), (list, size) => {
         const encoder = new EntryEncoder();
         const all = [...list, ...list.map((one) => ({ ...one, data: new Uint8Array(size) }))];
@@ -156,36 +156,36 @@ describe("the codec", () => {
     );
   });
 
-  it("writes an entry's head for those who write the data themselves", () => {
-    fc.assert(
+  it("writes an entry's head for those who write the data themselves", async () => {
+    await fc.assert(
       fc.property(entry, (value) => {
         expect(new Uint8Array([...encodeEntryHeader(value), ...value.data])).toEqual(encodeEntry(value));
       }),
     );
   });
 
-  it("reads back entries, hard states, configurations and snapshots", () => {
-    fc.assert(
+  it("reads back entries, hard states, configurations and snapshots", async () => {
+    await fc.assert(
       fc.property(entry, (value) => {
         expect(decodeEntry(encodeEntry(value))).toEqual(value);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(hardState, (value) => {
         expect(decodeHardState(encodeHardState(value))).toEqual(value);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(confState, (value) => {
         expect(decodeConfState(encodeConfState(value))).toEqual(value);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(snapshot, ({ data: _, ...value }) => {
         expect(decodeSnapshotMetadata(encodeSnapshotMetadata(value))).toEqual(value);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(confChange, (value) => {
         expect(decodeConfChange(entryKindOf(value), encodeConfChange(value))).toEqual(value);
       }),
@@ -219,17 +219,17 @@ describe("the codec", () => {
   });
 
   for (const { name, bytes, decode } of codecs) {
-    it(`${name} refuses every beginning of what was written, or reads it as something shorter`, () => {
-      fc.assert(
+    it(`${name} refuses every beginning of what was written, or reads it as something shorter`, async () => {
+      await fc.assert(
         fc.property(bytes, (whole) => {
           for (let length = 0; length < whole.length; length++) decodesOrRefuses(decode, whole.subarray(0, length));
         }),
       );
     });
 
-    it(`${name} refuses noise without harm`, () => {
-      fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => decodesOrRefuses(decode, noise)));
-      fc.assert(
+    it(`${name} refuses noise without harm`, async () => {
+      await fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => decodesOrRefuses(decode, noise)));
+      await fc.assert(
         fc.property(bytes, fc.nat(), fc.nat(255), (whole, place, value) => {
           const changed = whole.slice();
           changed[place % whole.length] = value;
@@ -238,8 +238,8 @@ describe("the codec", () => {
       );
     });
 
-    it(`${name} refuses another format version`, () => {
-      fc.assert(
+    it(`${name} refuses another format version`, async () => {
+      await fc.assert(
         fc.property(bytes, (whole) => {
           const changed = whole.slice();
           changed[0] = 2;

@@ -10,7 +10,7 @@ import { at, buildConfState, buildEntries, buildEntry, bytes, id, term } from ".
 const noLimit = Number.POSITIVE_INFINITY;
 
 describe("EntryWindow", () => {
-  it("behaves like an array under any pushes and cuts at both ends", () => {
+  it("behaves like an array under any pushes and cuts at both ends", async () => {
     const step = fc.oneof(
       {
         weight: 3,
@@ -21,7 +21,7 @@ describe("EntryWindow", () => {
         count: fc.integer({ min: 0, max: 3000 }),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (history) => {
         const window = new EntryWindow(at(1));
         let model: Entry[] = [];

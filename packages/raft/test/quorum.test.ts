@@ -46,16 +46,16 @@ const lookup =
     (reached.get(voter) ?? 0) as LogIndex;
 
 describe("majorityCommitted", () => {
-  it("is what some majority has reached", () => {
-    fc.assert(
+  it("is what some majority has reached", async () => {
+    await fc.assert(
       fc.property(voterLists, reachedMaps, (voters, reached) => {
         expect(majorityCommitted(voters, lookup(reached))).toBe(committedByDefinition(voters, reached));
       }),
     );
   });
 
-  it("does not change when an index that is below it already goes down", () => {
-    fc.assert(
+  it("does not change when an index that is below it already goes down", async () => {
+    await fc.assert(
       fc.property(voterLists, reachedMaps, (voters, reached) => {
         const committed = majorityCommitted(voters, lookup(reached));
         for (const [voter, index] of reached) {
@@ -68,8 +68,8 @@ describe("majorityCommitted", () => {
 });
 
 describe("jointCommitted", () => {
-  it("is what both halves have reached, in whatever order they come (thesis, section 4.3)", () => {
-    fc.assert(
+  it("is what both halves have reached, in whatever order they come (thesis, section 4.3)", async () => {
+    await fc.assert(
       fc.property(voterLists, voterLists, reachedMaps, (voters, votersOutgoing, reached) => {
         const expected = Math.min(
           committedByDefinition(voters, reached),
@@ -81,8 +81,8 @@ describe("jointCommitted", () => {
     );
   });
 
-  it("equals one majority when the other half is empty or the same", () => {
-    fc.assert(
+  it("equals one majority when the other half is empty or the same", async () => {
+    await fc.assert(
       fc.property(voterLists, reachedMaps, (voters, reached) => {
         const one = majorityCommitted(voters, lookup(reached));
         expect(jointCommitted({ voters, votersOutgoing: [] }, lookup(reached))).toBe(one);
@@ -93,8 +93,8 @@ describe("jointCommitted", () => {
 });
 
 describe("majorityVote", () => {
-  it("is won when a majority has agreed, and lost when none can any more", () => {
-    fc.assert(
+  it("is won when a majority has agreed, and lost when none can any more", async () => {
+    await fc.assert(
       fc.property(voterLists, voteMaps, (voters, votes) => {
         expect(majorityVote(voters, (voter) => votes.get(voter))).toBe(voteByDefinition(voters, votes));
       }),
@@ -103,8 +103,8 @@ describe("majorityVote", () => {
 });
 
 describe("jointVote", () => {
-  it("needs both halves", () => {
-    fc.assert(
+  it("needs both halves", async () => {
+    await fc.assert(
       fc.property(voterLists, voterLists, voteMaps, (voters, votersOutgoing, votes) => {
         const results = [voteByDefinition(voters, votes), voteByDefinition(votersOutgoing, votes)];
         const expected = results.includes("lost") ? "lost" : results.includes("pending") ? "pending" : "won";

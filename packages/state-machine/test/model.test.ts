@@ -176,7 +176,7 @@ function* pathsOf(part: unknown): Generator<string> {
 it("the state machine answers as the model does, and a replica with other limits stays equal", async () => {
   let [applied, histories] = [0, 0];
   const reached = new Set<string>();
-  const property = fc.asyncProperty(historiesWithBulk, async (history) => {
+  const property = fc.property(historiesWithBulk, async (history) => {
     histories++;
     const directory = mkdtempSync(join(tmpdir(), "quorate-model-"));
     const proposer = new Machine(join(directory, "a"), undefined);
@@ -203,7 +203,7 @@ it("the state machine answers as the model does, and a replica with other limits
       rmSync(directory, { recursive: true });
     }
   });
-  await fc.assert(property, { numRuns: runs, endOnFailure: true, unbiased: true });
+  await fc.assert(property, { numRuns: runs, endOnFailure: true, plugins: [fc.unbiased()] });
   expect(applied).toBeGreaterThan(histories * 15);
   const wanted = [
     "large record",

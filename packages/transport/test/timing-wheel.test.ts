@@ -8,8 +8,8 @@ function entryAt(expiresMs: number, run: () => void): WheelEntry {
 }
 
 describe("TimingWheel", () => {
-  it("rings every entry once, never early and at most a tick and a half late, whatever is removed meanwhile", () => {
-    fc.assert(
+  it("rings every entry once, never early and at most a tick and a half late, whatever is removed meanwhile", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.integer({ min: 0, max: 3000 }), fc.boolean()), { maxLength: 60 }), (plan) => {
         const clock = new ManualClock();
         const wheel = new TimingWheel({ tickMs: 10, slots: 16 }, { clock });

@@ -30,8 +30,8 @@ describe("crc32c", () => {
     expect(crc32c(new Uint8Array(32).fill(255), 0, 32, 0)).toBe(0x62a8ab43);
   });
 
-  it("is the same in both codes, in shared memory too, and goes on from what came before", () => {
-    fc.assert(
+  it("is the same in both codes, in shared memory too, and goes on from what came before", async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 600 }),
         fc.nat(600),
@@ -65,9 +65,9 @@ describe("records", () => {
     }
   });
 
-  it("hold a head and data in a row, as if they had been joined, however they lie in shared memory", () => {
+  it("hold a head and data in a row, as if they had been joined, however they lie in shared memory", async () => {
     const chunk = fc.uint8Array({ maxLength: 20, size: "max" });
-    fc.assert(
+    await fc.assert(
       fc.property(chunk, chunk, fc.constantFrom(0, 4095, 4096, 9001), fc.nat(7), (head, tail, more, shift) => {
         const data = new Uint8Array(shift + tail.length + more).fill(7).subarray(shift);
         data.set(tail, more);

@@ -32,12 +32,12 @@ function records(bytes: Uint8Array, used: number): string[] {
 }
 
 describe("SharedBatches", () => {
-  it("hands over every append once and in order, however filling and taking alternate", () => {
+  it("hands over every append once and in order, however filling and taking alternate", async () => {
     const anyStep = fc.oneof(
       fc.constant("take" as const),
       fc.oneof({ weight: 20, arbitrary: fc.nat(300) }, { weight: 1, arbitrary: fc.nat(3 * batchBufferBytes) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 40 }), (steps) => {
         const { owner, taker, receive } = build();
         const given: string[] = [];

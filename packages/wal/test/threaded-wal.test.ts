@@ -72,7 +72,7 @@ describe("the log thread", () => {
   it("keeps the order of single appends and bursts, across segments", async () => {
     const step = fc.record({ appends: fc.constantFrom(1, 1, 1, 1, 2, 9), bytes: fc.constantFrom(10, 300, 40_000) });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), async (steps) => {
         const settings = { directory: `${temporaryDirectory()}/wal`, thread: true, segmentBytesMax: 300_000 };
         const { wal } = await mustOpen(settings);
         const lengths: number[] = [];

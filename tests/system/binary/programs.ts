@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { copyFileSync, linkSync, readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http2";
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
@@ -72,7 +72,7 @@ test("Node interprets neither arguments nor NODE_OPTIONS", { timeout }, async ()
 test("a member uses all of its parts after its file was replaced", { timeout }, async (t) => {
   using work = temporaryDirectory();
   const collector = createServer().on("sessionError", () => {});
-  collector.on("stream", (stream) => {
+  collector.on("stream", (stream: ServerHttp2Stream) => {
     stream.on("error", () => {});
     stream.resume().respond({ "content-type": "application/grpc", "grpc-status": "0" }, { endStream: true });
   });

@@ -52,8 +52,12 @@ describe("the code cache of the command line", () => {
       const words = ["--require", observer, join(bundle, start), "ctl", ...command];
       return spawnSync(process.execPath, words, { env: {}, encoding: "utf8" }).stdout;
     };
-    // The storage code is in chunks beside the entry.
-    expect(said("start-offline.cjs", ["snapshot", "status", observer])).toMatch(/^(rejected: false\n){3,}$/);
+    // The storage code is in the entry, or in chunks beside it.
+    const offlineCaches = readdirSync(bundle).filter((name) => /^quorateutl-.*\.code$/.test(name));
+    expect(offlineCaches).not.toEqual([]);
+    expect(said("start-offline.cjs", ["snapshot", "status", observer])).toBe(
+      "rejected: false\n".repeat(offlineCaches.length),
+    );
     expect(said()).toMatch(/^rejected: false\n.* version: /);
     for (const name of readdirSync(bundle).filter((one) => one.endsWith(".code")))
       writeFileSync(join(bundle, name), readFileSync(join(bundle, name)).fill(7, 5000, 5100));

@@ -43,6 +43,8 @@ export function divideMemory(limitBytes: number, { apiThreads }: { apiThreads: n
      * much.
      */
     conversionCacheBytes: share(32, 32),
+    /** The new buffers after which a thread that serves clients runs a minor collection. */
+    youngBufferBytes: (limitBytes >= 192 * mebibyte ? 16 : 4) * mebibyte,
     /** The store's cache of blocks, each with the records of up to 512 adjacent keys, and the index of those blocks. */
     blockCacheBytes: cacheShare(32, 32),
     blockIndexBytes: share(64, 32),

@@ -35,8 +35,8 @@ const changes: fc.Arbitrary<MemberChange> = fc.oneof(
 const requestIds = fc.record({ proposer: fc.nat(0xffff), serial: fc.integer({ min: 1, max: 2 ** 48 - 1 }) });
 
 describe("Quorate's entries on their way to etcd", () => {
-  it("keep a change of the members and its request id, with the exact member id in etcd's context", () => {
-    fc.assert(
+  it("keep a change of the members and its request id, with the exact member id in etcd's context", async () => {
+    await fc.assert(
       fc.property(changes, requestIds, (change, requestId) => {
         const data = encodeConfChange(stampConfChange(encodeMemberChange(change), requestId));
         const sent = entryToEtcd({ ...place, kind: "conf-change", data });

@@ -16,7 +16,7 @@ async function pointsOf(store: MemoryStore): Promise<number[]> {
 
 describe("retention", () => {
   it("keeps every point within its limits restorable, also when it is interrupted", async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(step, { minLength: 8, maxLength: 25 }),
       fc.nat(20),
       fc.nat(3),

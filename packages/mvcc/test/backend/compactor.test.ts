@@ -9,8 +9,8 @@ import { put } from "../support/write.js";
 
 afterEach(removeScratch);
 
-it("lists the members of a set in order", () => {
-  fc.assert(
+it("lists the members of a set in order", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.nat(70_000), fc.maxSafeNat()), { maxLength: 200 }), (members) => {
       const set = new RowIdSet();
       for (const member of members) set.add(member);

@@ -81,13 +81,13 @@ describe("records of format 2", () => {
     expect(encoded(record).length).toBe(record.length + 5);
   });
 
-  it("are told apart in a join, also from records of format 1", () => {
+  it("are told apart in a join, also from records of format 1", async () => {
     const value = fc.oneof(
       fc.uint8Array({ maxLength: 200 }),
       fc.nat(9000).map((length) => Buffer.alloc(length, "\n}q")),
     );
     const item = fc.tuple(fc.oneof(value.map(recordOf), fc.constant(Buffer.from(blankRecord))), fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(item, { minLength: 1, maxLength: 12 }), (items) => {
         const join = () => Buffer.concat(items.map(([record, isOld]) => (isOld ? record : encoded(record))));
         const records = lenient.decodeAll(join()).records(0, 99);
@@ -111,8 +111,8 @@ describe("records of format 2", () => {
   });
 });
 
-it("combines the CRCs of two pieces", () => {
-  fc.assert(
+it("combines the CRCs of two pieces", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.nat(100_000), (first, length) => {
       const second = Buffer.alloc(length, "second");
       expect(combineCrc(crc32c(first), crc32c(second), length)).toBe(crc32c(Buffer.concat([first, second])));

@@ -4,12 +4,12 @@ import { rowIdOfRevision } from "../../src/backend/query/row-id-search.js";
 import { RowIdSet } from "../../src/backend/write/row-id-set.js";
 
 describe("rowIdOfRevision", () => {
-  it("finds the first change of a revision, with gaps and many changes a revision", () => {
+  it("finds the first change of a revision, with gaps and many changes a revision", async () => {
     const history = fc.array(
       fc.record({ changes: fc.integer({ min: 1, max: 9 }), jump: fc.constantFrom(1, 1, 1, 50) }),
       { minLength: 1 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(history, fc.func(fc.nat(2)), (revisions, fate) => {
         const rows: { rowId: number; main: number }[] = [];
         let main = 1;

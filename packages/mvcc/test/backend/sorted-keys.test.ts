@@ -9,9 +9,9 @@ const long = fc
   .map(([n, end]) => Buffer.concat([Buffer.alloc(n, "k"), end]));
 
 describe("KeyList", () => {
-  it("puts keys in byte order, and leaves equal ones in theirs", () => {
+  it("puts keys in byte order, and leaves equal ones in theirs", async () => {
     const list = new KeyList();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(alike, long), { maxLength: 200 }), (keys) => {
         list.clear();
         for (const key of keys) list.add(key, 0, key.length);

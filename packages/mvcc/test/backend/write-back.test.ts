@@ -19,14 +19,14 @@ afterEach(() => {
 
 const entries = entriesOf(800, (data) => ({ value: data.bytes(3000) }));
 
-it("puts each dirty page into one step, within the limits on operations and bytes", () => {
+it("puts each dirty page into one step, within the limits on operations and bytes", async () => {
   const pageBytes = 16_384;
   const largest = { operations: 0, bytes: 0 };
   const runs = fc.array(fc.tuple(fc.nat(20_000), fc.constantFrom(1, 1, 1, 1, 1, 1, 2, 3, 90)), {
     maxLength: 100,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(runs, (drawn) => {
       const pages = Uint32Array.from(
         drawn.flatMap(([at, length]) => Array.from({ length }, (_, i) => at + i + 1)),

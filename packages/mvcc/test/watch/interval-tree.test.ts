@@ -10,9 +10,9 @@ const interval: fc.Arbitrary<Interval> = fc.record({
 const nameOf = ({ start, end }: Interval): string => JSON.stringify([start, end]);
 
 describe("IntervalTree", () => {
-  it("finds what a walk over all intervals finds, and stays balanced", () => {
+  it("finds what a walk over all intervals finds, and stays balanced", async () => {
     const step = fc.record({ interval, isRemoval: fc.boolean(), point });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 150, size: "max" }), (steps) => {
         const tree = new IntervalTree<Interval>();
         const model = new Map<string, Interval>();

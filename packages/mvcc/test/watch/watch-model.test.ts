@@ -217,11 +217,11 @@ class Run {
 }
 
 describe("WatchHub", () => {
-  it("gives each watcher exactly its events, whatever happens in between", () => {
+  it("gives each watcher exactly its events, whatever happens in between", async () => {
     let delivered = 0;
     let compacted = 0;
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(firstRevision, fc.array(step, { maxLength: 80 }), (revision, steps) => {
         const run = new Run(revision);
         for (const each of steps) run.do(each);

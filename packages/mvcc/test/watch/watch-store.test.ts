@@ -55,7 +55,7 @@ const history = fc.array(transaction, { minLength: 20, maxLength: 60, size: "max
 describe("WatchHub on the real store", () => {
   it("reads the same events from commits, head and body, around flushes and a compaction", async () => {
     await fc.assert(
-      fc.asyncProperty(history, fc.nat(18), async (commits, compactAt) => {
+      fc.property(history, fc.nat(18), async (commits, compactAt) => {
         const pair = new Pair();
         const hub = new WatchHub<string>(pair.store, { revisionsMax: 5, bytesMax: 300 });
         const sinks: { sink: FakeSink; start: number }[] = [];

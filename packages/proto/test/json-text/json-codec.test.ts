@@ -28,8 +28,8 @@ function faultOf(name: string, json: string): unknown {
 }
 
 describe("format", () => {
-  it.each([...messages.keys()])("writes what toJson makes of %s, and parse reads it back", (name) => {
-    fc.assert(
+  it.each([...messages.keys()])("writes what toJson makes of %s, and parse reads it back", async (name) => {
+    await fc.assert(
       fc.property(messageArbitrary(name), (message) => {
         const written = jsonCodecOf(name).format(message);
         const expected = toJson(name, message, { fieldNames: "proto" });
@@ -74,8 +74,8 @@ describe("parse", () => {
     expect(read(`{"key":"${written}"}`).key).toEqual(bytes(value));
   });
 
-  it("reads the same bytes letter by letter, where there is no Buffer", () => {
-    fc.assert(
+  it("reads the same bytes letter by letter, where there is no Buffer", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), fc.constantFrom("base64", "base64url"), (value, encoding) => {
         const written = Buffer.from(value).toString(encoding);
         expect(decodeLenient(written)).toEqual(value);

@@ -31,9 +31,9 @@ function isJson(text: string): boolean {
 const chunk = fc.constantFrom("{", "}", "[", "]", ",", ":", '"', "\\", "\\u12", "0", "-", ".", "e", "null", "tru", " ");
 
 describe("random texts", () => {
-  it("refuses a broken text, or takes a part of it that is JSON", () => {
+  it("refuses a broken text, or takes a part of it that is JSON", async () => {
     const broken = fc.tuple(messageArbitrary(name), fc.array(fc.tuple(fc.nat(), fc.nat(3), chunk), { maxLength: 3 }));
-    fc.assert(
+    await fc.assert(
       fc.property(broken, ([message, edits]) => {
         let json = JSON.stringify(toJson(name, message, { fieldNames: "proto" }));
         for (const [place, removed, inserted] of edits) {
@@ -48,8 +48,8 @@ describe("random texts", () => {
     );
   });
 
-  it("takes any JSON where nobody looks at it", () => {
-    fc.assert(
+  it("takes any JSON where nobody looks at it", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 8 }), (value) => {
         expect(isTaken(JSON.stringify({ unknown: value }, undefined, 1))).toBe(true);
       }),

@@ -66,7 +66,7 @@ const { operations } = fc.letrec<{ operations: RequestOp[]; operation: RequestOp
 }));
 
 describe("findOverlap", () => {
-  it("finds what comparing every write with every other finds", () => {
+  it("finds what comparing every write with every other finds", async () => {
     let [overlapping, runs] = [0, 0];
     const property = fc.property(operations, (list) => {
       const expected = plainTouched(list) === undefined ? { code: "server/duplicate-key" } : undefined;
@@ -74,7 +74,7 @@ describe("findOverlap", () => {
       if (expected !== undefined) overlapping += 1;
       expect(findOverlap(list)).toEqual(expected);
     });
-    fc.assert(property, { numRuns: 3000 });
+    await fc.assert(property, { numRuns: 3000 });
     expect(overlapping / runs).toBeGreaterThan(0.1);
     expect(overlapping / runs).toBeLessThan(0.9);
   });

@@ -9,8 +9,8 @@ const serials = fc.oneof(fc.integer({ min: 0, max: 2 ** 48 - 1 }), fc.integer({ 
 const members = fc.integer({ min: 0, max: 0xffff });
 
 describe("encodeEntry", () => {
-  it("writes what the protobuf codec of the internal request writes, for any id", () => {
-    fc.assert(
+  it("writes what the protobuf codec of the internal request writes, for any id", async () => {
+    await fc.assert(
       fc.property(members, serials, fc.uint8Array({ maxLength: 400 }), (proposer, serial, value) => {
         const put = PutRequest.create({ key: new Uint8Array([1]), value });
         const ID = (BigInt(proposer) << 48n) | BigInt(serial);
@@ -39,9 +39,9 @@ describe("encodeEntry", () => {
 });
 
 describe("encodeEntry with room around the request", () => {
-  it("writes the same bytes without moving the request, for any field and id", () => {
+  it("writes the same bytes without moving the request, for any field and id", async () => {
     const fields = fc.constantFrom(...Object.values(EntryField));
-    fc.assert(
+    await fc.assert(
       fc.property(fields, members, serials, fc.uint8Array({ maxLength: 300 }), (field, proposer, serial, body) => {
         const memory = new Uint8Array(body.length + 64).fill(255);
         memory.set(body, 32);
@@ -54,8 +54,8 @@ describe("encodeEntry with room around the request", () => {
 });
 
 describe("viewEntry", () => {
-  it("finds the request and the id of every entry", () => {
-    fc.assert(
+  it("finds the request and the id of every entry", async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...Object.values(EntryField)),
         members,
@@ -82,8 +82,8 @@ describe("viewEntry", () => {
 });
 
 describe("writeVarint", () => {
-  it("writes whole numbers up to 2^53 as long as varintLength says", () => {
-    fc.assert(
+  it("writes whole numbers up to 2^53 as long as varintLength says", async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), (value) => {
         const out = new Uint8Array(10);
         const end = writeVarint(out, 0, value);
@@ -97,9 +97,9 @@ describe("writeVarint", () => {
 });
 
 describe("addIdentity", () => {
-  it("writes what a protobuf encoder would, for names of any length and ids of any size", () => {
+  it("writes what a protobuf encoder would, for names of any length and ids of any size", async () => {
     const name = fc.oneof(fc.string({ unit: "grapheme", maxLength: 20 }), fc.constant("n".repeat(200)));
-    fc.assert(
+    await fc.assert(
       fc.property(name, members, serials, fc.integer({ min: 1 }), (user, proposer, serial, revision) => {
         const put = PutRequest.create({ key: new Uint8Array([1]) });
         const identity = { user, revision: revision as AuthRevision };

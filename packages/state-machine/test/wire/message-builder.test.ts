@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { MessageBuilder } from "../../src/wire/message-builder.js";
 
 describe("MessageBuilder", () => {
-  it("encodes 64-bit numbers as the protobuf codec does", () => {
+  it("encodes 64-bit numbers as the protobuf codec does", async () => {
     const edges = Array.from({ length: 64 }, (_, bit) => 1n << BigInt(bit)).flatMap((one) => [one - 1n, one, -one]);
     const check = (value: bigint): void => {
       const ID = BigInt.asIntN(64, value);
@@ -12,7 +12,7 @@ describe("MessageBuilder", () => {
       expect([...new MessageBuilder().int64(2, value).take()]).toEqual([...expected]);
     };
     for (const value of edges) check(value);
-    fc.assert(fc.property(fc.bigInt(-(2n ** 63n), 2n ** 64n - 1n), check));
+    await fc.assert(fc.property(fc.bigInt(-(2n ** 63n), 2n ** 64n - 1n), check));
   });
 
   it("keeps the bytes of builders that grow at the same time apart", () => {

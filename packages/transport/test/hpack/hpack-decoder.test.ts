@@ -166,8 +166,8 @@ describe("HPACK round trips", () => {
     .map((s) => s.trim());
   const blocks = fc.array(fc.array(fc.tuple(name, value), { maxLength: 12 }), { minLength: 1, maxLength: 12 });
 
-  it("decodes what hpack.js encodes, over many blocks of one connection", () => {
-    fc.assert(
+  it("decodes what hpack.js encodes, over many blocks of one connection", async () => {
+    await fc.assert(
       fc.property(blocks, fc.constantFrom(64, 256, 4096), (lists, tableBytesMax) => {
         const compressor = other.compressor.create({ table: { maxSize: tableBytesMax } });
         const decoder = newDecoder({ tableBytesMax });
@@ -184,8 +184,8 @@ describe("HPACK round trips", () => {
     );
   });
 
-  it("hpack.js decodes what we encode", () => {
-    fc.assert(
+  it("hpack.js decodes what we encode", async () => {
+    await fc.assert(
       fc.property(blocks, (lists) => {
         const decompressor = other.decompressor.create({ table: { maxSize: 4096 } });
         for (const list of lists) {
@@ -200,8 +200,8 @@ describe("HPACK round trips", () => {
     );
   });
 
-  it("Huffman codes every byte", () => {
-    fc.assert(
+  it("Huffman codes every byte", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         const text = Buffer.from(bytes).toString("latin1");
         const coded = Buffer.alloc(huffmanLength(text));

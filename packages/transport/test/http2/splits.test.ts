@@ -120,8 +120,8 @@ describe("any split of the byte stream gives the same answers", () => {
     expect(responsesTo(Array.from(whole, (byte) => Buffer.from([byte])))).toEqual(expected);
   });
 
-  it("in random pieces", () => {
-    fc.assert(
+  it("in random pieces", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: whole.length - 1 }), { maxLength: 60 }), (cuts) => {
         const sorted = [0, ...new Set(cuts)].sort((a, b) => a - b);
         const chunks = sorted.map((from, i) => whole.subarray(from, sorted[i + 1] ?? whole.length));
@@ -144,8 +144,8 @@ describe("any bytes", () => {
     expect(peer.engine.timers.entries).toBe(0);
   };
 
-  it("random bytes after the preface neither throw nor stay", () => {
-    fc.assert(
+  it("random bytes after the preface neither throw nor stay", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000 }), fc.boolean(), (bytes, hasPreface) => {
         const peer = new RawPeer(new EchoService().services);
         if (hasPreface) peer.begin();
@@ -156,14 +156,14 @@ describe("any bytes", () => {
     );
   });
 
-  it("random frames neither throw nor stay", () => {
+  it("random frames neither throw nor stay", async () => {
     const anyFrame = fc.record({
       type: fc.integer({ min: 0, max: 11 }),
       flags: fc.integer({ min: 0, max: 255 }),
       id: fc.integer({ min: 0, max: 9 }),
       payload: fc.uint8Array({ maxLength: 60 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyFrame, { maxLength: 60 }), (frames) => {
         const peer = new RawPeer(new EchoService().services).begin();
         peer.send(...frames.map(({ type, flags, id, payload }) => frame(type, flags, id, payload)));
@@ -173,13 +173,13 @@ describe("any bytes", () => {
     );
   });
 
-  it("valid conversations with flipped bytes neither throw nor stay", () => {
+  it("valid conversations with flipped bytes neither throw nor stay", async () => {
     const whole = conversation();
     const flips = fc.array(fc.tuple(fc.integer({ min: 24, max: whole.length - 1 }), fc.integer({ min: 1, max: 255 })), {
       minLength: 1,
       maxLength: 6,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(flips, (changes) => {
         const bytes = Buffer.from(whole);
         for (const [at, mask] of changes) bytes[at] = (bytes[at] as number) ^ mask;

@@ -26,9 +26,9 @@ describe("protocolOf", () => {
     });
   }
 
-  it("never changes its mind as more bytes come", () => {
+  it("never changes its mind as more bytes come", async () => {
     const text = fc.constantFrom(...beginnings.map(([, bytes]) => bytes));
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.uint8Array({ maxLength: 40 }), fc.nat(), (begin, more, cut) => {
         const whole = Buffer.concat([begin, more]);
         const early = protocolOf(whole.subarray(0, cut % (whole.length + 1)));

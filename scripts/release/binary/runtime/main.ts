@@ -45,7 +45,7 @@ function startsMember(words: readonly string[]): boolean {
   return (words[0]?.startsWith("-") ?? true) && !words.some((word) => /^--?(version|help|h)$/.test(word));
 }
 
-/** Node calls itself MainThread, which `pgrep etcd` would not find. */
+/** Node calls itself node-MainThread, which `pgrep etcd` would not find. */
 function nameProcess(): void {
   try {
     writeFileSync("/proc/self/comm", name, { flag: "r+" });

@@ -22,7 +22,6 @@ import { ApiLayer } from "../grpc/api-layer.js";
 import { observeClients } from "../listen/observe-clients.js";
 import { observeCore } from "../../metrics/observe-core.js";
 import { ApiServices } from "../../lifecycle/member/api-services.js";
-import { youngBufferBytesOf } from "../../lifecycle/process/runtime-policy.js";
 import { sumOfLoads } from "../../metrics/collect-traffic.js";
 import { countedMethods } from "../../metrics/daemon-metrics.js";
 import { ThreadClock } from "../../ports/thread-clock.js";
@@ -229,7 +228,7 @@ class ApiThread {
   }
 
   #boundBuffers(): void {
-    boundYoungBuffers(youngBufferBytesOf(this.#data.config.memory.limitBytes));
+    boundYoungBuffers(this.#data.config.memory.youngBufferBytes);
   }
 
   readonly #flushRequests = (): void => {

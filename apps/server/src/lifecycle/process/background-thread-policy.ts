@@ -5,8 +5,8 @@ import type { Clock, Timer } from "@quorate/common";
 import { readText } from "@quorate/common/internal";
 import { loadSystemCalls } from "../../ports/system-calls.js";
 
-/** V8's helpers and the store's threads. Older versions of Node do not name their threads. */
-const backgroundName = /^(V8Worker|mvcc-)/;
+/** V8's helpers and the store's threads. */
+const backgroundName = /^(node-V8Worker|mvcc-)/;
 /** SCHED_OTHER and SCHED_BATCH. */
 const policies = { normal: 0, batch: 3 };
 

@@ -27,6 +27,7 @@ type Ports = Readonly<{
 export function realRuntime(config: Config, { logger, cpuLimit, threads, onMemoryBudgetChanged }: Ports): RuntimeHost {
   const container = containerMemory(pollText);
   const millicoresMax = 1000 * availableParallelism();
+  const boundYoungBuffers = bufferBound("young");
   const free = (scope: "all" | "all-and-shrink") => (): void => {
     threads.collectGarbage(scope);
     collectGarbage(scope);
@@ -65,7 +66,7 @@ export function realRuntime(config: Config, { logger, cpuLimit, threads, onMemor
       void collectInSteps().then(() => trimAllocator("callAside"));
     },
     release: () => trimAllocator("callAside"),
-    boundBuffers: bufferBound("young"),
+    boundBuffers: () => boundYoungBuffers(config.memory.youngBufferBytes),
   };
 }
 

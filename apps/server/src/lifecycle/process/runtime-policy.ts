@@ -101,10 +101,6 @@ const spareMemoryFromBytes = 192 * mebibyte;
 /** Below this fraction of the limit, the heap may grow faster. It is well below the memory guard's first threshold. */
 const lowUsageFraction = 0.45;
 
-/** The bytes of new buffers after which a thread that serves clients runs a minor collection. */
-export const youngBufferBytesOf = (memoryBytes: number): number =>
-  (memoryBytes >= spareMemoryFromBytes ? 16 : 4) * mebibyte;
-
 /** @param state the state that the previous decision returned, or undefined for the first. */
 export function decideRuntime(limits: RuntimeLimits, phase: Phase, sample: LoadSample, state?: PolicyState): Decision {
   const next = withLoad(state ?? initialState(sample), sample);

@@ -7,7 +7,6 @@ import {
   type LoadSample,
   type RuntimeLimits,
   type RuntimeSettings,
-  youngBufferBytesOf,
 } from "./runtime-policy.js";
 
 /** The measurements and controls of the process that runtime tuning needs. */
@@ -21,8 +20,8 @@ export type RuntimeHost = Omit<GuardedMemory, "evict"> &
     apply(settings: RuntimeSettings): void;
     /** Returns the allocator's free memory to the system, without stopping the thread. */
     release(): void;
-    /** Runs a minor collection if the buffers of the main thread have grown by this much. */
-    boundBuffers(bytesMax: number): void;
+    /** Runs a minor collection if the buffers of the main thread have outgrown their budget. */
+    boundBuffers(): void;
   }>;
 
 type Store = Pick<Mvcc, "applied" | "uncompressedBytes" | "keyCount" | "releasePages" | "evictCaches">;
@@ -45,7 +44,6 @@ export class Runtime {
   #policyState: Decision["state"] | undefined;
   #timer: Timer | undefined;
   #isReceivingSnapshot = false;
-  #youngBufferBytes = 0;
   #lastKeyCount = { bytes: 0, bytesPerKey: 0 };
 
   constructor(host: RuntimeHost, ports: { clock: Clock; logger: Logger }) {
@@ -70,7 +68,7 @@ export class Runtime {
 
   /** To be called after each batch of work. */
   afterWork(): void {
-    this.#host.boundBuffers(this.#youngBufferBytes);
+    this.#host.boundBuffers();
     this.guard.afterWork();
   }
 
@@ -108,7 +106,6 @@ export class Runtime {
     const { settings, action, state: policyState } = decideRuntime(limits, phase, sample, this.#policyState);
     this.#policyState = policyState;
     host.apply(settings);
-    this.#youngBufferBytes = youngBufferBytesOf(limits.memoryBytes);
     this.guard.configure(limits.memoryBytes, {
       collectsInSteps: settings.collectsInSteps,
       usedBytes: sample.usedBytes,

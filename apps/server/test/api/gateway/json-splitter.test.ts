@@ -17,9 +17,9 @@ function pushCut(messages: JsonSplitter, bytes: Buffer, cuts: readonly number[])
 }
 
 describe("JsonSplitter", () => {
-  it("finds the same objects wherever the bytes are cut", () => {
+  it("finds the same objects wherever the bytes are cut", async () => {
     const objects = fc.array(fc.dictionary(fc.string({ unit: "binary" }), fc.jsonValue()), { maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         objects,
         fc.array(fc.nat(), { maxLength: 6 }),
@@ -35,9 +35,9 @@ describe("JsonSplitter", () => {
     );
   });
 
-  it("holds no more than its bound, whatever comes", () => {
+  it("holds no more than its bound, whatever comes", async () => {
     const noise = fc.array(fc.constantFrom("{", "}", "[", "]", '"', "\\", "a", " ", "{}"), { maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(noise, fc.array(fc.nat(), { maxLength: 6 }), (parts, cuts) => {
         const messages = new JsonSplitter({ bytesMax: 20 });
         for (const one of pushCut(messages, Buffer.from(parts.join("")), cuts))

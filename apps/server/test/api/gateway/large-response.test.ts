@@ -49,9 +49,9 @@ const responses: readonly (readonly [string, fc.Arbitrary<Uint8Array>])[] = [
 ];
 
 describe("jsonSlices", () => {
-  it.each(responses)("makes the JSON of a whole answer of %s, wherever it is cut", (path, arbitrary) => {
+  it.each(responses)("makes the JSON of a whole answer of %s, wherever it is cut", async (path, arbitrary) => {
     const route = routes.get(path) as Route;
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, fc.integer({ min: 1, max: 100 }), (message, bytesMax) => {
         const { wire, json } = route.response;
         expect([...jsonSlices(route, message, bytesMax)].join("")).toBe(json.format(wire.decode(message) as object));
@@ -62,10 +62,10 @@ describe("jsonSlices", () => {
 });
 
 describe("JsonStream", () => {
-  it.each(responses)("makes the JSON of an answer of %s that comes in pieces", (path, arbitrary) => {
+  it.each(responses)("makes the JSON of an answer of %s that comes in pieces", async (path, arbitrary) => {
     const route = routes.get(path) as Route;
     const size = fc.integer({ min: 1, max: 100 });
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, size, size, (message, chunkBytes, sliceBytes) => {
         const stream = new JsonStream(route.responseType, message.length, sliceBytes);
         let text = "";

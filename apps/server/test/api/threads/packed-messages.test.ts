@@ -118,8 +118,8 @@ describe("messages between threads", () => {
     expect(read).toMatchObject([{ query: { minVersion: 2 } }]);
   });
 
-  it("say to the core what the front has said", () => {
-    fc.assert(
+  it("say to the core what the front has said", async () => {
+    await fc.assert(
       fc.property(packs(request), (all) => {
         const packer = new RequestPacker();
         const unpacker = new RequestUnpacker();
@@ -134,8 +134,8 @@ describe("messages between threads", () => {
     );
   });
 
-  it("say to the front what the core has said", () => {
-    fc.assert(
+  it("say to the front what the core has said", async () => {
+    await fc.assert(
       fc.property(packs(response), (all) => {
         const packer = new ResponsePacker();
         for (const messages of all) {

@@ -83,7 +83,7 @@ describe("a frame", () => {
     expect(faultOf(buildFrame([[heartbeat]], new Uint8Array([9, 0])))).toContain("unknown section");
   });
 
-  it("fails in a known way, whatever the bytes are", () => {
+  it("fails in a known way, whatever the bytes are", async () => {
     const good = buildFrame([[heartbeat], [proposal, 7n as MemberId]]);
     const corrupt = fc.tuple(fc.nat(good.length - 1), fc.nat(255)).map(([at, byte]) => {
       const bytes = good.slice();
@@ -91,7 +91,7 @@ describe("a frame", () => {
       return bytes;
     });
     const cut = fc.nat(good.length).map((length) => good.subarray(0, length));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(corrupt, cut, fc.uint8Array({ maxLength: 60 })), (bytes) => {
         faultOf(bytes); // throws what is no fault of the bytes
       }),

@@ -5,13 +5,13 @@ import { LeaderPermissions } from "../../../src/core/propose/leader-permissions.
 
 const { put, authenticate, roleAdd } = EntryField;
 
-it("answers as a scan of the log does, in any order of questions, appends and terms", () => {
+it("answers as a scan of the log does, in any order of questions, appends and terms", async () => {
   const step = fc.record({
     field: fc.constantFrom(put, put, put, put, authenticate, roleAdd),
     behind: fc.nat(8),
     isNewTerm: fc.nat(9).map((chance) => chance === 0),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
       const fields: number[] = [];
       const raft = { term: 1 };

@@ -114,7 +114,7 @@ describe("malformed requests", () => {
   it("are refused by every method, and the member lives", async () => {
     const harness = await mustStart({ options: { requestTimeoutMs: 7000 } });
     const unanswered = new Set<FakeUnary | FakeStream>();
-    const property = fc.asyncProperty(fc.nat(), anyMessage, async (which, message) => {
+    const property = fc.property(fc.nat(), anyMessage, async (which, message) => {
       const route = harness.routes[which % harness.routes.length] as { path: string; kind: string };
       const call = send(harness, route, message);
       await harness.settle();

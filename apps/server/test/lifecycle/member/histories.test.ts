@@ -42,6 +42,8 @@ function reportOf({ seed: failed, counterexamplePath, counterexample, errorInsta
 }
 
 type Details = Readonly<{
+  failed: boolean;
+  numRuns: number;
   seed: number;
   counterexamplePath: string | null;
   counterexample: [Operation[], number] | null;
@@ -54,11 +56,13 @@ describe("a member under random histories", () => {
     ["answers as the model does or refuses without effect, whatever its limits", true],
   ])("%s", async (_, hasLimits) => {
     let steps = 0;
-    const property = fc.asyncProperty(histories, fc.nat(), async (history, harnessSeed) => {
+    const property = fc.property(histories, fc.nat(), async (history, harnessSeed) => {
       steps += await runHistory(history, harnessSeed, hasLimits);
     });
-    const details = await fc.check(property, { numRuns: runs, endOnFailure: !shrinks });
-    if (details.failed) throw new Error(reportOf(details), { cause: details.errorInstance });
-    expect(steps).toBeGreaterThan(details.numRuns * 15);
+    const onAllRunsComplete = (details: Details): void => {
+      if (details.failed) throw new Error(reportOf(details), { cause: details.errorInstance });
+      expect(steps).toBeGreaterThan(details.numRuns * 15);
+    };
+    await fc.assert(property, { numRuns: runs, endOnFailure: !shrinks, plugins: [() => ({ onAllRunsComplete })] });
   });
 });

@@ -21,6 +21,6 @@ it.runIf(process.platform === "linux")("changes the policy of background threads
     return { name, niceness: fields[16], policy: fields[38] };
   });
   const batched = threads.filter(({ policy }) => policy === "3").map(({ name }) => name);
-  expect(new Set(batched)).toEqual(new Set(["V8Worker", "mvcc-store", "mvcc-read"]));
+  expect(new Set(batched)).toEqual(new Set(["node-V8Worker", "mvcc-store", "mvcc-read"]));
   expect(new Set(threads.map(({ niceness }) => niceness)).size).toBe(1);
 });

@@ -28,7 +28,7 @@ function start(given = {}) {
       release: () => actions.push("release"),
       reclaim: () => actions.push("reclaim"),
       shrink: () => {},
-      boundBuffers: (bytes) => actions.push(`bound to ${bytes / mebibyte}`),
+      boundBuffers: () => actions.push("bound"),
       shrinkInSteps: () => {
         actions.push("collect");
         host.buffers = Math.min(host.buffers, 90);
@@ -70,14 +70,10 @@ describe("the settings", () => {
     expect(await run(1)).toEqual(["collect"]);
   });
 
-  it("bound new buffers more tightly under a small limit, and follow a resize", async () => {
-    const { host, runtime, run } = start({ limit: 128 });
+  it("bound new buffers after each batch of work", async () => {
+    const { runtime, run } = start();
     runtime.afterWork();
-    expect(await run(0)).toEqual(["bound to 4"]);
-    host.limit = 1024;
-    await run(1);
-    runtime.afterWork();
-    expect(await run(0)).toEqual(["bound to 16"]);
+    expect(await run(0)).toEqual(["bound"]);
   });
 
   it("let the heap grow for large values and snapshots while memory is plentiful", async () => {

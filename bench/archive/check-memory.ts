@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { type ObjectInfo, openObjectStore } from "@quorate/backup";
+import { check } from "@quorate/tests-harness";
 import { generate } from "./generate.ts";
 import { runRetention, runTool } from "./measure.ts";
 import { environment } from "./minio.ts";
@@ -32,10 +33,16 @@ const later = Array.from({ length: segmentsOfThreeDays }, (_, n) => {
   const mark = `${String(index + n + 1).padStart(16, "0")}-r${revision}-t${timeMs + 1100 * n}`;
   return { name: `${dirname(last)}/${mark}-f${index + n + 1}-00000000.qb`, bytes: 30_000 };
 });
-const small = await runTool("list", { ...archive, revision }, await serve(files));
-const large = await runTool("list", { ...archive, revision }, await serve([...files, ...later]));
-console.log(`backup list: ${small.peakMiB.toFixed(0)} MiB for an hour, ${large.peakMiB.toFixed(0)} MiB for three days`);
-ok(large.peakMiB - small.peakMiB <= growthMiBMax, "the memory of a listing grows with the archive");
 
-const member = await runRetention(archive, { endpoint: await serve(files), limitMiB: 128, expires: true });
-console.log(`a member with 128 MiB has uploaded a base and applied retention in ${member.peakMiB.toFixed(0)} MiB`);
+await check("the memory of a listing does not grow with the archive", async () => {
+  const small = await runTool("list", { ...archive, revision }, await serve(files));
+  const large = await runTool("list", { ...archive, revision }, await serve([...files, ...later]));
+  const figures = `${small.peakMiB.toFixed(0)} MiB for an hour, ${large.peakMiB.toFixed(0)} MiB for three days`;
+  ok(large.peakMiB - small.peakMiB <= growthMiBMax, figures);
+  return figures;
+});
+
+await check("a member with 128 MiB uploads a base and applies retention", async () => {
+  const member = await runRetention(archive, { endpoint: await serve(files), limitMiB: 128, expires: true });
+  return `${member.peakMiB.toFixed(0)} MiB`;
+});

@@ -1,5 +1,8 @@
 # scripts/release/container.sh builds this: it puts the single executable, its licences and the public CAs into the context.
 FROM debian:13-slim AS programs
+# Node needs libatomic. With a base that has it, the build needs no network.
+RUN dpkg --status libatomic1 >/dev/null 2>&1 \
+ || { apt-get update && apt-get install --yes --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/*; }
 COPY quorate /usr/local/bin/
 COPY LICENSES.txt /usr/share/doc/quorate/
 RUN for name in quoratectl quorateutl etcd etcdctl etcdutl; do ln -s quorate /usr/local/bin/$name; done

@@ -34,8 +34,8 @@ const sources = {
   systemd: { probe: "has /lib/systemd/systemd", apt: "systemd" },
   containerd: { probe: "has containerd /usr/lib/cni/bridge", apt: "containerd containernetworking-plugins" },
   "qemu-arm64": {
-    probe: "has qemu-aarch64 && ls /usr/aarch64-linux-gnu/lib/libstdc++.so.6",
-    apt: "qemu-user libstdc++6-arm64-cross",
+    probe: "has qemu-aarch64 && ls /usr/aarch64-linux-gnu/lib/libstdc++.so.6 /usr/aarch64-linux-gnu/lib/libatomic.so.1",
+    apt: "qemu-user libstdc++6-arm64-cross libatomic1-arm64-cross",
   },
   pwsh: { conda: "powershell" },
   kubernetes: { probe: "has kube-apiserver kube-scheduler kubectl", conda: "kubernetes-server kubernetes-client" },

@@ -37,7 +37,7 @@ exec '${program}' --root '${directory}/images' --runroot '${directory}/run' "$@"
 
 /** Makes a tar archive with the part of the base image that the Dockerfile and the executable need. */
 export async function makeBaseArchive(path: string): Promise<void> {
-  const packages = ["--variant=essential", "--include=passwd,libstdc++6"];
+  const packages = ["--variant=essential", "--include=passwd,libstdc++6,libatomic1"];
   await promisify(execFile)("mmdebstrap", ["--quiet", ...packages, suite, path], { timeout: 600_000 });
 }
 

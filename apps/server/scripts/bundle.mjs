@@ -72,7 +72,10 @@ const input = {
       // The exporters require gRPC at their first export, under a name that hides this from a bundler.
       transform(code, id) {
         if (!id.includes("/@opentelemetry/otlp-grpc-exporter-base/")) return undefined;
-        return { code: code.replaceAll('__require("', '  require("'), map: null };
+        const hidden = '(/* @__PURE__ */ __require())("';
+        const plain = code.replaceAll(hidden, 'require("'.padStart(hidden.length));
+        if (/(?<!\b(require|import))\("@grpc\/grpc-js"\)/.test(plain)) throw new Error(`${id} hides gRPC in a new way`);
+        return { code: plain, map: null };
       },
     },
   ],

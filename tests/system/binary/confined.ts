@@ -10,7 +10,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { test } from "node:test";
 import { Background } from "@quorate/tests-harness";
 import {
@@ -36,11 +36,13 @@ test("in a read-only root without Node and HOME, as another user", { timeout, sk
   const [jail, dataDirectory] = [join(work.path, "root"), join(work.path, "data")];
   for (const name of ["proc", "tmp", "data"]) mkdirSync(join(jail, name), { recursive: true });
   const libraries = (await run(["ldd", executable])).match(/\/\S+/g) ?? [];
-  // One more part of glibc, for the addons.
-  const librt = libraries.find((path) => path.endsWith("/libc.so.6"))?.replace("libc.so.6", "librt.so.1") ?? "";
-  for (const library of [...libraries, librt]) {
-    mkdirSync(join(jail, dirname(library)), { recursive: true });
-    copyFileSync(library, join(jail, library));
+  const standard = dirname(libraries.find((path) => path.endsWith("/libc.so.6")) ?? "");
+  // librt is one more part of glibc, for the addons.
+  for (const library of [...libraries, join(standard, "librt.so.1")]) {
+    // The root has no ld.so.cache, so the loader finds libraries only in its standard directory.
+    const directory = join(jail, basename(library).startsWith("ld-") ? dirname(library) : standard);
+    mkdirSync(directory, { recursive: true });
+    copyFileSync(library, join(directory, basename(library)));
   }
   copyFileSync(executable, join(jail, "etcd"));
   for (const name of ["etcdctl", "etcdutl"]) symlinkSync("etcd", join(jail, name));

@@ -17,7 +17,7 @@ import { packPackages } from "../../../scripts/packs/pack-packages.ts";
 import type { Scenario } from "./scenarios.ts";
 
 /** The client's README names these versions. */
-const packages = ["bun@1.5.0", "deno@2.9.6"];
+const packages = ["bun@1.5.0", "deno@2.9.10"];
 const scenarioMsMax = 90_000;
 
 // This ignores TMPDIR, which may be /dev/shm, because Deno reads below /dev only with --allow-all.

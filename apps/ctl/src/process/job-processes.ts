@@ -4,7 +4,7 @@
 import { readdirSync } from "node:fs";
 import { readText } from "@quorate/common/internal";
 import type { JobSignal } from "../world.js";
-import type { Reap } from "./subreaper.js";
+import type { Subreaper } from "./subreaper.js";
 
 /** The processes of a job: its command, and everything that the command has started. */
 export interface JobProcesses {
@@ -28,7 +28,7 @@ const stopRoundsMax = 20;
  * Tracks a job as all descendants of this process, which must be a subreaper. No process can escape, and the job keeps
  * the terminal and the process group of this process. Call it before the command starts.
  */
-export function descendants(reap: Reap): JobProcesses {
+export function descendants({ reap }: Subreaper): JobProcesses {
   // Children from before the shell's `exec`, such as the `tee` of `> >(tee log)`, are not part of the job.
   const inherited = new Set(listProcesses().flatMap(({ pid, parent }) => (parent === process.pid ? [pid] : [])));
   /** Parents come before their children. */
@@ -74,15 +74,17 @@ export function descendants(reap: Reap): JobProcesses {
 /**
  * Tracks a job as a process group, on systems without subreapers or without a usable /proc. The job has no terminal, and
  * a process can escape.
- * @param reap is needed if this is the first process of a container, which adopts all orphans. One that has ended stays
- * in the group until it is reaped.
+ * @param subreaper is given if this process is one. An orphan that has ended stays in the group until it is reaped,
+ * and the first process of a container may never do that.
  */
-export function processGroup(reap: Reap): JobProcesses {
+export function processGroup(subreaper: Subreaper | undefined): JobProcesses {
   return {
     isDetached: true,
     anyRemain({ pid, hasEnded }) {
-      // Node reaps the command itself.
-      while (hasEnded && reap(-pid));
+      for (let child = subreaper?.endedChild(); child !== undefined; child = subreaper?.endedChild()) {
+        if (child === pid && !hasEnded) break; // Node reaps the command itself.
+        subreaper?.reap(child);
+      }
       return sendSignal(-pid, 0);
     },
     signalAll({ pid }, signal) {

@@ -1,7 +1,7 @@
 import type { Job } from "../world.js";
 import { startProgram } from "./child.js";
 import { canListProcesses, descendants, type JobProcesses, processGroup } from "./job-processes.js";
-import { becomeSubreaper, reapChild } from "./subreaper.js";
+import { becomeSubreaper } from "./subreaper.js";
 
 /**
  * The interval for polling processes that outlive the command. Members of a process group end without a SIGCHLD to this
@@ -50,7 +50,6 @@ export async function startJob(
 
 /** Tracks the job as the descendants of this process if it can adopt and list them, or else as a process group. */
 function chooseProcesses(): JobProcesses {
-  // Without a list of its children, a subreaper could not reap orphans while the command runs, as init does.
-  const reap = canListProcesses() ? becomeSubreaper() : undefined;
-  return reap === undefined ? processGroup(reapChild) : descendants(reap);
+  const subreaper = becomeSubreaper();
+  return subreaper !== undefined && canListProcesses() ? descendants(subreaper) : processGroup(subreaper);
 }

@@ -5,8 +5,14 @@ import { becomeSubreaper } from "../../src/process/subreaper.js";
 
 describe.each([
   ["by a subreaper", undefined],
-  ["as a process group", processGroup(becomeSubreaper() ?? (() => false))],
+  ["as a process group", processGroup(becomeSubreaper())],
 ])("a job that is followed %s", (_, processes) => {
+  it("does not leave an orphan as a zombie while its command runs", async () => {
+    const script = "orphan=$(sleep 0.1 >/dev/null & echo $!); while kill -0 $orphan 2>/dev/null; do sleep 0.05; done";
+    const job = await startJob(["sh", "-c", script], {}, processes);
+    expect(await job.ended).toEqual({ kind: "exited", code: 0 });
+  });
+
   it("lasts until its background process has been stopped", async () => {
     const job = await startJob(["sh", "-c", "sleep 120 & exit 3"], {}, processes);
     expect(await job.commandEnded).toEqual({ kind: "exited", code: 3 });

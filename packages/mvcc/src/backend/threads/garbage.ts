@@ -5,16 +5,20 @@ import { bufferBound } from "@quorate/common/internal";
 
 const collectEveryBytes = 2 * 1024 * 1024;
 
+const boundYoungBuffers = bufferBound("young");
+
 let unreportedBytes = 0;
 /** The memory of this thread's heap and buffers after `releaseGarbage` last collected. */
 let releasedToBytes = 0;
 
-/** Counts buffers that a worker thread reads once and drops, and collects them every few megabytes. */
+/** Counts buffers that a thread reads once and drops, and collects them every few megabytes. */
 export function reportGarbage(bytes: number): void {
   unreportedBytes += bytes;
-  if (unreportedBytes < collectEveryBytes || isMainThread) return;
+  if (unreportedBytes < collectEveryBytes) return;
   unreportedBytes = 0;
-  collectGarbage("young");
+  // The main thread can belong to an application, so it is stopped only if its buffers have really grown.
+  if (isMainThread) boundYoungBuffers(4 * collectEveryBytes);
+  else collectGarbage("young");
 }
 
 /** Collects the buffers that a worker thread's jobs have left behind, once they exceed `bytesMax`. */

@@ -1,5 +1,5 @@
 import { type ByteString, noBytes } from "@quorate/proto/internal/values";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { allKeys, type KeyRange, openEnd } from "../src/bytes/key-range.js";
 import { KeyTree, type Row } from "../src/keys/key-tree.js";

@@ -1,5 +1,5 @@
 import { type ByteString, fromArray, fromText, toText } from "@quorate/proto/internal/values";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { charactersOf, parseTypedBytes, visibleText } from "../src/bytes/visible-text.js";
 

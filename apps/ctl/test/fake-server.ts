@@ -43,7 +43,7 @@ export class FakeServer implements AsyncDisposable {
       session.on("close", () => this.#sessions.delete(session));
       session.on("error", () => {}); // what is cut on purpose
     });
-    server.on("stream", (stream, headers) => this.#onStream(stream, headers));
+    server.on("stream", (stream: ServerHttp2Stream, headers) => this.#onStream(stream, headers));
   }
 
   /** @param options.tls "server": it has a certificate; "mutual": it wants one, too. @param options.path a socket in the file system. */

@@ -1,5 +1,5 @@
 import { compareBytes } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { KeyRange } from "../src/index.js";
 import { keyAfter, startOf } from "../src/key-range.js";

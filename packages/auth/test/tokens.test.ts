@@ -1,4 +1,4 @@
-import { createHmac, generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
+import { createHmac, generateKeyPairSync, type KeyObject } from "node:crypto";
 import { createSigner } from "fast-jwt";
 import { describe, expect, it } from "vitest";
 import { type AuthRevision, JwtTokens, makeNonce, noTokens, SimpleTokens } from "../src/index.js";
@@ -58,7 +58,7 @@ describe("SimpleTokens", () => {
 });
 
 type Pair = { publicKey: string; privateKey: string };
-const toPem = ({ publicKey, privateKey }: KeyPairKeyObjectResult): Pair => ({
+const toPem = ({ publicKey, privateKey }: Record<"publicKey" | "privateKey", KeyObject>): Pair => ({
   publicKey: publicKey.export({ type: "spki", format: "pem" }) as string,
   privateKey: privateKey.export({ type: "pkcs8", format: "pem" }) as string,
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type BoltBucket, BoltWriter } from "../src/index.js";
 import { MemoryFile } from "./memory-file.js";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 it("gives a property test without a seed of its own the seed 1, or SEED", async () => {

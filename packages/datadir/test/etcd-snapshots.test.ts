@@ -3,7 +3,7 @@ import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { KeyValue } from "@quorate/proto";
 import { StoredLease } from "@quorate/proto/internal";
 import { changeBuckets } from "@quorate/mvcc/internal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { type EtcdSnapshot, snapshotFromEtcd } from "../src/conversion/snapshot-from-etcd.js";
 import { snapshotToEtcd } from "../src/conversion/snapshot-to-etcd.js";

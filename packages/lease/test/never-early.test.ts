@@ -1,5 +1,5 @@
 import type { LeaseId, LogIndex } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type LeaseCheckpoint, Lessor } from "../src/index.js";
 import { entry, leaseId } from "./build.js";

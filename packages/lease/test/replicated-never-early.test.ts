@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { leaseId } from "./build.js";
 import { Cluster, type Member } from "./replicated-model.js";

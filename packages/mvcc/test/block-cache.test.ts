@@ -1,6 +1,6 @@
 import type { Revision } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { Block } from "../src/record/block.js";
 import { BlockCache } from "../src/cache/block-cache.js";

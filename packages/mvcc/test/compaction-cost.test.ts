@@ -1,7 +1,7 @@
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { DataGenerator } from "@quorate/tests-data";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { BackendSize } from "../src/backend/jobs.js";
 import { HashSummary } from "../src/backend/query/hash-summary.js";

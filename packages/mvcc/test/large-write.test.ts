@@ -1,6 +1,6 @@
 import { copyFileSync } from "node:fs";
 import { awaitSteps, type LeaseId, type WaitingSteps } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Mirror, type Mvcc, type MvccOptions, openMvcc, type Write } from "../src/index.js";
 import { findCorruption } from "../src/offline/edit-database.js";

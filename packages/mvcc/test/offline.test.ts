@@ -1,5 +1,5 @@
 import { crc32c } from "@node-rs/crc32";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { writeFileSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 import { type BuiltState, DatabaseBuilder, DatabaseReader, type Mvcc, type StoredRecord } from "../src/index.js";

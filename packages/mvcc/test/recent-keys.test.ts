@@ -1,5 +1,5 @@
 import type { LeaseId, Revision } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Memtable, BufferedVersion } from "../src/write-buffer/memtable.js";
 import { latin1FromBytes } from "../src/record/key-range.js";

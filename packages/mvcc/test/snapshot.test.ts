@@ -1,5 +1,5 @@
 import { type Revision, runSteps } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Mvcc, RangeQuery, ReadMemory } from "../src/index.js";
 import { arrangeRecords, recordsNeeded } from "../src/read/filter-and-sort.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { codecOf, KeyValue, messages, PutRequest, Writer } from "../src/index.js";
 import { messageArbitrary } from "./message-arbitrary.js";

@@ -1,5 +1,5 @@
 import type { MemberId } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   changeConfiguration,

@@ -1,5 +1,5 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ByteWriter } from "../src/codec/byte-writer.js";
 import { decodeConfChange, encodeConfChange, entryKindOf } from "../src/codec/conf-change-codec.js";

@@ -1,5 +1,5 @@
 import type { LogIndex, Term } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Entry, entryBytes } from "../src/entry.js";
 import { EntryWindow } from "../src/entry-window.js";

@@ -1,5 +1,5 @@
 import { DataGenerator } from "@quorate/tests-data";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { DeleteRequest, PutRequest, RangeRequest } from "./model-store.js";
 import { type Compare, isReadOnly, type RequestOp, type TxnRequest } from "./model-txn.js";
 import type { WatchCreate } from "./model-watches.js";

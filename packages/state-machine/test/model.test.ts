@@ -29,7 +29,7 @@ import {
   ResponseWriter,
   viewEntry,
 } from "../src/index.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { type MethodResponse, codecsOf, decodeResponse, encodeRequest } from "../model/method-codec.js";
 import type { PlainMessage } from "../model/plain.js";

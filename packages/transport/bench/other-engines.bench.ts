@@ -3,7 +3,7 @@
  * node bench/other-engines.bench.ts. Needs a build.
  */
 import { execFile } from "node:child_process";
-import { createServer } from "node:http2";
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -20,7 +20,7 @@ async function startOwn(): Promise<number> {
 
 async function startHttp2(): Promise<number> {
   const server = createServer();
-  server.on("stream", (stream) => {
+  server.on("stream", (stream: ServerHttp2Stream) => {
     const chunks: Buffer[] = [];
     stream.on("data", (chunk: Buffer) => chunks.push(chunk));
     stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { TimingWheel, type WheelEntry } from "../src/timing-wheel.js";
 import { ManualClock } from "./support/manual-clock.js";

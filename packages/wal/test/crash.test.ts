@@ -1,7 +1,7 @@
 import type { LogIndex } from "@quorate/common";
 import { SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit";
 import { PowerLoss } from "@quorate/testkit/internal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Recovered, type Wal, type WalEntry, WalError } from "../src/index.js";
 import { buildEntry, bytes, mustOpen, shown, text } from "./fixtures.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { BatchBuffer, batchBufferBytes } from "../src/batch-buffer.js";
 import { batchRecordBytes, getUint32, getUint53, recordBytes, recordHeaderBytes } from "../src/format.js";

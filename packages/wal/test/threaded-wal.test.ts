@@ -1,5 +1,5 @@
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { collectGarbage, type LogIndex } from "@quorate/common";
 import type { WalError } from "../src/index.js";

@@ -10,7 +10,7 @@ import {
   EntryField,
   type MemberChange,
 } from "@quorate/state-machine";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { readConfChange, stampConfChange } from "../../src/core/wire/conf-change-id.js";
 

@@ -1,6 +1,6 @@
 import { copyFileSync } from "node:fs";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, it } from "vitest";
 import { Compactor } from "../../src/backend/write/compactor.js";
 import { RowIdSet } from "../../src/backend/write/row-id-set.js";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { Pacing } from "@quorate/common/internal";
 import Database from "better-sqlite3";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { BackendExecutor } from "../../src/backend/executor.js";
 import { type ByteRange, stepLimits, stepsOfPages, WriteBack } from "../../src/backend/file/write-back.js";

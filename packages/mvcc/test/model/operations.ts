@@ -1,5 +1,5 @@
 import { valueBytesMax } from "@quorate/tests-data";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { MvccOptions } from "../../src/index.js";
 import type { ModelQuery } from "./model.js";
 

@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import type { HistorySearch, KeyRange, WatchHubOptions, WatchSource } from "../../src/index.js";
 import { spanContains, latin1SpanOf } from "../../src/record/key-range.js";
@@ -91,7 +91,7 @@ describe("catching up through the indexes", () => {
   const filler = Array.from({ length: 60 }, (_, i): Write => [`a${i}`, "other"]);
 
   async function run(seed: number): Promise<Set<string>> {
-    const numbers = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 12_000 });
+    const numbers = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 12_000 });
     const below = (bound: number): number => (numbers.pop() as number) % bound;
     const real = new Observed({ rowsMax: 2 + (seed % 3) * 3, revisionsMax: 3 });
     const model = new FakeStore();

@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { KeyRange } from "../../src/record/key-range.js";
 import { spanContains, latin1SpanOf } from "../../src/record/key-range.js";

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import type { Revision } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { bytesFromLatin1 } from "../../src/record/key-range.js";
 import type { Committed, Mvcc } from "../../src/mvcc.js";

@@ -1,6 +1,6 @@
 import { compareBytes } from "@quorate/common";
 import { RequestOp } from "@quorate/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { findOverlap } from "../../src/checks/txn-overlap.js";
 

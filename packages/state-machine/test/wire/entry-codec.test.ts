@@ -1,7 +1,7 @@
 import { varintLength, writeVarint } from "@quorate/common/internal";
 import type { AuthRevision } from "@quorate/auth";
 import { InternalRaftRequest, PutRequest } from "@quorate/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { EntryField, encodeEntry, addIdentity, identityOfEntry, viewEntry } from "../../src/wire/entry-codec.js";
 

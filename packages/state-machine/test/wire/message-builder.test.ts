@@ -1,5 +1,5 @@
 import { LeaseKeepAliveResponse } from "@quorate/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MessageBuilder } from "../../src/wire/message-builder.js";
 

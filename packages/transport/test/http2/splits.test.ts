@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeHeaders } from "../../src/hpack/hpack-encoder.js";
 import { clientPreface, FrameType, Setting } from "../../src/http2/protocol.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { clientPreface } from "../../src/http2/protocol.js";
 import { type Protocol, protocolOf } from "../../src/listener/sniff.js";

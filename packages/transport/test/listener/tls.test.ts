@@ -261,7 +261,7 @@ describe("a listener with http1Only", () => {
         const head = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
         const stream = session.request(head).end(Buffer.alloc(5));
         stream.on("error", () => seen.add(`reset ${stream.rstCode}`));
-        stream.on("data", (bytes) => seen.add(`${bytes.subarray(5)}`)).on("close", () => session.close());
+        stream.on("data", (bytes: Buffer) => seen.add(`${bytes.subarray(5)}`)).on("close", () => session.close());
       });
       return { session, seen: new Promise((resolve) => session.on("close", () => resolve([...seen]))) };
     };

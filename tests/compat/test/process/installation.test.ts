@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { request } from "node:http";
-import { createServer } from "node:http2";
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -73,7 +73,7 @@ async function useEverything(copy: InstalledCopy, { url, secureUrl }: { url: str
 async function startCollector() {
   const server = createServer();
   server.on("sessionError", () => {}); // a member is killed after its test
-  server.on("stream", (stream, headers) => {
+  server.on("stream", (stream: ServerHttp2Stream, headers) => {
     stream.on("error", () => {});
     stream.resume().respond({ "content-type": "application/grpc", "grpc-status": "0" }, { endStream: true });
     server.emit(String(headers[":path"]).split(".")[3] ?? "");

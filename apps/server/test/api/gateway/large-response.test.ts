@@ -1,5 +1,5 @@
 import { LeaseTimeToLiveResponse, MemberListResponse, RangeResponse, TxnResponse, WatchResponse } from "@quorate/proto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { JsonStream } from "../../../src/api/gateway/json-stream.js";
 import { jsonSlices, sendSlices } from "../../../src/api/gateway/large-response.js";

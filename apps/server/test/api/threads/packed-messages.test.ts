@@ -1,5 +1,5 @@
 import type { LeaseId, MemberId, Revision } from "@quorate/common";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { FromCore, ToCore } from "../../../src/core/contract/core-link.js";
 import { serviceCauses, ServiceLevel } from "../../../src/core/contract/service-level.js";

@@ -1,7 +1,7 @@
 import { TraceFlags } from "@opentelemetry/api";
 import type { LogIndex, MemberId, Term } from "@quorate/common";
 import { encodeMessage, type RaftMessage } from "@quorate/raft";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   decodeBatchMessages,

@@ -1,5 +1,5 @@
 import { EntryField, encodeEntry } from "@quorate/state-machine";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { LeaderPermissions } from "../../../src/core/propose/leader-permissions.js";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { codecOf, DeleteRangeRequest, ProtoError, type RequestOp, services, TxnRequest } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";

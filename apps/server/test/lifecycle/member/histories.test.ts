@@ -1,5 +1,5 @@
 import { SimulatedRandom } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { HistoryRun } from "./run-history.js";
 import { histories, type Operation } from "@quorate/state-machine/model";

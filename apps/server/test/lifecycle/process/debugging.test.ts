@@ -85,7 +85,7 @@ class DebuggerClient implements Disposable {
     const mapUrl = new URL(sourceMapURL, base);
     const text = mapUrl.protocol === "data:" ? await (await fetch(mapUrl)).text() : readFileSync(mapUrl, "utf8");
     const payload = JSON.parse(text) as SourceMapPayload;
-    const source = payload.sources.find((path) => new URL(path, base).href === pathToFileURL(root + file).href);
+    const source = payload.sources.find((path) => new URL(path ?? "", base).href === pathToFileURL(root + file).href);
     if (source === undefined) return;
     const map = new SourceMap(payload);
     for (let lineNumber = 0; lineNumber <= endLine; lineNumber++) {

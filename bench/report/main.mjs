@@ -2,7 +2,7 @@
 //
 // Makes docs/performance.md, the charts, bench/RESULTS.md and the README's table from the JSON in bench/results, which
 // `npm run figures` renews. `--check` changes nothing, and exits with 1 if they are not what it would make.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeChart } from "./chart.ts";
 import { makeDowntimeChart } from "./downtime-chart.ts";
@@ -17,7 +17,6 @@ export const readResult = (name) => JSON.parse(read(`bench/results/${name}.json`
 
 /** The files, as the committed results make them. */
 export function makeReport() {
-  const optional = (name) => (existsSync(join(root, `bench/results/${name}.json`)) ? readResult(name) : undefined);
   const data = {
     plane: readResult("control-plane-three"),
     limitedPlane: readResult("control-plane-tiny"),
@@ -31,7 +30,7 @@ export function makeReport() {
     connections: readResult("connections"),
     failover: readResult("failover"),
     grayFailures: readResult("gray-failures"),
-    archive: optional("archive"),
+    archive: readResult("archive"),
   };
   const furtherResults = [
     "# Further benchmark results",

@@ -74,7 +74,7 @@ export function makeManual(data: {
   connections: ConnectionsRun;
   failover: FailoverRun;
   grayFailures: GrayRun;
-  archive?: ArchiveRun;
+  archive: ArchiveRun;
 }): string {
   const sections = [
     planeText(data.plane, data.limitedPlane),
@@ -88,9 +88,7 @@ export function makeManual(data: {
     connectionsText(data.connections),
     failoverText(data.failover),
     grayFailuresText(data.grayFailures),
-    data.archive
-      ? archiveText(data.archive)
-      : "## Three days of backups\n\n### Time and memory\n\n`pnpm bench archive` measures them.",
+    archiveText(data.archive),
     weakPoints,
     method,
   ];

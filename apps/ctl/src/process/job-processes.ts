@@ -83,7 +83,7 @@ export function processGroup(subreaper: Subreaper | undefined): JobProcesses {
     anyRemain({ pid, hasEnded }) {
       for (let child = subreaper?.endedChild(); child !== undefined; child = subreaper?.endedChild()) {
         if (child === pid && !hasEnded) break; // Node reaps the command itself.
-        subreaper?.reap(child);
+        if (!subreaper?.reap(child)) break;
       }
       return sendSignal(-pid, 0);
     },

@@ -10,8 +10,8 @@ const peek = 4 | WNOHANG | 0x1000000;
 const siginfo = { bytes: 128, pidAt: 16 };
 
 export type Subreaper = Readonly<{
-  /** Reaps this child if it has ended. */
-  reap(pid: number): void;
+  /** Reaps this child if it has ended. @returns whether it did. */
+  reap(pid: number): boolean;
   /** A child that has ended and has not been reaped, if there is one. */
   endedChild(): number | undefined;
 }>;
@@ -27,9 +27,9 @@ export function becomeSubreaper(): Subreaper | undefined {
     return {
       reap(pid) {
         try {
-          waitpid(pid, null, WNOHANG);
+          return waitpid(pid, null, WNOHANG) > 0;
         } catch {
-          // There is no such child.
+          return false; // There is no such child.
         }
       },
       endedChild() {

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { checkout, InstalledCopy, node } from "./installed-copy.js";
+import { checkout, InstalledCopy } from "./installed-copy.js";
 
 const documented = /glibc (\d+\.\d+) or newer/.exec(readFileSync(join(checkout, "docs/install.md"), "utf8"))?.[1];
 const { header } = process.report.getReport() as { header: { glibcVersionRuntime?: string } };
@@ -32,10 +32,14 @@ describe.skipIf(header.glibcVersionRuntime === undefined)("glibc (needs a system
     }
     for (const words of [["server/dist/bundle/main.js"], ["ctl/dist/bundle/start-offline.cjs", "utl", "defrag"]]) {
       const [main = "", ...rest] = words;
-      const { status, stderr } = spawnSync(node, [join(copy.root, "apps", main), ...rest, "--data-dir=data"], {
-        cwd: copy.work,
-        encoding: "utf8",
-      });
+      const { status, stderr } = spawnSync(
+        process.execPath,
+        [join(copy.root, "apps", main), ...rest, "--data-dir=data"],
+        {
+          cwd: copy.work,
+          encoding: "utf8",
+        },
+      );
       expect(stderr).toContain(`too old (GLIBC_9.99 is missing): Quorate needs glibc ${documented} or newer`);
       expect(status).toBe(1);
     }

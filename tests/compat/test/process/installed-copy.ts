@@ -7,7 +7,6 @@ import { onTestFinished } from "vitest";
 
 /** The root of this checkout. */
 export const checkout = join(import.meta.dirname, "../../../..");
-export const node = process.execPath;
 
 /** The server as npm installs it without optional packages, with copies of its native addons and its Node on the `PATH`. */
 export class InstalledCopy {
@@ -26,7 +25,7 @@ export class InstalledCopy {
     mkdirSync(join(this.root, "apps/console/dist/site"), { recursive: true });
     writeFileSync(join(this.root, "apps/console/dist/site/index.html"), "the console");
     mkdirSync(join(this.work, "path"));
-    symlinkSync(node, join(this.work, "path/node"));
+    symlinkSync(process.execPath, join(this.work, "path/node"));
   }
 
   /** Copies a directory, without source maps and the sources of addons. */
@@ -69,7 +68,7 @@ export class InstalledCopy {
   /** Runs `quoratectl` or `quorateutl` of the checkout. @returns its output. @throws when it fails. */
   command(name: "quoratectl" | "quorateutl", ...words: readonly string[]): string {
     const start = join(checkout, "apps/ctl/dist/bundle", name === "quoratectl" ? "start.cjs" : "start-offline.cjs");
-    const result = spawnSync(node, [start, name, ...words], { cwd: this.work, encoding: "utf8" });
+    const result = spawnSync(process.execPath, [start, name, ...words], { cwd: this.work, encoding: "utf8" });
     if (result.status !== 0) throw new Error(`${name} ${words.join(" ")}: ${result.stderr}`);
     return result.stdout;
   }

@@ -4,51 +4,24 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { MemberProcess } from "@quorate/tests-harness";
 import { describe, expect, it } from "vitest";
+import { responsesOf, runAgainst, withoutTerm } from "../../src/stored/responses.js";
 
 const releases = fileURLToPath(new URL("../../testdata/stored/", import.meta.url));
-const command = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.url));
 const offlineCommand = fileURLToPath(new URL("../../../../bin/quorateutl", import.meta.url));
 
-/** Runs a command line against the member. @returns what it prints, without the term, which every start raises. */
-function run(member: MemberProcess, ...words: string[]): string {
-  const output = execFileSync(command, [`--endpoints=${member.clientUrl}`, ...words], {
-    encoding: "utf8",
-    stdio: "pipe",
-  });
-  return output.replace(/"raft_term":\d+/, '"raft_term":0');
-}
-
-/** The answers that are recorded for each release, as the member gives them. */
-function responsesOf(member: MemberProcess, expected: string): Record<string, string> {
-  const [, login] = /^login (.*)$/m.exec(expected) ?? [];
-  const ask = (...words: string[]): string => run(member, ...(login ? [`--user=${login}`] : []), ...words);
-  const everything = ["get", "", "--prefix", "-w", "json"];
-  const all = ask(...everything);
-  const hashes = [...expected.matchAll(/^hashkv (\d+) /gm)].map(([, revision]) => {
-    const [, hash] = ask("endpoint", "hashkv", `--rev=${revision}`).trim().split(", ");
-    return `hashkv ${revision} ${hash}`;
-  });
-  const [, revision] = /"revision":(\d+)/.exec(all) ?? [];
-  const [, keys] = /"count":(\d+)/.exec(all) ?? [];
-  const [, lease] = ask("lease", "list").split("\n");
-  const numbers = [
-    ...hashes,
-    `revision ${revision}`,
-    `lease ${lease}`,
-    `keys ${keys}`,
-    ...(login ? [`login ${login}`] : []),
-    "",
-  ].join("\n");
-  return { "all.json": all, "at-70.json": ask(...everything, "--rev=70"), "expected.txt": numbers };
+/** Asks the member what was asked of the release. */
+function currentResponses(member: MemberProcess, expected: string): Record<string, string> {
+  const revisions = [...expected.matchAll(/^hashkv (\d+) /gm)].map(([, revision]) => revision as string);
+  return responsesOf(member, revisions, /^login (.*)$/m.exec(expected)?.[1]);
 }
 
 /** Authentication is still enabled, and the user `reader` may read `/app/` and nothing else. */
 function expectPermissions(member: MemberProcess): void {
   const reader = "--user=reader:secret";
-  expect(run(member, reader, "get", "/app/", "--prefix", "--keys-only")).toMatch(/^\/app\//);
-  expect(() => run(member, reader, "get", "/other")).toThrow("permission denied");
-  expect(() => run(member, reader, "put", "/app/new", "1")).toThrow("permission denied");
-  expect(() => run(member, "get", "/app/")).toThrow("user name is empty");
+  expect(runAgainst(member, reader, "get", "/app/", "--prefix", "--keys-only")).toMatch(/^\/app\//);
+  expect(() => runAgainst(member, reader, "get", "/other")).toThrow("permission denied");
+  expect(() => runAgainst(member, reader, "put", "/app/new", "1")).toThrow("permission denied");
+  expect(() => runAgainst(member, "get", "/app/")).toThrow("user name is empty");
 }
 
 const commits = readdirSync(releases, { withFileTypes: true }).flatMap((entry) =>
@@ -59,7 +32,7 @@ const commits = readdirSync(releases, { withFileTypes: true }).flatMap((entry) =
 function recordedResponses(commit: string): Record<string, string> {
   const read = (name: string): string => readFileSync(join(releases, commit, name), "utf8");
   const names = ["all.json", "at-70.json", "expected.txt"];
-  return Object.fromEntries(names.map((name) => [name, read(name).replace(/"raft_term":\d+/, '"raft_term":0')]));
+  return Object.fromEntries(names.map((name) => [name, withoutTerm(read(name))]));
 }
 
 describe("a data directory that a released version has written", () => {
@@ -72,7 +45,7 @@ describe("a data directory that a released version has written", () => {
     for (let start = 0; start < 2; start++) {
       member.start();
       await member.waitForPort(member.clientPort);
-      expect(responsesOf(member, recorded["expected.txt"] as string)).toEqual(recorded);
+      expect(currentResponses(member, recorded["expected.txt"] as string)).toEqual(recorded);
       if (/^login /m.test(recorded["expected.txt"] as string)) expectPermissions(member);
       await member.stop();
     }
@@ -100,7 +73,7 @@ describe("a continuous backup that a released version has written", () => {
     execFileSync(offlineCommand, ["backup", "restore", "--bump-revision=0", ...source, ...target], { stdio: "pipe" });
     member.start();
     await member.waitForPort(member.clientPort);
-    expect(withoutIds(responsesOf(member, recorded["expected.txt"] as string))).toEqual(withoutIds(recorded));
+    expect(withoutIds(currentResponses(member, recorded["expected.txt"] as string))).toEqual(withoutIds(recorded));
     if (/^login /m.test(recorded["expected.txt"] as string)) expectPermissions(member);
   });
 });

@@ -260,9 +260,15 @@ importers:
       '@quorate/wal':
         specifier: workspace:*
         version: link:../packages/wal
+      '@types/ws':
+        specifier: 8.18.2
+        version: 8.18.2
       etcd3:
         specifier: 1.1.2
         version: 1.1.2
+      ws:
+        specifier: 8.23.4
+        version: 8.23.4
 
   packages/auth:
     dependencies:

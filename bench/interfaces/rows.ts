@@ -10,6 +10,7 @@ import {
 import { bareHttp, bareRelay, type Floor, hashedSnapshot, nodeStart, receivedSnapshot } from "./floors.ts";
 import { convertInPlace, getAll, joinEtcd, mirror, withCopy, withScratch } from "./operations.ts";
 import { type Flags, permissionCount, type Side, type Target } from "./side.ts";
+import { bareWebSocket, recordedHistory } from "./stream-floors.ts";
 
 /** Measured on both sides. A load gives operations a second, and a command its seconds. */
 export type ComparedRow = Readonly<{
@@ -102,7 +103,7 @@ export const rows: readonly Row[] = [
   scaling("log", "`log --prefix`", async (side, keys) => side.ctl(await side.store(keys), "log", "--prefix", "/data/")),
   scaling("restore", "`restore --prefix --dry-run`", async (side, keys) => side.ctl(await side.store(keys), "restore", "--rev=1", "--prefix", "--dry-run", "/data/")),
 
-  direct("watch-history", "watch events from the history", "watch-history"),
+  direct("watch-history", "watch events from the history", "watch-history", {}, { floor: recordedHistory }),
   direct("json-watch-history", "JSON watch events from the history", "json-watch-history"),
   direct("websocket-watch-history", "WebSocket watch events from the history", "websocket-watch-history"),
   proxied("proxy-watch-history", "gRPC proxy, watch events from the history", "watch-history", {}, { floor: bareRelay("watch-history") }),
@@ -112,7 +113,7 @@ export const rows: readonly Row[] = [
   direct("json-range", "JSON ranges of 1,000 keys", "json-get", { clients: 2, span: 1000 }),
   json("json-put-1", "JSON puts, 1 client", "json-put", { clients: 1 }),
   json("json-put-50", "JSON puts, 50 clients", "json-put", { clients: 50 }, 2),
-  direct("websocket-keep-alive", "WebSocket lease renewals, 50 clients", "websocket-keep-alive", { clients: 50 }),
+  direct("websocket-keep-alive", "WebSocket lease renewals, 50 clients", "websocket-keep-alive", { clients: 50 }, { floor: bareWebSocket({ clients: 50 }) }),
   overTls("tls-get", "TLS gets, 50 clients", "get", { clients: 50 }),
   overTls("tls-range", "TLS ranges of 1,000 keys", "get", { clients: 2, span: 1000 }),
   jsonOverTls("tls-json-get-50", "TLS JSON gets, 50 clients", { clients: 50 }),

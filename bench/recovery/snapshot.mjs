@@ -1,8 +1,8 @@
 // pnpm bench snapshot [--gigabytes 2] [--value 4000] [--seconds 5]
 //
 // How long a snapshot of so much takes to be saved and to be restored, how much memory that needs
-// on each side, and what it does to the time a put takes meanwhile. Prints one line of JSON.
-// `usual` is measured before, with nothing else going on.
+// on each side, and what it does to the time a put takes meanwhile; the same for `endpoint hashkv`.
+// Prints one line of JSON. `usual` is measured before, with nothing else going on.
 import { spawn } from "node:child_process";
 import { readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -61,6 +61,15 @@ async function watchPuts(server, isOver) {
   return { puts: times.length, p50us: at(0.5), p99us: at(0.99), memoryMb: rounded(memoryMb) };
 }
 
+/** @returns the figures of a command, and those of the puts while it runs. */
+function besidePuts(server, ...words) {
+  let isOver = false;
+  const command = run("quoratectl", [`--endpoints=127.0.0.1:${server.port}`, ...words]).finally(() => {
+    isOver = true;
+  });
+  return Promise.all([command, watchPuts(server, () => isOver)]);
+}
+
 const server = new Server("snapshot", quorateBinary);
 try {
   await server.start();
@@ -76,17 +85,14 @@ try {
   const until = performance.now() + seconds * 1000;
   const usual = await watchPuts(server, () => performance.now() > until);
   const file = join(server.directory, "snapshot.db");
-  let isOver = false;
-  const saving = run("quoratectl", [`--endpoints=127.0.0.1:${server.port}`, "snapshot", "save", file]).finally(() => {
-    isOver = true;
-  });
-  const meanwhile = await watchPuts(server, () => isOver);
-  const saved = await saving;
+  const [saved, meanwhile] = await besidePuts(server, "snapshot", "save", file);
+  const [hashed, whileHashing] = await besidePuts(server, "endpoint", "hashkv", "--command-timeout=10m");
   await member.stop();
   const { size } = statSync(file);
   const restored = await run("quorateutl", ["snapshot", "restore", file, "--data-dir", join(server.directory, "new")]);
   rmSync(file);
-  console.log(JSON.stringify({ gigabytes: rounded(size / 1e9, 2), keys, usual, meanwhile, saved, restored }));
+  const figures = { keys, usual, meanwhile, saved, whileHashing, hashed, restored };
+  console.log(JSON.stringify({ gigabytes: rounded(size / 1e9, 2), ...figures }));
 } finally {
   await server.destroy();
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/net/websocket"
 )
 
@@ -89,9 +90,12 @@ func webSocketWatchHistory() float64 {
 }
 
 func webSocketKeepAlive() float64 {
-	client := dial()
-	lease := result(client.Grant(ctx, 600)).ID
-	defer client.Revoke(ctx, lease)
+	lease := clientv3.LeaseID(*givenLease)
+	if lease == clientv3.NoLease {
+		client := dial()
+		lease = result(client.Grant(ctx, 600)).ID
+		defer client.Revoke(ctx, lease)
+	}
 	sockets := make([]*websocket.Conn, *clients)
 	for index := range sockets {
 		sockets[index] = openWebSocket("lease/keepalive")

@@ -27,6 +27,7 @@ var (
 	span        = flag.Int("span", 1, "keys in a range")
 	reconnects  = flag.Bool("reconnect", false, "open a connection for each JSON request")
 	permissions = flag.Int("permissions", 0, "permissions of the user that enable-auth creates")
+	givenLease  = flag.Int64("lease", 0, "the lease that websocket-keep-alive renews, instead of a new one")
 	seconds     = flag.Float64("seconds", 1, "duration of a repeated load")
 )
 

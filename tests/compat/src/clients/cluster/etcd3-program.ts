@@ -1,8 +1,8 @@
 // The checks of a secure cluster through npm's etcd3. Arguments: client URLs, file of the authority, user, password, lifetime of an unused token in seconds.
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { Etcd3, isRecoverableError } from "etcd3";
+import { etcd3Tls } from "../etcd3-tls.js";
 
 const [urls = "", authority = "", user = "", password = "", tokenTtl = ""] = process.argv.slice(2);
 const checkWithinMs = 90_000;
@@ -11,8 +11,7 @@ const input = createInterface({ input: process.stdin });
 
 const connect = (secret: string) =>
   new Etcd3({
-    hosts: urls.split(","),
-    credentials: { rootCertificate: readFileSync(authority) },
+    ...etcd3Tls(urls, authority),
     auth: { username: user, password: secret },
   });
 const client = connect(password);

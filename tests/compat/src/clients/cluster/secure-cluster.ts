@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
@@ -9,6 +9,7 @@ import {
   type MemberProcess,
 } from "@quorate/tests-harness";
 import { Etcd3 } from "etcd3";
+import { etcd3Tls } from "../etcd3-tls.js";
 
 const ready = "ready to serve client requests";
 
@@ -74,7 +75,7 @@ export class SecureCluster extends Cluster {
 }
 
 async function enableAuth(url: string, ca: string, users: readonly string[]): Promise<void> {
-  const client = new Etcd3({ hosts: url, credentials: { rootCertificate: readFileSync(ca) } });
+  const client = new Etcd3(etcd3Tls(url, ca));
   try {
     for (const name of ["root", ...users]) {
       const role = client.role(name);

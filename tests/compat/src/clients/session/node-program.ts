@@ -1,9 +1,9 @@
 // The session scenario (clients/README.md) with the client that the first argument names.
 import { execFileSync, spawn } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { createClient, prefix } from "@quorate/client";
 import { Etcd3 } from "etcd3";
+import { etcd3Tls } from "../etcd3-tls.js";
 
 const [name = "", url = "", caFile = "", key = ""] = process.argv.slice(2);
 const [user, password, watched, ttlSeconds] = ["app", "app-password", "app/events/", 30];
@@ -18,8 +18,7 @@ async function quorate(): Promise<void> {
 }
 
 async function etcd3(): Promise<void> {
-  const credentials = { rootCertificate: readFileSync(caFile) };
-  const client = new Etcd3({ hosts: url.split(","), credentials, auth: { username: user, password } });
+  const client = new Etcd3({ ...etcd3Tls(url, caFile), auth: { username: user, password } });
   const lease = client.lease(ttlSeconds).on("lost", (error) => console.error(`lease: ${error}`));
   const watcher = await client.watch().prefix(watched).startRevision("1").create();
   watcher.on("put", (kv) => console.log(`${kv.mod_revision} ${kv.value.length}`));

@@ -23,7 +23,7 @@ const plane: Need[] = ["kubernetes", "openssl"];
 const rows: readonly (readonly [name: string, file: string, measures: string, short: string, needs?: Need[]])[] = [
   ["requests", "requests/main.mjs", "throughput, latency, CPU time and memory beside a peer (the default)", "--no-peer --quick --rows get-hot"],
   ["latency", "latency/main.ts", "one client's latency at three distances", "--peer ETCD --seconds 1", [...network, "etcd"]],
-  ["interfaces", "interfaces/main.ts", "the JSON gateway, proxies, locks, tokens and commands beside a peer", "--peer BUILD --keys 1000 --seconds 0.05 --turns 1 --rows json,websocket,tls-get,proxy-watch,election,auth-get,ctl,snapshot-restore,scaling-du", ["go"]],
+  ["interfaces", "interfaces/main.ts", "the JSON gateway, proxies, locks, tokens and commands beside a peer", "--peer BUILD --keys 1000 --seconds 0.05 --turns 1 --rows watch-history,json,websocket,tls-get,proxy-watch,election,auth-get,ctl,snapshot-restore,scaling-du", ["go"]],
   ["neighbors", "neighbors/main.ts", "a well-behaved client beside a noisy one", "--scenarios puts --seconds 1 --keys 1000", ["go"]],
   ["pods", "pods/main.ts", "gigabytes of Kubernetes pods, and maintenance on them", "--pods 10000 --pod-bytes 500 --phases list", ["go"]],
   ["control-plane", "control-plane/main.ts", "the store's cost under a Kubernetes control plane", "--nodes 1 --seconds 2", plane],
@@ -33,7 +33,7 @@ const rows: readonly (readonly [name: string, file: string, measures: string, sh
   ["failover", "recovery/failover.ts", "time without writes after the leader is killed", "--rounds 1 --members 3"],
   ["catch-up", "recovery/catch-up.mjs", "an empty member catching up", "--gigabytes 0.02 --seconds 0.5"],
   ["repair", "recovery/repair.ts", "a scrub and a repair", "--megabytes 10"],
-  ["snapshot", "recovery/snapshot.mjs", "saving and restoring a snapshot", "--gigabytes 0.02 --seconds 0.5"],
+  ["snapshot", "recovery/snapshot.mjs", "saving, hashing and restoring a store", "--gigabytes 0.02 --seconds 0.5"],
   ["restore", "recovery/restore.ts", "a base backup and its restore", "--sizes 10"],
   ["archive", "archive/main.ts", "restore, verification and retention of three days of backups", "--hours 0.05 --extents whole --limit 0 --seconds 3"],
   ["migration", "migration/main.ts", "a rolling swap of etcd members", "--peer ETCD --size 10MB", ["etcd"]],

@@ -19,7 +19,7 @@ export type Store = Target & Readonly<{ server: Server; member: Member }>;
 const authority = join(import.meta.dirname, "../../packages/transport/test/fixtures/ca.crt");
 export const permissionCount = 1000;
 /** The rows of TLS and authentication measure the cost of a request, for which a small store is enough. */
-const securedKeysMax = 10_000;
+export const securedKeysMax = 10_000;
 
 const ctlFlags = ({ endpoint }: Target): string[] => [`--endpoints=${endpoint}`, "--command-timeout=10m"];
 

@@ -45,11 +45,14 @@ async function recordHistory({ endpoint, keys }: Target): Promise<Buffer[]> {
   }
 }
 
+let recording: Promise<Buffer[]> | undefined;
+
 export const recordedHistory: Floor = {
   name: "bare `node:http2` with the recorded responses",
   async measure(side) {
     const store = await side.store();
-    const messages = await recordHistory(store);
+    recording ??= recordHistory(store);
+    const messages = await recording;
     await using server = createServer({ maxSessionMemory: 100_000 });
     server.on("stream", (stream: ServerHttp2Stream, headers) => {
       stream.on("error", () => {}); // The client exits without ending its watch. An earlier failure fails its load.

@@ -1,4 +1,5 @@
 // The section of docs/performance.md for bench/results/interfaces.json.
+import { securedKeysMax } from "../interfaces/side.ts";
 import { type InterfacesRun, type Result, ratioOf } from "../interfaces/report.ts";
 import { markdownTable, median, shown } from "../table.mjs";
 import { conditionsOf } from "./runs.ts";
@@ -26,7 +27,7 @@ export function interfacesText(run: InterfacesRun): string {
   });
   return `## Other interfaces and commands
 
-\`pnpm bench interfaces\` (${conditionsOf(run)}) uses one member with ${shown(keys)} JSON values of ${valueBytes} bytes, or ${shown(largeKeys)} in the large store. Figures are medians of ${turns} turns.
+\`pnpm bench interfaces\` (${conditionsOf(run)}) uses one member with ${shown(keys)} JSON values of ${valueBytes} bytes, or ${shown(largeKeys)} in the large store. The rows of TLS and authentication use at most ${shown(securedKeysMax)}. Figures are medians of ${turns} turns.
 A floor is the figure of a Node program that does only the steps that it names, one after another on one thread.
 
 ${tables.join("\n\n")}`;

@@ -48,10 +48,10 @@ const weakPoints = `## Known weak points
 - **A lightly loaded member** [takes more memory than etcd](#under-a-light-load), much of it for Node itself, and [releases it in steps](reference/memory.md#near-the-limit).
 - **A single client** waits for the hand-off to the WAL thread, which does every sync so that a stalled disk cannot block the member. On a new member it also shares the CPUs with V8's compiler threads for the first seconds.
 - **An empty etcd starts sooner**, with [far less CPU time and memory](../bench/RESULTS.md#memory-start-time-and-other-costs), and \`etcdctl\` starts faster than \`quoratectl\`.
-- **Saving and restoring a snapshot**, an offline defragmentation and joining an etcd cluster [take longer](#other-interfaces-and-commands) if the store has many small values.
+- **Saving and restoring a snapshot**, a hash, an offline defragmentation, a watch of a long history and joining an etcd cluster [take longer](#other-interfaces-and-commands) if the store has many small values.
 - **Maintenance of a large store** [can take longer than in etcd](#with-gigabytes-of-kubernetes-pods). An incompressible value is written to disk three times instead of twice.
 - **On saturated CPUs**, a large list or a member that catches up delays writes. Bulk writes can wait for seconds if the write buffer fills during a SQLite checkpoint, which \`quorate_mvcc_checkpoint_duration_seconds\` shows.
-- **With a cold database on a network volume**, writes can wait for seconds beside a list if their keys were not [preloaded](sizing.md#memory), or on slow cores just after a reboot.`;
+- **With a cold database on a network volume**, writes can wait for seconds beside a list if the member has not yet read their keys into the page cache, or on slow cores just after a reboot.`;
 
 const method = `## Method
 

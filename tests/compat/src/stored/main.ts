@@ -2,21 +2,21 @@
 //
 // Writes the data sample of a release into a new directory (testdata/stored/README.md).
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "@quorate/client";
 import { DataGenerator } from "@quorate/tests-data";
-import { MemberProcess } from "@quorate/tests-harness";
+import { MemberProcess, until } from "@quorate/tests-harness";
 import { responsesOf, runAgainst } from "./responses.js";
 
-const login = "root:secret";
+const root = { user: "root", password: "secret" };
+const login = `${root.user}:${root.password}`;
 /** The lengths lie on both sides of those at which a value is compressed, read separately and kept apart. */
 const valueLengths = [0, 2047, 2048, 17_000, 70_000];
 
-/** Takes a base in the middle, so that a restore also has to replay the log. @returns the last revision. */
-async function writeHistory(member: MemberProcess): Promise<number> {
+/** Takes a base in the middle, so that a restore also has to replay the log. */
+async function writeHistory(member: MemberProcess): Promise<void> {
   await using client = createClient({ endpoints: member.clientUrl });
   const data = new DataGenerator("stored");
   const put = (key: string, value: Uint8Array, lease = 0n) => client.bytes.put(Buffer.from(key), value, { lease });
@@ -33,7 +33,6 @@ async function writeHistory(member: MemberProcess): Promise<number> {
     if (step === 30) runAgainst(member, "backup", "now");
   }
   runAgainst(member, "compaction", "50");
-  return Number((await put("/other", data.bytes(10))).header.revision);
 }
 
 function enableAuthentication(member: MemberProcess): void {
@@ -49,22 +48,37 @@ function enableAuthentication(member: MemberProcess): void {
     runAgainst(member, ...command.split(" "));
 }
 
+/**
+ * Kills the member once the archive has a last write, and before a checkpoint has it, so that a start needs the WAL.
+ * @returns the revision of that write.
+ */
+async function killAfterWrite(member: MemberProcess, archive: string): Promise<bigint> {
+  await using client = createClient({ endpoints: member.clientUrl, credentials: root });
+  const { revision } = (await client.text.put("/other", "last")).header;
+  const isArchived = () => globSync(`v1/log/*/*-r${revision}-*.qb`, { cwd: archive }).length > 0;
+  await until("the upload of the last write", isArchived);
+  await member.stop("SIGKILL");
+  return revision;
+}
+
 const [, , output] = process.argv;
-if (output === undefined) throw new Error("Name the directory for the sample.");
-mkdirSync(output);
-using backup = mkdtempDisposableSync(join(tmpdir(), "sample-"));
-writeFileSync(join(backup.path, "key"), "ab".repeat(32), { mode: 0o600 });
-mkdirSync(join(backup.path, "archive"));
+if (output === undefined || existsSync(output)) throw new Error("Name a new directory for the sample.");
+using work = mkdtempDisposableSync(join(tmpdir(), "sample-"));
+const [sample, archive, key] = [join(work.path, "sample"), join(work.path, "archive"), join(work.path, "key")];
+for (const directory of [sample, archive]) mkdirSync(directory);
+writeFileSync(key, "ab".repeat(32), { mode: 0o600 });
 await using member = await MemberProcess.launch({
-  flags: [`--backup-url=file://${backup.path}/archive`, `--backup-key-file=${backup.path}/key`],
+  flags: [`--backup-url=file://${archive}`, `--backup-key-file=${key}`, "--backup-max-lag=200ms"],
 });
-const revision = await writeHistory(member);
+await writeHistory(member);
 enableAuthentication(member);
-for (const [name, text] of Object.entries(responsesOf(member, ["80", `${revision}`], login)))
-  writeFileSync(join(output, name), text);
-await sleep(6000); // `backup status` fails for a write that is not archived after five seconds.
-runAgainst(member, `--user=${login}`, "backup", "status");
-await member.stop("SIGKILL");
+const revision = await killAfterWrite(member, archive);
 const data = join(member.directory, "data");
-execFileSync("tar", ["czf", join(output, "data.tar.gz"), "--exclude=spare-room", "-C", data, "."]);
-execFileSync("tar", ["czf", join(output, "archive.tar.gz"), "-C", backup.path, "archive"]);
+execFileSync("tar", ["czf", join(sample, "data.tar.gz"), "--exclude=spare-room", "-C", data, "."]);
+execFileSync("tar", ["czf", join(sample, "archive.tar.gz"), "-C", work.path, "archive"]);
+// Asking before the kill would leave time for the checkpoint. A lost last write makes the hash of its revision fail.
+member.start();
+await member.waitForLog("ready to serve client requests", 2);
+for (const [name, text] of Object.entries(responsesOf(member, ["80", `${revision}`], login)))
+  writeFileSync(join(sample, name), text);
+cpSync(sample, output, { recursive: true });

@@ -50,6 +50,8 @@ export const edits: readonly Edit[] = [
   // What is remembered of recent connections, refused clients and certificates.
   constant("flowsMax", "16384", 4),
   constant("requestsMax", "16384", 2),
+  // Who has sent the last administrative requests.
+  constant("requestsMax", "4096", 2),
   constant("resumableChainsMax", "256", 1),
   constant("knownChainsMax", "64", 1),
   constant("cacheEntriesMax", "256", 2),

@@ -88,13 +88,14 @@ export class Keyspace<K, V> {
     );
   }
 
-  /** How many keys there are. @throws ClientError */
+  /** How many keys there are. It ignores `pageSize`, so that it can share the options of a listing. @throws ClientError */
   async count(
     target: K | Span<K>,
-    options: CallOptions & Pick<ReadOptions, "revision" | "serializable"> = {},
+    options: CallOptions & Pick<PageOptions, "revision" | "serializable" | "pageSize"> = {},
   ): Promise<bigint> {
-    checkCallOptions(options, readNames);
-    return (await this.read(target, { ...options, countOnly: true })).count;
+    checkCallOptions(options, { ...readNames, pageSize: "any" });
+    const { pageSize: _, ...readOptions } = options;
+    return (await this.read(target, { ...readOptions, countOnly: true })).count;
   }
 
   /** @throws ClientError */

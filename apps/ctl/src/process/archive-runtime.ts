@@ -3,8 +3,8 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 import { bufferBound, ifKnownV8 } from "@quorate/common/internal";
 
-/** The wanted size of V8's two semi-spaces together. With the initial size, a replay takes a fifth more CPU time. */
-const youngGenerationBytes = 16 * 1024 * 1024;
+/** The wanted size of each of V8's two semi-spaces. With the initial size, a replay takes a fifth more CPU time. */
+const semiSpaceBytes = 8 * 1024 * 1024;
 /** The bytes of new buffers after which a replay runs a minor collection. */
 const youngBufferBytes = 4 * 1024 * 1024;
 const youngCheckMs = 25;
@@ -37,6 +37,8 @@ export function tuneForArchive(phase: "listing" | "replaying"): void {
     boundBuffers(youngBufferBytes);
     // The maximum size of the young generation cannot be set in a running process, but its growth can be stopped.
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-    setFlags(...youngGrowth((young?.space_size ?? 0) < 0.75 * youngGenerationBytes ? 2 : 1));
+    // `space_size` counts only the pages in use, so it would allow more growth.
+    const capacityBytes = (young?.space_used_size ?? 0) + (young?.space_available_size ?? 0);
+    setFlags(...youngGrowth(capacityBytes < 0.75 * semiSpaceBytes ? 2 : 1));
   }, youngCheckMs).unref();
 }

@@ -35,6 +35,9 @@ export const edits: readonly Edit[] = [
     /(?<=this\.#explicitlyTraced\.length > )2 \* explicitlyTracedMax\S*\) this\.#explicitlyTraced = this\.#explicitlyTraced\.slice\(-300\)/,
     "1) this.#explicitlyTraced.shift()",
   ],
+  // The spans of the last sampled entries and revisions.
+  [/(?<=this\.#byIndex\.size > )entriesMax[^)]*/, "2"],
+  [/(?<=this\.#changes\.push\(change\) > )entriesMax[^;]*/, "2) this.#changes.shift()"],
   // When and by whom revisions were made, in memory and in a file.
   constant("runsMax", "131072", 8),
   constant("authorsMax", "4096", 8),

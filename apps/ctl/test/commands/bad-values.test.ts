@@ -73,7 +73,7 @@ const unforeseen = /^\s+at .*:\d+|node:internal|\(unexpected;|TypeError|RangeErr
 
 async function check(argv: readonly string[]): Promise<void> {
   // With a thousand hours to go, a member that cannot be reached is asked again and again: here it refuses instead.
-  const isLong = argv.some((word) => /^--command-timeout=\d+h/.test(word));
+  const isLong = argv.some((word) => /^--(command-timeout|wait)=\d+h/.test(word));
   const run = await runFake(argv, {
     clock: hastyClock(),
     unanswered: isLong ? undefined : { status: 14, message: "nothing is listening at that address", wasSent: false },

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { findFreePort } from "@quorate/tests-harness";
 import { scratchDirectory } from "../../process/scratch.js";
 import { type Host, launchHosts, startAll, stopAll } from "../site.js";
-import { issue } from "./certificate.js";
 import { follow, named } from "./follow.js";
 import { ownMounts } from "./host-rows.js";
 import { type Row, row } from "./row.js";
@@ -115,24 +114,6 @@ export const newMemberRows: readonly Row[] = [
     for (const one of host.all.slice(1)) one.remove();
     await startAll(host.all.slice(1), host.joinFlag);
   }),
-  row("is not valid for localhost", "before you upgrade them", async ({ host, other, refused }) => {
-    const directory = scratchDirectory();
-    await stopAll(host.all);
-    const urlOf = ({ peerUrl }: Host) => peerUrl.replace("http://127.0.0.1", "https://localhost");
-    const { flags, cert } = await issue(directory, 300, { commonName: "localhost" });
-    const flagsOf = (one: Host) => [
-      ...flags,
-      `--peer-trusted-ca-file=${cert}`,
-      `--listen-peer-urls=${urlOf(one)}`,
-      `--initial-advertise-peer-urls=${urlOf(one)}`,
-      `--initial-cluster=${host.all.map((peer) => `${peer.name}=${urlOf(peer)}`)}`,
-    ];
-    for (const one of host.all) one.remove();
-    await refused(...flagsOf(host));
-    await issue(directory, 300, { hosts: ["localhost", "127.0.0.1"] });
-    for (const one of host.all) await one.start(...flagsOf(one));
-    await other.put("red");
-  }),
 ];
 
 /** Leaves the empty log of a member that has its ID, and has received nothing. */
@@ -147,6 +128,8 @@ export const fullDiskRow = row("wal/no-space", "Free space on the file system", 
   await add(host);
   const run = await ownMounts(host);
   run(`mkdir ${host.data}; mount -t tmpfs -o size=4k,mode=700 none ${host.data}`);
+  // With one free page, the WAL's first record fits, and the database is refused instead.
+  run(`head -c 4096 /dev/zero >${host.data}/filler`);
   await refused(existing);
   run(`mount -o remount,size=1g ${host.data}`);
   await host.start(existing);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { isModelWrite, MemberProcess, ModelStore, serveModelStore } from "@quorate/tests-harness";
+import { isModelWrite, MemberProcess, ModelStore, serveModelStore, until } from "@quorate/tests-harness";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 const ctlPath = fileURLToPath(new URL("../../../../bin/quoratectl", import.meta.url));
@@ -35,6 +35,14 @@ function ctl(member: MemberProcess, ...args: string[]): Promise<{ isOk: boolean;
   });
 }
 
+/** Repeats the command until the member leads and has started its uploader. Before that, it has no effect. */
+function backup(member: MemberProcess, command: string): ReturnType<typeof ctl> {
+  return until("an uploader", async () => {
+    const result = await ctl(member, "backup", command);
+    return result.text.includes("no member uploads") ? undefined : result;
+  });
+}
+
 function temporary(): string {
   const directory = mkdtempSync(`${tmpdir()}/quorate-backup-`);
   onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -45,11 +53,11 @@ describe("a member with --backup-url", () => {
   it("uploads a base on request, and shows it in its status and metrics", async () => {
     await using member = await MemberProcess.launch({ flags: [`--backup-url=file://${temporary()}`] });
     await ctl(member, "put", "a", "1");
-    expect(await ctl(member, "backup", "now")).toEqual({
+    expect(await backup(member, "now")).toEqual({
       isOk: true,
       text: expect.stringMatching(/^Base: +revision 2 at/m),
     });
-    expect(await ctl(member, "backup", "status")).toEqual({
+    expect(await backup(member, "status")).toEqual({
       isOk: true,
       text: expect.stringMatching(/^Archived: +revision 2 at/m),
     });
@@ -63,12 +71,12 @@ describe("a member with --backup-url", () => {
     await using member = await MemberProcess.launch({ flags: [`--backup-url=file://${file}`] });
     expect((await ctl(member, "put", "a", "1")).isOk).toBe(true);
     for (const command of ["now", "status"]) {
-      expect(await ctl(member, "backup", command)).toEqual({
+      expect(await backup(member, command)).toEqual({
         isOk: false,
         text: expect.stringContaining("not a directory"),
       });
     }
-    expect((await ctl(member, "backup", "status")).text).toMatch(/^Error: the backup fails at member \S+$/m);
+    expect((await backup(member, "status")).text).toMatch(/^Error: the backup fails at member \S+$/m);
     expect((await ctl(member, "diagnose")).text).toContain("not a directory");
   });
 
@@ -76,7 +84,7 @@ describe("a member with --backup-url", () => {
     const { flags, uploads } = await modelBucket(() => "web-page");
     await using member = await MemberProcess.launch({ flags, environment });
     for (const command of ["now", "status"]) {
-      expect(await ctl(member, "backup", command)).toEqual({
+      expect(await backup(member, command)).toEqual({
         isOk: false,
         text: expect.stringContaining("cannot list"),
       });
@@ -91,7 +99,7 @@ describe("a member with --backup-url", () => {
       isModelWrite(request) && request.name.includes("/base/") ? "hangs" : undefined,
     );
     await using member = await MemberProcess.launch({ flags: [...flags, "--backup-max-lag=1h"], environment });
-    expect(await ctl(member, "backup", "status")).toEqual({
+    expect(await backup(member, "status")).toEqual({
       isOk: false,
       text: expect.stringContaining("no base snapshot"),
     });
@@ -101,7 +109,7 @@ describe("a member with --backup-url", () => {
     const { flags, uploads, url, endpoint } = await modelBucket();
     const encryption = (prefix: string) => [`--${prefix}-sse=aws:kms`, `--${prefix}-sse-kms-key-id=alias/k`];
     await using member = await MemberProcess.launch({ flags: [...flags, ...encryption("backup-s3")], environment });
-    const timeline = /^Timeline: +(\w+)/m.exec((await ctl(member, "backup", "now")).text)?.[1];
+    const timeline = /^Timeline: +(\w+)/m.exec((await backup(member, "now")).text)?.[1];
     await member.stop();
     const uploaded = uploads.length;
     const words = ["backup", "delete", url, `--s3-endpoint=${endpoint}`, `--timeline=${timeline}`, "--force"];

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { get } from "node:http";
 import { connect, type Socket } from "node:net";
 import { findFreePort, MemberProcess } from "@quorate/tests-harness";
@@ -34,7 +34,9 @@ it.skipIf(descriptorsMax < connections + 1000)(
   `answers beside ${connections} open connections, and lets go of them`,
   async () => {
     await using member = await MemberProcess.launch();
-    const descriptors = (): number => readdirSync(`/proc/${member.pid}/fd`).length;
+    // Only sockets count, because a member that has just started also opens files for a moment.
+    const isSocket = (fd: string) => statSync(`/proc/${member.pid}/fd/${fd}`, { throwIfNoEntry: false })?.isSocket();
+    const descriptors = (): number => readdirSync(`/proc/${member.pid}/fd`).filter(isSocket).length;
     const isHealthy = async (): Promise<boolean> => (await fetch(`${member.clientUrl}/health`)).ok;
     expect(await isHealthy()).toBe(true);
     const before = descriptors();

@@ -2,8 +2,13 @@
 import type { SuiteName } from "./build.ts";
 import type { Exception } from "./judge.ts";
 
-/** These allow each command little more time than Node needs to start or exit, so they run with etcd's `etcdctl`. */
+/** These run with etcd's `etcdctl`, and so still test the server. */
 export const withEtcdctl: readonly string[] = [
+  // They add a user with an empty password, which `quoratectl` refuses.
+  "TestUserAdd_Simple",
+  "TestCtlV3AuthCertCN",
+  "TestCtlV3AuthCertCNAndUsername",
+  // They allow each command little more time than Node needs to start or exit.
   "TestCtlV3Lock",
   "TestRestoreCompactionRevBump",
   "TestCtlV3AuthCertCNWithWithConcurrentOperation",

@@ -5,7 +5,8 @@
 import { allRanges, isBelowFloor, type Timeline } from "../archive/catalog.js";
 import { type Archive, readObjectMetadata } from "../archive/objects.js";
 import { ArchiveError } from "../archive-error.js";
-import { parseName } from "../format/names.js";
+import type { Metadata } from "../format/content.js";
+import { type BaseName, parseName, type SegmentName } from "../format/names.js";
 import type { Problem } from "./problem.js";
 
 /**
@@ -24,16 +25,23 @@ export async function findMissingObjects(archive: Archive, timeline: Timeline, a
   const starts = [...log.runs.map(({ first }) => first), ...ranges.flatMap(({ bases }) => bases.slice(0, 1))];
   const boundaries = new Set([...starts, ...unreachable]);
   const problems: Problem[] = [];
+  // No restore reads a segment that ends by the first base, so it may be corrupt. That base names the objects before it too.
+  const readLinks = ({ kind, name, at }: BaseName | SegmentName): Promise<Pick<Metadata, "previous" | "base">> =>
+    readObjectMetadata(archive, name).catch((error: unknown) => {
+      const isUnused = kind === "log" && at.index <= (ranges[0]?.from.index ?? -1);
+      if (isUnused && error instanceof ArchiveError && error.fault.code === "archive/corrupt") return {};
+      throw error;
+    });
   for (const boundary of [...boundaries].sort((a, b) => a.at.index - b.at.index)) {
     if (boundary.at.index <= after || isBelowFloor(boundary, floor?.index ?? -1)) continue;
     try {
-      const { previous, base } = await readObjectMetadata(archive, boundary.name);
+      const { previous, base } = await readLinks(boundary);
       for (const name of [previous, base]) {
         const object = name === undefined || known.has(name) ? undefined : parseName(name);
         if (object === undefined || object.kind === "floor" || isBelowFloor(object, floor?.index ?? -1)) continue;
         known.add(object.name);
         // A listing is no snapshot: the object may have been completed while it ran.
-        await readObjectMetadata(archive, object.name);
+        await readLinks(object);
       }
     } catch (error) {
       if (!(error instanceof ArchiveError)) throw error;

@@ -164,6 +164,14 @@ describe("an archive", () => {
 });
 
 describe("a damaged archive", () => {
+  it("passes the verification if only the segment before the first base is corrupt", async () => {
+    const { store, history } = await started();
+    const name = [...store.objects.keys()].find((one) => one.includes("/log/")) as string;
+    store.objects.set(name, store.objects.get(name)?.subarray(0, 20) as Buffer);
+    for (let n = 2; n <= 12; n++) expect(await restore(store, revision(n))).toEqual(history.stateAt(n));
+    expect((await verifyAll(store)).failures).toEqual([]);
+  });
+
   it.each(["missing", "truncated", "swapped"])("names a %s segment and the last good point", async (corruption) => {
     const { store, segments, base } = await started();
     const [other, name] = segments;

@@ -127,6 +127,10 @@ export async function checkRetention(world: World): Promise<void> {
   const expired = own.filter(
     ({ kind, storedMs, state }) => kind === "base" && state === "whole" && storedMs < time.monotonicMs() - 80 * hourMs,
   );
+  // The floor moves only to a later base, so the few segments before the first one stay until then.
+  const hasFloor = bucket.visible.some((one) => one.timeline === timeline && one.kind === "floor");
+  const firstBase = Math.min(...own.filter(({ kind }) => kind === "base").map(({ last }) => last));
+  if (!hasFloor && expired.at(-1)?.last === firstBase) return;
   const overdue = own.find(({ kind, last }) => kind === "log" && last < (expired.at(-1)?.last ?? 0));
   demand(overdue === undefined || world.clockJumps > 0, `retention has kept ${overdue?.name}`);
 }

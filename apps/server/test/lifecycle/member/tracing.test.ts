@@ -189,7 +189,9 @@ describe("a call over a socket", () => {
   it("is one tree from its caller to the disk", async () => {
     const { exporter, tracer } = buildTracing();
     const harness = await mustStart({ tracer });
-    const listener = createListener({ services: harness.services, accepts: "grpcOnly" }, { ...systemPorts(), tracer });
+    // By the real clock, a pause of the process would add a span for the wait between the headers and the request.
+    const ports = { ...systemPorts(), clock: harness.clock, tracer };
+    const listener = createListener({ services: harness.services, accepts: "grpcOnly" }, ports);
     const { port } = await listener.listen({ host: "127.0.0.1", port: 0 });
     const client = await RawClient.connected(port);
     await harness.advance(500);

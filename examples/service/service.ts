@@ -8,7 +8,8 @@ export async function runService(client: Client, name: string, lead: Lead): Prom
   await using config = await client.keyspace({ key: prefixed("config/", text), value: json() }).view(everything);
   await using _registration = await instances.register(name, `http://${name}:8080`);
   await using peers = await instances.view(everything);
-  await using lease = await client.leases.hold({ ttlSeconds: 10 });
+  // A member can crash during the grant. The retry is safe, because the client revokes the first attempt's lease.
+  await using lease = await client.leases.hold({ ttlSeconds: 10, retryWrites: "always" });
   await using leadership = await client.election("leader").campaign(lease, name);
   await lead(config, peers, leadership.signal);
 }

@@ -197,6 +197,37 @@ describe("a damaged archive", () => {
     await expect(restore(store)).rejects.toThrow(`${base} is missing`);
   });
 
+  it.each([0, 1, 3])("names a missing base that was replaced %i segments after the loss", async (count) => {
+    const { store, history, writer, base } = await started();
+    store.objects.delete(base);
+    writer.discardBase(base);
+    for (let n = 13; n < 13 + count; n++) await history.append(writer, n, n);
+    await history.base(writer, 12 + count);
+    expect(await restore(store)).toEqual(history.stateAt(12 + count));
+    await expect(restore(store, revision(5))).rejects.toThrow(`${base} is missing`);
+    expect(await verify(store)).toEqual([[`object ${base} is missing`, undefined]]);
+  });
+
+  it("passes the verification if an earlier base covers a missing one that was replaced", async () => {
+    const { store, history, writer } = await started();
+    const lost = await history.base(writer, 12);
+    await history.append(writer, 13, 14);
+    store.objects.delete(lost);
+    writer.discardBase(lost);
+    await history.base(writer, 14);
+    for (let n = 2; n <= 14; n++) expect(await restore(store, revision(n))).toEqual(history.stateAt(n));
+    expect(await verify(store)).toEqual([]);
+  });
+
+  it("passes the verification if a missing base was replaced at the same entry", async () => {
+    const { store, history, writer, base } = await started();
+    store.objects.delete(base);
+    writer.discardBase(base);
+    await history.base(writer, 2);
+    for (let n = 2; n <= 12; n++) expect(await restore(store, revision(n))).toEqual(history.stateAt(n));
+    expect(await verify(store)).toEqual([]);
+  });
+
   it("restores from an older base when the newest is corrupt", async () => {
     const { store, history, writer } = await started();
     const name = await history.base(writer, 10);

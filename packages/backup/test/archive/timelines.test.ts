@@ -214,7 +214,7 @@ describe("a damaged archive", () => {
     await history.append(writer, 13, 14);
     store.objects.delete(lost);
     writer.discardBase(lost);
-    await history.base(writer, 14);
+    await history.base(writer, 16); // It is ahead of the log, so it begins a range.
     for (let n = 2; n <= 14; n++) expect(await restore(store, revision(n))).toEqual(history.stateAt(n));
     expect(await verify(store)).toEqual([]);
   });

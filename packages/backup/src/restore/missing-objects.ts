@@ -3,7 +3,7 @@
 // and the segments that follow it without a gap. `allRanges` adds the single bases that are kept below the floor, which
 // is the index below which retention has given up the log.
 import { allRanges, isBelowFloor, type Timeline } from "../archive/catalog.js";
-import { type Archive, readObjectMetadata, unlessCorruptOrMissing } from "../archive/objects.js";
+import { type Archive, readObjectMetadata, unlessCorrupt, unlessCorruptOrMissing } from "../archive/objects.js";
 import { ArchiveError } from "../archive-error.js";
 import type { Metadata } from "../format/content.js";
 import { type BaseName, parseName, type SegmentName } from "../format/names.js";
@@ -28,12 +28,11 @@ export async function findMissingObjects(archive: Archive, timeline: Timeline, a
   const boundaries = new Set([...starts, ...unreachable]);
   const problems: Problem[] = [];
   // No restore reads a segment that ends by the first base, so it may be corrupt.
-  const readLinks = ({ kind, name, at }: BaseName | SegmentName): Promise<Links> =>
-    readObjectMetadata(archive, name).catch((error: unknown) => {
-      const isUnused = kind === "log" && at.index <= (ranges[0]?.from.index ?? -1);
-      if (isUnused && error instanceof ArchiveError && error.fault.code === "archive/corrupt") return {};
-      throw error;
-    });
+  const readLinks = async ({ kind, name, at }: BaseName | SegmentName): Promise<Links> => {
+    const reading = readObjectMetadata(archive, name);
+    const isUnused = kind === "log" && at.index <= (ranges[0]?.from.index ?? -1);
+    return isUnused ? ((await unlessCorrupt(reading)) ?? {}) : reading;
+  };
   for (const boundary of [...boundaries].sort((a, b) => a.at.index - b.at.index)) {
     if (boundary.at.index <= after || isBelowFloor(boundary, floor?.index ?? -1)) continue;
     const lastGood = ranges.findLast(({ to }) => to.index < boundary.at.index)?.to;

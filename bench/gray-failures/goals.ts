@@ -18,6 +18,11 @@ type Goal = Readonly<Partial<Record<Kind | "elections", number>>>;
 const everywhere = { library: 2, proxied: 2, elections: 3 };
 const watchLagSecondsMax = 5;
 const putMsMax = 150;
+/**
+ * The median time for which a put must wait on any store, in addition to `putMsMax`. In `survivor-starved`, the quorum
+ * needs a member that is paused for 400 of every 500 ms, so half of the puts arrive 150 ms or more before it resumes.
+ */
+const unavoidablePutMs: Readonly<Record<string, number>> = { "survivor-starved": 150 };
 
 export const goals: Readonly<Record<string, Goal>> = {
   quiet: { balanced: 0, victim: 0, others: 0, library: 0, proxied: 0, elections: 0 },
@@ -75,7 +80,7 @@ export function missesOf(scenario: string, result: Result, peer?: Result): strin
       seen.down_s > downMax && `${kind}: downtime`,
       seen.lost_leases > 0 && `${kind}: lost leases`,
       seen.watch_lag_s > watchLagSecondsMax && `${kind}: watch lag`,
-      seen.put_ms > putMsMax && `${kind}: put latency`,
+      seen.put_ms > putMsMax + (unavoidablePutMs[scenario] ?? 0) && `${kind}: put latency`,
       (isStarved || kind === "others") && seen.failed > 0 && `${kind}: failed requests`,
       (kind === "library" || kind === "proxied") && seen.failed_reads > 0 && `${kind}: failed reads`,
     ];

@@ -32,6 +32,13 @@ describe("the goals of gray-failures", () => {
     assert.deepEqual(misses("leader-starved", [2.2, 2.3]), ["", "balanced: downtime"]);
   });
 
+  it("allows a put to wait for one pause only if the quorum needs the starved member", () => {
+    const misses = (scenario, put_ms) => missesOf(scenario, { elections: 0, wrong: 0, balanced: { ...fine, put_ms } });
+    assert.deepEqual(misses("survivor-starved", 160), []);
+    assert.deepEqual(misses("survivor-starved", 560), ["balanced: put latency"]);
+    assert.deepEqual(misses("leader-starved", 160), ["balanced: put latency"]);
+  });
+
   it("misses a goal if any run names the wrong fault", () => {
     const run = (diagnosis) => ({ elections: 1, wrong: 0, diagnosis });
     const right = run("cut other-victim");

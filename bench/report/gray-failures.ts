@@ -63,8 +63,10 @@ export function grayFailuresText(run: GrayRun): string {
     "one healthy member: downtime, s",
     "failed",
   ];
-  const plainLag = both("follower-isolated", ({ balanced }) => balanced?.plain_watch_lag_s);
-  const plain = `The watches ask for progress notifications. [A plain watch](availability.md#watches) at a follower that is cut off lags by ${plainLag} s.`;
+  // In any one scenario, it is chance whether a plain watch is at the faulty member.
+  const plainLag = Object.values(Object.groupBy(rows, ({ side }) => side))
+    .map((ofSide = []) => Math.max(...ofSide.map(({ median }) => median.balanced?.plain_watch_lag_s ?? 0)))
+    .join("/");
   return [
     "## With a faulty member or link",
     "",
@@ -74,6 +76,7 @@ export function grayFailuresText(run: GrayRun): string {
     markdownTable(["fault", ...headings], lines),
     "",
     `With one link cut, the clients of only that follower lose ${both("one-link-cut", ({ victim }) => victim?.down_s)} s. With a delayed leader, the median put takes ${both("leader-delayed", ({ balanced }) => balanced?.put_ms)} ms.`,
-    ...(own.some(({ median }) => median.balanced?.plain_watch_lag_s !== undefined) ? [plain] : []),
+    "Each watch is at a member that its client has chosen, so a lag of 0 can also mean that none was at the faulty member.",
+    `The table's watches require a leader and ask for progress notifications. [A plain watch](availability.md#watches) can stay at the faulty member, and lags by up to ${plainLag} s.`,
   ].join("\n");
 }

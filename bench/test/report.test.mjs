@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { witnessGoals } from "../gray-failures/goals.ts";
 import { makeDowntimeChart } from "../report/downtime-chart.ts";
+import { grayFailuresText } from "../report/gray-failures.ts";
 import { fillReadme } from "../report/readme.ts";
 import { publishedRequests } from "../report/requests.ts";
 import { makeReport, readResult } from "../report/main.mjs";
@@ -43,6 +44,20 @@ const run = (date, commit, ...measured) => ({
   machine: { processors: 2, processor: "CPU", commit, isCommitClean: true },
   settings: { valueBytes: 256 },
   rows: measured,
+});
+
+describe("the section on faults", () => {
+  it("gives the longest lag of a plain watch, because a scenario may have none at the faulty member", () => {
+    const row = (scenario, side, lag) => ({ scenario, side, median: { balanced: { plain_watch_lag_s: lag } } });
+    const measured = [
+      row("follower-isolated", "quorate", 0),
+      row("follower-isolated", "peer", 21),
+      row("leader-isolated", "quorate", 19),
+      row("leader-isolated", "peer", 0),
+    ];
+    const text = grayFailuresText({ ...run("2026-01-02", "aaaaaaa", ...measured), shape: [] });
+    assert.match(text, /lags by up to 19\/21 s/);
+  });
 });
 
 describe("the chart of downtime", () => {

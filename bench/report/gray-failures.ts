@@ -71,12 +71,13 @@ export function grayFailuresText(run: GrayRun): string {
     "## With a faulty member or link",
     "",
     `In [\`pnpm bench gray-failures\`](../bench/README.md#gray-failures) (${conditionsOf(run)}), Go clients use three members that are ${durationOf(run, "rtt")} apart. After ${durationOf(run, "warm-up")} of load, a [fault](availability.md) lasts for ${durationOf(run, "fault")}.`,
-    "Downtime is the share of requests that fail or take over 500 ms, times the duration.",
+    "Downtime is the share of requests that fail or take over 500 ms, times the duration of the fault and the recovery.",
     "",
     markdownTable(["fault", ...headings], lines),
     "",
     `With one link cut, the clients of only that follower lose ${both("one-link-cut", ({ victim }) => victim?.down_s)} s. With a delayed leader, the median put takes ${both("leader-delayed", ({ balanced }) => balanced?.put_ms)} ms.`,
+    `With one member down and the leader short of CPU time, it takes ${both("survivor-starved", ({ balanced }) => balanced?.put_ms)} ms.`,
     "Each watch is at a member that its client has chosen, so a lag of 0 can also mean that none was at the faulty member.",
-    `The table's watches require a leader and ask for progress notifications. [A plain watch](availability.md#watches) can stay at the faulty member, and lags by up to ${plainLag} s.`,
+    `The table's watches require a leader and ask for progress notifications. [A plain watch](availability.md#watches) can stay at the faulty member until the fault ends. Its longest lag was ${plainLag} s.`,
   ].join("\n");
 }

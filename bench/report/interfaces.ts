@@ -28,6 +28,7 @@ export function interfacesText(run: InterfacesRun): string {
   return `## Other interfaces and commands
 
 \`pnpm bench interfaces\` (${conditionsOf(run)}) uses one member with ${shown(keys)} JSON values of ${valueBytes} bytes, or ${shown(largeKeys)} in the large store. The rows of TLS and authentication use at most ${shown(securedKeysMax)}. Figures are medians of ${turns} turns.
+The speed is the median of the turns' ratios, so it can differ from the ratio of the two medians.
 A floor is the figure of a Node program that does only the steps that it names, one after another on one thread.
 
 ${tables.join("\n\n")}`;

@@ -56,7 +56,7 @@ describe("the section on faults", () => {
       row("leader-isolated", "peer", 0),
     ];
     const text = grayFailuresText({ ...run("2026-01-02", "aaaaaaa", ...measured), shape: [] });
-    assert.match(text, /lags by up to 19\/21 s/);
+    assert.match(text, /longest lag was 19\/21 s/);
   });
 });
 

@@ -42,5 +42,5 @@ One member holds ${pods.toLocaleString("en")} synthetic pods of ${podBytes / 100
 
 ${markdownTable(["Quorate / etcd", "compressible values", "incompressible values"], lines)}
 
-The compaction has already rewritten Quorate's file, so its defragmentation is shorter than that of a fragmented file. The times of both stores depend on how much of their files stays in the page cache.`;
+The compaction has already rewritten Quorate's file, so its defragmentation here is not that of a fragmented file. The times of both stores depend on how much of their files stays in the page cache.`;
 }

@@ -8,11 +8,12 @@ import { RecentKeys } from "../src/cache/recent-keys.js";
 import { RecordArena } from "../src/record/record-arena.js";
 import { recordBytesOf, writeRecord } from "../src/record/record.js";
 import { FlushBatchPool } from "../src/record/flush-batch.js";
+import { noPreviousRecords } from "../src/record/previous-record.js";
 import { bytes } from "./support/open.js";
 
 const layer = new Memtable(
   { applied: { index: 0, term: 0 }, revision: 1, compacted: undefined, lastRowId: 0 } as never,
-  { memory: new FlushBatchPool(), source: { compactedRevision: undefined, recordAt: () => undefined } },
+  { memory: new FlushBatchPool(), source: noPreviousRecords },
 );
 const created = 2 as Revision;
 

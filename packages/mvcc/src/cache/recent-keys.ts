@@ -104,6 +104,8 @@ export class RecentKeys {
   #lastKey: Uint8Array | undefined;
   #lastHash = 0;
   #lastEntryAt = -1;
+  /** Where the record lies that the last change has superseded. The row ID is 0 if it was not cached. */
+  readonly #superseded = { rowId: 0, chunk: 0, start: 0, end: 0 };
 
   constructor(bytesMax: number) {
     const recordsBytes = bytesMax * recordsShare;
@@ -156,12 +158,22 @@ export class RecentKeys {
     return chunk.subarray(start, start + this.#recordLength(at));
   }
 
+  /**
+   * The record of a row that the last change has superseded, which a watcher with previous values needs next. Undefined
+   * is a cache miss.
+   */
+  supersededRecord(rowId: number): Uint8Array | undefined {
+    const { chunk, start, end } = this.#superseded;
+    return this.#superseded.rowId === rowId ? this.#records.chunk(chunk)?.subarray(start, end) : undefined;
+  }
+
   /** Caches the newest version of a key. */
   update(key: Uint8Array, change: BufferedVersion): void {
     const isLastKey = this.#lastKey === key;
     const hash = isLastKey ? this.#lastHash : keyHashOf(key, 0, key.length);
     let at = isLastKey ? this.#lastEntryAt : this.#find(hash, key);
     this.#lastKey = undefined; // The caller may reuse the key's buffer.
+    this.#rememberSuperseded(at);
     const { memory, start, end, longRecord, rowId, revision, createRevision, version, lease } = change;
     const fits = Math.max(rowId, revision) < storableNumberLimit && version < two32 && key.length <= keyBytesMax;
     if (!fits || this.#capacity === 0) {
@@ -205,6 +217,7 @@ export class RecentKeys {
     this.#count = 0;
     this.#keysEnd = 0;
     this.#uncachedRowId = rowId;
+    this.#superseded.rowId = 0;
     this.#lastKey = undefined;
   }
 
@@ -220,6 +233,16 @@ export class RecentKeys {
 
   get bytes(): number {
     return this.#count * entryBytes + this.#records.bytes;
+  }
+
+  /** @param at the offset of the entry that is about to be replaced, or -1. */
+  #rememberSuperseded(at: number): void {
+    const superseded = this.#superseded;
+    superseded.rowId = at < 0 ? 0 : this.#rowIdOf(at);
+    if (at < 0) return;
+    superseded.chunk = this.#entries[at + chunkAt] as number;
+    superseded.start = this.#entries[at + recordAt] as number;
+    superseded.end = superseded.start + this.#recordLength(at);
   }
 
   #rowIdOf(at: number): number {

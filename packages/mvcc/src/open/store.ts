@@ -528,6 +528,11 @@ export class Store
     return this.view.recordAt(key, latin1FromBytes(key), revision);
   }
 
+  recordInRow(key: Uint8Array, rowId: number): Uint8Array {
+    const inMemory = this.recent.supersededRecord(rowId) ?? this.writeBuffer.change(rowId)?.record;
+    return inMemory ?? this.#parts.reader.recordOf(key, rowId);
+  }
+
   /**
    * The update for a read replica that has reached the state `seen`. @param file the generation of this database file.
    */

@@ -13,6 +13,7 @@ import type { RangeQuery, RangeResult } from "../mvcc.js";
 import { checkReadable, type ReadBounds, readRange } from "../read/range.js";
 import { recordsNeeded } from "../read/filter-and-sort.js";
 import { latin1SpanOf } from "../record/key-range.js";
+import { noPreviousRecords } from "../record/previous-record.js";
 import { ReadView } from "../read/read-view.js";
 import { RecentKeys } from "../cache/recent-keys.js";
 import { parseRecord } from "../record/record.js";
@@ -59,8 +60,7 @@ export class ReplicaFile {
     const file = { partitions: this.#partitions, reader: this.#reader, file: blocks };
     this.#blocks = new BlockCache(file, { bytesMax: Math.floor(cacheBytes / 2), lastRowId, loadThreshold });
     const initialState = { applied: noEntry, revision, compacted: undefined, lastRowId };
-    const source = { compactedRevision: undefined, recordAt: () => undefined };
-    this.#writeBuffer = new WriteBuffer(initialState, { flushBytes: 0, source });
+    this.#writeBuffer = new WriteBuffer(initialState, { flushBytes: 0, source: noPreviousRecords });
     const parts = {
       reader: this.#reader,
       partitions: this.#partitions,

@@ -4,13 +4,14 @@ import { isProbableBug } from "../backend/verify/corruption.js";
 import type { BackendReader, HistoryRow } from "../backend/query/reader.js";
 import type { DecodeOptions } from "../backend/format/record-decoder.js";
 import type { WriteBuffer } from "../write-buffer/write-buffer.js";
-import { type PreviousRecordSource, versionOverheadBytes } from "../write-buffer/memtable.js";
+import { versionOverheadBytes } from "../write-buffer/memtable.js";
 import { spanContains, type Latin1Span, latin1SpanOf } from "../record/key-range.js";
+import { previousRecordOf, type PreviousRecordSource } from "../record/previous-record.js";
 import type { Change, HistoryBatch, HistoryLimits } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import type { ReadBounds } from "./range.js";
 import type { ReadView } from "./read-view.js";
-import { encodeDeletion, isBlank, keyLatin1Of, keyOf, modRevisionOf, valueBytesOf } from "../record/record.js";
+import { encodeDeletion, isBlank, keyLatin1Of, keyOf, valueBytesOf } from "../record/record.js";
 
 /** The maximum number of rows, and the approximate bytes, in one read of the backend's history. */
 const chunkRowsMax = 256;
@@ -66,13 +67,7 @@ class PastChange implements Change {
   }
 
   get previous(): Uint8Array | undefined {
-    const { source, reader } = this.#store;
-    if (this.previousRowId > 0 && this.revision > (source.compactedRevision ?? 0)) {
-      const superseded = reader.recordOf(this.key, this.previousRowId);
-      // Otherwise the key has changed twice in this revision.
-      if (modRevisionOf(superseded) < this.revision) return superseded;
-    }
-    return source.recordAt(this.key, (this.revision - 1) as Revision);
+    return previousRecordOf(this, this.#store.source);
   }
 }
 

@@ -3,15 +3,10 @@ import { ByteSlab } from "@quorate/common/internal";
 import type { BucketChange, Change, EntryId } from "../mvcc.js";
 import { latin1FromSlice, type Latin1Span } from "../record/key-range.js";
 import type { LongRecord } from "../record/long-record.js";
+import { previousRecordOf, type PreviousRecordSource } from "../record/previous-record.js";
 import { encodeDeletion, keyEndOf, keyStartOf, valueBytesOf } from "../record/record.js";
 import { encodeFlushBatch, type BatchChange, type FlushBatchPool } from "../record/flush-batch.js";
 import { SortedKeyIndex, type KeyIterator, type OrderedKey } from "./sorted-key-index.js";
-
-/** The part of the store through which a change finds the record that it replaced. */
-export interface PreviousRecordSource {
-  readonly compactedRevision: Revision | undefined;
-  recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined;
-}
 
 /** Memory for the short-lived records of delete events. */
 const deletionSlab = new ByteSlab();
@@ -105,14 +100,7 @@ export class BufferedVersion implements Change, BatchChange {
   }
 
   get previous(): Uint8Array | undefined {
-    const before = (this.revision - 1) as Revision;
-    const { source } = this.#memtable;
-    if (source.compactedRevision !== undefined && before < source.compactedRevision) return undefined;
-    // The previous version is usually in this memtable. A lookup would walk all later versions of a hot key.
-    let older = this.#memtable.olderOf(this);
-    while (older !== undefined && older.revision > before) older = older.older;
-    if (older !== undefined) return older.version === 0 ? undefined : older.record;
-    return source.recordAt(this.key, before);
+    return previousRecordOf(this, this.#memtable.source);
   }
 
   /** The effect of this change on the number of keys. */
@@ -252,12 +240,6 @@ export class Memtable {
   newest(key: string): BufferedVersion | undefined {
     this.#indexUpTo();
     return this.#keyIndex.find(key)?.newest;
-  }
-
-  /** The previous version of the same key in this memtable. */
-  olderOf(version: BufferedVersion): BufferedVersion | undefined {
-    this.#indexUpTo();
-    return version.older;
   }
 
   /** The keys of a span in byte order, those of aborted transactions included. Valid until the next write. */

@@ -1,15 +1,9 @@
 import { assert, type LeaseId, type Revision, type Steps } from "@quorate/common";
 import { KeyCountLog } from "./key-count-log.js";
-import {
-  Memtable,
-  type MemtableKey,
-  type BufferedVersion,
-  type MemtableState,
-  leasePrefix,
-  type PreviousRecordSource,
-} from "./memtable.js";
+import { Memtable, type MemtableKey, type BufferedVersion, type MemtableState, leasePrefix } from "./memtable.js";
 import type { KeyIterator, OrderedKey } from "./sorted-key-index.js";
 import type { Latin1Span } from "../record/key-range.js";
+import type { PreviousRecordSource } from "../record/previous-record.js";
 import { FlushBatchPool } from "../record/flush-batch.js";
 import { countBefore } from "../record/count-before.js";
 

@@ -1,7 +1,8 @@
 import { assert, type LeaseId, type Revision } from "@quorate/common";
 import { assertNever } from "@quorate/common/internal";
 import type { WriteBuffer } from "../write-buffer/write-buffer.js";
-import { type BufferedVersion, type PreviousRecordSource, versionOverheadBytes } from "../write-buffer/memtable.js";
+import type { PreviousRecordSource } from "../record/previous-record.js";
+import { type BufferedVersion, versionOverheadBytes } from "../write-buffer/memtable.js";
 import { type KeyRange, latin1SpanOf } from "../record/key-range.js";
 import type { RecentKeys } from "../cache/recent-keys.js";
 import type {

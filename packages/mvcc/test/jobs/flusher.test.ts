@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from "vitest";
 import type { BackendJob, BackendState } from "../../src/backend/jobs.js";
 import { WriteBuffer } from "../../src/write-buffer/write-buffer.js";
 import { Flusher, type FlushSettings } from "../../src/jobs/flusher.js";
+import { noPreviousRecords } from "../../src/record/previous-record.js";
 import { buildJobs, errorWith, follow, parent } from "./support.js";
 
 const mib = 1 << 20;
@@ -21,7 +22,7 @@ function build(given: Partial<FlushSettings> = {}, opened = { appliedIndex: 0, i
   const settings = { ...limits, checkpointIntervalMs: undefined, writesBack: false, ...given };
   const writeBuffer = new WriteBuffer(stateAt(opened.appliedIndex), {
     ...settings,
-    source: { compactedRevision: undefined, recordAt: () => undefined },
+    source: noPreviousRecords,
   });
   const [listener, holds] = [
     { flushed: vi.fn(), maintained: vi.fn() },

@@ -45,7 +45,7 @@ export class SimRuntimes {
         cpuWaitMs: () => 0,
         isThrottled: () => false,
         apply: () => {},
-        boundBuffers: () => {},
+        boundBuffers: () => 0,
         release: () => {},
         reclaim: collect,
         shrink: collect,

@@ -45,7 +45,7 @@ function thresholdsOf(
 }
 
 /** The fastest expected growth, which determines how often the guard checks. */
-const growthBytesPerMs = 2 * 1024 * 1024;
+export const growthBytesPerMs = 2 * 1024 * 1024;
 const intervalMsMin = 5;
 const intervalMsMax = 1000;
 /** A member that is less active than this is checked between its batches of work, or at the longest interval. */

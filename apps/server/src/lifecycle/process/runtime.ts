@@ -1,6 +1,6 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
 import type { Mvcc } from "@quorate/mvcc";
-import { type GuardedMemory, MemoryGuard } from "../../ports/memory-guard.js";
+import { type GuardedMemory, growthBytesPerMs, MemoryGuard } from "../../ports/memory-guard.js";
 import {
   type Decision,
   decideRuntime,
@@ -20,8 +20,8 @@ export type RuntimeHost = Omit<GuardedMemory, "evict"> &
     apply(settings: RuntimeSettings): void;
     /** Returns the allocator's free memory to the system, without stopping the thread. */
     release(): void;
-    /** Runs a minor collection if the buffers of the main thread have outgrown their budget. */
-    boundBuffers(): void;
+    /** Runs a minor collection if the main thread's buffers have outgrown their budget. @returns its unused bytes. */
+    boundBuffers(): number;
   }>;
 
 type Store = Pick<Mvcc, "applied" | "uncompressedBytes" | "keyCount" | "releasePages" | "evictCaches">;
@@ -44,6 +44,7 @@ export class Runtime {
   #policyState: Decision["state"] | undefined;
   #timer: Timer | undefined;
   #isReceivingSnapshot = false;
+  #boundAtActiveMs = 0;
   #lastKeyCount = { bytes: 0, bytesPerKey: 0 };
 
   constructor(host: RuntimeHost, ports: { clock: Clock; logger: Logger }) {
@@ -68,7 +69,10 @@ export class Runtime {
 
   /** To be called after each batch of work. */
   afterWork(): void {
-    this.#host.boundBuffers();
+    // Measuring the buffers is costly next to a small batch, so it waits until the work could have used up their budget.
+    const activeMs = this.#host.activeMs();
+    if (activeMs >= this.#boundAtActiveMs)
+      this.#boundAtActiveMs = activeMs + this.#host.boundBuffers() / growthBytesPerMs;
     this.guard.afterWork();
   }
 

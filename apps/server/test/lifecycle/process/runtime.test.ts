@@ -9,7 +9,8 @@ const mebibyte = 2 ** 20;
 /** Sizes are in MiB. */
 function start(given = {}) {
   const clock = new SimulatedClock();
-  const host = { limit: 1024, room: Infinity, millicores: 2000, used: 90, buffers: 10, stored: 0, keys: 0, ...given };
+  const limits = { limit: 1024, room: Infinity, bufferRoom: 16, millicores: 2000 };
+  const host = { ...limits, used: 90, buffers: 10, stored: 0, keys: 0, ...given };
   const done = { entries: 0, cpuMs: 0, activeMs: 0, cpuWaitMs: 0 };
   const applied: RuntimeSettings[] = [];
   const actions: string[] = [];
@@ -28,7 +29,10 @@ function start(given = {}) {
       release: () => actions.push("release"),
       reclaim: () => actions.push("reclaim"),
       shrink: () => {},
-      boundBuffers: () => actions.push("bound"),
+      boundBuffers: () => {
+        actions.push("bound");
+        return host.bufferRoom * mebibyte;
+      },
       shrinkInSteps: () => {
         actions.push("collect");
         host.buffers = Math.min(host.buffers, 90);
@@ -47,6 +51,7 @@ function start(given = {}) {
   };
   return {
     host,
+    done,
     runtime,
     applied,
     open: (shortage = {}) => runtime.opened(store, shortage),
@@ -70,10 +75,16 @@ describe("the settings", () => {
     expect(await run(1)).toEqual(["collect"]);
   });
 
-  it("bound new buffers after each batch of work", async () => {
-    const { runtime, run } = start();
-    runtime.afterWork();
-    expect(await run(0)).toEqual(["bound"]);
+  it("bound new buffers after each batch of work that could have used up their budget", async () => {
+    const { host, done, runtime, run } = start();
+    const boundsAfter = async (workMs: number) => {
+      done.activeMs += workMs;
+      runtime.afterWork();
+      return (await run(0)).length;
+    };
+    expect([await boundsAfter(0), await boundsAfter(4), await boundsAfter(3.5)]).toEqual([1, 0, 0]);
+    host.bufferRoom = 1;
+    expect([await boundsAfter(0.5), await boundsAfter(0.25), await boundsAfter(0.25)]).toEqual([1, 0, 1]);
   });
 
   it("let the heap grow for large values and snapshots while memory is plentiful", async () => {

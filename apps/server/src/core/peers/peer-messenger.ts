@@ -56,6 +56,9 @@ const returnedProposalsMax = 1024;
  */
 const checkedBytesMax = 1024;
 
+/** Stands for the header of a batch until that is sent. */
+const headerPlaceholder = new Uint8Array(0);
+
 /** The components that `PeerMessenger` depends on. */
 export type MessengerDependencies = Readonly<{
   member: MemberId;
@@ -447,7 +450,7 @@ export class PeerMessenger implements PeerReceiver {
     const { spans } = this.#dependencies;
     if (outbox.parts.ordered.length + outbox.parts.urgent.length === 0) this.#nonEmpty.push(outbox);
     const parts = outbox.parts[unwrapReport(message) === undefined ? urgencyOf[message.kind] : "ordered"];
-    if (parts.length === 0) parts.push(new Uint8Array(0)); // A placeholder for the batch header.
+    if (parts.length === 0) parts.push(headerPlaceholder);
     const bytes = this.#encoder.encodeParts(message.kind === "read-index" ? encodeRequestTerm(message) : message);
     let length = 0;
     for (const part of bytes) length += part.length;

@@ -528,7 +528,8 @@ export class Store
     return this.view.recordAt(key, latin1FromBytes(key), revision);
   }
 
-  recordInRow(key: Uint8Array, rowId: number): Uint8Array {
+  recordInRow(key: Uint8Array, rowId: number): Uint8Array | undefined {
+    if (rowId > this.#lastRowId) return undefined;
     const inMemory = this.recent.supersededRecord(rowId) ?? this.writeBuffer.change(rowId)?.record;
     return inMemory ?? this.#parts.reader.recordOf(key, rowId);
   }

@@ -6,7 +6,7 @@ import type { DecodeOptions } from "../backend/format/record-decoder.js";
 import type { WriteBuffer } from "../write-buffer/write-buffer.js";
 import { versionOverheadBytes } from "../write-buffer/memtable.js";
 import { spanContains, type Latin1Span, latin1SpanOf } from "../record/key-range.js";
-import { previousRecordOf, type PreviousRecordSource } from "../record/previous-record.js";
+import { previousRecordByRow, type PreviousRecordSource } from "../record/previous-record.js";
 import type { Change, HistoryBatch, HistoryLimits } from "../mvcc.js";
 import { MvccError } from "../mvcc-error.js";
 import type { ReadBounds } from "./range.js";
@@ -67,7 +67,8 @@ class PastChange implements Change {
   }
 
   get previous(): Uint8Array | undefined {
-    return previousRecordOf(this, this.#store.source);
+    const { source } = this.#store;
+    return previousRecordByRow(this, source) ?? source.recordAt(this.key, (this.revision - 1) as Revision);
   }
 }
 

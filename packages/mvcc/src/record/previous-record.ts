@@ -5,7 +5,7 @@ import { modRevisionOf } from "./record.js";
 export interface PreviousRecordSource {
   readonly compactedRevision: Revision | undefined;
   recordAt(key: Uint8Array, revision: Revision): Uint8Array | undefined;
-  /** The record in a row of this key that no compaction has removed. */
+  /** The record in a row of this key that no compaction has removed. Undefined if the row is not committed yet. */
   recordInRow(key: Uint8Array, rowId: number): Uint8Array | undefined;
 }
 
@@ -17,17 +17,15 @@ export const noPreviousRecords: PreviousRecordSource = {
 };
 
 /**
- * The record of a change's key before the change's revision, or undefined if there was none or it is compacted.
- * That is usually the row which the change supersedes, so the key needs no lookup.
+ * A change's previous record, if that is the row which it supersedes. It usually is, and the key then needs no lookup.
+ * Undefined means that the caller must look it up.
  */
-export function previousRecordOf(
+export function previousRecordByRow(
   { key, revision, previousRowId }: Readonly<{ key: Uint8Array; revision: Revision; previousRowId: number }>,
   source: PreviousRecordSource,
 ): Uint8Array | undefined {
-  if (previousRowId > 0 && revision > (source.compactedRevision ?? 0)) {
-    const superseded = source.recordInRow(key, previousRowId);
-    // Otherwise the key has changed twice in this revision.
-    if (superseded !== undefined && modRevisionOf(superseded) < revision) return superseded;
-  }
-  return source.recordAt(key, (revision - 1) as Revision);
+  if (previousRowId === 0 || revision <= (source.compactedRevision ?? 0)) return undefined;
+  const superseded = source.recordInRow(key, previousRowId);
+  // The row is of the same revision if the key has changed twice in it.
+  return superseded !== undefined && modRevisionOf(superseded) < revision ? superseded : undefined;
 }

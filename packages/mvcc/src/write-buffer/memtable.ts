@@ -3,7 +3,7 @@ import { ByteSlab } from "@quorate/common/internal";
 import type { BucketChange, Change, EntryId } from "../mvcc.js";
 import { latin1FromSlice, type Latin1Span } from "../record/key-range.js";
 import type { LongRecord } from "../record/long-record.js";
-import { previousRecordOf, type PreviousRecordSource } from "../record/previous-record.js";
+import { previousRecordByRow, type PreviousRecordSource } from "../record/previous-record.js";
 import { encodeDeletion, keyEndOf, keyStartOf, valueBytesOf } from "../record/record.js";
 import { encodeFlushBatch, type BatchChange, type FlushBatchPool } from "../record/flush-batch.js";
 import { SortedKeyIndex, type KeyIterator, type OrderedKey } from "./sorted-key-index.js";
@@ -100,7 +100,16 @@ export class BufferedVersion implements Change, BatchChange {
   }
 
   get previous(): Uint8Array | undefined {
-    return previousRecordOf(this, this.#memtable.source);
+    const { source } = this.#memtable;
+    const byRow = previousRecordByRow(this, source);
+    if (byRow !== undefined) return byRow;
+    const before = (this.revision - 1) as Revision;
+    if (source.compactedRevision !== undefined && before < source.compactedRevision) return undefined;
+    // The previous version is usually in this memtable. A lookup would walk all later versions of a hot key.
+    let older = this.#memtable.olderOf(this);
+    while (older !== undefined && older.revision > before) older = older.older;
+    if (older !== undefined) return older.version === 0 ? undefined : older.record;
+    return source.recordAt(this.key, before);
   }
 
   /** The effect of this change on the number of keys. */
@@ -240,6 +249,12 @@ export class Memtable {
   newest(key: string): BufferedVersion | undefined {
     this.#indexUpTo();
     return this.#keyIndex.find(key)?.newest;
+  }
+
+  /** The previous version of the same key in this memtable. */
+  olderOf(version: BufferedVersion): BufferedVersion | undefined {
+    this.#indexUpTo();
+    return version.older;
   }
 
   /** The keys of a span in byte order, those of aborted transactions included. Valid until the next write. */

@@ -1,14 +1,14 @@
 import { describe, expect, it } from "vitest";
+import { noPreviousRecords } from "../src/record/previous-record.js";
 import { WriteBuffer } from "../src/write-buffer/write-buffer.js";
 import type { Memtable, MemtableState } from "../src/write-buffer/memtable.js";
 
 const mebibyte = 1024 * 1024;
 const state = { applied: { index: 0, term: 0 }, revision: 1, compacted: undefined, lastRowId: 0 } as MemtableState;
-const source = { compactedRevision: undefined, recordAt: () => undefined };
 
 /** A write buffer after `count` transactions of 1 MiB each. */
 function filled(flushBytes: number, count: number): WriteBuffer {
-  const head = new WriteBuffer(state, { flushBytes, source });
+  const head = new WriteBuffer(state, { flushBytes, source: noPreviousRecords });
   const value = new Uint8Array(mebibyte);
   for (let i = 0; i < count; i++) {
     head.active.changeBucket({ bucket: "test", key: `${i}`, value });

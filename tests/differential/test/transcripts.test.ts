@@ -41,7 +41,8 @@ it("reports a row whose difference is gone, and a row or a rule that lacks the o
 });
 
 it("reports a line of etcd's start that has no decision", () => {
-  const log = ["bootstrapping raft", "a new line with 12 words", "starting an etcd server"]
+  const occasional = ["Failed to detect schema version", "failed to update storage version"];
+  const log = ["bootstrapping raft", "a new line with 12 words", ...occasional, "starting an etcd server"]
     .map((msg) => `${JSON.stringify({ level: "info", caller: "embed/etcd.go:1", msg })}\n`)
     .join("");
   expect(undecidedLines(log)).toEqual(["a new line with N words"]);

@@ -120,6 +120,8 @@ export const uncomparedLines: readonly RegExp[] = [
   /^restor(ing|ed) (\w+ store|cluster configuration)$|^clos(ing|ed) old backend file$/,
   /^(remov(ing|ed) old peers from network|add(ing|ed) peers from new cluster configuration)$/,
   /^(resolved URL Host|skipped attributes update of removed member)$/,
+  // A new member logs these if it checks its storage version before its database has a term.
+  /^(Failed to detect schema version|failed to update storage version)$/,
   // A busy machine causes these.
   /took too long|^slow fdatasync$|^trace\[|^request stats$|^leader failed to send out heartbeat|^failed to publish local member/,
   // Quorate has these too, but only with --auto-tls.

@@ -3,7 +3,8 @@
 import { createHash, type X509Certificate } from "node:crypto";
 import type { Clock } from "@quorate/common";
 import { AuthorityUse } from "@quorate/proto/internal";
-import { clientSource, publicKeyOf, shortName } from "./expiry.js";
+import { publicKeyOf, shortName } from "./expiry.js";
+import { clientSource } from "../core/contract/certificate-expiry.js";
 import { type ClientObservation, retentionMs } from "./recent-clients.js";
 
 const subjectsMax = 5;

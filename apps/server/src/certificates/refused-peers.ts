@@ -1,15 +1,11 @@
 import type { Clock } from "@quorate/common";
+import { isCertificateError } from "../core/peers/certificate-error.js";
 
 /** A peer that is refused tries again within a few seconds. */
 const keptMs = 15_000;
 const reasonLengthMax = 500;
 
 type Refusal = Readonly<{ address: string; reason: string }>;
-
-/** Whether the error of a TLS connection concerns a certificate, as opposed to the network. */
-export function isCertificateError(message: string): boolean {
-  return /certificate|x509|DNSNames/i.test(message);
-}
 
 /**
  * Remembers the last certificate that the peer port has refused. The peer itself sees only a closed connection, and

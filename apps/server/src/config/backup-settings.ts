@@ -1,28 +1,5 @@
 import type { Settings } from "./settings.js";
-
-/** How the backup and the witness (the bucket that decides which of two voters may continue alone) reach S3. */
-export type S3Settings = Readonly<{
-  endpoint: string | undefined;
-  region: string | undefined;
-  usesPathStyle: boolean | undefined;
-  serverSideEncryption?: "AES256" | "aws:kms" | undefined;
-  kmsKeyId?: string | undefined;
-  /** Replaces `endpoint` for the witness. */
-  witnessEndpoint?: string | undefined;
-}>;
-
-/** Continuous backup. The URLs and the key file are checked when the backup code is loaded. */
-export type BackupSettings = Readonly<{
-  url: string;
-  /** The time within which an acknowledged write reaches the backup. */
-  lagMaxMs: number;
-  /** The time between base snapshots, the full copies from which the backed-up log continues. */
-  baseEveryMs: number;
-  /** Which backups are kept, by their age, their number and a number of days. 0 disables a rule. */
-  retention: Readonly<{ ageMs: number; count: number; days?: number }>;
-  keyFile: string | undefined;
-  s3: S3Settings;
-}>;
+import type { BackupSettings, S3Settings } from "../features/backup/backup-settings.js";
 
 export function backupSettings(settings: Settings): BackupSettings | undefined {
   if (settings["backup-url"] === "") return undefined;

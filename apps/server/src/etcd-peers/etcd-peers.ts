@@ -1,7 +1,6 @@
 import type { Clock, Logger, MemberId, PeerReceiver, Random, SnapshotSource } from "@quorate/common";
 import type { RaftpbMessage } from "@quorate/proto";
-import type { Config } from "../config/config.js";
-import type { Member } from "../lifecycle/member/member.js";
+import type { MigratingMember, MigrationConfig } from "./migrating-member.js";
 
 /** The program that a peer runs. */
 export type PeerKind = "etcd" | "quorate";
@@ -49,8 +48,8 @@ export type SnapshotTranslator = Readonly<{
  * routes and request translators are registered with it.
  */
 export interface EtcdPeers {
-  readonly member: Member;
-  readonly config: Config;
+  readonly member: MigratingMember;
+  readonly config: MigrationConfig;
   readonly ports: Readonly<{ clock: Clock; random: Random; logger: Logger }>;
   /** The core's end of the peer network, which handles requests and snapshots in Quorate's formats. */
   readonly receiver: PeerReceiver;

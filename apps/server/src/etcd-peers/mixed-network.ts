@@ -20,13 +20,12 @@ import {
   type RafthttpOwner,
 } from "@quorate/transport";
 import type { PeerNetworkStats } from "@quorate/transport/internal";
-import type { Config } from "../config/config.js";
-import type { EtcdPages } from "../api/http/peer-pages.js";
-import type { Member } from "../lifecycle/member/member.js";
+import type { EtcdPages } from "./etcd-pages.js";
 import { appendExpander } from "./append-stream.js";
 import type { RequestTranslator, Route, SnapshotTranslator } from "./etcd-peers.js";
 import { installHandlers } from "./install-handlers.js";
 import { RaftExchange } from "./raft-exchange.js";
+import type { MigratingMember, MigrationConfig } from "./migrating-member.js";
 
 /** Requests about leases, promotions and hashes have a few bytes. */
 const routeBodyBytesMax = 65_536;
@@ -36,7 +35,7 @@ export type MixedNetworkDependencies = Readonly<{
   nativeNetwork: GrpcPeerNetwork;
   options: PeerNetworkOptions;
   state: MemberState;
-  config: Config;
+  config: MigrationConfig;
 }>;
 
 /**
@@ -83,7 +82,7 @@ export class MixedNetwork implements Required<GrpcPeerNetwork>, EtcdPages {
   }
 
   /** The member has started: adds the routes and translators that need it. */
-  open(member: Member): void {
+  open(member: MigratingMember): void {
     const rafthttp = this.#rafthttp;
     member.ready.then(
       () => {

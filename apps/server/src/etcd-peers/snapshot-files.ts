@@ -2,13 +2,13 @@ import { createReadStream } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { databaseFilesOf, memberPaths } from "@quorate/datadir/internal";
-import type { Config } from "../config/config.js";
+import type { MigrationConfig } from "./migrating-member.js";
 
 /** Large enough to keep system calls few, and small enough not to hold up the main thread. */
 export const chunkBytes = 262_144;
 
 /** A temporary file beside the database. It is named as a partly received snapshot, which each start removes. */
-export function temporaryPath({ dataDir, walDir }: Config, name: string): string {
+export function temporaryPath({ dataDir, walDir }: MigrationConfig, name: string): string {
   return join(dirname(memberPaths(dataDir, walDir).database), `${name}.snap.db.part`);
 }
 

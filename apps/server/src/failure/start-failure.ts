@@ -79,13 +79,3 @@ export function panic(
   const line: LogLine = fields === undefined ? { level: "panic", message } : { level: "panic", message, fields };
   return { kind: "failure", exitCode: exitCodes.panic, stderr: `panic: ${message}\n`, lines: [...earlierLines, line] };
 }
-
-/** Why a member can never be part of a quorum with its data. */
-export class DivergedDataError extends Error {
-  readonly advice: string;
-
-  constructor(message: string, advice: string) {
-    super(message);
-    this.advice = advice;
-  }
-}

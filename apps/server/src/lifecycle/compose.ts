@@ -178,8 +178,7 @@ class ServingMember implements RunningMember {
     const { config, metrics, lifecycleLog } = this.#context;
     const peerUrls = config.bootstrap.advertisedPeerUrls.map(({ text }) => text);
     const createBackup =
-      config.backup &&
-      (await import("../features/backup/open-backup.js")).openBackup(config.backup, config.memory, peerUrls);
+      config.backup && (await import("./process/open-backup.js")).openBackup(config.backup, config.memory, peerUrls);
     if (typeof createBackup === "string") return fatal("invalid backup settings", { error: createBackup });
     const failure = checkBlockFile(config) ?? (await this.#checkNewPeer());
     if (failure !== undefined) return failure;

@@ -1,6 +1,6 @@
 import type { Metrics } from "@quorate/telemetry";
 import type { Family, GaugeCell } from "@quorate/telemetry/internal";
-import { type CertificateExpiry, warningTimeMs } from "../certificates/expiry.js";
+import { type CertificateExpiry, warningTimeMs } from "../core/contract/certificate-expiry.js";
 
 /**
  * The expiry of each loaded certificate and authority, and of the certificates of recent clients. `metrics.own`

@@ -1,16 +1,7 @@
 import type { Clock, Timer } from "@quorate/common";
 import { cgroupsOf, type ReadText } from "@quorate/common/internal";
 import { pollText } from "./poll-text.js";
-
-/** The CPU quota of this process, and how much the kernel has throttled it. */
-export interface CpuLimit {
-  /** 0 while there is no quota. */
-  readonly millicores: number;
-  /** Whether the quota has run out repeatedly within the last half second or so. */
-  readonly isThrottled: boolean;
-  /** The fraction of the scheduling periods of the last minute in which the quota ran out. */
-  throttledShare(): number;
-}
+import type { CpuLimit } from "../core/contract/process-ports.js";
 
 type Quota = Readonly<{ directory: string; millicores: number; periodMs: number }>;
 /** `throttledMs` is the total length of the periods in which the quota has run out. */

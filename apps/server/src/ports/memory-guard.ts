@@ -1,7 +1,5 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
-
-/** `high`: large reads run one at a time. `critical`: requests that need more memory are refused. */
-export type MemoryPressure = "none" | "high" | "critical";
+import type { MemoryPressure } from "../core/contract/process-ports.js";
 
 /** The measurements of a process's memory, and the ways to reduce it. */
 export type GuardedMemory = Readonly<{

@@ -1,16 +1,7 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, statSync } from "node:fs";
 import { appendFile, rename } from "node:fs/promises";
 import { inheritOwner, inheritOwnerInBackground } from "@quorate/common/internal";
-
-/** An append-only file of bounded size, for metadata that the member can do without. Every method may throw. */
-export interface RotatingFile {
-  /** Appends a block asynchronously. Old blocks are dropped by rotation. Calls must not overlap. */
-  append(block: Uint8Array): Promise<void>;
-  /** Appends a block synchronously, for the last one before the member stops. */
-  appendSync(block: Uint8Array): void;
-  /** Returns the contents of the rotated file and then of the current one. Each begins at a block boundary. */
-  read(): readonly Uint8Array[];
-}
+import type { RotatingFile } from "../core/contract/process-ports.js";
 
 /** At this size the file is renamed to `.old`, replacing the previous one. So between 4 and 8 MiB are retained. */
 const bytesMax = 4_194_304;

@@ -1,17 +1,7 @@
 import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { pollText } from "./poll-text.js";
-
-/** The CPU time of the calling thread, and the blocks that the whole process has read from disk. */
-export type CpuUsage = Readonly<{ cpuMs: number; blocksRead: number }>;
-
-/** Totals since the start of the calling thread. */
-export type ThreadUsage = CpuUsage &
-  Readonly<{
-    /** The time in which its event loop had work, and the time in which it waited for a CPU. */
-    activeMs: number;
-    queuedMs: number;
-  }>;
+import type { CpuUsage, ThreadUsage } from "../core/contract/process-ports.js";
 
 /** Reads `CpuUsage`, and keeps the last reading for callers that need only a recent one. */
 export type CpuUsageReader = Readonly<{ read(): CpuUsage; latest(): CpuUsage }>;

@@ -1,9 +1,4 @@
-/**
- * Runs a callback at the end of the current event loop iteration, after all readable sockets have been read. That is
- * how requests are batched. A simulation runs it as the next event at the same virtual time.
- * @param after with "read", it runs right after the current read, without waiting for other sockets.
- */
-export type Turn = (run: () => void, after?: "read") => void;
+import type { Turn } from "../core/contract/process-ports.js";
 
 const settled = Promise.resolve();
 

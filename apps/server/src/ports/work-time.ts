@@ -1,7 +1,5 @@
 import { type CpuUsageReader, cpuUsageReader } from "./thread-usage.js";
-
-/** Given the elapsed time of work that has just ended, returns the part in which the thread was able to run. */
-export type WorkTime = (elapsedMs: number) => number;
+import type { WorkTime } from "../core/contract/process-ports.js";
 
 /** Reading the usage takes two system calls. Each Raft tick does it, so it is repeated only after this much work. */
 const readAfterWorkMs = 4;

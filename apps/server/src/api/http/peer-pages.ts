@@ -13,6 +13,7 @@ import {
 import { etcdPeerRejectionMessage } from "./etcd-rejection.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import type { Member } from "../../lifecycle/member/member.js";
+import type { EtcdPages } from "../../etcd-peers/etcd-pages.js";
 
 /** The paths that the peer port always serves. */
 const paths: readonly string[] = ["/version", "/members", "/health"];
@@ -23,15 +24,6 @@ const leasePaths: readonly string[] = ["/leases", "/leases/internal"];
 export const instanceHeader = "x-quorate-instance";
 
 type PeerPorts = HealthPorts & Readonly<{ instanceId?: string | undefined }>;
-
-/** The routes of etcd's peer protocol, which a member serves while its cluster migrates from etcd to Quorate. */
-export interface EtcdPages {
-  /** False once the migration is finished. */
-  readonly isOpen: boolean;
-  advertisedEtcdVersion(): string;
-  /** @returns undefined for other paths. */
-  serve(request: Request, body: ReadableStream<Uint8Array> | undefined): Promise<Response> | undefined;
-}
 
 /** How the peer port treats etcd. */
 export type EtcdPeerHandling = Readonly<{

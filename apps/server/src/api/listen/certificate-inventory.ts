@@ -3,12 +3,8 @@ import { readFileSync } from "node:fs";
 import { type Clock, readTlsFiles, type TlsFiles } from "@quorate/common";
 import { AuthorityUse } from "@quorate/proto/internal";
 import { authorityName, authorityOf, ClientAuthorities } from "../../certificates/authorities.js";
-import {
-  type CertificateExpiry,
-  certificatesPerFileMax,
-  expiriesIn,
-  parseCertificates,
-} from "../../certificates/expiry.js";
+import { certificatesPerFileMax, expiriesIn, parseCertificates } from "../../certificates/expiry.js";
+import type { CertificateExpiry } from "../../core/contract/certificate-expiry.js";
 import { type ClientObservation, RecentClients } from "../../certificates/recent-clients.js";
 import type { Config } from "../../config/config.js";
 import { loadTlsFiles, type TlsPaths } from "../../config/tls-paths.js";

@@ -1,7 +1,7 @@
 import type { MemberId, Timer } from "@quorate/common";
 import { assertNever, formatGoDuration } from "@quorate/common/internal";
 import type { MemoryLog, RaftEvent, RaftInput, RaftNode } from "@quorate/raft";
-import type { ThreadUsage } from "../../ports/thread-usage.js";
+import type { ThreadUsage } from "../contract/process-ports.js";
 import { throttledPercentMin } from "../condition/disk-speed.js";
 import type { MemberConditions } from "../condition/member-condition.js";
 import type { CoreOptions, CorePorts } from "../contract/core-options.js";

@@ -1,4 +1,4 @@
-import type { ThreadUsage } from "../../ports/thread-usage.js";
+import type { ThreadUsage } from "../contract/process-ports.js";
 import { thresholds } from "../contract/thresholds.js";
 import type { Facts } from "./facts.js";
 import type { Timing } from "./timing.js";

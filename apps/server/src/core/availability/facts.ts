@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
 import type { RaftNode } from "@quorate/raft";
-import type { ThreadUsage } from "../../ports/thread-usage.js";
+import type { ThreadUsage } from "../contract/process-ports.js";
 import type { Voters } from "../contract/quorum.js";
 import type { Timing } from "./timing.js";
 

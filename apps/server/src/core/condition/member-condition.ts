@@ -1,8 +1,6 @@
-import type { PeerNetwork } from "@quorate/common";
 import type { WatchStats } from "@quorate/mvcc";
 import { MemberCondition, PeerCondition } from "@quorate/proto/internal";
 import { databaseBytesOf, type MemberState } from "@quorate/state-machine";
-import { buildVersion } from "../../ports/build-version.js";
 import { isLinkFault } from "../contract/link-state.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { Stall } from "../contract/stall.js";
@@ -16,6 +14,7 @@ import { slowSyncUs } from "./disk-speed.js";
 import { LeaderHistory } from "./leader-history.js";
 import { hasReportedShortage, interruptionOf, type PeerView } from "./peer-view.js";
 import { type CpuMeasurement, type ShortagePorts, Shortages, shortageMs } from "./shortages.js";
+import type { CorePorts } from "../contract/core-options.js";
 
 /** A peer's last report of a shortage of CPU time is passed on for this long. */
 const reportedMs = 600_000;
@@ -35,8 +34,7 @@ type ConditionDependencies = Readonly<{
   watchHub: { stats(): WatchStats };
   availability: CpuMeasurement & Readonly<{ peers: readonly PeerView[] }>;
 }>;
-type ConditionPorts = ShortagePorts &
-  Readonly<{ network?: PeerNetwork | undefined; hasFreeSpace?: (() => boolean) | undefined }>;
+type ConditionPorts = ShortagePorts & Pick<CorePorts, "network" | "hasFreeSpace" | "buildVersion">;
 
 /**
  * Builds this member's `MemberCondition`, a status report on its log, disk, CPU and links, and collects those of the
@@ -118,7 +116,7 @@ export class MemberConditions {
     return MemberCondition.create({
       memberId: state.member,
       memberName: otherMembers.nameOf(state.member),
-      version: buildVersion(),
+      version: this.#ports.buildVersion(),
       leader: leadership.isLeader,
       learner: state.membership.get(state.member)?.isLearner === true,
       raftTerm: BigInt(progress.applied.term),

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/common";
-import type { CpuLimit } from "../../ports/cpu-limit.js";
+import type { CpuLimit } from "../contract/process-ports.js";
 import type { MemoryGauge } from "../contract/core-options.js";
 import { thresholds } from "../contract/thresholds.js";
 import { cpuWaitPercentMin } from "./disk-speed.js";

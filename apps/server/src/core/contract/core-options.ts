@@ -2,13 +2,8 @@ import type { Clock, Logger, PeerNetwork, Random, Tracer } from "@quorate/common
 import type { Change, Committed, LargeCommit } from "@quorate/mvcc";
 import type { MemberCondition } from "@quorate/proto/internal";
 import type { Entry } from "@quorate/raft";
-import type { CertificateExpiry } from "../../certificates/expiry.js";
-import type { CpuLimit } from "../../ports/cpu-limit.js";
-import type { WorkTime } from "../../ports/work-time.js";
-import type { RotatingFile } from "../../ports/rotating-file.js";
-import type { ThreadUsage } from "../../ports/thread-usage.js";
-import type { Turn } from "../../ports/turn.js";
-import type { MemoryPressure } from "../../ports/memory-guard.js";
+import type { CertificateExpiry } from "./certificate-expiry.js";
+import type { CpuLimit, MemoryPressure, RotatingFile, ThreadUsage, Turn, WorkTime } from "./process-ports.js";
 import type { WitnessStore } from "./witness-store.js";
 
 /** How much history automatic compaction retains. */
@@ -326,6 +321,8 @@ export type CorePorts = Readonly<{
   revisionMetadataFile?: RotatingFile | undefined;
   /** The loaded certificates and those of recent clients. Absent: there are none. */
   certificates?: (() => readonly CertificateExpiry[]) | undefined;
+  /** The release of this build, with its commit where that is known. */
+  buildVersion: () => string;
   /** The parts of the member's condition that only its process knows. Absent: they stay empty. */
   processCondition?: (() => Partial<MemberCondition>) | undefined;
   /** Receives the events that metrics count. */

@@ -1,5 +1,5 @@
 import type { RaftInput } from "@quorate/raft";
-import type { Turn } from "../../ports/turn.js";
+import type { Turn } from "./process-ports.js";
 
 /**
  * If early stepping is allowed, this many queued inputs are stepped before the event loop iteration ends. The disk then

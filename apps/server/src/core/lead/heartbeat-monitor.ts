@@ -1,7 +1,7 @@
 import type { Clock, Logger, MemberId } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
 import type { Envelope } from "@quorate/raft";
-import type { CpuLimit } from "../../ports/cpu-limit.js";
+import type { CpuLimit } from "../contract/process-ports.js";
 import type { CoreObserver } from "../contract/core-options.js";
 
 /** Warns when this member leads and sends its heartbeats late. It is then overloaded, and may cause an election. */

@@ -1,7 +1,7 @@
 import type { Clock } from "@quorate/common";
 import type { RaftNode, ReadState } from "@quorate/raft";
 import type { EtcdCompatibility } from "@quorate/state-machine";
-import type { Turn } from "../../ports/turn.js";
+import type { Turn } from "../contract/process-ports.js";
 import { electionTimeoutMs, type RaftOptions } from "../contract/core-options.js";
 import type { InputQueue } from "../contract/input-queue.js";
 

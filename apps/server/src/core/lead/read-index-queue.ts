@@ -1,7 +1,7 @@
 import type { Clock, Logger, LogIndex, Random, Timer } from "@quorate/common";
 import type { RaftNode, ReadState } from "@quorate/raft";
 import type { ErrorDetail } from "@quorate/state-machine";
-import type { Turn } from "../../ports/turn.js";
+import type { Turn } from "../contract/process-ports.js";
 import type { CoreObserver } from "../contract/core-options.js";
 import type { InputQueue } from "../contract/input-queue.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";

@@ -3,7 +3,7 @@ import { type LeaseEntry, LeaseExpiry, type LeaseLog } from "@quorate/lease";
 import { LeaseWork } from "@quorate/proto/internal";
 import type { Entry, MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, type MemberState, viewEntry } from "@quorate/state-machine";
-import type { Turn } from "../../ports/turn.js";
+import type { Turn } from "../contract/process-ports.js";
 import { type CoreObserver, type CoreOptions, electionTimeoutMs } from "../contract/core-options.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
 import type { LeaderLease } from "../lead/leader-lease.js";

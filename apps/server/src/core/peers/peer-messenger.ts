@@ -2,7 +2,7 @@ import type { Clock, Logger, MemberId, MessageUrgency, PeerReceiver, Random, Ter
 import { ByteSlab, type OriginChecker, type SnapshotSink } from "@quorate/common/internal";
 import type { EntryId, Envelope, RaftInput, RaftMessage, RaftNode } from "@quorate/raft";
 import { MessageEncoder } from "@quorate/raft/internal";
-import type { Turn } from "../../ports/turn.js";
+import type { Turn } from "../contract/process-ports.js";
 import type { InputQueue } from "../contract/input-queue.js";
 import type {
   TermBinding,

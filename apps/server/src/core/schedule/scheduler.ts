@@ -1,6 +1,5 @@
 import type { Clock } from "@quorate/common";
-import type { Turn } from "../../ports/turn.js";
-import type { WorkTime } from "../../ports/work-time.js";
+import type { Turn, WorkTime } from "../contract/process-ports.js";
 import type { ToCore } from "../contract/core-link.js";
 import type { SchedulingOptions } from "../contract/core-options.js";
 import { FairQueue, type Ticket } from "./fair-queue.js";

@@ -1,7 +1,7 @@
 import type { ArchiveKey, ObjectStore, WriterCheckpoint } from "@quorate/backup";
 import type { Clock, Disk, Logger } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
-import type { BackupSettings } from "../../config/backup-settings.js";
+import type { BackupSettings } from "./backup-settings.js";
 import type { BackupSource } from "./backup-port.js";
 import type { AppliedLog } from "./applied-log.js";
 import type { Journal } from "./journal.js";

@@ -2,7 +2,7 @@
 // where a member knows the reason.
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
-import { isCertificateError } from "../../certificates/refused-peers.js";
+import { isCertificateError } from "../../core/peers/certificate-error.js";
 import { finding } from "../../core/condition/finding.js";
 import { formatMemberList, peerConditionOf } from "./find-absent.js";
 

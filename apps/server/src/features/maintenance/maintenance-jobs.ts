@@ -10,7 +10,7 @@ import type { PendingRequests, RequestOwner } from "../../core/contract/pending-
 import type { ApiStateReporter } from "../../core/lead/api-state-reporter.js";
 import type { Leadership } from "../../core/lead/leadership.js";
 import type { ReadIndexQueue, WaitingRead } from "../../core/lead/read-index-queue.js";
-import type { Turn } from "../../ports/turn.js";
+import type { Turn } from "../../core/contract/process-ports.js";
 import { encodeStatus } from "./status.js";
 import { ClientSnapshot } from "./client-snapshot.js";
 import { SnapshotCopies, type SnapshotFormat } from "./snapshot-copies.js";

@@ -4,7 +4,7 @@ import type { Pacing } from "@quorate/common/internal";
 import type { MemberRecord } from "@quorate/datadir";
 import type { MvccPorts } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
-import type { CertificateExpiry } from "../../certificates/expiry.js";
+import type { CertificateExpiry } from "../../core/contract/certificate-expiry.js";
 import type { CreateBackup } from "../../features/backup/backup-port.js";
 import type { DivertClients } from "../../features/integrity/client-diversion.js";
 import type { Restart } from "../../features/integrity/corruption-handler.js";
@@ -16,11 +16,7 @@ import type {
   MemoryGauge,
   PasswordHasher,
 } from "../../core/contract/core-options.js";
-import type { Turn } from "../../ports/turn.js";
-import type { CpuLimit } from "../../ports/cpu-limit.js";
-import type { ThreadUsage } from "../../ports/thread-usage.js";
-import type { WorkTime } from "../../ports/work-time.js";
-import type { RotatingFile } from "../../ports/rotating-file.js";
+import type { CpuLimit, RotatingFile, ThreadUsage, Turn, WorkTime } from "../../core/contract/process-ports.js";
 
 /** A member of the initial configuration, with which a cluster is bootstrapped. */
 export type InitialMember = Readonly<{ id: MemberId; name: string; peerURLs: readonly string[] }>;

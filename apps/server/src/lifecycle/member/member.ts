@@ -12,10 +12,9 @@ import { loadState, type MemberState, type StoredMigration } from "@quorate/stat
 import type { GrpcServices } from "@quorate/transport";
 import type { BackupSource } from "../../features/backup/backup-port.js";
 import type { FromCore } from "../../core/contract/core-link.js";
-import { responseBoundsOf } from "../../core/contract/core-options.js";
+import { type CorePorts, responseBoundsOf } from "../../core/contract/core-options.js";
 import { openKernel } from "../../core/kernel.js";
 import { checkpointIntervalMinSeconds } from "../../core/lease/lease-log.js";
-import type { CorePorts } from "../../core/contract/core-options.js";
 import { MemberCore } from "../../core/member-core.js";
 import type { Watch } from "../../core/watch/watch-streams.js";
 import { packageTracer } from "../../core/tracing/package-tracer.js";
@@ -31,6 +30,7 @@ import { importMigration, loadMigration } from "../../features/migration/load-mi
 import { canServeLocally } from "./can-serve-locally.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { recoverMember, type RecoveredMember } from "./recover.js";
+import { buildVersion } from "../../ports/build-version.js";
 
 /** The most bytes of history that are read in one step for watchers that catch up. */
 const historyBytesMax = 8_388_608;
@@ -125,7 +125,7 @@ export async function startMember(
   const kernel = openKernel(
     { ...recovered, state, watchHub, requestIds, walDirectory: settings.walDirectory, disk, files, pacing },
     settings,
-    { ...ports, network, hasFreeSpace, passwords: ports.passwords ?? new Passwords() },
+    { ...ports, network, hasFreeSpace, buildVersion, passwords: ports.passwords ?? new Passwords() },
     (message) => router.receive(interceptCorruptionError(message, state, ports)),
   );
   // `access` has the features that code outside the core may call.

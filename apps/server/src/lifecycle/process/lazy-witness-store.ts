@@ -1,4 +1,4 @@
-import type { S3Settings } from "../../config/backup-settings.js";
+import type { S3Settings } from "../../features/backup/backup-settings.js";
 import type { WitnessStore } from "../../core/contract/witness-store.js";
 
 /**

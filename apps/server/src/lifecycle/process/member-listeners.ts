@@ -24,7 +24,8 @@ import type { HealthPorts } from "../../api/http/health-page.js";
 import { createClientHandler, createMetricsHandler } from "../../api/http/http-handler.js";
 import { monitoringCalls } from "../../api/http/monitoring-calls.js";
 import { DeferredMemberView } from "../../api/http/deferred-member-view.js";
-import { createPeerHandler, type EtcdPeerHandling, peerCalls, type EtcdPages } from "../../api/http/peer-pages.js";
+import { createPeerHandler, type EtcdPeerHandling, peerCalls } from "../../api/http/peer-pages.js";
+import type { EtcdPages } from "../../etcd-peers/etcd-pages.js";
 import type { Wait } from "../../api/http/profiles.js";
 import { CertificateInventory, certificateFilesOf } from "../../api/listen/certificate-inventory.js";
 import { type ConnectionLimits, connectionLimits } from "../../api/listen/connection-limits.js";
@@ -34,7 +35,7 @@ import { listenerOptions, type OpenListener, openListeners } from "../../api/lis
 import type { Member } from "../member/member.js";
 import { collectCertificates } from "../../metrics/collect-certificates.js";
 import { realConsoleFiles } from "../../ports/console-files.js";
-import type { Turn } from "../../ports/turn.js";
+import type { Turn } from "../../core/contract/process-ports.js";
 import type { PeerRepair } from "../start/peer-repair.js";
 import type { RepairResult } from "../start/host.js";
 import { ApiThreads } from "../../api/threads/api-threads.js";

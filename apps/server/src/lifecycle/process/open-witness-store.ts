@@ -1,7 +1,7 @@
 // Adapts an object store to the witness: the bucket or shared directory that decides which of two voters may continue
 // alone.
 import { type ConditionalStore, openObjectStore, StoreError } from "@quorate/backup";
-import type { S3Settings } from "../../config/backup-settings.js";
+import type { S3Settings } from "../../features/backup/backup-settings.js";
 import type { WitnessStore } from "../../core/contract/witness-store.js";
 
 const objectBytesMax = 4096;

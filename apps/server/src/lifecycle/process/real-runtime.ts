@@ -5,7 +5,7 @@ import { bufferBound, containerMemory } from "@quorate/common/internal";
 import { readMemoryUsage } from "@quorate/telemetry/internal";
 import type { Config } from "../../config/config.js";
 import { resizeBudget } from "../../config/memory-budget.js";
-import type { CpuLimit } from "../../ports/cpu-limit.js";
+import type { CpuLimit } from "../../core/contract/process-ports.js";
 import { pollText } from "../../ports/poll-text.js";
 import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../../ports/process-memory.js";
 import { loadSystemCalls } from "../../ports/system-calls.js";

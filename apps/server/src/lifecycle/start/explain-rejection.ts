@@ -8,12 +8,12 @@ import {
 } from "../../failure/advice.js";
 import {
   bootstrapFailed,
-  DivergedDataError,
   exitCodes,
   StartFailureError,
   type StartFailure,
   withAdvice,
 } from "../../failure/start-failure.js";
+import { DivergedDataError } from "../../origin/diverged-data-error.js";
 import { JoinRefused } from "../join/join-ports.js";
 import { StartRefused } from "./host.js";
 import { migrationSetting, type ExplainedError } from "./cluster/etcd-cluster.js";

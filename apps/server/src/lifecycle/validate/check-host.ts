@@ -50,7 +50,7 @@ export async function checkHost(
 }
 
 async function checkBackup({ backup, memory }: Config): Promise<StartFailure | undefined> {
-  const opened = backup && (await import("../../features/backup/open-backup.js")).openBackup(backup, memory, []);
+  const opened = backup && (await import("../process/open-backup.js")).openBackup(backup, memory, []);
   return typeof opened === "string" ? fatal("invalid backup settings", { error: opened }) : undefined;
 }
 

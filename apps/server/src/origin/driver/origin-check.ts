@@ -8,7 +8,7 @@ import type { ApplyProgress } from "../../core/contract/apply-progress.js";
 import { isQuorum, isQuorumWithout, listedVoters, type Voters } from "../../core/contract/quorum.js";
 import type { OtherMembers } from "../../core/peers/other-members.js";
 import type { Proposals } from "../../core/propose/proposals.js";
-import { DivergedDataError } from "../../failure/start-failure.js";
+import { DivergedDataError } from "../diverged-data-error.js";
 import { compareData } from "./compare-data.js";
 import {
   decodeStatement,

@@ -4,7 +4,7 @@ import type { RaftEvent, RaftInput } from "@quorate/raft";
 import type { Action, TimerName } from "../../../../src/core/availability/action.js";
 import type { Facts, Settings } from "../../../../src/core/availability/facts.js";
 import { AvailabilityMachine } from "../../../../src/core/availability/machine.js";
-import type { ThreadUsage } from "../../../../src/ports/thread-usage.js";
+import type { ThreadUsage } from "../../../../src/core/contract/process-ports.js";
 import type { Agenda, Wire } from "./network.js";
 
 export type World = Readonly<{

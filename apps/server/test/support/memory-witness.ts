@@ -2,7 +2,7 @@ import { StoreError } from "@quorate/backup";
 import type { MemberId } from "@quorate/common";
 import { isModelWrite, type ModelRequest, ModelStore, openModelStore } from "@quorate/tests-harness";
 import type { WitnessStore } from "../../src/core/contract/witness-store.js";
-import { witnessStoreIn } from "../../src/lifecycle/process/open-witness-store.js";
+import { witnessStoreIn } from "../../src/core/witness/object-store.js";
 
 /** Its message is the reason alone, without the object's random name. */
 class ShortError extends StoreError {

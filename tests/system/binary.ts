@@ -14,4 +14,5 @@ await Promise.all([
   import("./binary/confined.ts"),
   import("./binary/deployment.ts"),
   import("./binary/backup.ts"),
+  import("./binary/locked-command.ts"),
 ]);

@@ -1,7 +1,9 @@
 import { rootCommand } from "./commands.js";
+import { isGuard, runGuard } from "./process/job/guard.js";
 import { runProcess } from "./process/run-process.js";
 
 /** Runs `quoratectl`. */
 export function run(): void {
-  runProcess(rootCommand, "quoratectl");
+  if (isGuard()) runGuard();
+  else runProcess(rootCommand, "quoratectl");
 }

@@ -50,19 +50,18 @@ export type ProgramOptions = {
 
 /** The signals with which users, terminals and supervisors end a program. */
 export type EndingSignal = "SIGINT" | "SIGTERM" | "SIGHUP" | "SIGQUIT";
-export type JobSignal = EndingSignal | "SIGKILL";
 
-/** A command, with every process that it starts. */
+/** A command, with every process that it starts. The command gets the signals that are sent to this process. */
 export interface Job {
   readonly commandEnded: Promise<ChildEnd>;
   /** Resolves with the command's exit status once all other processes of the job have ended too. */
   readonly ended: Promise<ChildEnd>;
   /**
-   * Whether the command is in the terminal's foreground process group, and so receives signals such as Ctrl-C directly.
+   * Calls `run` after each signal that asks for an end, such as SIGINT.
+   * @param run gets a function that sends SIGTERM to the job's processes, except those that have just got one.
    */
-  isInForeground(): boolean;
-  signalCommand(signal: JobSignal): void;
-  signalAll(signal: JobSignal): void;
+  onInterrupt(run: (terminateRest: () => void) => void): void;
+  signalAll(signal: "SIGTERM" | "SIGKILL"): void;
 }
 
 /** The interface through which commands do all their I/O. `realWorld` implements it, and tests inject a fake. */
@@ -110,8 +109,8 @@ export interface World {
   ): Promise<string>;
   /** Runs a program with this program's output streams and, if wanted, its input; `env` is added to the environment. */
   runProgram(argv: readonly string[], options: ProgramOptions): Promise<ChildEnd>;
-  /** As `runProgram` without input, but it also keeps track of the processes that the program starts. */
-  startJob(argv: readonly string[], env: ProgramOptions["env"]): Promise<Job>;
+  /** As `runProgram`, but the program inherits from our caller, and the processes that it starts are tracked. */
+  startJob(argv: readonly string[], options: ProgramOptions): Promise<Job>;
   /** Runs a `quorateutl` command line. @returns its exit code, or undefined if `quorateutl` is not installed. */
   runOffline?(argv: readonly string[]): Promise<number | undefined>;
   /**

@@ -18,7 +18,7 @@ function fakeNode(directory, version) {
 
 /** Runs the finder for an installation in `root`, with only `path` to look for commands. */
 function find(root, path) {
-  const script = `root=$1 name=quorate; . "$2"; echo "$node"`;
+  const script = `quorate_root=$1 quorate_name=quorate; . "$2"; echo "$quorate_node"`;
   const { status, stdout, stderr } = spawnSync("/bin/sh", ["-c", script, "sh", root, finder], {
     encoding: "utf8",
     env: { PATH: path },

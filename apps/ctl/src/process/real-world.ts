@@ -7,7 +7,8 @@ import type { TransportOptions } from "../connection/transport-options.js";
 import { argumentText } from "../cli/argument-bytes.js";
 import type { World } from "../world.js";
 import { runProgram } from "./child.js";
-import { startJob } from "./job.js";
+import { readInheritance } from "./job/inheritance.js";
+import { startJob } from "./job/job.js";
 import { handOverToOfflineTool } from "./offline-entry.js";
 import { createFile, renameFile } from "./output-file.js";
 import { readSmallFile } from "./input-file.js";
@@ -44,6 +45,8 @@ export function ignoresSighup(): boolean {
 /** Implements `World`, the I/O interface of commands, with the operating system. */
 export function realWorld(programName: string): World {
   const stdin = standardInput();
+  // It is read before this process opens any file or socket, and only if it may be needed.
+  const inheritance = process.argv.includes("lock") ? readInheritance() : undefined;
   return {
     programName,
     env: process.env,
@@ -67,7 +70,7 @@ export function realWorld(programName: string): World {
     fetchCertificates,
     exchangeBytes,
     runProgram,
-    startJob,
+    startJob: (argv, options) => startJob(argv, options, inheritance ?? readInheritance()),
     runOffline: async (argv) => handOverToOfflineTool("start-offline.cjs", [programName, ...argv]),
     loadBackupReader: async () => handOverToOfflineTool("start-history.cjs", process.argv.slice(2)),
     onInterrupt(run, signals = ["SIGINT", "SIGTERM"]) {

@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
-import { processGroup } from "../../src/process/job-processes.js";
-import { startJob } from "../../src/process/job.js";
-import { becomeSubreaper } from "../../src/process/subreaper.js";
+import { readInheritance } from "../../src/process/job/inheritance.js";
+import { startJob } from "../../src/process/job/job.js";
 
-describe.each([
-  ["by a subreaper", undefined],
-  ["as a process group", processGroup(becomeSubreaper())],
-])("a job that is followed %s", (_, processes) => {
+const start = (...argv: string[]) =>
+  startJob(argv, { env: {}, stdin: "none" }, { ...readInheritance(), descriptors: [] }, false);
+
+// A job with a guard needs the built program, and is tested in tests/compat/test/ctl.
+describe("a job that is followed as a process group", () => {
   it("does not leave an orphan as a zombie while its command runs", async () => {
     const script = "orphan=$(sleep 0.1 >/dev/null & echo $!); while kill -0 $orphan 2>/dev/null; do sleep 0.05; done";
-    const job = await startJob(["sh", "-c", script], {}, processes);
+    const job = await start("sh", "-c", script);
     expect(await job.ended).toEqual({ kind: "exited", code: 0 });
   });
 
   it("lasts until its background process has been stopped", async () => {
-    const job = await startJob(["sh", "-c", "sleep 120 & exit 3"], {}, processes);
+    const job = await start("sh", "-c", "sleep 120 & exit 3");
     expect(await job.commandEnded).toEqual({ kind: "exited", code: 3 });
     expect(await Promise.race([job.ended, new Promise((resolve) => setImmediate(resolve, "runs"))])).toBe("runs");
     job.signalAll("SIGTERM");
@@ -22,6 +22,6 @@ describe.each([
   });
 
   it("ends at once if its command cannot be started", async () => {
-    expect(await (await startJob(["/no/such"], {}, processes)).ended).toMatchObject({ kind: "failed" });
+    expect(await (await start("/no/such")).ended).toMatchObject({ kind: "failed" });
   });
 });

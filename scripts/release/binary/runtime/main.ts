@@ -4,18 +4,20 @@ import { getAssetKeys } from "node:sea";
 import { setFlagsFromString } from "node:v8";
 import { addonNames, loadAddon, loadAddonOrExit } from "./addons.ts";
 import { requireEmbedded } from "./embedded-require.ts";
-import { wasHangUpIgnored } from "./hang-up.ts";
+import { ignoredSignals } from "./ignored-signals.ts";
 import { commandLineBundle, consoleSite, embeddedRoot, programName, serverBundle } from "./layout.ts";
 
 // The size of the heap is set by now. V8 rejects Node's own code cache while the flag differs from its default.
 setFlagsFromString("--max-semi-space-size=0");
 const name = programName();
-if (wasHangUpIgnored()) process.env.QUORATE_OUTLIVES_TERMINAL = "true";
+const ignored = ignoredSignals();
+if ((ignored & 1) !== 0) process.env.QUORATE_OUTLIVES_TERMINAL = "true";
 
 // A suffix, as in etcdctl-3.7, does not matter. Any other name is the server's.
 const tool = /^(?:quorate|etcd)(ctl|utl)/.exec(name)?.[1];
 if (tool === undefined) runServer();
 else {
+  if (process.argv.includes("lock")) process.env.QUORATE_CALLER_IGNORED_SIGNALS = ignored.toString(16);
   process.argv.splice(2, 0, name);
   requireEmbedded(`./${commandLineBundle}/${tool === "ctl" ? "start.cjs" : "start-offline.cjs"}`);
 }

@@ -121,7 +121,9 @@ describe("the processes that a command starts", () => {
 
   it("are reaped while the command runs", async () => {
     const { child, pid, ended } = await holdJob("reaped", "(STEP &); exec sleep 120");
-    await expect.poll(() => readFileSync(`/proc/${pid}/stat`, "utf8").split(" ")[3], patiently).toBe(`${child.pid}`);
+    const parentOf = (id = "") => readFileSync(`/proc/${id}/stat`, "utf8").split(" ")[3];
+    // The guard, which is the child of `lock`, adopts it.
+    await expect.poll(() => parentOf(parentOf(pid)), patiently).toBe(`${child.pid}`);
     rmSync(file("reaped"));
     await expect.poll(() => exists(pid), patiently).toBe(false);
     child.kill("SIGTERM");

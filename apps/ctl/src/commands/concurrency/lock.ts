@@ -2,7 +2,7 @@ import { ClientError, type Lock, rpcs } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
-import { argumentBytes } from "../../cli/argument-bytes.js";
+import { argumentBytes, argumentText } from "../../cli/argument-bytes.js";
 import { type CommandContext, defineCommand } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
 import { logLine } from "../../output/log-line.js";
@@ -26,11 +26,11 @@ export const lock = defineCommand({
   short: "Acquires a named lock",
   long: `Waits for a lock, holds it until SIGINT or SIGTERM, and prints the lock key.
 
-With a command, the lock is held until the command and every process that it has started have ended. The command gets ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment. Put '--' before a command that has flags:
+With a command, the lock is held until the command and every process that it has started have ended. The command inherits the caller's open files and environment, and gets ETCD_LOCK_KEY and ETCD_LOCK_REV. Under the name etcdctl, it gets no standard input. Put '--' before a command that has flags:
 
 $ lock <lockname> -- <command> --flag
 
-SIGINT, SIGTERM, SIGHUP and SIGQUIT are passed on to the command, and the processes that it then leaves behind get SIGTERM. If the lock is lost, all of them get SIGTERM, and SIGKILL 10 seconds later; the exit code is 1.`,
+Signals are passed on to the command. After SIGINT, SIGTERM, SIGHUP or SIGQUIT, the processes that it leaves behind get SIGTERM. If the lock is lost, all of them get SIGTERM, and SIGKILL 10 seconds later; the exit code is 1. If this program is killed, they are killed too.`,
   group: "Concurrency commands",
   flags: lockFlags,
   async run(context) {
@@ -78,9 +78,11 @@ async function runUnderLock(
   program: readonly string[],
   { session, context }: { readonly session: Session; readonly context: CommandContext<FlagTable> },
 ): Promise<number> {
-  const env = { ETCD_LOCK_KEY: Buffer.from(heldLock.key).toString(), ETCD_LOCK_REV: heldLock.revision.toString() };
+  const env = { ETCD_LOCK_KEY: argumentText(heldLock.key), ETCD_LOCK_REV: heldLock.revision.toString() };
   const lost = heldLock.signal;
-  const end = await runLockedProgram(program, { env, lost, warn: (text) => context.warn(text) }, context.world);
+  // etcdctl gives its command no input, and scripts such as `while read …; do etcdctl lock …` rely on that.
+  const stdin = context.world.programName.startsWith("etcdctl") ? "none" : "inherit";
+  const end = await runLockedProgram(program, { env, stdin, lost, warn: (text) => context.warn(text) }, context.world);
   const failure = failureOfProgram(end);
   let isLost = lost.aborted;
   try {

@@ -1,17 +1,16 @@
-import type { ChildEnd, EndingSignal, Job, World } from "../../world.js";
+import type { ChildEnd, ProgramOptions, World } from "../../world.js";
 
 /** How long a job has between SIGTERM and SIGKILL once its lock is lost. */
 const graceMs = 10_000;
 /** How long processes may outlive the command before the user is told about them. */
 const noticeMs = 1000;
-const endingSignals: readonly EndingSignal[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
 
-type Options = Readonly<{
-  env: Readonly<Record<string, string>>;
-  /** Aborted when the lock is lost, which stops the command and all processes that it has started. */
-  lost: AbortSignal;
-  warn(text: string): void;
-}>;
+type Options = ProgramOptions &
+  Readonly<{
+    /** Aborted when the lock is lost, which stops the command and all processes that it has started. */
+    lost: AbortSignal;
+    warn(text: string): void;
+  }>;
 
 /**
  * Runs a command under a lock, and stops it if the lock is lost. The caller releases the lock after this returns.
@@ -19,24 +18,12 @@ type Options = Readonly<{
  */
 export async function runLockedProgram(
   argv: readonly string[],
-  { env, lost, warn }: Options,
+  { lost, warn, ...options }: Options,
   world: World,
 ): Promise<ChildEnd> {
   // A job is the command with every process that it starts. `world` is this process's I/O interface.
-  const starting = world.startJob(argv, env);
-  let hasCommandEnded = false;
-  let isInterrupted = false;
-  // The command may shut down its own children gracefully, so they are signalled only after it has ended.
-  const forwardSignal = (job: Job, signal: EndingSignal): void => {
-    isInterrupted = true;
-    if (hasCommandEnded) return job.signalAll("SIGTERM");
-    // The terminal has already sent Ctrl-C or Ctrl-\ to the command, and many programs abort on a second signal.
-    const isFromTerminal = (signal === "SIGINT" || signal === "SIGQUIT") && job.isInForeground();
-    if (!isFromTerminal) job.signalCommand(signal);
-  };
-  const cleanups = [
-    world.onInterrupt((signal = "SIGTERM") => void starting.then((job) => forwardSignal(job, signal)), endingSignals),
-  ];
+  const job = await world.startJob(argv, options);
+  const cleanups: (() => void)[] = [];
   const after = (delayMs: number, run: () => void): void => {
     const timer = world.clock.after(delayMs, run);
     cleanups.push(() => timer.cancel());
@@ -49,7 +36,13 @@ export async function runLockedProgram(
     }
   };
   try {
-    const job = await starting;
+    // The command may shut down its own children gracefully, so they are signalled only after it has ended.
+    let terminateLater: (() => void) | undefined;
+    let hasCommandEnded = false;
+    job.onInterrupt((terminateRest) => {
+      if (hasCommandEnded) terminateRest();
+      else terminateLater = terminateRest;
+    });
     const stop = (): void => {
       job.signalAll("SIGTERM");
       after(graceMs, () => job.signalAll("SIGKILL"));
@@ -61,7 +54,7 @@ export async function runLockedProgram(
 
     await job.commandEnded;
     hasCommandEnded = true;
-    if (isInterrupted && !lost.aborted) job.signalAll("SIGTERM");
+    if (!lost.aborted) terminateLater?.();
     after(noticeMs, () => {
       if (!lost.aborted)
         tryWarn("The command has ended. The lock is held until the processes that it started have ended too.");

@@ -3,30 +3,28 @@
 // command's process group.
 import { readdirSync } from "node:fs";
 import { readText } from "@quorate/common/internal";
-import type { JobSignal } from "../world.js";
 import type { Subreaper } from "./subreaper.js";
 
 /** The processes of a job: its command, and everything that the command has started. */
 export interface JobProcesses {
-  /** Whether the command must be started in a new session (`setsid`). */
-  readonly isDetached: boolean;
   /** Whether any process of the job still exists. It also reaps those that have ended. */
   anyRemain(command: RootProcess): boolean;
-  signalAll(command: RootProcess, signal: JobSignal): void;
-  isInForeground(command: RootProcess): boolean;
+  /** @param sparesOwnGroup leaves out the processes in the process group of this process. */
+  signalAll(command: RootProcess, signal: NodeJS.Signals, sparesOwnGroup?: boolean): void;
 }
 
 /** The first process of a job. After its end, its ID may be given to another process. */
 export type RootProcess = Readonly<{ pid: number; hasEnded: boolean }>;
 
-type ProcessInfo = Readonly<{ pid: number; parent: number; isZombie: boolean; isInForeground: boolean }>;
+type ProcessInfo = Readonly<{ pid: number; parent: number; group: number; isZombie: boolean }>;
 
 /** Bounds the search for new processes. Those of another user cannot be stopped, and may keep forking. */
 const stopRoundsMax = 20;
 
 /**
  * Tracks a job as all descendants of this process, which must be a subreaper. No process can escape, and the job keeps
- * the terminal and the process group of this process. Call it before the command starts.
+ * the terminal and the process group of this process. Call it before the command starts. The root process is the
+ * command's guard, which gets no signal.
  */
 export function descendants({ reap }: Subreaper): JobProcesses {
   // Children from before the shell's `exec`, such as the `tee` of `> >(tee log)`, are not part of the job.
@@ -39,7 +37,6 @@ export function descendants({ reap }: Subreaper): JobProcesses {
     return [...found];
   };
   return {
-    isDetached: false,
     anyRemain(command) {
       // A scan of /proc can miss a new process, but not its ancestor among our children, which stays until it is
       // reaped.
@@ -52,11 +49,14 @@ export function descendants({ reap }: Subreaper): JobProcesses {
       for (const { pid } of ended) reap(pid);
       return (ended.length === 0 ? found : list()).length > 0;
     },
-    signalAll(_command, signal) {
+    signalAll(guard, signal, sparesOwnGroup = false) {
+      const sparedGroup = sparesOwnGroup ? groupOf(process.pid) : undefined;
       // Stop all processes first, so that none can fork a child that would miss the signal.
       const stopped = new Set<number>();
       for (let round = 0; round < stopRoundsMax; round++) {
-        const running = list().filter(({ pid }) => !stopped.has(pid));
+        const running = list().filter(
+          ({ pid, group }) => !stopped.has(pid) && group !== sparedGroup && (guard.hasEnded || pid !== guard.pid),
+        );
         if (running.length === 0) break;
         for (const { pid } of running) {
           stopped.add(pid);
@@ -67,7 +67,6 @@ export function descendants({ reap }: Subreaper): JobProcesses {
       // Resume children first, so that no parent sees them stopped.
       for (const pid of [...stopped].reverse()) sendSignal(pid, "SIGCONT");
     },
-    isInForeground: ({ pid }) => readProcessInfo(`${pid}`)?.isInForeground === true,
   };
 }
 
@@ -79,7 +78,6 @@ export function descendants({ reap }: Subreaper): JobProcesses {
  */
 export function processGroup(subreaper: Subreaper | undefined): JobProcesses {
   return {
-    isDetached: true,
     anyRemain({ pid, hasEnded }) {
       for (let child = subreaper?.endedChild(); child !== undefined; child = subreaper?.endedChild()) {
         if (child === pid && !hasEnded) break; // Node reaps the command itself.
@@ -91,7 +89,6 @@ export function processGroup(subreaper: Subreaper | undefined): JobProcesses {
       sendSignal(-pid, signal);
       sendSignal(-pid, "SIGCONT");
     },
-    isInForeground: () => false,
   };
 }
 
@@ -100,8 +97,13 @@ export function canListProcesses(): boolean {
   return readText("/proc/self/stat")?.startsWith(`${process.pid} `) === true;
 }
 
+/** The process group of a process, or undefined if it has gone. */
+export function groupOf(pid: number): number | undefined {
+  return readProcessInfo(`${pid}`)?.group;
+}
+
 /** @returns whether the process or group exists, even if it belongs to another user and so gets no signal. */
-function sendSignal(target: number, signal: NodeJS.Signals | 0): boolean {
+export function sendSignal(target: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(target, signal);
   } catch (error) {
@@ -119,8 +121,8 @@ function readProcessInfo(pid: string): ProcessInfo | undefined {
   if (stat === undefined) return undefined;
   // The name before these fields is in parentheses, and can contain any character.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  const [state, parent, group, , , foregroundGroup] = fields;
+  const [state, parent, group] = fields;
   // A process whose first thread has ended looks like a zombie while its other threads run.
   const isZombie = state === "Z" && Number(fields[17]) <= 1;
-  return { pid: Number(pid), parent: Number(parent), isZombie, isInForeground: group === foregroundGroup };
+  return { pid: Number(pid), parent: Number(parent), group: Number(group), isZombie };
 }

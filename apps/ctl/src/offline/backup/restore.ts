@@ -14,6 +14,7 @@ import { parseEtcdVersion } from "../etcd-version-flag.js";
 import { deriveIdentity, memberRecordOf, targetDirectoriesOf } from "../new-member.js";
 import { archiveFlags, loadReplicaOpener, markJson, type OpenArchive, withArchive } from "./open-archive.js";
 import { StepProgress } from "./replay-progress.js";
+import { refuseRepeatedRevisions } from "./repeated-revisions.js";
 import { writeSnapshotFile } from "./snapshot-file.js";
 import { type RevisionRule, revisionFlags, revisionRuleOf } from "./start-revision.js";
 import { restoreTargetOf, targetFlags } from "./target.js";
@@ -40,7 +41,8 @@ Restore each member with its own --name, the same --initial-cluster, and the poi
 states refuse to form a cluster.
 
 A data directory starts at a revision above all that the archive has reached, so that running clients notice the restore. The command fails, and
-names the choices, if it is in doubt about the intended cluster or the requested state.
+names the choices, if it is in doubt about the intended cluster or the requested state. It refuses a --start-revision, or a --bump-revision other
+than 0, that would repeat revisions of the archive.
 
 The directory must be empty or absent. Nothing is overwritten. After an interruption, run the same command again.`,
   flags,
@@ -71,7 +73,7 @@ function etcdMinorOf(context: Context): number | undefined {
 /** Carries out a plan. `rule` decides by how much the revision of a restored member is raised. */
 async function restorePlan(
   context: Context,
-  { archive, throwIfInterrupted }: OpenArchive,
+  { archive, catalog, throwIfInterrupted }: OpenArchive,
   plan: Plan,
   rule: RevisionRule,
 ): Promise<Forms> {
@@ -121,6 +123,7 @@ async function restorePlan(
     }
     const logger = consoleLog(world);
     const { member, cluster, members } = await deriveIdentity(flags, logger);
+    const hasPeers = members.length > 1;
     checkTarget(directories);
     const options = {
       ...directories,
@@ -131,12 +134,20 @@ async function restorePlan(
       bumpRevision: undefined,
       onProgress: (changes: number) => progress.show("write", `writing the data directory: ${changes} changes`),
     };
+    const buildMember = async (directory: string): Promise<string> => {
+      const path = await build(directory);
+      const bump = bumpRevision();
+      if (bump !== undefined) {
+        const start = { revision: reached.revision + bump, member, hasPeers };
+        await refuseRepeatedRevisions(archive, { catalog, start, directory }, await loadReplicaOpener(world));
+      }
+      return path;
+    };
     const { revision } = await restoreBuiltDatabase(
       options,
-      { build, bumpRevision, confirm: throwIfInterrupted },
+      { build: buildMember, bumpRevision, confirm: throwIfInterrupted },
       { clock, logger },
     );
-    const hasPeers = members.length > 1;
     return report(plan, reached, {
       path: directories.dataDir,
       revision,

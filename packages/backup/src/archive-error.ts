@@ -8,6 +8,8 @@ export type ArchiveFault =
   | { code: "archive/newer-format"; object: string; version: number }
   | { code: "archive/missing"; object: string }
   | { code: "archive/missing-entry"; timeline: string; index: number }
+  | { code: "archive/missing-base"; timeline: string; index: number }
+  | { code: "archive/unreadable"; timeline: string; reason: string }
   | { code: "archive/corrupt"; object: string; reason: string }
   | { code: "archive/other-cluster"; cluster: string; found: string }
   | { code: "archive/no-such-point"; reason: string };
@@ -39,6 +41,10 @@ function describe(fault: ArchiveFault): string {
       return `object ${fault.object} is missing`;
     case "archive/missing-entry":
       return `the segment with entry ${fault.index} of timeline ${fault.timeline} has disappeared`;
+    case "archive/missing-base":
+      return `the base at entry ${fault.index} of timeline ${fault.timeline} has disappeared`;
+    case "archive/unreadable":
+      return `timeline ${fault.timeline} cannot be verified: ${fault.reason}`;
     case "archive/corrupt":
       return `object ${fault.object} is corrupt: ${fault.reason}`;
     case "archive/other-cluster":

@@ -1,7 +1,10 @@
-import type { Settings } from "./settings.js";
+import type { SettingName, Settings } from "./settings.js";
 import type { BackupSettings, S3Settings } from "../features/backup/backup-settings.js";
 
-export function backupSettings(settings: Settings): BackupSettings | undefined {
+export function backupSettings(
+  settings: Settings,
+  isGiven: (name: SettingName) => boolean,
+): BackupSettings | undefined {
   if (settings["backup-url"] === "") return undefined;
   return {
     url: settings["backup-url"],
@@ -11,6 +14,10 @@ export function backupSettings(settings: Settings): BackupSettings | undefined {
       ageMs: settings["backup-retention-age"],
       count: settings["backup-retention-count"],
       days: settings["backup-retention-days"],
+      defaulted: [
+        ...(isGiven("backup-retention-age") ? [] : (["ageMs"] as const)),
+        ...(isGiven("backup-retention-days") ? [] : (["days"] as const)),
+      ],
     },
     keyFile: settings["backup-key-file"] || undefined,
     s3: s3Settings(settings),

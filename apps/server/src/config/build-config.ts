@@ -7,7 +7,7 @@ import { type FeatureGate, gateStates } from "./feature-gates.js";
 import { joinSettings } from "./join-settings.js";
 import { listenerSettings, authenticatesByCertificate } from "./listener-policy.js";
 import type { LogSettings } from "./log-settings.js";
-import type { Settings } from "./settings.js";
+import type { SettingName, Settings } from "./settings.js";
 import { startFields } from "./start-fields.js";
 import { bcryptCosts, parseRetention } from "./start-checks.js";
 import { parseTokenConfig, type TokenConfig } from "./token-config.js";
@@ -20,7 +20,11 @@ export const peerTimeoutMinMs = 5000;
 const requestTimeoutBaseMs = 5000;
 
 /** Converts validated settings to a `Config`. `availableBytes` caps the memory limit. */
-export function buildConfig(settings: Settings, log: LogSettings, availableBytes = Number.MAX_SAFE_INTEGER): Config {
+export function buildConfig(
+  settings: Settings,
+  { log, isGiven }: Readonly<{ log: LogSettings; isGiven(name: SettingName): boolean }>,
+  availableBytes = Number.MAX_SAFE_INTEGER,
+): Config {
   const gates = gateStates(settings["feature-gates"]);
   const isGateOn = (name: FeatureGate): boolean => gates.some((gate) => gate.name === name && gate.isOn);
   return deepFreeze({
@@ -82,7 +86,7 @@ export function buildConfig(settings: Settings, log: LogSettings, availableBytes
       transfersFromSlowDisk: settings["move-leader-from-slow-disk"],
     },
     integrity: { scrubIntervalMs: settings["scrub-interval"], isAutoRepairOn: settings["auto-repair"] },
-    backup: backupSettings(settings),
+    backup: backupSettings(settings, isGiven),
     s3: s3Settings(settings),
     checksDataAtStart: isGateOn("InitialCorruptCheck"),
     gates,

@@ -220,7 +220,7 @@ function check(input: ConfigInput, sources: Sources): (ConfigRun & EffectiveSett
   lines.push(...others.map(additionalErrorLine));
   if (first === undefined && parsedLog.kind === "log") {
     const completed = withDerivedSettings(settings, input.defaultHost);
-    const config = buildConfig(completed.settings, log, input.memoryBytes);
+    const config = buildConfig(completed.settings, { log, isGiven }, input.memoryBytes);
     return {
       kind: "run",
       config: { ...config, bootstrap: { ...config.bootstrap, bootstrapError: former.bootstrapErrors[0] } },

@@ -343,13 +343,13 @@ const backup = {
   "backup-retention-age": durationWithUnit(
     "backup-retention-age",
     72 * 60 * minute,
-    "How far back the archive can be restored (0 is unlimited).",
+    "How far back the archive can be restored (0 is unlimited). If unset, a longer age that the archive remembers applies.",
   ),
   "backup-retention-count": integer(0, "uint", "Maximum number of base snapshots to retain (0 is unlimited)."),
   "backup-retention-days": integer(
     0,
     "uint",
-    "Also keep one base snapshot a day for this many days, without the writes between them.",
+    "Also keep one base snapshot a day for this many days, without the writes between them. If unset, the number that the archive remembers applies.",
   ),
   "backup-key-file": text("", "Path to a file with a 256-bit key that encrypts the archive."),
   "backup-s3-endpoint": text(

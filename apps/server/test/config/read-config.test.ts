@@ -52,6 +52,16 @@ describe("readConfig", () => {
     );
   });
 
+  it("tells a retention that was given from the default, also if they are equal", () => {
+    const defaultedOf = (...given: Parameters<typeof configOf>) => configOf(...given).backup?.retention.defaulted;
+    const url = "--backup-url=s3://b";
+    const file = { readFile: () => Buffer.from("backup-url: s3://b\nbackup-retention-days: 0") };
+    expect(defaultedOf([url])).toEqual(["ageMs", "days"]);
+    expect(defaultedOf([url, "--backup-retention-age=72h", "--backup-retention-days=0"])).toEqual([]);
+    expect(defaultedOf([url], { environment: { ETCD_BACKUP_RETENTION_AGE: "72h" } })).toEqual(["days"]);
+    expect(defaultedOf(["--config-file=f"], file)).toEqual(["ageMs"]);
+  });
+
   it("refuses a retention age whose unit was forgotten", () => {
     const withAge = (age: string) => ({
       readFile: () => Buffer.from(`backup-url: s3://b\nbackup-retention-age: ${age}`),

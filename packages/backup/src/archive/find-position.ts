@@ -8,12 +8,12 @@
 import type { Entry } from "@quorate/raft";
 import { ArchiveError } from "../archive-error.js";
 import { type RequestLink, lastRequestLink, requestLinkOf, type Segment } from "../format/content.js";
-import type { Mark, SegmentName, TimelineName } from "../format/names.js";
+import { type Mark, parseName, type SegmentName, type TimelineName } from "../format/names.js";
 import { readCatalog, type Timeline } from "./catalog.js";
 import { findFork } from "./forks.js";
 import { isCandidate, type RelationMarker, nameOf, conflictMarkers } from "./lineage.js";
 import { checkKey } from "./manage-timelines.js";
-import { type Archive, readObjectMetadata, readSegment, unlessCorrupt } from "./objects.js";
+import { type Archive, isWithheld, readObjectMetadata, readSegment, unlessCorrupt } from "./objects.js";
 
 /** An object that has been uploaded. */
 export type Written = Readonly<{ name: string; bytes: number }>;
@@ -21,8 +21,12 @@ export type Written = Readonly<{ name: string; bytes: number }>;
 export type Tail = Readonly<{ name: string; at: Mark; link: RequestLink | undefined }>;
 /** `isUnread`: the base is known only from a listing, so it may be truncated until it has been read completely. */
 export type Base = Mark & Written & Readonly<{ isUnread?: boolean | undefined }>;
-/** Where an uploader continues. `logStart` is the first entry after the latest gap in the archived log. */
-export type Position = TimelineName & Readonly<{ tail?: Tail; base?: Base | undefined; logStart?: number }>;
+/**
+ * Where an uploader continues. `logStart` is the first entry after the latest gap in the archived log, and `firstBase`
+ * is as in the metadata of an object.
+ */
+export type Position = TimelineName &
+  Readonly<{ tail?: Tail; base?: Base | undefined; logStart?: number; firstBase?: string | null | undefined }>;
 
 /** What identifies the history of a member. */
 export type LocalHistory = Readonly<{
@@ -76,12 +80,21 @@ export async function findPosition(
       found: [...clusters].join(", "),
     });
   }
-  await checkKey(archive, catalog.at(-1));
+  await checkKey(archive, catalog);
+  // The timeline to which this member's data was last written, as far as the member knows.
+  const ownId = history.knownTimeline ?? parseName(history.knownEnd ?? "")?.timeline;
+  const isDamage = (error: unknown): boolean => error instanceof ArchiveError || isWithheld(error);
   // Of two timelines of one history, the longer is the later one, whatever the clocks were.
   const longestFirst = catalog.toReversed().sort((a, b) => b.end.index - a.end.index);
   for (const timeline of history.startsTimeline === true ? [] : longestFirst) {
-    const position =
-      timeline.cluster === newTimeline.cluster ? await positionIfContinued(archive, history, timeline) : undefined;
+    if (timeline.cluster !== newTimeline.cluster) continue;
+    // Damage to another timeline must not stop the backup. But a timeline that may be this cluster's is not abandoned
+    // because of an outage, since a restore would then no longer know which one to take.
+    const position = await positionIfContinued(archive, history, timeline).catch((error: unknown) => {
+      archive.signal?.throwIfAborted();
+      const isSetAside = timeline.replacedBy !== undefined || (ownId !== undefined && timeline.copyOf === ownId);
+      if (timeline.id === ownId || !(isSetAside || isDamage(error))) throw error;
+    });
     if (position === undefined) continue;
     // A cluster that returns after it has been replaced must not turn its successor into a copy.
     const successors =
@@ -92,7 +105,9 @@ export async function findPosition(
   const markers: RelationMarker[] = [];
   let competitor: string | undefined;
   for (const timeline of catalog) {
-    if (isCandidate(timeline) && !(await descendsFrom(archive, history, timeline))) {
+    const unlessDamaged = (error: unknown) =>
+      isDamage(error) ? isKnownTimeline(history, timeline) : Promise.reject(error);
+    if (isCandidate(timeline) && !(await descendsFrom(archive, history, timeline).catch(unlessDamaged))) {
       competitor = timeline.id;
       const mayBeOriginal = history.isEstablished === true && history.startsTimeline !== true;
       markers.push(
@@ -126,6 +141,7 @@ async function positionIfContinued(
     tail: { name: run.last.name, at: run.last.at, link: lastRequestLink(segment.metadata.link, segment.entries) },
     base: base && { ...base.at, name: base.name, bytes: base.bytes, isUnread: true },
     logStart: run.first.firstIndex,
+    firstBase: segment.metadata.firstBase === undefined ? segment.metadata.base : segment.metadata.firstBase,
   };
 }
 

@@ -15,7 +15,7 @@ import {
   type TimelineName,
 } from "../format/names.js";
 import { clockSkewMsMax } from "./mark-times.js";
-import { type Archive, listNames, writeEmpty } from "./objects.js";
+import { type Archive, listParsed, writeEmpty } from "./objects.js";
 
 export type Lineage = Readonly<{
   /** A timeline that takes precedence: it stayed in use after this one began, or the operator has chosen it. */
@@ -110,14 +110,8 @@ export async function markAsCopy(archive: Archive, copy: Named, original: Named)
   await archive.store.delete(relationMarkerName(nameOf(original), "after", copy.id), archive.signal);
 }
 
-export async function readRelationMarkers(archive: Archive): Promise<RelationMarkerName[]> {
-  const markers: RelationMarkerName[] = [];
-  for await (const { name } of listNames(archive, relationMarkersFolder)) {
-    const marker = parseRelationMarker(name);
-    if (marker !== undefined) markers.push(marker);
-  }
-  return markers;
-}
+export const readRelationMarkers = (archive: Archive): Promise<RelationMarkerName[]> =>
+  listParsed(archive, relationMarkersFolder, parseRelationMarker);
 
 export const writeRelationMarker = (archive: Archive, marker: RelationMarker): Promise<void> =>
   writeEmpty(archive, relationMarkerName(...marker));

@@ -76,6 +76,16 @@ export async function* listObjects(
   }
 }
 
+/** The names in a small folder that `parse` recognizes. */
+export async function listParsed<T>(archive: Archive, folder: string, parse: (name: string) => T | undefined) {
+  const found: T[] = [];
+  for await (const { name } of listNames(archive, folder)) {
+    const parsed = parse(name);
+    if (parsed !== undefined) found.push(parsed);
+  }
+  return found;
+}
+
 /** The segments whose last entry has an index from `from` to `to`, ascending by that index. */
 export async function* listSegments(
   archive: Archive,
@@ -150,6 +160,15 @@ export const isCorruptOrMissing = (error: unknown): error is ArchiveError =>
 /** @returns undefined if the object is corrupt or missing. */
 export const unlessCorruptOrMissing = <T>(reading: Promise<T>): Promise<T | undefined> =>
   reading.catch((error: unknown) => (isCorruptOrMissing(error) ? undefined : Promise.reject(error)));
+
+/** Whether the target has an object but will not return it, as from a cold storage class. Retrying does not help. */
+export const isWithheld = (error: unknown): error is StoreError =>
+  error instanceof StoreError && error.fault.code === "store/failed" && error.fault.isLasting === true;
+
+/** Whether an object's header does not match the key. A damaged header gives the same errors as a wrong key. */
+export const isKeyError = (error: unknown): error is ArchiveError =>
+  error instanceof ArchiveError &&
+  ["archive/wrong-key", "archive/key-needed", "archive/not-encrypted"].includes(error.fault.code);
 
 /** Whether an object exists. It transfers no content. */
 export function hasObject({ store, signal }: Omit<Archive, "key">, name: string): Promise<boolean> {

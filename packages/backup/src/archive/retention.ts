@@ -14,6 +14,8 @@ export type Retention = Readonly<{
   count?: number | undefined;
   /** One base of each of this many days stays, also after its segments are gone. Days without a base do not count. */
   days?: number | undefined;
+  /** The settings that nobody has chosen. They give way to longer ones that the archive remembers. */
+  defaulted?: readonly ("ageMs" | "days")[] | undefined;
 }>;
 
 export type RetentionContext = Readonly<{
@@ -43,13 +45,13 @@ export const markStepMs = ({ ageMs }: Retention): number => Math.min(60_000, ((a
 export async function prune(
   archive: Archive,
   timeline: Timeline,
-  { days = 0, ...limits }: Retention,
+  { days = 0, defaulted = [], ...limits }: Retention,
   context: RetentionContext,
 ): Promise<{ removed: number; floor: number }> {
   const timelineName = nameOf(timeline);
   // The floor before this call.
   const before = timeline.floor?.index ?? 0;
-  const floor = (await newFloor(timeline.ranges, limits, context)) ?? before;
+  const floor = (await newFloor(timeline, limits, context)) ?? before;
   // Without the base at the floor, the earlier bases may be all that can be restored.
   if (floor === 0 || timeline.ranges.length === 0) return { removed: 0, floor };
   const bases = allRanges(timeline).flatMap((range) => range.bases);
@@ -57,6 +59,8 @@ export async function prune(
     const isJustExpired = isBelowFloor(base, floor) && !isBelowFloor(base, before);
     return !isJustExpired || context.isComplete(base);
   });
+  // While the number of days is unknown, the daily bases that exist stay.
+  if (defaulted.includes("days")) for (const base of bases) if (isBelowFloor(base, before)) daily.add(base);
   if (floor > before) await writeEmpty(archive, floorName(timelineName, floor));
   // The next uploader recognizes the timeline by its last segment, so one that ends at the floor stays.
   let removed = await deleteObjects(archive, listSegments(archive, timelineName, { from: 0, to: floor - 1 }));
@@ -67,15 +71,13 @@ export async function prune(
 }
 
 /** The index of the newest complete base before which the limits allow everything to be deleted, if there is one. */
-async function newFloor(
-  ranges: readonly RestoreRange[],
-  { ageMs = 0, count = 0 }: Retention,
-  context: RetentionContext,
-) {
+async function newFloor({ ranges, floor }: Timeline, { ageMs = 0, count = 0 }: Retention, context: RetentionContext) {
   const bases = ranges.flatMap((range) => range.bases);
   // The position in `bases` of the oldest base that the limits still need.
-  const oldest = Math.max(ageMs > 0 ? lastExpired(ranges, ageMs, context) : 0, count > 0 ? bases.length - count : 0);
-  for (const base of bases.slice(1, oldest + 1).reverse()) if (await context.isComplete(base)) return base.at.index;
+  const oldest = Math.max(ageMs > 0 ? lastExpired(ranges, ageMs, context) : -1, count > 0 ? bases.length - count : -1);
+  // The first base counts too. It may have replaced a lost one, whose points expire only when the floor passes them.
+  const expired = bases.slice(0, oldest + 1).filter(({ at }) => at.index > (floor?.index ?? 0));
+  for (const base of expired.reverse()) if (await context.isComplete(base)) return base.at.index;
   return undefined;
 }
 

@@ -32,6 +32,7 @@ import {
 import { type BatchMark, timeMarks } from "./mark-times.js";
 import { type Archive, hasObject, readObjectMetadata } from "./objects.js";
 import { OtherTimelines } from "./other-timelines.js";
+import { settleRetention } from "./remembered-retention.js";
 import { markStepMs, prune, type Retention } from "./retention.js";
 import { TimelineAudit, type WriterClock } from "./timeline-audit.js";
 
@@ -82,17 +83,20 @@ export class ArchiveWriter {
   #base: Base | undefined;
   /** The first entry after the latest gap. */
   #logStart: number;
+  /** As in the metadata of an object. */
+  #firstBase: Metadata["firstBase"];
   /** The last entry that this writer has found in the archive or has tried to upload. */
   #sentIndex: number;
   readonly #others: OtherTimelines;
   readonly #audit: TimelineAudit;
   #restorable: readonly Pick<RestoreRange, "from" | "to">[] | undefined;
   #oldest: Mark | undefined;
+  #retention: Retention | undefined;
   #listedCount = 0;
   #isOvertaken = false;
 
   private constructor(options: WriterOptions, clock: WriterClock, found: FoundPosition) {
-    const { cluster, timeline, tail, base, logStart = 0 } = found.position;
+    const { cluster, timeline, tail, base, logStart = 0, firstBase } = found.position;
     this.#options = options;
     this.#clock = clock;
     this.isNew = tail === undefined;
@@ -100,6 +104,8 @@ export class ArchiveWriter {
     this.#tail = tail;
     this.#base = base;
     this.#logStart = logStart;
+    this.#firstBase = this.isNew ? null : firstBase;
+    this.#noteFirstBase();
     this.#sentIndex = tail?.at.index ?? 0;
     this.#others = new OtherTimelines(found);
     this.#audit = new TimelineAudit(clock);
@@ -135,7 +141,7 @@ export class ArchiveWriter {
   get checkpoint(): WriterCheckpoint | undefined {
     const { cluster, timeline } = this.#name;
     const [tail, base, logStart] = [this.#tail, this.#base, this.#logStart];
-    return tail && { cluster, timeline, tail, base, logStart, needsBase: this.needsBase };
+    return tail && { cluster, timeline, tail, base, logStart, firstBase: this.#firstBase, needsBase: this.needsBase };
   }
 
   get timeline(): string {
@@ -160,6 +166,11 @@ export class ArchiveWriter {
   /** The oldest point of this timeline that the last `prune` has left. */
   get oldest(): Mark | undefined {
     return this.#oldest;
+  }
+
+  /** The limits that the last `prune` has applied, including those that the archive remembers. */
+  get retention(): Retention | undefined {
+    return this.#retention;
   }
 
   /** About how many objects the last `prune` has listed. */
@@ -210,7 +221,9 @@ export class ArchiveWriter {
     const encoded = encodeEntries(entries);
     assert(encoded.length <= segmentBytesMax, "a segment fits into the memory of a reader");
     const name = segmentName(this.#name, at, first, randomSuffix());
-    const content = [encodeMetadata({ ...this.#metadata(hashes), link, ...timed, departures }), encoded];
+    const followsGap = tail !== undefined && first > tail.at.index + 1;
+    const firstBase = followsGap ? null : this.#firstBase;
+    const content = [encodeMetadata({ ...this.#metadata(hashes), firstBase, link, ...timed, departures }), encoded];
     const stored: Uint8Array[] = [];
     for await (const bytes of seal(name, content, this.#options.key)) stored.push(bytes);
     const body = Buffer.concat(stored);
@@ -224,7 +237,9 @@ export class ArchiveWriter {
     const next = { name, at, link: lastRequestLink(link, entries) };
     return confirmUpload(store, upload, () => {
       assert(this.#tail === tail, "a segment is confirmed before the next one");
-      if (tail === undefined || first > tail.at.index + 1) this.#logStart = first;
+      if (tail === undefined || followsGap) this.#logStart = first;
+      if (followsGap) this.#firstBase = null;
+      this.#noteFirstBase();
       this.#tail = next;
     })(signal);
   }
@@ -256,6 +271,7 @@ export class ArchiveWriter {
     await store.put(name, counted(), signal);
     return confirmUpload(store, { name, bytes, start, listedUnder: folderOf(this.#name, "base") }, () => {
       this.#base = { ...at, name, bytes };
+      this.#noteFirstBase();
     })(signal);
   }
 
@@ -301,14 +317,19 @@ export class ArchiveWriter {
       (loggedIndex > this.#sentIndex || (await this.#audit.isForked(archive, ownTimeline)));
     if (this.#isOvertaken) return { removed: 0 };
     if (base !== undefined) await this.#checkEnd(archive, ownTimeline, base, tail);
+    const limits = ownTimeline
+      ? await settleRetention(archive, { timeline: ownTimeline, catalog }, retention)
+      : retention;
+    this.#retention = limits;
     const { removed, floor } = ownTimeline
-      ? await prune(archive, ownTimeline, retention, this.#audit.retentionContext(archive, ownTimeline))
+      ? await prune(archive, ownTimeline, limits, this.#audit.retentionContext(archive, ownTimeline))
       : { removed: 0, floor: 0 };
     this.#restorable = (ownTimeline?.ranges ?? []).flatMap(({ bases, to }) => {
       const from = bases.find(({ at }) => at.index >= floor)?.at;
       return from === undefined ? [] : [{ from, to }];
     });
-    this.#oldest = (retention.days ? ownTimeline?.earlierPoints[0]?.from : undefined) ?? this.#restorable[0]?.from;
+    const keepsDailyBases = Boolean(limits.days) || limits.defaulted?.includes("days") === true;
+    this.#oldest = (keepsDailyBases ? ownTimeline?.earlierPoints[0]?.from : undefined) ?? this.#restorable[0]?.from;
     return { removed };
   }
 
@@ -334,6 +355,10 @@ export class ArchiveWriter {
     if (isUsable && !isLinked) this.#logStart = Math.max(this.#logStart, (tail?.at.index ?? 0) + 1);
   }
 
+  #noteFirstBase(): void {
+    if (!this.needsBase) this.#firstBase ??= this.#base?.name;
+  }
+
   #archive(signal: AbortSignal | undefined): Archive {
     return { store: this.#options.store, key: this.#options.key, signal };
   }
@@ -342,7 +367,7 @@ export class ArchiveWriter {
     const { minLeaseTtlSeconds } = this.#options;
     const base = this.needsBase ? undefined : this.#base?.name;
     const recorded = hashes.map(({ revision, compactRevision, hash }) => ({ revision, compactRevision, hash }));
-    return { minLeaseTtlSeconds, previous: this.#tail?.name, base, hashes: recorded };
+    return { minLeaseTtlSeconds, previous: this.#tail?.name, base, firstBase: this.#firstBase, hashes: recorded };
   }
 }
 

@@ -32,6 +32,11 @@ export type Metadata = Readonly<{
   /** The uploader's latest segment and base, so that a reader can name them when they are missing. */
   previous?: string | undefined;
   base?: string | undefined;
+  /**
+   * The first base since the last gap, also if it has been lost or deleted, or null if there has been none. With it, a
+   * reader notices the loss although the segments that name that base are corrupt. Release 0.7.0 does not record it.
+   */
+  firstBase?: string | null | undefined;
   hashes: readonly RecordedHash[];
 }>;
 

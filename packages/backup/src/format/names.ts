@@ -67,6 +67,33 @@ export const relationMarkerName = (
   other: string,
 ): string => `${relationMarkersFolder}${cluster}-${timeline}-${relation}-${other}.qb`;
 
+/** The parsed name of a marker object that remembers one setting of a timeline's retention. */
+export type RetentionMarkerName = Readonly<{
+  name: string;
+  timeline: string;
+  setting: "ageMs" | "days";
+  value: number;
+}>;
+
+export const retentionFolder = `v${formatVersion}/retention/`;
+
+export const retentionMarkerName = (
+  { cluster, timeline }: TimelineName,
+  setting: RetentionMarkerName["setting"],
+  value: number,
+): string => `${retentionFolder}${cluster}-${timeline}-${setting}-${value}.qb`;
+
+export function parseRetentionMarker(name: string): RetentionMarkerName | undefined {
+  const [, timeline = "", setting, value] = retentionMarkerPattern.exec(name) ?? [];
+  return setting === "ageMs" || setting === "days" ? { name, timeline, setting, value: Number(value) } : undefined;
+}
+
+export const acceptancesFolder = `v${formatVersion}/accepted/`;
+
+/** The marker object which records that an operator has accepted the damage with this digest. */
+export const acceptanceName = ({ cluster, timeline }: TimelineName, digest: string): string =>
+  `${acceptancesFolder}${cluster}-${timeline}-${digest}.qb`;
+
 /** Members that do not upload write and delete this object, to check that they could. */
 export const probeName = `v${formatVersion}/probe`;
 
@@ -80,6 +107,7 @@ export function parseRelationMarker(name: string): RelationMarkerName | undefine
 }
 
 const relationMarkerPattern = /^v1\/note\/[0-9a-f]{1,16}-([0-9a-f]{12})-([a-z]+)-([0-9a-f]{12})\.qb$/;
+const retentionMarkerPattern = /^v1\/retention\/[0-9a-f]{1,16}-([0-9a-f]{12})-([a-zA-Z]+)-(\d+)\.qb$/;
 const folderPattern = /^v1\/(base|log|floor)\/([0-9a-f]{1,16})-([0-9a-f]{12})\/([^/]+)\.qb$/;
 const markPattern = /^(\d{16})-r(\d{1,16})-t(\d{1,15})(?:-f(\d{1,16}))?-[0-9a-f]{8}$/;
 

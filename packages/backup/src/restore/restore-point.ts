@@ -58,7 +58,8 @@ async function choosePointReportingLosses(
     return choosePoint(catalog, target, timelineId);
   } catch (error) {
     for (const timeline of timelineId === undefined ? catalog : [intended]) {
-      const [lost] = await findMissingObjects(archive, timeline, -1);
+      // This only adds to the message, so a timeline that cannot be read must not replace it.
+      const [lost] = await findMissingObjects(archive, timeline, -1).catch(() => []);
       if (lost !== undefined) (error as Error).message += `; ${describeProblem(lost)}`;
     }
     throw error;

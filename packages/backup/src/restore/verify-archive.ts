@@ -1,19 +1,29 @@
 // Verifies a backup archive by restoring it. A timeline is the history of one cluster in it, and a base is a copy of
 // the database.
 import { allRanges, type Timeline } from "../archive/catalog.js";
-import type { Archive } from "../archive/objects.js";
+import { defaultTimeline } from "../archive/lineage.js";
+import { type Archive, isKeyError, isWithheld, listParsed, writeEmpty } from "../archive/objects.js";
 import type { VerificationRecord } from "../archive/verification-record.js";
 import { ArchiveError } from "../archive-error.js";
+import { acceptancesFolder } from "../format/names.js";
+import { acceptanceOf } from "./accepted-damage.js";
 import { selectTimelines } from "./choose-point.js";
-import { describeProblem } from "./problem.js";
+import { describeProblem, type Problem } from "./problem.js";
 import type { ReplayPorts, ReplayProgress } from "./replay.js";
 import { planRestore } from "./restore-point.js";
-import { isKeyProblem, type Verified, verifyTimeline } from "./verify.js";
+import { type Verified, verifyTimeline } from "./verify.js";
 
 export type VerifiedArchive = Readonly<{
   timelines: readonly (Verified & Readonly<{ id: string }>)[];
-  /** Sentences for the operator. There are none if and only if the latest point and every retained one can be restored. */
+  /**
+   * Sentences for the operator. There are none if and only if the latest point can be restored, and every retained one
+   * whose loss has not been accepted.
+   */
   failures: readonly string[];
+  /** Sentences about the damage that has been accepted. */
+  accepted: readonly string[];
+  /** There are failures, and `acceptsDamage` would end them all. */
+  isAcceptable: boolean;
   /** For `writeVerification`. Undefined if the key is wrong, because the result then says nothing about the archive. */
   record: Omit<VerificationRecord, "timeMs"> | undefined;
 }>;
@@ -30,7 +40,13 @@ type Ports = Omit<ReplayPorts, "onProgress"> &
  */
 export async function verifyArchive(
   archive: Archive,
-  given: Readonly<{ catalog: readonly Timeline[]; timelineId?: string | undefined; directory: string }>,
+  given: Readonly<{
+    catalog: readonly Timeline[];
+    timelineId?: string | undefined;
+    directory: string;
+    /** Records the damage that is found in the archive, if the latest point can be restored, so that it no longer fails. */
+    acceptsDamage?: boolean | undefined;
+  }>,
   ports: Ports,
 ): Promise<VerifiedArchive> {
   const { catalog, timelineId, directory } = given;
@@ -45,23 +61,53 @@ export async function verifyArchive(
   let [finished, done] = [0, 0];
   const timelines = [];
   const basesToReplace = [];
+  const intended = timelineId === undefined ? defaultTimeline(catalog) : selected[0];
+  const acceptances = new Set(await listParsed(archive, acceptancesFolder, (name) => name));
+  const damage: { problem: Problem; acceptance: string }[] = [];
+  // While the latest point cannot be restored, no damage is accepted, and none counts as accepted.
+  let hasLatest = planErrors.length === 0;
   for (const timeline of selected) {
     const onProgress = (progress: ReplayProgress): void => {
       if (progress.kind === "log") done = finished + progress.index - startOf(timeline);
       ports.onProgress?.(progress, total === 0 ? 0 : done / total);
     };
-    const verified = await verifyTimeline(archive, { timeline, directory }, { ...ports, onProgress });
+    const verified = await verifyTimeline(archive, { timeline, directory }, { ...ports, onProgress }).catch(
+      // The other timelines are still verified if the target withholds an earlier one, as in a cold storage class.
+      (error: unknown) =>
+        isWithheld(error) && timeline !== intended ? unreadable(timeline, error) : Promise.reject(error),
+    );
     finished += timeline.end.index - startOf(timeline);
     // A fork, where two clusters have written to one timeline, is no failure, because each branch can be restored by
     // name. `planErrors` reports it if a restore without a name would meet it.
     const problems = verified.problems.filter(({ error }) => error.fault.code !== "archive/no-such-point");
     timelines.push({ id: timeline.id, ...verified, problems });
+    if (timeline === intended) hasLatest &&= problems.every(({ lossEndIndex }) => lossEndIndex !== undefined);
+    for (const problem of problems) damage.push({ problem, acceptance: acceptanceOf(timeline, problem) });
     basesToReplace.push(...baseToReplace(timeline, verified));
   }
-  const problems = timelines.flatMap((timeline) => timeline.problems);
-  const failures = [...new Set([...planErrors, ...problems.map(describeProblem)])];
-  const hasOtherKey = problems.some(isKeyProblem) && timelines.every(({ latest }) => latest === undefined);
-  return { timelines, failures, record: hasOtherKey ? undefined : { failure: failures[0], basesToReplace } };
+  const hasOtherKey =
+    damage.some(({ problem }) => isKeyError(problem.error)) && timelines.every(({ latest }) => latest === undefined);
+  for (const { acceptance } of given.acceptsDamage === true && hasLatest ? damage : []) {
+    if (!acceptances.has(acceptance)) await writeEmpty(archive, acceptance);
+    acceptances.add(acceptance);
+  }
+  const { known = [], fresh = [] } = Object.groupBy(damage, ({ acceptance }) =>
+    hasLatest && acceptances.has(acceptance) ? "known" : "fresh",
+  );
+  const failures = [...new Set([...planErrors, ...fresh.map(({ problem }) => describeProblem(problem))])];
+  return {
+    timelines,
+    failures,
+    accepted: known.map(({ problem }) => describeProblem(problem)),
+    isAcceptable: hasLatest && fresh.length > 0,
+    record: hasOtherKey ? undefined : { failure: failures[0], basesToReplace },
+  };
+}
+
+function unreadable({ id }: Timeline, cause: Error): Verified {
+  const error = new ArchiveError({ code: "archive/unreadable", timeline: id, reason: cause.message });
+  const problems = [{ error, timeline: id, lastGood: undefined }];
+  return { problems, spare: [], latest: undefined, objects: 0, hashesCompared: 0 };
 }
 
 /**

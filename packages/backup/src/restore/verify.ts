@@ -3,7 +3,8 @@
 import { join } from "node:path";
 import { allRanges, isBelowFloor, type RestoreRange, readOutlines, type Timeline } from "../archive/catalog.js";
 import { findFork, indexBeforeFork } from "../archive/forks.js";
-import { type Archive, isCorruptOrMissing } from "../archive/objects.js";
+import { checkKey } from "../archive/manage-timelines.js";
+import { type Archive, isCorruptOrMissing, isKeyError } from "../archive/objects.js";
 import { ArchiveError, corrupt } from "../archive-error.js";
 import type { RecordedHash } from "../format/content.js";
 import { type BaseName, type Mark, parseName } from "../format/names.js";
@@ -46,6 +47,8 @@ class Verification {
   readonly #problems = new Map<string, Problem>();
   /** The errors of objects that others can replace, by message. */
   readonly #redundantErrors = new Map<string, ArchiveError>();
+  /** The indexes of the bases that could be opened, ascending. */
+  readonly #goodBases: number[] = [];
   #objects = 0;
   #lastSegment: string | undefined;
   /** Hashes of revisions that the replay has not reached yet. */
@@ -74,7 +77,7 @@ class Verification {
       for (const range of allRanges(this.#timeline)) {
         await this.#verifyRange(range, Math.min(range.to.index, lastIndex));
         // Every further object would fail for the same reason.
-        if (this.#latest === undefined && [...this.#problems.values()].some(isKeyProblem)) return this.#result();
+        if (this.#latest === undefined && (await this.#hasOtherKey())) return this.#result();
       }
     } finally {
       await this.#replay?.discard();
@@ -84,17 +87,33 @@ class Verification {
     return this.#result();
   }
 
+  async #hasOtherKey(): Promise<boolean> {
+    if (![...this.#problems.values()].some(({ error }) => isKeyError(error))) return false;
+    return checkKey(this.#archive, [this.#timeline]).then(() => false, isKeyError);
+  }
+
   /** Retention runs beside a verification, so the floor is read again to tell an expired object from a lost one. */
   async #result(): Promise<Verified> {
     const outlines = this.#problems.size + this.#redundantErrors.size > 0 ? await readOutlines(this.#archive) : [];
     const floor = outlines.find(({ timeline }) => timeline === this.#timeline.id)?.floor?.index ?? 0;
     const isRetained = ({ fault }: ArchiveError): boolean => {
       if (fault.code === "archive/missing-entry") return fault.index > floor;
+      if (fault.code === "archive/missing-base") return fault.index >= floor;
       const object = fault.code === "archive/missing" ? parseName(fault.object) : undefined;
       return object === undefined || object.kind === "floor" || !isBelowFloor(object, floor);
     };
+    const lossEndIndex = ({ error: { fault } }: Problem): number | undefined => {
+      const object = "object" in fault ? parseName(fault.object) : undefined;
+      if (object === undefined || object.kind === "floor")
+        return "index" in fault ? this.#goodBases.find((good) => good >= fault.index) : undefined;
+      const index = object.at.index + (object.kind === "base" ? 1 : 0);
+      // A daily base is a single point, so its loss does not extend to the next base.
+      return isBelowFloor(object, floor) ? index : this.#goodBases.find((good) => good >= index);
+    };
     return {
-      problems: [...this.#problems.values()].filter(({ error }) => isRetained(error)),
+      problems: [...this.#problems.values()]
+        .filter(({ error }) => isRetained(error))
+        .map((problem) => ({ ...problem, lossEndIndex: lossEndIndex(problem) })),
       spare: [...this.#redundantErrors.values()].filter(isRetained),
       latest: this.#latest,
       objects: this.#objects,
@@ -124,6 +143,7 @@ class Verification {
     const { replay, metadata } = await Replay.open(this.#archive, start, this.#ports);
     const replayed = this.#replay;
     this.#replay = replay;
+    this.#goodBases.push(base.at.index);
     try {
       if (replayed !== undefined) await this.#compare(replayed.replica, replay.replica, base.name);
     } finally {
@@ -196,6 +216,3 @@ class Verification {
       this.#problems.set(error.message, { error, timeline: this.#timeline.id, lastGood });
   }
 }
-
-export const isKeyProblem = ({ error }: Problem): boolean =>
-  ["archive/wrong-key", "archive/key-needed", "archive/not-encrypted"].includes(error.fault.code);

@@ -289,7 +289,8 @@ export class DirectoryStore implements ConditionalStore {
     const fail = (error: Error): never => {
       if (error === signal?.reason) throw error;
       const reason = error.message.replace(/, \w+( '.*)?$/s, "");
-      throw new StoreError({ code: "store/failed", operation, name, reason });
+      const isLasting = operation === "read" && /^(EACCES|EPERM|EIO|EISDIR|EBADMSG)\b/.test(reason);
+      throw new StoreError({ code: "store/failed", operation, name, reason, ...(isLasting && { isLasting }) });
     };
     const inSlot = directorySlots.of(this.#realRoot ?? this.#root, this.#purpose);
     const call = <T>(work: (file: FileCall) => Promise<T>): Promise<T> =>

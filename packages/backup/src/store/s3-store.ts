@@ -27,6 +27,11 @@ type SdkError = Readonly<{ name?: string; $metadata?: { httpStatusCode?: number;
 const mayBeCredentials = ({ name, $metadata }: SdkError): boolean =>
   name === "CredentialsProviderError" || [400, 401, 403].includes($metadata?.httpStatusCode ?? 0);
 
+/** A cold storage class or a policy gives 403. A KMS key that is disabled or deleted gives 400. */
+const refusesObject = ({ name = "", $metadata }: SdkError): boolean =>
+  ["InvalidObjectState", "AccessDenied"].includes(name) ||
+  ($metadata?.httpStatusCode === 400 && name.startsWith("KMS.") && !name.includes("Throttling"));
+
 /** Stores objects under a prefix of an S3 bucket. */
 export class S3Store implements ConditionalStore {
   readonly #bucket: string;
@@ -294,7 +299,8 @@ export class S3Store implements ConditionalStore {
     const url = `s3://${this.#bucket}/${this.#prefix}${name}`;
     const secrets = async () => (s3 === undefined ? [] : secretsOf(s3));
     const reason = await untilAborted(describeS3Failure(error, secrets), signal);
-    return new StoreError({ code: "store/failed", operation, name: url, reason });
+    const isLasting = operation === "read" && refusesObject(error as SdkError);
+    return new StoreError({ code: "store/failed", operation, name: url, reason, ...(isLasting && { isLasting }) });
   }
 }
 

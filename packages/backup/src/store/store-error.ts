@@ -3,7 +3,14 @@ import { CodedError } from "@quorate/common";
 export type StoreFault =
   | { code: "store/bad-url"; reason: string }
   | { code: "store/not-found"; name: string }
-  | { code: "store/failed"; operation: "write" | "read" | "list" | "delete"; name: string; reason: string };
+  | {
+      code: "store/failed";
+      operation: "write" | "read" | "list" | "delete";
+      name: string;
+      reason: string;
+      /** The target works, but refuses to return this object: it is in a cold storage class, forbidden or unreadable. */
+      isLasting?: true;
+    };
 
 /** Its message is meant for people. It has no `cause`, because the SDK's errors can contain credentials. */
 export class StoreError extends CodedError<StoreFault> {

@@ -16,8 +16,11 @@ export type BackupSettings = Readonly<{
   lagMaxMs: number;
   /** The time between base snapshots, the full copies from which the backed-up log continues. */
   baseEveryMs: number;
-  /** Which backups are kept, by their age, their number and a number of days. 0 disables a rule. */
-  retention: Readonly<{ ageMs: number; count: number; days?: number }>;
+  /**
+   * Which backups are kept, by their age, their number and a number of days. 0 disables a rule. A rule that is
+   * `defaulted` was not given, so it never shortens what the archive remembers.
+   */
+  retention: Readonly<{ ageMs: number; count: number; days?: number; defaulted?: readonly ("ageMs" | "days")[] }>;
   keyFile: string | undefined;
   s3: S3Settings;
 }>;

@@ -1,5 +1,6 @@
 import type { Span } from "@opentelemetry/api";
 import { collectGarbage } from "@quorate/common";
+import { formatGoDuration } from "@quorate/common/internal";
 import { isCorruptionError } from "@quorate/mvcc/internal";
 import { ArchiveWriter, type Mark, type RecordedHash, type Written } from "@quorate/backup";
 import { freeBuffer, restoredFromKey, restoredRevisionKey } from "@quorate/backup/internal";
@@ -359,7 +360,15 @@ export class Uploader {
     const { gaps } = totals;
     this.#pruneDueMs = this.#nowMs() + Math.min(pruneEveryMs, options.retention.ageMs / 4 || pruneEveryMs);
     await this.#check.assertEndExists(writer, signal);
+    const isFirst = writer.retention === undefined;
     const { removed } = await writer.prune(options.retention, signal, onProgress);
+    const { ageMs = 0, days = 0 } = writer.retention ?? options.retention;
+    if (isFirst && (ageMs !== Math.ceil(options.retention.ageMs) || days !== (options.retention.days ?? 0))) {
+      ports.logger.info("keeping the longer retention that the archive remembers; set the flags to shorten it", {
+        "backup-retention-age": formatGoDuration(ageMs),
+        "backup-retention-days": days,
+      });
+    }
     if (writer === this.#writer && writer.needsBase && totals.gaps === gaps) this.#recordLoss();
     span?.setAttribute("backup.deleted", removed);
     const pruneDelayMs = Math.max(pruneEveryMsMin, writer.listedCount * pruneMsPerObject);

@@ -28,8 +28,16 @@ groups:
           description: "Start the members that are down to restore the quorum. If all are running, check the network between them with quoratectl diagnose."
           runbook_url: docs/recovery.md#without-a-quorum
       - alert: QuorateMemberDown
+        # A job without Quorate's own metrics has only etcd's, which name a member by its ID.
         expr: |-
-          max by (job, To, name) (quorate_peer_connected) == 0
+          (
+            max by (job, To, name) (quorate_peer_connected) == 0
+            or label_replace(label_replace(
+              min by (job, Remote) (etcd_network_known_peers) == 1
+              unless on (job, Remote) etcd_network_active_peers > 0
+              unless on (job) quorate_peer_connected,
+            "To", "$1", "Remote", "(.*)"), "name", "$1", "Remote", "(.*)")
+          )
           unless on (job, To) label_replace(etcd_server_id, "To", "$1", "server_id", "(.*)")
           unless on (job) ALERTS{alertstate="firing",alertname="QuorateWithoutLeader"}
         for: 5m
@@ -47,6 +55,19 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}, although no member is known to be down."
           description: "Its faults would go unnoticed. Check its --listen-metrics-urls, or remove the target if the member has been removed."
+          runbook_url: docs/monitoring.md#scrape-with-prometheus
+      - alert: QuorateMetricsMissing
+        # Only Quorate reports Node as its runtime, so a member that runs etcd does not count.
+        expr: |-
+          count by (job) (
+            etcd_server_go_version{server_go_version=~"node-.*"} and on (job, instance) etcd_server_id
+            unless on (job, instance) quorate_event_loop_active_seconds_total
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} scrapes {{ $value }} of its members without Quorate's own metrics."
+          description: 'Faults of disks, links, certificates and backups would go unnoticed. Add params: { quorate: [""] } to the job, and drop no quorate_ metric.'
           runbook_url: docs/monitoring.md#scrape-with-prometheus
       - alert: QuorateClustersShareJob
         expr: count by (job) (etcd_server_is_leader == 1) > 1
@@ -322,9 +343,10 @@ groups:
           description: "Clients may notice nothing, but one more failure can stop the cluster. Run quoratectl diagnose with the endpoints of all members."
           runbook_url: docs/monitoring.md#masked-faults
       - alert: QuorateRequestsFailing
+        # FailedPrecondition is a healthy member's answer to a needless login, or to a user or lease that already exists.
         expr: |-
           max by (job) (
-            sum by (job, grpc_method) (rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary",grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m]))
+            sum by (job, grpc_method) (rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary",grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m]))
             / sum by (job, grpc_method) (rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary"}[2m]))
           ) > 0.05
           unless on (job) ALERTS{alertstate="firing",alertname=~"Quorate(WithoutLeader|MemberWithoutLeader|DiskFull|DiskStalled|RefusesWrites|DataDiffers|CorruptionNotRepaired|ShortOfMemory)"}
@@ -335,9 +357,13 @@ groups:
           description: "The dashboard's panel of failed requests has the status, and quoratectl trace --failed has examples."
           runbook_url: docs/troubleshooting.md#requests-fail
       - alert: QuorateSomeRequestsFailing
+        # In the KV service, FailedPrecondition means that clients use a learner. Some of them then try another member.
         expr: |-
           max by (job) (
-            sum by (job, grpc_method) (rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary",grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m]))
+            sum by (job, grpc_method) (
+              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary",grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
+              or rate(grpc_server_handled_total{grpc_service="etcdserverpb.KV",grpc_type="unary",grpc_code="FailedPrecondition"}[2m])
+            )
             / sum by (job, grpc_method) (rate(grpc_server_handled_total{grpc_service=~"etcdserverpb.*",grpc_type="unary"}[2m]))
           ) > 0.01
           unless on (job) ALERTS{alertstate="firing",alertname=~"Quorate(RequestsFailing|WithoutLeader|MemberWithoutLeader|ManyElections|LinkCut|SlowLink|DiskFull|DiskStalled|SlowDisk|RefusesWrites|DataDiffers|CorruptionNotRepaired|ShortOfMemory|FaultMasked)"}

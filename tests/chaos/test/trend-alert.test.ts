@@ -28,8 +28,8 @@ const histogram = (name: string, slowPercent: number, more = "") =>
 const syncs = (percent: number) => histogram("etcd_disk_wal_fsync", percent);
 const commits = (percent: number) => histogram("etcd_disk_backend_commit", percent);
 const puts = (percent: number) => histogram("etcd_server_request", percent, ',type="Put"');
-const calls = (code: string) =>
-  on("grpc_server_handled_total", "a", `,grpc_service="etcdserverpb.KV",grpc_type="unary",grpc_code="${code}"`);
+const calls = (code: string, service = "KV") =>
+  on("grpc_server_handled_total", "a", `,grpc_service="etcdserverpb.${service}",grpc_type="unary",grpc_code="${code}"`);
 const database = (values: string) =>
   Object.fromEntries(
     ["a", "b"].flatMap((member) => [
@@ -56,6 +56,13 @@ it.skipIf(lacksPromtool)("each slow fault raises one alert (needs promtool)", ()
     scenario(["SlowRequests"], puts(5)),
     scenario(["SomeRequestsFailing"], { [calls("OK")]: "0+98x120", [calls("Unavailable")]: "0+2x120" }),
     scenario([], { [calls("OK")]: "0+50x120", [calls("NotFound")]: "0+50x120" }),
+    // A password while authentication is off, a lease that exists, and a learner that cannot be promoted yet.
+    ...["Auth", "Lease", "Cluster"].map((service) =>
+      scenario([], { [calls("FailedPrecondition", service)]: "0+1x120" }),
+    ),
+    // Clients have a learner among their endpoints.
+    scenario(["SomeRequestsFailing"], { [calls("OK")]: "0+75x120", [calls("FailedPrecondition")]: "0+25x120" }),
+    scenario(["RequestsFailing"], { [calls("Unavailable", "Auth")]: "0+1x120" }),
     scenario(["ProposalsFailing"], { [on("etcd_server_proposals_failed_total")]: "0+300x120" }),
     scenario(["GrowingFast"], database("100+10x120")),
     scenario(["DiskFilling"], disk(`${39 * gibibyte}-${gibibyte / 8}x120`)),

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { skipWithoutRoot } from "./binary/processes.ts";
 import { needs, needsExecutable } from "./chart/helm.ts";
 import "./chart/values.ts";
+import "./chart/rollout.ts";
 import "./chart/alerts.ts";
 import "./chart/start-script.ts";
 

@@ -12,7 +12,14 @@ const ordinalOf = ({ metadata }: Pod): number => Number(metadata.name.split("-")
 const addressOf = (ordinal: number): string => `192.0.2.${ordinal + 1}`;
 const quote = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
-type Running = { pod: Pod; process: Background; hasEnded: boolean; isReady: boolean; message: string };
+type Running = {
+  pod: Pod;
+  process: Background;
+  hasEnded: boolean;
+  started?: boolean;
+  isReady: boolean;
+  message: string;
+};
 
 export class PodRunner {
   /** The output of every container that has run. */
@@ -84,11 +91,12 @@ export class PodRunner {
     else if (running === undefined || running.hasEnded) running = await this.#start(pod);
     if (running === undefined) return;
     const passes = (probe: Probe) => runProbe(pod, probe, join(this.#work, `exec-${pod.metadata.name}`));
-    const isReady = (await passes(startupProbe)) && (await passes(livenessProbe)) && (await passes(readinessProbe));
+    const started = await passes(startupProbe);
+    const isReady = started && (await passes(livenessProbe)) && (await passes(readinessProbe));
     const message = readFileSync(this.#terminationLog(pod), "utf8");
-    if (isReady === running.isReady && message === running.message) return;
+    if (started === running.started && isReady === running.isReady && message === running.message) return;
     const lastState = message === "" ? {} : { terminated: { exitCode: 0, message } };
-    const container = { name: "quorate", image, imageID: "", ready: isReady, restartCount: 0, lastState };
+    const container = { name: "quorate", image, imageID: "", started, ready: isReady, restartCount: 0, lastState };
     const condition = {
       type: "Ready",
       status: isReady ? "True" : "False",
@@ -96,7 +104,7 @@ export class PodRunner {
     };
     const status = { phase: "Running", conditions: [condition], containerStatuses: [container] };
     await api(`${namespace}/pods/${pod.metadata.name}/status`, { metadata: { uid: pod.metadata.uid }, status });
-    Object.assign(running, { isReady, message });
+    Object.assign(running, { started, isReady, message });
   }
 
   #terminationLog({ metadata }: Pod): string {

@@ -9,7 +9,7 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-headless
-  # No pod is ready until a quorum runs. Updates still replace one pod at a time; see quorum-check.yaml.
+  # No pod is ready until a quorum runs. Updates still replace one ready pod at a time; see _rollout.tpl.
   podManagementPolicy: Parallel
   selector:
     matchLabels:

@@ -142,7 +142,7 @@ it("is live but neither ready nor available while it waits for a source, and fin
   m3.start();
   await m3.waitForLog("repairing the database from another member", 2);
   expect(await page(m3, "/livez")).toMatchObject({ status: 200 });
-  for (const path of ["/readyz", "/health"]) {
+  for (const path of ["/readyz", "/readyz/serializable_read", "/health"]) {
     expect(await page(m3, path)).toMatchObject({
       status: 503,
       text: expect.stringContaining("repairing its database"),

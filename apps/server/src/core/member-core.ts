@@ -111,6 +111,16 @@ export class MemberCore implements CoreLink {
     return this.#kernel.stall.cause;
   }
 
+  /** Whether this member has caught up since its start. Until then it refuses its clients' serializable reads. */
+  get hasCaughtUp(): boolean {
+    return this.#kernel.readIndexQueue.hasCaughtUp;
+  }
+
+  /** Whether corruption makes this member refuse all reads. */
+  get isUnreadable(): boolean {
+    return this.#kernel.progress.halt?.rejectsReads === true;
+  }
+
   /** Whether this member accepts requests. */
   get availability(): Pick<Kernel["availability"], "service" | "isStarved" | "wasPaused"> {
     return this.#kernel.availability;
@@ -279,8 +289,8 @@ export class MemberCore implements CoreLink {
   };
 
   /**
-   * Transfers the leadership, if this member has it, so that the others need not wait for an election. It takes at most
-   * the request timeout.
+   * Begins the stop, and transfers the leadership, if this member has it, so that the others need not wait for an
+   * election. It takes at most the request timeout.
    */
   async transferLeadership(): Promise<void> {
     this.#features.prepareStop();

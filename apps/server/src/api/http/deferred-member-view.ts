@@ -3,6 +3,7 @@ import type { MemberView } from "./member-view.js";
 
 const notStarted = "etcdserver: not started";
 const stopped = "etcdserver: server stopped";
+const diverting = "the member applies no entries, and sends its clients to other members";
 
 type Options = Readonly<{ serverVersion: string; waitMs: number }>;
 
@@ -18,6 +19,7 @@ export class DeferredMemberView implements MemberView {
   readonly #waiting = new Set<() => void>();
   #view: MemberView | undefined;
   #phase: "starting" | "serving" | "stopping" = "starting";
+  #isDiverting = false;
 
   constructor(options: Options, ports: { clock: Clock }) {
     this.#options = options;
@@ -34,6 +36,11 @@ export class DeferredMemberView implements MemberView {
     this.#notifyWaiters();
   }
 
+  /** While clients are diverted to other members, the client ports refuse gRPC calls. */
+  divert(isDiverted: boolean): void {
+    this.#isDiverting = isDiverted;
+  }
+
   stopping(): void {
     this.#phase = "stopping";
     this.#notifyWaiters();
@@ -44,6 +51,8 @@ export class DeferredMemberView implements MemberView {
   readonly versions = () =>
     this.#view?.versions() ?? { server: this.#options.serverVersion, cluster: undefined, storage: undefined };
   readonly knownReadError = () => this.#view?.knownReadError?.();
+  readonly whyReadsAreRefused: NonNullable<MemberView["whyReadsAreRefused"]> = (options) =>
+    this.#isDiverting ? diverting : this.#view?.whyReadsAreRefused?.(options);
   readonly alarms = () => this.#view?.alarms() ?? [];
   readonly hasLeader = () => this.#view?.hasLeader() ?? false;
   readonly clientUrls = () => this.#view?.clientUrls() ?? [];

@@ -60,7 +60,7 @@ export function createClientHandler(options: HttpOptions, ports: HttpPorts): Htt
 
 /** Handles the ports of `--listen-metrics-urls`, which serve metrics and health without access checks. */
 export function createMetricsHandler(ports: HealthPorts): HttpHandler {
-  const pages = firstOf([healthPages(ports)]);
+  const pages = firstOf([healthPages("metrics", ports)]);
   return async (request, info) => finish(await route(pages, request, info, []), info);
 }
 
@@ -130,14 +130,14 @@ function consolePages(options: HttpOptions, ports: HttpPorts): PageHandler {
 }
 
 function memberPages(ports: HttpPorts): PageHandler {
-  const health = healthPages(ports);
+  const health = healthPages("client", ports);
   return (pageRequest) => {
     if (pageRequest.path !== "/version") return health(pageRequest);
     return onlyGet(pageRequest, () => versionPage(ports));
   };
 }
 
-function healthPages(ports: HealthPorts): PageHandler {
+function healthPages(port: "client" | "metrics", ports: HealthPorts): PageHandler {
   return (pageRequest) => {
     const { request, path, query } = pageRequest;
     if (path === "/metrics") return metricsPage(request, query, ports.metrics).then(responseOf);
@@ -146,7 +146,7 @@ function healthPages(ports: HealthPorts): PageHandler {
     if (found === null) return undefined;
     const [, probe = "", name] = found as unknown as [string, Probe, string | undefined];
     if (!isProbePath(probe as Probe, name)) return undefined;
-    const probeRequest = { probe: probe as Probe, name, query, signal: request.signal };
+    const probeRequest = { probe: probe as Probe, name, query, signal: request.signal, port };
     return onlyGet(pageRequest, () => probePage(probeRequest, ports).then(responseOf));
   };
 }

@@ -22,6 +22,11 @@ export interface MemberView {
    * @returns why they are closed, or undefined.
    */
   whyClientPortsClosed?(): Promise<string | undefined>;
+  /**
+   * Why clients get no serializable reads although `serializableRead` may succeed, or undefined.
+   * @param options with `excusesLostQuorum`, a member that only waits for a leader after its start gives no reason.
+   */
+  whyReadsAreRefused?(options: Readonly<{ excusesLostQuorum: boolean }>): string | undefined;
   hasLeader(): boolean;
   /** The client URLs of all members, including this one. */
   clientUrls(): readonly string[];

@@ -35,5 +35,5 @@ function pageOf(call: HttpCall, name: Probe | "metrics", query: URLSearchParams,
   }
   const gone = new AbortController();
   call.onGone(() => gone.abort());
-  return probePage({ probe: name, name: undefined, query, signal: gone.signal }, ports);
+  return probePage({ probe: name, name: undefined, query, signal: gone.signal, port: "metrics" }, ports);
 }

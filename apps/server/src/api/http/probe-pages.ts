@@ -39,14 +39,17 @@ export function isProbePath(probe: Probe, name: string | undefined): boolean {
   return checksOf(probe, name) !== undefined;
 }
 
-/**
- * Runs the checks and reports their results.
- * @param name a single check, which then cannot be excluded.
- */
-export async function probePage(
-  request: Readonly<{ probe: Probe; name: string | undefined; query: URLSearchParams; signal: AbortSignal }>,
-  ports: HealthPorts,
-): Promise<Page> {
+type ProbeRequest = Readonly<{
+  probe: Probe;
+  /** A single check, which then cannot be excluded. */
+  name: string | undefined;
+  query: URLSearchParams;
+  signal: AbortSignal;
+  port: "client" | "metrics";
+}>;
+
+/** Runs the checks and reports their results. */
+export async function probePage(request: ProbeRequest, ports: HealthPorts): Promise<Page> {
   const { probe, name, query, signal } = request;
   const excluded = name === undefined ? query.getAll("exclude") : [];
   const all = checksOf(probe, name) ?? [];
@@ -69,13 +72,13 @@ export async function probePage(
     isHealthy = false;
     lines.push(`[-]${diskCheck} failed: the disk is full\n`);
   }
-  // Only the linearizable read implies that clients can be served, so only it also needs the client ports.
-  const needsPorts = all.includes("linearizable_read") && !excluded.includes(portsCheck);
-  // The reason why the client ports are closed, if they are.
-  const closed = isHealthy && needsPorts ? await ports.member.whyClientPortsClosed?.() : undefined;
-  if (closed !== undefined) {
+  // The member's own reads can succeed while its clients' fail, so readiness for a read also needs the client ports.
+  const needsPorts =
+    probe === "readyz" && all.some((check) => check.endsWith("_read")) && !excluded.includes(portsCheck);
+  const unserved = isHealthy && needsPorts ? await whyClientsAreNotServed(request.port, ports.member) : undefined;
+  if (unserved !== undefined) {
     isHealthy = false;
-    lines.push(`[-]${portsCheck} failed: ${closed}\n`);
+    lines.push(`[-]${portsCheck} failed: ${unserved}\n`);
   }
   const report = lines.join("");
   if (isHealthy) return plainTextPage(200, `${query.has("verbose") ? report : ""}ok\n`);
@@ -85,6 +88,15 @@ export async function probePage(
     "status-code": 503,
   });
   return plainTextPage(503, `${report}\n`);
+}
+
+/**
+ * On the metrics port, a member that waits for a leader after its start passes, as in etcd. A StatefulSet that starts its
+ * pods in order probes that port, and would otherwise never start the pods that the quorum needs.
+ */
+async function whyClientsAreNotServed(port: ProbeRequest["port"], member: MemberView): Promise<string | undefined> {
+  const closed = await member.whyClientPortsClosed?.();
+  return closed ?? member.whyReadsAreRefused?.({ excusesLostQuorum: port === "metrics" });
 }
 
 function record(probe: Probe, check: CheckName, isHealthy: boolean, { metrics }: HealthPorts): void {

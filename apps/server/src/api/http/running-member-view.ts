@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/common";
 import { AlarmType } from "@quorate/proto";
+import { publicError } from "@quorate/state-machine";
 import type { MemberView } from "./member-view.js";
 import type { Member } from "../../lifecycle/member/member.js";
 
@@ -18,6 +19,7 @@ export function createMemberView(
     ports.onProbed(error === undefined, (ports.clock.monotonicMs() - startMs) / 1000);
     return error;
   };
+  const hasLeader = (): boolean => core.raftStatus().leader !== undefined;
   return {
     versions: () => {
       const { clusterVersion: cluster, downgrade } = state.membership;
@@ -35,9 +37,14 @@ export function createMemberView(
       const { cause } = api.state.service;
       return api.failover.canServe || cause.startsWith("disk-") ? undefined : "etcdserver: request timed out";
     },
+    whyReadsAreRefused: ({ excusesLostQuorum }) => {
+      if (core.isUnreadable) return "the database is corrupt";
+      if (core.hasCaughtUp || (excusesLostQuorum && !hasLeader())) return undefined;
+      return publicError({ code: "server/not-caught-up" }).message;
+    },
     alarms: () => [...new Set(state.alarms.list(AlarmType.NONE).map(({ alarm }) => alarmNames[alarm] ?? "UNKNOWN"))],
     clientUrls: () => state.membership.list().flatMap(({ clientURLs }) => clientURLs),
-    hasLeader: () => core.raftStatus().leader !== undefined,
+    hasLeader,
     isLearner: () => api.state.isLearner,
     isDiskFull: () => !api.state.hasFreeSpace,
     isAuthEnabled: () => api.state.isAuthEnabled,

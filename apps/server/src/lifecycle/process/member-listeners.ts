@@ -172,6 +172,7 @@ export class MemberListeners {
 
   /** Starts or stops turning clients away, so that they use other members. */
   divertClients(isDiverted: boolean): void {
+    this.view.divert(isDiverted);
     this.clients.divert(isDiverted);
     this.threads.divert(isDiverted);
   }

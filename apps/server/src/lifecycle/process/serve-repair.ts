@@ -116,6 +116,7 @@ function repairView(message: () => string): MemberView {
     // Liveness probes use this read, and a restart would only begin the repair again.
     serializableRead: async () => undefined,
     linearizableRead: async () => message(),
+    whyReadsAreRefused: message,
     repairStatus: message,
     alarms: () => [],
     hasLeader: () => false,

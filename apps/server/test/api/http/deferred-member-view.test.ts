@@ -38,7 +38,13 @@ describe("a probe of a member whose client ports are closed", () => {
       (await pages(new Request(`http://localhost${target}`), { method: "GET", target } as never)).status;
     return { clock, view, statusOf };
   }
-  const readiness = ["/readyz", "/readyz?exclude=linearizable_read", "/readyz/linearizable_read", "/health"];
+  const readiness = [
+    "/readyz",
+    "/readyz?exclude=linearizable_read",
+    "/readyz/linearizable_read",
+    "/readyz/serializable_read",
+    "/health",
+  ];
   const liveness = ["/livez", "/health?serializable=true"];
 
   it.each(readiness)("%s fails until they open, and again when the member stops", async (target) => {
@@ -57,6 +63,16 @@ describe("a probe of a member whose client ports are closed", () => {
 
   it.each(liveness)("%s passes at once", async (target) => {
     expect(await probe(true).statusOf(target)).toBe(200);
+  });
+
+  it("fails a check for serializable reads while clients are diverted", async () => {
+    const { view, statusOf } = probe(true);
+    const statuses = () => Promise.all(["/readyz/serializable_read", "/livez"].map(statusOf));
+    view.clientPortsOpened();
+    view.divert(true);
+    expect(await statuses()).toEqual([503, 200]);
+    view.divert(false);
+    expect(await statuses()).toEqual([200, 200]);
   });
 
   it("lets the first pod of a new cluster pass a check that needs no quorum", async () => {

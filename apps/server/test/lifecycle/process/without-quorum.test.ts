@@ -51,8 +51,8 @@ describe("a member that is restarted without a quorum", () => {
       await client.maintenance.defragment();
       expect((await client.call(rpcs.diagnose, {})).findings).not.toEqual([]);
       const statusOf = async (path: string) => (await fetch(`http://127.0.0.1:${survivor.port}${path}`)).status;
-      const paths = ["/livez", "/metrics", "/version", "/health"];
-      expect(await Promise.all(paths.map(statusOf))).toEqual([200, 200, 200, 503]);
+      const paths = ["/livez", "/metrics", "/version", "/health", "/readyz?exclude=linearizable_read"];
+      expect(await Promise.all(paths.map(statusOf))).toEqual([200, 200, 200, 503, 503]);
       expect(await client.maintenance.isServing()).toBe(false);
       expect((await client.call(rpcs.healthCheck, {})).status).toBe(1);
       await expect.poll(() => messages(survivor).join()).toContain("no leader is reachable");

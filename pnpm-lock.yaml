@@ -727,6 +727,9 @@ importers:
       '@quorate/server':
         specifier: workspace:*
         version: link:../../apps/server
+      '@quorate/tests-sim':
+        specifier: workspace:*
+        version: link:../sim
 
   tests/console:
     dependencies:

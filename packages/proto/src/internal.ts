@@ -42,6 +42,7 @@ export {
   StoredLease,
   TraceSpan,
   TraceSummary,
+  Transitions,
   WatchTraces,
   WitnessCondition,
   WitnessRecord,

@@ -20,13 +20,14 @@ import { type FakeSettings, runFake } from "../fake-world.js";
 
 type Changes = Partial<Record<number, Partial<MemberCondition>>>;
 const ids = [1n, 2n, 3n];
-const etcd = { version: "", peers: [], committedIndex: 0n, appliedIndex: 0n };
+const steady = { stopping: false, changingMembers: false };
+const etcd = { version: "", transitions: undefined, peers: [], committedIndex: 0n, appliedIndex: 0n };
 
 /** Member 1 leads. `link` is the state of the link between members 2 and 3. */
 function diagnosis(changes: Changes = {}, link = "good", voters = ids): Uint8Array {
   const members = voters.map((memberId) =>
     MemberCondition.create({
-      ...{ memberId, memberName: `m${memberId}`, version: "0.6.0", leader: memberId === 1n },
+      ...{ memberId, memberName: `m${memberId}`, version: "0.8.0", leader: memberId === 1n, transitions: steady },
       ...{ committedIndex: 100n, appliedIndex: 100n },
       peers: voters
         .filter((id) => id !== memberId)
@@ -77,6 +78,7 @@ describe("member can-stop", () => {
 
   it.each([
     ["does not respond", { silent: true }],
+    ["is stopping", { transitions: { ...steady, stopping: true } }],
     ["has not caught up", { appliedIndex: 99n }],
     ["has a full disk", { diskFull: true }],
     ["has a stalled disk", { diskWaitUs: 2_000_000n }],
@@ -94,6 +96,18 @@ describe("member can-stop", () => {
       expect(await run("m2", [outdated], etcdCalls([], four))).toMatch(/^1 .*needs 3 of the 4 voting members/s);
     const unconfirmed = { "/etcdserverpb.Cluster/MemberList": () => "silent" as const };
     expect(await run("m2", [diagnosis()], unconfirmed, "300ms")).toMatch(/^1 .*has no leader/s);
+  });
+
+  it("refuses during a membership change", async () => {
+    const changing = diagnosis({ 1: { transitions: { ...steady, changingMembers: true } } });
+    expect(await run("m2", [changing])).toMatch(/^1 .*A membership change is in progress/s);
+    expect(await run("m2 --wait=1h", [changing, diagnosis()])).toMatch(/^0 /);
+  });
+
+  it("reads at a member whose release does not report a stop", async () => {
+    const older = diagnosis({ 3: { version: "0.7.0", transitions: undefined } });
+    expect(await run("m2", [older])).toMatch(/^0 /);
+    expect(await run("m2", [older], etcdCalls([3]), "300ms")).toMatch(/^1 .*m3 does not serve a linearizable/s);
   });
 
   it("ignores a lag that is made up at once, however busy the cluster is", async () => {

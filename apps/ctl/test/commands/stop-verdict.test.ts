@@ -41,6 +41,7 @@ function stateOf({ voters, leader, faulty, cut }: World, fault: "faulty" | "unkn
       problem: has(faulty, at) ? "lags" : undefined,
     })),
     leader: BigInt(leader),
+    isChangingMembers: false,
     linkBetween: (one, other) => (has(cut, pairOf(Number(one), Number(other))) ? fault : "works"),
     witness: undefined,
   };

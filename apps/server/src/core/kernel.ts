@@ -205,7 +205,7 @@ export function openKernel(
   );
   const applyMonitor = new ApplyMonitor({ raft, readIndexQueue }, ports);
   const memberConditions: MemberConditions = new MemberConditions(
-    { state, progress, leadership, stall, stages, peerRequests, otherMembers, watchHub, availability: machine },
+    { state, log, progress, leadership, stall, stages, peerRequests, otherMembers, watchHub, availability: machine },
     options,
     ports,
   );

@@ -293,6 +293,7 @@ export class MemberCore implements CoreLink {
    * election. It takes at most the request timeout.
    */
   async transferLeadership(): Promise<void> {
+    this.#kernel.memberConditions.markStopping();
     this.#features.prepareStop();
     if (this.#kernel.witness.policyFacts !== undefined) await this.#kernel.witness.prepareStop();
     if (!this.#isStopped) await this.#kernel.leadership.transferBeforeStop();

@@ -16,10 +16,11 @@ export const memberCanStop = defineCommand({
   short: "Checks whether the cluster keeps its quorum if a member stops now",
   long: `Succeeds only if the other voting members can commit without this one: enough of them respond, have caught up,
 have working disks and reach each other, or the witness lets one continue alone. Otherwise it says why not, and exits with 1.
+A member that is stopping or repairing counts as gone, and no member can stop during a membership change.
 It changes and reserves nothing, so stop only one member after each check.
 
-It also works with members of etcd. They do not report the links between followers, so move the leadership
-away from a member before you check it.`,
+It also works with members of etcd and of earlier releases, if it can reach their client URLs. etcd does not report
+the links between followers, so move the leadership away from such a member before you check it.`,
   flags: { wait: { kind: "duration", help: "repeat the check for this long, until the member can be stopped" } },
   async run(context) {
     const [wanted = "", ...more] = context.args;

@@ -35,19 +35,21 @@ export async function observeCluster(context: Context, session: Session): Promis
   const diagnosis = first?.members.some(isBehind) ? await pause(context, catchUpMs).then(diagnose) : first;
 
   const conditions = diagnosis?.members ?? [];
-  const needsReads = diagnosis === undefined || conditions.some(isEtcd);
-  const etcd = needsReads ? await readAtMembers(context, session) : undefined;
+  const needsReads = diagnosis === undefined || conditions.some(hidesItsStop);
+  const reads = needsReads ? await readAtMembers(context, session) : undefined;
   const problemOf = (id: bigint): string | undefined => {
     const condition = conditions.find(({ memberId }) => memberId === id);
-    if (condition !== undefined && !isEtcd(condition))
-      return faultOf(condition) ?? (isBehind(condition) ? "has not caught up with the leader" : undefined);
-    return etcd?.current.has(id) ? undefined : "does not serve a linearizable read at its client URL";
+    if (condition !== undefined) {
+      const problem = faultOf(condition) ?? (isBehind(condition) ? "has not caught up with the leader" : undefined);
+      if (problem !== undefined || !hidesItsStop(condition)) return problem;
+    }
+    return reads?.current.has(id) ? undefined : "does not serve a linearizable read at its client URL";
   };
-  const reportedLeader = diagnosis === undefined ? etcd?.leader : leaderOf(diagnosis);
+  const reportedLeader = diagnosis === undefined ? reads?.leader : leaderOf(diagnosis);
   const confirmed = reportedLeader === undefined ? undefined : await confirmMembers(session, timeoutMs);
   const leader = confirmed && reportedLeader;
   const listed =
-    (confirmed ?? etcd?.members)?.map(({ ID: id, name, isLearner }) => ({
+    (confirmed ?? reads?.members)?.map(({ ID: id, name, isLearner }) => ({
       id,
       name: name || id.toString(16),
       isLearner,
@@ -57,12 +59,15 @@ export async function observeCluster(context: Context, session: Session): Promis
       .map((member) => ({ ...member, problem: problemOf(member.id) }))
       .sort((a, b) => a.name.localeCompare(b.name)),
     leader,
+    isChangingMembers: conditions.some(
+      ({ memberId, transitions }) => memberId === leader && transitions?.changingMembers,
+    ),
     linkBetween(one, other) {
       const reported = diagnosis && reportedLink(diagnosis, one, other);
       if (reported !== undefined) return reported;
       // A linearizable read at a follower goes to the leader and back.
       const follower = one === leader ? other : other === leader ? one : undefined;
-      return follower !== undefined && etcd?.current.has(follower) ? "works" : "unknown";
+      return follower !== undefined && reads?.current.has(follower) ? "works" : "unknown";
     },
     witness: await observeWitness(session, conditions, timeoutMs),
   };
@@ -91,17 +96,21 @@ async function confirmMembers(session: Session, timeoutMs: number): Promise<read
   }
 }
 
-/** For etcd, a diagnosis shows only that the member runs. */
-function isEtcd({ silent, version }: MemberCondition): boolean {
-  return !silent && version === "";
+/**
+ * etcd and Quorate up to 0.7.0 do not report that they are stopping, and such a Quorate member drops the report of a
+ * newer one from its diagnosis. All of them close their client ports early in a stop, so a read there reveals it.
+ */
+function hidesItsStop({ silent, transitions, integrity }: MemberCondition): boolean {
+  return !silent && transitions === undefined && !integrity?.repairState;
 }
 
 function isMeasured({ silent, version, integrity }: MemberCondition): boolean {
   return !silent && version !== "" && !integrity?.repairState;
 }
 
-function faultOf({ silent, integrity, diskFull, diskWaitUs }: MemberCondition): string | undefined {
+function faultOf({ silent, transitions, integrity, diskFull, diskWaitUs }: MemberCondition): string | undefined {
   if (silent) return "does not respond";
+  if (transitions?.stopping) return "is stopping";
   if (integrity?.repairState) return "is repairing its database";
   if (integrity?.halted || integrity?.corruption || integrity?.walCorruption) return "has corrupt data";
   if (diskFull) return "has a full disk";

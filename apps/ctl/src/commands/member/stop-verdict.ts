@@ -1,5 +1,8 @@
-// Decides whether a cluster keeps committing if one member stops now. Only what has been observed counts: a link or a
-// member whose state is unknown is treated as faulty.
+// Decides whether a cluster keeps committing if one member stops now.
+//
+// The rule: a voter may stop only if the others can commit without it, and still can after every stop, repair and
+// membership change that has already begun. Only what has been observed counts: a link or a member whose state is
+// unknown is treated as faulty.
 
 export type MemberState = Readonly<{
   id: bigint;
@@ -15,6 +18,8 @@ export type WitnessState = Readonly<{ alone: bigint | undefined; problem: string
 export type ClusterState = Readonly<{
   members: readonly MemberState[];
   leader: bigint | undefined;
+  /** The leader has accepted a membership change that `members` may not show yet. */
+  isChangingMembers: boolean;
   /** "unknown": neither end reports on the link, as between two followers that run etcd. */
   linkBetween(one: bigint, other: bigint): "works" | "faulty" | "unknown";
   witness: WitnessState | undefined;
@@ -27,6 +32,8 @@ export function judgeStop(cluster: ClusterState, target: MemberState): Verdict {
   const { members, leader, witness } = cluster;
   // Without a leader, even the member list may be outdated.
   if (leader === undefined) return refuse("The cluster has no leader.", ...problemsOf(members));
+  // The change may remove a voter, enlarge the quorum or promote this member.
+  if (cluster.isChangingMembers) return refuse("A membership change is in progress.", ...problemsOf(members));
   if (target.isLearner) return allow("It is a learner, which does not vote.");
   const voters = members.filter(({ isLearner }) => !isLearner);
   const others = voters.filter(({ id }) => id !== target.id);

@@ -1,5 +1,7 @@
+import type { LogIndex } from "@quorate/common";
 import type { WatchStats } from "@quorate/mvcc";
 import { MemberCondition, PeerCondition } from "@quorate/proto/internal";
+import type { MemoryLog } from "@quorate/raft";
 import { databaseBytesOf, type MemberState } from "@quorate/state-machine";
 import { isLinkFault } from "../contract/link-state.js";
 import type { ApplyProgress } from "../contract/apply-progress.js";
@@ -24,6 +26,7 @@ const connectErrorLengthMax = 500;
 
 type ConditionDependencies = Readonly<{
   state: MemberState;
+  log: Pick<MemoryLog, "at" | "lastIndex">;
   progress: ApplyProgress;
   leadership: Leadership;
   stall: Pick<Stall, "waitMs" | "longestWaitMs">;
@@ -48,6 +51,7 @@ export class MemberConditions {
   readonly #shortages: Shortages;
   readonly #fieldProviders: (() => Partial<MemberCondition>)[] = [];
   #tickedMs: number | undefined;
+  #isStopping = false;
 
   constructor(
     dependencies: ConditionDependencies,
@@ -65,6 +69,11 @@ export class MemberConditions {
   /** Adds the fields of a feature to this member's condition. */
   include(fields: () => Partial<MemberCondition>): void {
     this.#fieldProviders.push(fields);
+  }
+
+  /** Reports from now on that this member is stopping, so that nobody counts on its vote. */
+  markStopping(): void {
+    this.#isStopping = true;
   }
 
   /** Called at each tick. A late tick shows that the main thread was blocked or short of CPU time. */
@@ -119,6 +128,10 @@ export class MemberConditions {
       version: this.#ports.buildVersion(),
       leader: leadership.isLeader,
       learner: state.membership.get(state.member)?.isLearner === true,
+      transitions: {
+        stopping: this.#isStopping,
+        changingMembers: leadership.isLeader && this.#hasUnappliedMemberChange(),
+      },
       raftTerm: BigInt(progress.applied.term),
       committedIndex: BigInt(progress.commit),
       appliedIndex: BigInt(progress.applied.index),
@@ -169,6 +182,13 @@ export class MemberConditions {
         });
       }),
     });
+  }
+
+  #hasUnappliedMemberChange(): boolean {
+    const { log, progress } = this.#dependencies;
+    for (let index = progress.applied.index + 1; index <= log.lastIndex; index++)
+      if ((log.at(index as LogIndex)?.kind ?? "normal") !== "normal") return true;
+    return false;
   }
 
   /**

@@ -13,6 +13,7 @@ import {
   type MemberState,
   type Outcome,
 } from "@quorate/state-machine";
+import { isLeaving } from "../contract/is-leaving.js";
 import type { ReconfigOptions } from "../contract/core-options.js";
 import { reachableSinceMs } from "../contract/peer-reach.js";
 import type { Voters } from "../contract/quorum.js";
@@ -75,7 +76,7 @@ export class ChangeMembers implements RequestOwner {
     if (!isChecked || members.length === 0 || this.#state.compatibility.isMigrating) {
       return this.#checkAndPropose(serial, request, [], trace);
     }
-    // A member that is repairing its corrupt data is connected, but does not vote.
+    // A member that is stopping or repairing is connected, but its vote cannot be counted on.
     let isWanted = true;
     const cancel = (): void => {
       isWanted = false;
@@ -84,21 +85,14 @@ export class ChangeMembers implements RequestOwner {
     void this.#otherMembers
       .requestAll(PeerRequestKind.condition, new Uint8Array(0), MemberCondition, { members, trace })
       .then((responses) => {
-        const underRepair = responses
-          .filter(({ response }) => response.integrity?.repairState)
-          .map(({ member }) => member);
-        if (isWanted) this.#checkAndPropose(serial, request, underRepair, trace);
+        const leaving = responses.filter(({ response }) => isLeaving(response)).map(({ member }) => member);
+        if (isWanted) this.#checkAndPropose(serial, request, leaving, trace);
       });
   }
 
-  #checkAndPropose(
-    serial: number,
-    request: ChangeRequest,
-    underRepair: readonly MemberId[],
-    trace?: SpanContext,
-  ): void {
+  #checkAndPropose(serial: number, request: ChangeRequest, leaving: readonly MemberId[], trace?: SpanContext): void {
     const change = this.#changeOf(request);
-    const rejection = this.#options.strictReconfigCheck ? checkReconfig(change, this.#health(underRepair)) : undefined;
+    const rejection = this.#options.strictReconfigCheck ? checkReconfig(change, this.#health(leaving)) : undefined;
     if (rejection !== undefined) {
       const { message, fields, errorDetail } = rejection;
       this.#ports.logger.warn(message, { "local-member-id": formatId(this.#state.member), ...fields });
@@ -162,11 +156,11 @@ export class ChangeMembers implements RequestOwner {
     };
   }
 
-  #health(underRepair: readonly MemberId[]): Parameters<typeof checkReconfig>[1] {
+  #health(leaving: readonly MemberId[]): Parameters<typeof checkReconfig>[1] {
     const { clock, network } = this.#ports;
     const { member, membership } = this.#state;
     const sinceMs = (id: MemberId): number | undefined =>
-      id === member ? Number.NEGATIVE_INFINITY : underRepair.includes(id) ? undefined : reachableSinceMs(network, id);
+      id === member ? Number.NEGATIVE_INFINITY : leaving.includes(id) ? undefined : reachableSinceMs(network, id);
     const healthyBeforeMs = clock.monotonicMs() - healthyAfterMs;
     return {
       members: membership.list(),

@@ -205,7 +205,7 @@ export class CorruptionHandler {
       const why =
         sources.length < this.#kernel.otherMembers.ids.length
           ? rejectionReasons
-          : "another member is leaving; repair one at a time";
+          : "another member is stopping or repairing; repair one at a time";
       throw new Error(`${state}the quorum depends on it (${why})`);
     }
     const cause = new Error("an operator has requested the repair");

@@ -2,6 +2,7 @@
 // database, and whether the cluster can do without the member meanwhile.
 import type { MemberId } from "@quorate/common";
 import { type IntegrityCondition, MemberCondition } from "@quorate/proto/internal";
+import { isLeaving } from "../../core/contract/is-leaving.js";
 import { isQuorum, listedVoters } from "../../core/contract/quorum.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
@@ -39,7 +40,7 @@ export function isSoleVoter({ state }: Kernel): boolean {
 export type OutagePolicy = "keeps-quorum" | "outage-accepted";
 
 /**
- * True if the cluster cannot spare this member. A peer that reports an upcoming repair counts as absent. Each member
+ * True if the cluster cannot spare this member. A peer that reports a stop or a repair counts as absent. Each member
  * reports its own before it queries the others, so of two that try at once, at least one sees the other.
  */
 export async function isNeededByCluster(
@@ -67,7 +68,7 @@ export async function hasApplyingVoter(kernel: Kernel): Promise<boolean> {
   return [...(await availableVoters(kernel)).values()].some(isApplying);
 }
 
-/** The integrity status of each other voter that responds and is not leaving for a repair. */
+/** The integrity status of each other voter that responds and is neither stopping nor leaving for a repair. */
 async function availableVoters({
   state,
   otherMembers,
@@ -76,7 +77,7 @@ async function availableVoters({
   const responses = await otherMembers.requestAll(PeerRequestKind.condition, emptyPayload, MemberCondition, {
     members,
   });
-  const staying = responses.filter(({ response }) => !response.integrity?.repairState);
+  const staying = responses.filter(({ response }) => !isLeaving(response));
   return new Map(staying.map(({ member, response }) => [member, response.integrity]));
 }
 

@@ -164,6 +164,19 @@ describe("a member with a corrupt database", () => {
 });
 
 describe("a repair on request", () => {
+  it("is refused, as a removal is, while the quorum would need a member that is stopping", async () => {
+    const { harness } = await startFilled();
+    await harness.cluster.advance(6000);
+    await harness.cluster.finished(harness.member(m3).transferLeadership());
+    expect(await harness.ask(m1, "Insight/Repair", { memberId: m2 })).toMatchObject({
+      error: { message: expect.stringContaining("the quorum depends on it") },
+    });
+    expect(await harness.ask(m1, "Cluster/MemberRemove", { ID: m2 })).toMatchObject({
+      error: { message: "etcdserver: unhealthy cluster" },
+    });
+    await harness.must(m1, "Cluster/MemberRemove", { ID: m3 });
+  });
+
   it("is refused if the quorum depends on the member, unless that is corrupt", async () => {
     const { harness } = await startFilled({ integrity: { ...integrity, isAutoRepairOn: false } });
     await restartCorrupted(harness, m2);

@@ -27,6 +27,20 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   return end;
 }
 
+/**
+ * Joins bytes in memory of their own. A short result of `Buffer.concat` lies in a slab of Node's pool, and keeps all its
+ * 64 KiB alive, so use this for bytes that live long.
+ */
+export function joinBytes(parts: readonly Uint8Array[]): Uint8Array {
+  const joined = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const part of parts) {
+    joined.set(part, at);
+    at += part.length;
+  }
+  return joined;
+}
+
 /** A copy of the same class, with its own memory. A Buffer's own `slice` returns a view. */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
   return Uint8Array.prototype.slice.call(bytes);

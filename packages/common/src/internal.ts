@@ -13,7 +13,7 @@ export {
 } from "./arguments.js";
 export { assertNever } from "./assert.js";
 export { ByteSlab } from "./byte-slab.js";
-export { copyBytes, equalBytes, prefixEnd } from "./bytes.js";
+export { copyBytes, equalBytes, joinBytes, prefixEnd } from "./bytes.js";
 export { describeErrorDetail, messageOf, parseJsonText, systemCodeOf, toError, withCode } from "./coded-error.js";
 export { consoleErrorLogger } from "./console-logger.js";
 export { conversionGrowthMax, quotaForConverted } from "./converted-size.js";

@@ -44,6 +44,12 @@ class WebSocketCall implements HttpCall {
   #reader: BodyReader | undefined;
   #onDrain: (() => void) | undefined;
   #onDisconnect: (() => void) | undefined;
+  /**
+   * Messages wait here while the socket is busy. In its queue, the header of each would keep another slab of Node's
+   * buffer pool alive.
+   */
+  readonly #held: { text: string; isPart: boolean }[] = [];
+  #heldLength = 0;
   #isFull = false;
   #isEnded = false;
 
@@ -88,16 +94,26 @@ class WebSocketCall implements HttpCall {
 
   write(text: string, { isPart } = { isPart: false }): boolean {
     if (this.#isEnded) return true;
-    this.#socket.send(isPart ? text : text.trimEnd(), { fin: !isPart }, () => this.#sent());
-    this.#onWrite();
+    this.#held.push({ text: isPart ? text : text.trimEnd(), isPart });
+    this.#heldLength += text.length;
+    const { bufferedAmount } = this.#socket;
+    if (bufferedAmount === 0 || bufferedAmount + this.#heldLength > highWaterBytes) this.#sendHeld();
     this.#isFull ||= this.#socket.bufferedAmount > highWaterBytes;
     return !this.#isFull;
+  }
+
+  #sendHeld(): void {
+    if (this.#held.length === 0) return;
+    this.#heldLength = 0;
+    for (const { text, isPart } of this.#held.splice(0)) this.#socket.send(text, { fin: !isPart }, () => this.#sent());
+    this.#onWrite();
   }
 
   /**
    * Called when a message has been written. Signals a drain once the backlog has fallen to half the high-water mark.
    */
   #sent(): void {
+    this.#sendHeld();
     if (!this.#isFull || this.#socket.bufferedAmount > highWaterBytes / 2) return;
     this.#isFull = false;
     this.#onDrain?.();
@@ -109,6 +125,7 @@ class WebSocketCall implements HttpCall {
 
   end(): void {
     this.#isEnded = true;
+    this.#sendHeld();
     this.#socket.close();
   }
 

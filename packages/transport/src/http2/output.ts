@@ -1,5 +1,6 @@
 import { encodeHeaders } from "../hpack/hpack-encoder.js";
 import { defaultFrameBytes, frameHeaderBytes } from "./protocol.js";
+import { pinsMemory } from "./queued-memory.js";
 
 /** The socket as an HTTP/2 connection sees it. Tests substitute an in-memory one. */
 export interface Wire {
@@ -115,8 +116,15 @@ export class Output {
     this.buffer = emptyBuffer;
     this.used = 0;
     if (taken === used) return this.pool.release(buffer);
-    this.inFlight.push(buffer);
-    this.wire.write(used - taken === buffer.length ? buffer : buffer.subarray(taken, used), this.written);
+    let bytes = used - taken === buffer.length ? buffer : buffer.subarray(taken, used);
+    // Behind a full socket, each short write would otherwise keep a whole buffer alive.
+    const isCopied = this.wire.backlog > 0 && pinsMemory(bytes.length, buffer.buffer);
+    if (isCopied) {
+      bytes = Buffer.from(new Uint8Array(bytes).buffer);
+      this.pool.release(buffer);
+    }
+    this.inFlight.push(isCopied ? bytes : buffer);
+    this.wire.write(bytes, this.written);
     if (this.wire.backlog === 0) this.releaseInFlight();
   }
 

@@ -31,3 +31,20 @@ export class QueuedMemory {
     this.bytes -= chunk.length;
   }
 }
+
+/** The copies of larger chunks, so that the streams which share a chunk share its copy too. */
+const copies = new WeakMap<Uint8Array, Uint8Array>();
+
+/** Whether bytes are a small part of their buffer, such as a slab of Node's pool, all of which they keep alive. */
+export function pinsMemory(length: number, buffer: ArrayBufferLike): boolean {
+  return buffer.byteLength > 4 * length;
+}
+
+/** Returns the chunk, or a copy if it would keep far more memory alive than it counts for. */
+export function unpinned(chunk: Uint8Array): Uint8Array {
+  if (!pinsMemory(chunk.length, chunk.buffer)) return chunk;
+  if (chunk.length < sharedBytesMin) return new Uint8Array(chunk);
+  const copy = copies.get(chunk) ?? new Uint8Array(chunk);
+  copies.set(chunk, copy);
+  return copy;
+}

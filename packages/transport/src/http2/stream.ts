@@ -4,6 +4,10 @@ import type { AdmissionCandidate, Sender } from "./admission.js";
 import type { Engine, PeerInfo } from "./engine.js";
 import type { Output, ResponseHeaderBlocks } from "./output.js";
 import { ErrorCode, Flag, FrameType } from "./protocol.js";
+import { unpinned } from "./queued-memory.js";
+
+/** Chunks that are written together mostly share their buffers, so those of a longer write are not worth copying. */
+const copiedBytesMax = 16_384;
 
 /**
  * The initial window while the listener is short of memory and throttles a connection. Requests that fit are never
@@ -113,6 +117,9 @@ export class Stream implements AdmissionCandidate {
   queuedBytes = 0;
   private queue: (Uint8Array | undefined)[] | undefined = undefined;
   private queueHead = 0;
+  /** The chunks that were written since the last `push`, and their size. */
+  private newChunks = 0;
+  private newBytes = 0;
   /** Bytes of `queue[queueHead]` that have been sent. */
   private offset = 0;
   /** True once `end` has been called. The stream then closes when its queue is empty. */
@@ -163,6 +170,8 @@ export class Stream implements AdmissionCandidate {
     if (this.isLocalClosed || this.isEnding || bytes.length === 0) return;
     this.queue ??= [];
     this.queue.push(bytes);
+    this.newChunks++;
+    this.newBytes += bytes.length;
     this.queuedBytes += bytes.length;
     this.connection.addQueued(bytes.length);
     this.connection.engine.queued.add(bytes);
@@ -171,10 +180,26 @@ export class Stream implements AdmissionCandidate {
   /** Sends what `write` has queued, as far as it goes now. @returns false when more than the high-water mark still waits. */
   push(): boolean {
     this.connection.pump(this);
+    if (this.queue !== undefined && this.newBytes <= copiedBytesMax) this.unpinNewChunks(this.queue);
+    this.newChunks = 0;
+    this.newBytes = 0;
     const { limits } = this.connection.engine;
     if (this.queuedBytes > limits.streamHighWaterBytes) this.isAboveHighWater = true;
     if (this.connection.isOverQueueBound && this.queuedBytes > 0) this.connection.shedQueuedOutput(this);
     return !this.isAboveHighWater;
+  }
+
+  /** Each event for a client that does not read would otherwise keep another slab of Node's buffer pool alive. */
+  private unpinNewChunks(queue: (Uint8Array | undefined)[]): void {
+    const { queued } = this.connection.engine;
+    for (let at = Math.max(this.queueHead, queue.length - this.newChunks); at < queue.length; at++) {
+      const chunk = queue[at] as Uint8Array;
+      const own = unpinned(chunk);
+      if (own === chunk) continue;
+      queued.remove(chunk);
+      queued.add(own);
+      queue[at] = own;
+    }
   }
 
   /** Ends our side after what is queued. Trailers undefined: END_STREAM on DATA. */

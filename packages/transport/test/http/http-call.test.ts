@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import WebSocket from "ws";
 import { createListener, type Listener } from "../../src/index.js";
 import type { HttpCall, HttpCalls } from "../../src/http/http-call.js";
@@ -265,6 +265,24 @@ describe("a WebSocket's call", () => {
     await once(socket, "open");
     return { url, socket, messages, call: await promise };
   }
+
+  it("frames no message while the socket is full, and sends them in order afterwards", async () => {
+    const { socket, messages, call } = await open();
+    socket.pause();
+    const send = vi.spyOn(WebSocket.prototype, "send");
+    const written: string[] = [];
+    for (let hasRoom = true; hasRoom && written.length === send.mock.calls.length;) {
+      written.push(`${written.length}`.padEnd(10_000, "."));
+      hasRoom = call.write(written.at(-1) ?? "");
+    }
+    const framed = send.mock.calls.length;
+    send.mockRestore();
+    expect(framed).toBe(written.length - 1);
+    socket.resume();
+    await expect.poll(() => messages.length, { timeout: 60_000 }).toBe(written.length);
+    expect(messages).toEqual(written);
+    socket.terminate();
+  });
 
   it.each(["whole\n", Uint8Array.from(Buffer.from("whole\n"))])(
     "joins parts, and ends with its answer %j",

@@ -34,6 +34,21 @@ describe("sending", () => {
     expect([peer.engine.counts.queuedBytes, peer.engine.counts.streams]).toEqual([0, 0]);
   });
 
+  it.each([100, 2000])("does not keep the buffer around a response of %d bytes that has to wait", (length) => {
+    const { peer, service } = begin({ window: 0 });
+    peer.send(unaryRequest(1, "/t.S/Hold", Buffer.alloc(0)), unaryRequest(3, "/t.S/Hold", Buffer.alloc(0)));
+    const slab = new ArrayBuffer(65_536);
+    const response = Buffer.from(slab, 8, length).fill("r");
+    for (const call of service.held) call.reply(response);
+    expect(peer.engine.queued.bytes).toBe(length < 1024 ? 2 * (5 + length) : 2 * 5 + length);
+    slab.transfer(0);
+    const data = peer
+      .send(open(3, 5000))
+      .frames()
+      .filter(({ type }) => type === DATA);
+    expect(Buffer.concat(data.map(({ payload }) => payload))).toEqual(grpcMessage(Buffer.alloc(length, "r")));
+  });
+
   it("sends no more than the connection's window, each waiting stream a frame in turn", () => {
     const { peer, service } = begin({ window: 1 << 20 });
     peer.send(unaryRequest(1, "/t.S/Hold", Buffer.alloc(0)), unaryRequest(3, "/t.S/Hold", Buffer.alloc(0)));

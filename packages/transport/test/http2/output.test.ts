@@ -55,6 +55,18 @@ describe("Output", () => {
     expect(new Set(seen.map(({ memory }) => memory)).size).toBeLessThan(100);
   });
 
+  it("keeps no whole buffer for each short write behind a full socket", () => {
+    const { wire, seen } = buildWire(false);
+    const output = new Output(wire, new BufferPool(), () => {});
+    for (let i = 0; i < 50; i++) {
+      const at = output.reserve(100);
+      output.buffer.fill(i, at, at + 100);
+      output.flush();
+    }
+    const copies = seen.slice(1).map(({ memory }) => Buffer.from(memory));
+    expect(copies).toEqual(Array.from({ length: 49 }, (_, i) => Buffer.alloc(100, i + 1)));
+  });
+
   it.each([
     { taken: 0, rest: [1] },
     { taken: 2, rest: [3] },

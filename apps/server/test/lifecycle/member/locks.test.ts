@@ -1,4 +1,5 @@
-import { silentLogger } from "@quorate/common";
+import { randomBytes } from "node:crypto";
+import { collectGarbage, silentLogger } from "@quorate/common";
 import {
   CampaignRequest,
   CampaignResponse,
@@ -12,7 +13,7 @@ import { Code } from "@quorate/transport";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { LocalClient } from "../../../src/api/grpc/concurrency/local-client.js";
 import { ConcurrencyCalls } from "../../../src/api/grpc/concurrency/concurrency-calls.js";
-import { FakeUnary } from "../../support/fake-call.js";
+import { FakeStream, FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 
@@ -188,4 +189,29 @@ it("polls once a second while the watchers of waiting calls are refused", async 
   await harness.must("KV/DeleteRange", { key: "l/1" });
   await harness.advance(1000);
   expect([waiter.status?.code, observer.sentMessages]).toEqual([Code.OK, 2]);
+});
+
+it("keeps only a few bytes of buffers for each call that waits", async () => {
+  const harness = await startWithLeases();
+  const value = randomBytes(20_000);
+  harness.unary("/v3electionpb.Election/Campaign", CampaignRequest.encode({ name, lease: 1n, value }));
+  const bufferBytes = (): number => {
+    collectGarbage("all");
+    return process.memoryUsage().arrayBuffers;
+  };
+  const observe = () => harness.stream("/v3electionpb.Election/Observe", LeaderRequest.encode({ name }));
+  const kinds = { lock: () => lock(harness, 0n), campaign: () => campaign(harness, 0n), observe };
+  const count = 40;
+  for (const [kind, begin] of Object.entries(kinds)) {
+    const before = bufferBytes();
+    for (let n = 0; n < count; n++) {
+      const call = begin();
+      await harness.advance(20);
+      expect(call.isOver).toBe(false);
+      if (call instanceof FakeStream) expect(call.take()).toHaveLength(1);
+      // Other requests use up the current slab of Node's pool.
+      for (let used = 0; used < 2 * Buffer.poolSize; used += 1024) Buffer.allocUnsafe(1024);
+    }
+    expect((bufferBytes() - before) / count, kind).toBeLessThan(16_000);
+  }
 });

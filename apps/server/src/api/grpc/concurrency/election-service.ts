@@ -106,19 +106,23 @@ type Observed = Readonly<{ call: StreamCall; name: Uint8Array }>;
 
 /** Streams the current leader and its value, and every change of either, until the call is cancelled. */
 async function observe(client: LocalClient, { call, name }: Observed, signal: AbortSignal): Promise<void> {
-  let lastSent: KeyValue | undefined;
+  let lastSent: Pick<KeyValue, "key" | "modRevision"> | undefined;
+  /** Sends the leader if it is new. Its value is not returned, or each observer would keep a copy while it waits. */
+  const readLeader = async (): Promise<{ key: Uint8Array | undefined; after: bigint }> => {
+    const { header, kv } = await findOwner(client, name);
+    // The watches start after the revision of this read, so that they miss no change.
+    const after = header?.revision ?? 0n;
+    if (kv === undefined) return { key: undefined, after };
+    if (kv.modRevision !== lastSent?.modRevision || Buffer.compare(kv.key, lastSent.key) !== 0)
+      sendLeader(call, header, kv);
+    lastSent = { key: kv.key.slice(), modRevision: kv.modRevision };
+    return { key: lastSent.key, after };
+  };
   try {
     while (!signal.aborted) {
-      const { header, kv } = await findOwner(client, name);
-      // The watches start after the revision of this read, so that they miss no change.
-      const after = header?.revision ?? 0n;
-      if (kv === undefined) await untilPut(client, { name, after }, signal);
-      else {
-        if (kv.modRevision !== lastSent?.modRevision || Buffer.compare(kv.key, lastSent.key) !== 0)
-          sendLeader(call, header, kv);
-        lastSent = kv;
-        await streamLeaderChanges(client, { call, key: kv.key, after }, signal);
-      }
+      const { key, after } = await readLeader();
+      if (key === undefined) await untilPut(client, { name, after }, signal);
+      else await streamLeaderChanges(client, { call, key, after }, signal);
     }
   } catch (error) {
     if (!(error instanceof RejectedError)) throw error; // As in etcd, a denied read just ends the stream.

@@ -1,4 +1,5 @@
 import type { Timer } from "@quorate/common";
+import { joinBytes } from "@quorate/common/internal";
 import {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -102,7 +103,7 @@ export class LocalClient {
       let response: Uint8Array | undefined;
       const call = this.#open(method, {
         message: (parts) => {
-          response = Buffer.concat(parts);
+          response = joinBytes(parts); // A waiting call keeps parts of it.
           return true;
         },
         end: (status) => {

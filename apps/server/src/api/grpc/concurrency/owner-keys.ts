@@ -1,3 +1,4 @@
+import { joinBytes } from "@quorate/common/internal";
 import {
   Compare,
   Compare_CompareResult as CompareResult,
@@ -37,7 +38,7 @@ export type OwnerKey = Readonly<{
 
 /** The prefix of all keys in the queue of a name. */
 export function prefixOf(name: Uint8Array): Uint8Array {
-  return Buffer.concat([name, Buffer.from("/")]);
+  return joinBytes([name, Buffer.from("/")]);
 }
 
 /** Creates a key in the queue of a name, or finds the key that the lease already has there. */
@@ -46,7 +47,7 @@ export async function joinQueue(
   owner: { name: Uint8Array; lease: bigint; value: Uint8Array },
 ): Promise<OwnerKey> {
   const lease = owner.lease === 0n ? await client.grantLease(defaultLeaseTtlSeconds) : owner.lease;
-  const key = Buffer.concat([prefixOf(owner.name), Buffer.from(lease.toString(16))]);
+  const key = joinBytes([prefixOf(owner.name), Buffer.from(lease.toString(16))]);
   const put = { kind: "requestPut", value: PutRequest.create({ key, value: owner.value, lease }) } as const;
   const get = { kind: "requestRange", value: RangeRequest.create({ key }) } as const;
   const { header, succeeded, responses } = await client.txn({
@@ -123,7 +124,8 @@ async function waitForOlder(
   queue: { name: Uint8Array; revision: bigint },
   signal: AbortSignal,
 ): Promise<void> {
-  const range = { ...prefixRange(queue.name), maxCreateRevision: queue.revision - 1n, limit: 1n };
+  // The response lives as long as the wait, so it must not carry the predecessor's value.
+  const range = { ...prefixRange(queue.name), maxCreateRevision: queue.revision - 1n, limit: 1n, keysOnly: true };
   while (!signal.aborted) {
     const { kvs, header } = await client.range({
       ...range,
@@ -154,7 +156,7 @@ export async function findOwner(
 
 /** All keys that begin with the name and a slash. */
 export function prefixRange(name: Uint8Array): { key: Uint8Array; rangeEnd: Uint8Array } {
-  return { key: prefixOf(name), rangeEnd: Buffer.concat([name, Buffer.from("0")]) }; // "0" follows "/"
+  return { key: prefixOf(name), rangeEnd: joinBytes([name, Buffer.from("0")]) }; // "0" follows "/"
 }
 
 /** @returns the revision of the deletion, or 0 if the watch has ended for any other reason. The caller has to read again. */

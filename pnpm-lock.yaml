@@ -121,6 +121,9 @@ importers:
       better-sqlite3:
         specifier: 13.3.0
         version: 13.3.0
+      cborg:
+        specifier: 7.0.1
+        version: 7.0.1
       diff:
         specifier: 10.0.1
         version: 10.0.1
@@ -2411,6 +2414,10 @@ packages:
   bowser@2.15.1:
     resolution: {integrity: sha512-ma47ABeUiTsmG4McKDtGCgQSiTCatM97Mlbn13K42N1kPSFE14oN3WFMjtyL4KubhGvQTqYheKl4Qx2bJtMXLQ==}
 
+  cborg@7.0.1:
+    resolution: {integrity: sha512-R4sMyRyL6ks4QsQBE4KD+NJFavdZO6zGLxJKxZuodUbzdv6PY492rUSMS8nMobEByDqS+geDCNGIGbaWvHEK3A==}
+    hasBin: true
+
   chai@6.3.0:
     resolution: {integrity: sha512-XWAtwJ6OHO+tj0EKCs0Y2UamnyOxseZWltU4x2U2wh8g4AigdjwvtUjvLP2tqkA/avxHEtzxNaqGq/YGNwckKg==}
     engines: {node: '>=18'}
@@ -4158,6 +4165,8 @@ snapshots:
   bn.js@4.12.5: {}
 
   bowser@2.15.1: {}
+
+  cborg@7.0.1: {}
 
   chai@6.3.0: {}
 

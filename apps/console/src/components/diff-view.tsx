@@ -56,5 +56,8 @@ function comparable(value: ByteString, other: ByteString): string {
   const isText = toText(value) !== undefined && toText(other) !== undefined;
   if (!isText) return hexRows(value);
   const text = toText(value) ?? "";
-  return formatsOf(value)[0] === "json" && formatsOf(other)[0] === "json" ? `${prettyPrintJson(text)}\n` : text;
+  if (formatsOf(value)[0] !== "json" || formatsOf(other)[0] !== "json") return text;
+  const formatted = prettyPrintJson(text);
+  // Formatting would hide a difference that is only in white space.
+  return formatted === prettyPrintJson(toText(other) ?? "") ? text : `${formatted}\n`;
 }

@@ -50,7 +50,10 @@ export const get = defineCommand({
   group: "Key-value commands",
   flags: {
     ...getFlags,
-    decode: { kind: "bool", help: "show Kubernetes objects as text (with -w simple)" },
+    decode: {
+      kind: "bool",
+      help: "show Kubernetes objects as text, and other binary values by size and hash (with -w simple)",
+    },
   },
   async run(context) {
     const { timeoutMs, flags } = context;
@@ -65,10 +68,9 @@ export const get = defineCommand({
     if (flags["print-value-only"] && form !== "simple") throw onlyFor("print-value-only", "simple");
     if (!flags.decode) return getForms(response, { valuesOnly: flags["print-value-only"] });
     if (form !== "simple") throw onlyFor("--decode", "simple");
-    const { kubernetesLines } = await import("./history/kubernetes-text.js");
+    const { valueLines } = await import("./history/values/value-text.js");
     for (const pair of response.kvs) {
-      const text = (await kubernetesLines(pair))?.join("\n");
-      const kvs = [text === undefined ? pair : { ...pair, value: Buffer.from(text) }];
+      const kvs = [{ ...pair, value: Buffer.from((await valueLines(pair)).join("\n")) }];
       context.print(getForms({ ...response, kvs }, { valuesOnly: flags["print-value-only"] }));
     }
     return undefined;

@@ -11,7 +11,7 @@ import {
 import { ChangeNote } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { authorText, timeText } from "../../src/commands/history/authors.js";
-import { diffValues } from "../../src/commands/history/text-diff.js";
+import { diffPairs } from "../../src/commands/history/text-diff.js";
 import { type FakeRun, runFake } from "../fake-world.js";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -193,7 +193,7 @@ it("names the command that reads backups in a build that cannot", async () => {
   expect([exitCode, stderr]).toEqual([1, expect.stringContaining('run "quorateutl history" with the same arguments')]);
 });
 
-describe("diffValues", () => {
+describe("diffPairs", () => {
   const cases: [string, Uint8Array | undefined, Uint8Array | undefined, string[]][] = [
     ["lines", bytes("a\nb\nc"), bytes("a\nx\nc"), ["@@ -1,3 +1,3 @@", " a", "-b", "+x", " c"]],
     ["a new line end", bytes("a"), bytes("a\n"), ["@@ -1,1 +1,1 @@", "-a", "\\ No newline at end of file", "+a"]],
@@ -206,8 +206,9 @@ describe("diffValues", () => {
     ],
   ];
   for (const [name, from, to, lines] of cases) {
-    it(`shows ${name}`, () => {
-      expect(diffValues(from, to)).toEqual(lines);
+    it(`shows ${name}`, async () => {
+      const pairOf = (value: Uint8Array | undefined) => value && KeyValue.create({ value });
+      expect(await diffPairs(pairOf(from), pairOf(to))).toEqual(lines);
     });
   }
 });

@@ -13,7 +13,7 @@ export {
   toHex,
   toText,
 } from "./byte-string.js";
-export { isJson, prettyPrintJson } from "./json-text.js";
+export { compactJson, isJson, prettyPrintJson } from "./json-text.js";
 export { readKubernetes } from "./kubernetes.js";
 export { decompress, isCompressed } from "./kubernetes-compression.js";
-export { type Field, readFields } from "./protobuf.js";
+export { type Field, readExactFields } from "./protobuf.js";

@@ -14,6 +14,11 @@ export function isJson(text: string): boolean {
 /** Matches one JSON token: a string, a punctuation character, or any other literal. */
 const tokens = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 
+/** Removes the white space between the tokens of JSON. */
+export function compactJson(text: string): string {
+  return (text.match(tokens) ?? []).join("");
+}
+
 /**
  * Pretty-prints JSON by changing only white space. Unlike parsing it, this keeps all digits of numbers and duplicate
  * names.

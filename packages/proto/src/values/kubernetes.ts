@@ -13,13 +13,9 @@ export type KubernetesObject = Readonly<{
   annotations: readonly (readonly [ByteString, ByteString])[];
   /** The size of the object in bytes, without its envelope. */
   size: number;
-  /** The fields of the metadata and of the object itself whose meaning is not decoded here. */
-  otherMetadata: readonly Field[];
-  otherFields: readonly Field[];
 }>;
 
 const magic = "k8s\0";
-const decodedMetadata = new Set([1, 3, 5, 8, 11, 12]);
 const empty = "" as ByteString;
 
 /**
@@ -47,8 +43,6 @@ export function readKubernetes(value: ByteString): KubernetesObject | undefined 
     labels: pairsOf(meta, 11),
     annotations: pairsOf(meta, 12),
     size: raw.length,
-    otherMetadata: meta.filter(({ number }) => !decodedMetadata.has(number)),
-    otherFields: fields.filter(({ number }) => number !== 1),
   };
 }
 

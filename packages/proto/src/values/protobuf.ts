@@ -1,7 +1,7 @@
 import type { ByteString } from "./byte-string.js";
 
 /** A protobuf field, decoded without a schema. The caller interprets the field number. */
-export type Field = Readonly<{ number: number; value: bigint | ByteString }>;
+export type Field = Readonly<{ number: number; wireType: number; value: bigint | ByteString }>;
 
 /** Reads the fields of a protobuf message. @returns undefined if the bytes are not a valid message. */
 export function readFields(bytes: ByteString): readonly Field[] | undefined {
@@ -26,15 +26,31 @@ export function readFields(bytes: ByteString): readonly Field[] | undefined {
     if (kind === 0) {
       const value = varint();
       if (value === undefined) return undefined;
-      fields.push({ number, value });
+      fields.push({ number, wireType: kind, value });
       continue;
     }
     const length = kind === 2 ? varint() : kind === 1 ? 8n : kind === 5 ? 4n : undefined;
     if (length === undefined || BigInt(at) + length > BigInt(bytes.length)) return undefined;
-    fields.push({ number, value: bytes.slice(at, at + Number(length)) as ByteString });
+    fields.push({ number, wireType: kind, value: bytes.slice(at, at + Number(length)) as ByteString });
     at += Number(length);
   }
   return fields;
+}
+
+/**
+ * Like `readFields`, but only for the shortest encoding of those fields, which every encoder writes. Different bytes
+ * therefore never give the same fields.
+ */
+export function readExactFields(bytes: ByteString): readonly Field[] | undefined {
+  const fields = readFields(bytes);
+  const varintBytes = (value: number | bigint): number => Math.ceil(value.toString(2).length / 7);
+  let length = 0;
+  for (const { number, wireType, value } of fields ?? []) {
+    length += varintBytes(number * 8);
+    if (typeof value === "string") length += value.length + (wireType === 2 ? varintBytes(value.length) : 0);
+    else if (value < 2n ** 64n) length += varintBytes(value);
+  }
+  return length === bytes.length ? fields : undefined;
 }
 
 /** The bytes of a non-repeated field. As protobuf specifies, the last occurrence wins. */

@@ -1,9 +1,13 @@
 import type { KeyValue } from "@quorate/proto";
 import type { ChangeNote } from "@quorate/proto/internal";
-import { kubernetesSummary } from "./kubernetes-text.js";
+import { printableText, truncated } from "../../output/printable-text.js";
+import { digestOf } from "./values/exact-text.js";
+import { objectSummary } from "./values/value-text.js";
 
 /** The number of bytes of each value that are kept for printing. */
 const keptBytes = 1_024;
+const shownCharacters = 60;
+const shownHashDigits = 8;
 
 /** The part of a change that is kept for printing. Its bytes are copies, because views would keep whole responses. */
 export type Row = {
@@ -13,6 +17,8 @@ export type Row = {
   readonly size: number;
   /** The beginning of the value. */
   readonly start: Uint8Array;
+  /** The hash of the whole value. */
+  readonly sha256?: string;
   /** The type and name of a Kubernetes object. */
   readonly summary?: string | undefined;
   /** The time and the client, as far as they are known. */
@@ -33,8 +39,16 @@ export async function rowOfPut(
     key: Uint8Array.from(key),
     size: value.length,
     start: Uint8Array.from(value.subarray(0, keptBytes)),
-    summary: await kubernetesSummary(value),
+    summary: await objectSummary(value),
+    sha256: digestOf(value),
   };
+}
+
+/** One line for a value. Unless that is the whole value, it begins with a short hash, so that no two look the same. */
+export function valuePreview({ size, start, summary, sha256 }: Row): string {
+  const text = truncated(summary ?? printableText(start.subarray(0, 4 * shownCharacters)), shownCharacters);
+  const isWhole = size === start.length && Buffer.from(text.trim()).equals(start) && !/^#[0-9a-f]+ /.test(text);
+  return isWhole ? text : `#${sha256?.slice(0, shownHashDigits)} ${text}`;
 }
 
 /** A ring buffer that keeps the newest `max` changes. They are added oldest first. */

@@ -2,7 +2,7 @@ import { defineCommand } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
 import type { Forms } from "../../output/forms.js";
 import type { JsonValue } from "../../output/json.js";
-import { printableText, truncated } from "../../output/printable-text.js";
+import { printableText } from "../../output/printable-text.js";
 import type { World } from "../../world.js";
 import { badArguments } from "../message-forms.js";
 import { authorText, timeText } from "./authors.js";
@@ -10,11 +10,10 @@ import { ClusterHistory } from "./cluster-history.js";
 import { type HistoryPoint, parseHistoryPoint } from "./history-point.js";
 import type { KeyHistory, Log } from "./key-history.js";
 import { parseKeySelection } from "./key-selection.js";
-import type { Row } from "./log-rows.js";
+import { type Row, valuePreview } from "./log-rows.js";
 import { findBackupReader, requireOutputFormat, sourceFlags } from "./source.js";
 
 const limitMax = 100_000n;
-const shownCharacters = 60;
 
 const flags = {
   limit: { kind: "int", default: 100n, help: "maximum number of changes to show, newest first" },
@@ -28,6 +27,7 @@ export const log = defineCommand({
   usage: "[options] <key>",
   short: "Shows the change history of a key or a prefix, newest first",
   long: `Shows the latest changes, newest first and up to --limit: revision, time, author, event type, key, value size and the start of the value.
+If that is not the whole value, it follows a short hash such as #1a2b3c4d.
 From before the last compaction, only the last change of each key that existed then remains.
 
 With --archive or --snapshot, the changes are read from that backup, and no cluster is needed. An archive also has the changes that the cluster has
@@ -100,8 +100,9 @@ function isReversed(
 
 /** Returns a printer of the changes for each --write-out format. With `hasMore`, the limit has cut them short. */
 function formsOf({ rows, compacted }: Log, { hasMore }: { readonly hasMore: boolean }): Forms {
-  const cells = rows.map(({ revision, what, key, size, start, summary, author }) => {
-    const value = truncated(summary ?? printableText(start.subarray(0, 4 * shownCharacters)), shownCharacters);
+  const cells = rows.map((row) => {
+    const { revision, what, key, size, author } = row;
+    const value = valuePreview(row);
     const by = author === undefined ? ["", ""] : [timeText(author), authorText(author)];
     return [`${revision}`, ...by, what, printableText(key), what === "deleted" ? "" : `${size} B`, value];
   });
@@ -136,13 +137,13 @@ function formsOf({ rows, compacted }: Log, { hasMore }: { readonly hasMore: bool
   };
 }
 
-function jsonOf({ revision, what, key, size, start, author }: Row): JsonValue {
+function jsonOf({ revision, what, key, size, start, sha256 = "", author }: Row): JsonValue {
   const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
   const by =
     author === undefined
       ? {}
       : { time: timeText(author), user: author.user, address: author.address, program: author.program };
   if (what === "deleted") return { revision, what, key: base64(key), ...by };
-  const value = size > start.length ? { value_start: base64(start) } : { value: base64(start) };
+  const value = size > start.length ? { value_start: base64(start), sha256 } : { value: base64(start) };
   return { revision, what, key: base64(key), size, ...value, ...by };
 }

@@ -1,56 +1,57 @@
-import { isUtf8 } from "node:buffer";
 import type { KeyValue } from "@quorate/proto";
 import { structuredPatch } from "diff";
-import { printableText } from "../../output/printable-text.js";
-import { binarySummary, kubernetesLines, withoutSecrets } from "./kubernetes-text.js";
+import { binarySummary, byteStringOf } from "./values/exact-text.js";
+import { valueLines } from "./values/value-text.js";
 
 /** Texts with more edits than this are treated as binary, because the cost of the diff is quadratic in the edits. */
 const editsMax = 5_000;
-
-/** Like `diffValues`, but Kubernetes objects are decoded, unless that would hide their only difference. */
-export async function diffPairs(from: KeyValue | undefined, to: KeyValue | undefined): Promise<readonly string[]> {
-  const decode = async (pair: KeyValue | undefined) => (pair ? (await kubernetesLines(pair))?.join("\n") : "");
-  const [left, right] = [await decode(from), await decode(to)];
-  if (left !== undefined && right !== undefined) {
-    const hunks = diffTexts(left, right) ?? [];
-    if (hunks.length > 0) return withoutSecrets(hunks, [left, right]);
-  }
-  // Equal binary values would be shown as two equal hashes.
-  return from && to && Buffer.compare(from.value, to.value) === 0 ? [] : diffValues(from?.value, to?.value);
-}
+/**
+ * What precedes a confidential value in a line of a Secret. In protobuf, the names of its entries (2.1) and its type (3)
+ * stay. Annotations are hidden too, because `kubectl apply` copies the values into one.
+ */
+const beforeSecret = {
+  protobuf: /^(.(?:annotation: [^=]*=|(?![24]\.1: )(?:[24]|metadata\.12|object)(?:\.[.\d]+)?[:|] )).*/s,
+  cbor: /^(. {4,}"(?:[^"\\]|\\.)*": )(?![[{]).*/s,
+};
 
 /**
- * Returns the lines of a unified diff of two values. Binary values are shown by size and hash.
+ * Returns the lines of a unified diff of two values, which are decoded if possible. Binary values are shown by size and
+ * hash. Different values always give a difference.
  * @param from undefined if the key did not exist.
  */
-export function diffValues(from: Uint8Array | undefined, to: Uint8Array | undefined): readonly string[] {
-  const hunks = isText(from) && isText(to) ? diffTexts(textOf(from), textOf(to)) : undefined;
-  if (hunks !== undefined) return hunks;
-  const summary = (sign: string, value: Uint8Array | undefined) =>
-    value === undefined ? [] : [sign + binarySummary(value)];
-  return [...summary("-", from), ...summary("+", to)];
+export async function diffPairs(from: KeyValue | undefined, to: KeyValue | undefined): Promise<readonly string[]> {
+  if (from && to && Buffer.compare(from.value, to.value) === 0) return [];
+  const [left, right] = [from && (await valueLines(from)).join("\n"), to && (await valueLines(to)).join("\n")];
+  const summaries = [from, to].map((pair) => pair && binarySummary(byteStringOf(pair.value)));
+  const isBinary = left === summaries[0] && right === summaries[1];
+  const hunks = isBinary ? undefined : diffTexts(left, right);
+  if (hunks === undefined) return summaries.flatMap((summary, side) => (summary ? ["-+"[side] + summary] : []));
+  return withoutSecrets(hunks, left, right);
 }
 
-function diffTexts(from: string, to: string): string[] | undefined {
+function diffTexts(from: string | undefined, to: string | undefined): string[] | undefined {
   // Values seldom end with a line break, so show "No newline at end of file" only if the two sides differ in that.
-  const lacksFinalNewline = !from.endsWith("\n") && !to.endsWith("\n");
-  const [left, right] = lacksFinalNewline ? [withFinalNewline(from), withFinalNewline(to)] : [from, to];
+  // Otherwise a final line break is shown as an empty line.
+  const differsAtEnd = from && to && from.endsWith("\n") !== to.endsWith("\n");
+  const [left = "", right = ""] = [from, to].map((text) => (!text || differsAtEnd ? text : `${text}\n`));
   const patch = structuredPatch("", "", left, right, undefined, undefined, { context: 3, maxEditLength: editsMax });
   return patch?.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
     // As in diff and patch, an empty side starts at line 0.
     `@@ -${oldLines === 0 ? 0 : oldStart},${oldLines} +${newLines === 0 ? 0 : newStart},${newLines} @@`,
-    ...lines.map((line) => printableText(Buffer.from(line), { hasTabs: true })),
+    ...lines,
   ]);
 }
 
-function withFinalNewline(text: string): string {
-  return text === "" ? "" : `${text}\n`;
-}
-
-function isText(value: Uint8Array | undefined): boolean {
-  return value === undefined || (isUtf8(value) && !value.includes(0));
-}
-
-function textOf(value: Uint8Array | undefined): string {
-  return value === undefined ? "" : Buffer.from(value).toString();
+/** Hides the values if one side is a Secret, and marks those that have changed, as `kubectl diff` does. */
+function withoutSecrets(hunks: readonly string[], from: string | undefined, to: string | undefined): readonly string[] {
+  const patterns = [from ?? "", to ?? ""].flatMap((text) => {
+    if (text.startsWith("type: v1 Secret\n")) return [beforeSecret.protobuf];
+    return /^ {2}"kind": "Secret"/m.test(text) && /^\(CBOR, /m.test(text) ? [beforeSecret.cbor] : [];
+  });
+  const marks: Record<string, string> =
+    from === undefined || to === undefined ? {} : { "-": " (before)", "+": " (after)" };
+  return hunks.map((line) => {
+    const pattern = patterns.find((one) => one.test(line));
+    return pattern === undefined ? line : line.replace(pattern, `$1(hidden)${marks[line.charAt(0)] ?? ""}`);
+  });
 }

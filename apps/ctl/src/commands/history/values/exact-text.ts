@@ -1,0 +1,31 @@
+import { createHash } from "node:crypto";
+import { type ByteString, byteHex, toText } from "@quorate/proto/internal/values";
+
+/** Characters that cannot be seen, white space at the end, and a backslash that would look like an escape. */
+const unclear = /[^\p{L}\p{M}\p{N}\p{P}\p{S} \t]|\p{Default_Ignorable_Code_Point}|[ \t]$|\\(?=x[0-9a-f]{2})/gu;
+
+export const byteStringOf = (bytes: Uint8Array): ByteString =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1") as ByteString;
+
+/** Writes each byte as `\xNN`. */
+export const escaped = (bytes: string): string => bytes.replace(/./gs, (byte) => `\\x${byteHex(byte.charCodeAt(0))}`);
+
+/**
+ * Converts bytes to one printable line, which no other bytes have. The only escape is `\xNN`, so that the backslashes of
+ * JSON and of paths stay as they are.
+ */
+export function exactText(bytes: string): string {
+  const text = toText(bytes as ByteString);
+  if (text === undefined) return bytes.replace(/[^ -~]| $|\\(?=x[0-9a-f]{2})/g, escaped);
+  return text.replace(unclear, (character) => escaped(byteStringOf(Buffer.from(character))));
+}
+
+export const digestOf = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
+
+/** Describes bytes that cannot be shown. */
+export function binarySummary(bytes: string): string {
+  return `${bytes.length} bytes, sha256 ${digestOf(Buffer.from(bytes, "latin1"))}`;
+}
+
+/** Whether a line ends as `binarySummary` does. */
+export const looksLikeSummary = (line: string): boolean => /\d bytes, sha256 [0-9a-f]{64}\)?$/.test(line);

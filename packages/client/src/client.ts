@@ -1,5 +1,6 @@
+import process from "node:process";
 import { type Tracer, trace } from "@opentelemetry/api";
-import { checkType } from "@quorate/common";
+import { checkNodeVersion, checkType } from "@quorate/common";
 import { checkArray, checkOptionNames, checkOptions, toBytes } from "@quorate/common/internal";
 import { Auth } from "./admin/auth.js";
 import { Cluster } from "./admin/cluster.js";
@@ -135,6 +136,8 @@ export class Client implements AsyncDisposable {
 
   /** @internal */
   constructor(options: ClientOptions, ports: ClientPorts) {
+    // Bun and Deno report the version of the Node that they imitate, which says nothing about their language features.
+    if (process.versions.bun === undefined && process.versions.deno === undefined) checkNodeVersion("@quorate/client");
     checkClientOptions(options, ports);
     const clock = ports.clock ?? systemClock;
     this.#tls = options.tls;

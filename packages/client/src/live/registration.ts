@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { equalBytes } from "@quorate/common/internal";
 import type { CallOptions } from "../call-options.js";
 import { checkCallOptions } from "../checks.js";
@@ -5,9 +6,11 @@ import { ClientError } from "../client-error.js";
 import { backoffMs } from "../clock.js";
 import { encodeCopy } from "../codec.js";
 import { Emitter } from "../emitter.js";
+import type { Comparisons } from "../kv/comparison.js";
 import type { Codecs, Entry } from "../kv/entry.js";
 import type { KeyspacePorts } from "../kv/keyspace-ports.js";
-import type { PutOptions } from "../kv/operation.js";
+import type { Operations } from "../kv/operation.js";
+import { commitTxn } from "../kv/txn.js";
 import type { HeldLease } from "../lease/held-lease.js";
 import type { OwnNames } from "../option-names.js";
 import { detached } from "../tracing.js";
@@ -15,6 +18,10 @@ import type { LiveView } from "./live-view.js";
 import { startWithin } from "./start-within.js";
 
 const registerNames = { ttlSeconds: "any" } satisfies OwnNames<RegisterOptions>;
+
+const writeAttemptsMax = 8;
+/** How many leases a registration remembers. A key on an older one counts as somebody else's until that expires. */
+const leasesMax = 4;
 
 /** The options of a registration. `signal` and `timeoutMs` apply only to the first write. */
 export type RegisterOptions = Pick<CallOptions, "signal" | "timeoutMs"> & {
@@ -30,10 +37,13 @@ export type RegistrationEvents = {
   registered: undefined;
 };
 
+type RawEntry = Entry<Uint8Array, Uint8Array>;
+
 /** The part of a keyspace that reads and writes the encoded key and value. */
 type EncodedStore = {
-  get(key: Uint8Array, options: CallOptions): Promise<Entry<Uint8Array, Uint8Array> | undefined>;
-  put(key: Uint8Array, value: Uint8Array, options: CallOptions & PutOptions): Promise<unknown>;
+  readonly op: Operations<Uint8Array, Uint8Array>;
+  readonly compare: Comparisons<Uint8Array, Uint8Array>;
+  get(key: Uint8Array, options: CallOptions): Promise<RawEntry | undefined>;
   view(key: Uint8Array, options: CallOptions): Promise<LiveView<Uint8Array, Uint8Array>>;
 };
 
@@ -41,8 +51,8 @@ type RegistrationPorts = KeyspacePorts & { readonly store: EncodedStore };
 
 /**
  * Keeps a key in the store, on a lease of its own, until it is released. It writes the key again after the lease is
- * lost, the key is deleted or the cluster is restored. If somebody else overwrites the key, it waits for the key's
- * deletion, so that two processes with one key do not overwrite each other without end.
+ * lost, the key is deleted or the cluster is restored. Only its first write takes the key from another owner. If
+ * somebody else has written the key since, it waits for the key's deletion, also after it has lost its lease.
  */
 export class Registration<V> implements AsyncDisposable {
   readonly #key: Uint8Array;
@@ -53,9 +63,14 @@ export class Registration<V> implements AsyncDisposable {
   readonly #released = new AbortController();
   #value: Uint8Array;
   #view: LiveView<Uint8Array, Uint8Array> | undefined;
-  /** The lease that is being renewed, and the one with which the key was last written. A lost one may still hold it. */
+  /** The lease that is being renewed. */
   #lease: HeldLease | undefined;
-  #writtenWith: HeldLease | undefined;
+  /** The leases since the last confirmed write, including that one. A lost one may still hold the key. */
+  #leases: readonly HeldLease[] = [];
+  /** The key's entry in the last response. */
+  #known: RawEntry | undefined;
+  /** The entry that the first write has replaced. */
+  #replaced: RawEntry | undefined;
   #isRegistered = false;
   /** Aborted when the key may need a repair. */
   #suspicion = new AbortController();
@@ -103,11 +118,14 @@ export class Registration<V> implements AsyncDisposable {
     return this.#isRegistered;
   }
 
-  /** Writes a new value. If that fails, the registration keeps the old one. @throws ClientError */
+  /**
+   * Writes a new value. If that fails, the registration keeps the old one.
+   * @throws ClientError "client/conflict" while somebody else has the key.
+   */
   async update(value: V): Promise<void> {
     const encoded = this.#encode(value);
     try {
-      await this.#enqueue(() => this.#write(encoded, this.#released.signal));
+      await this.#enqueue(() => this.#write(encoded, { signal: this.#released.signal }));
     } finally {
       this.#suspicion.abort();
     }
@@ -128,14 +146,15 @@ export class Registration<V> implements AsyncDisposable {
     this.#view?.close();
     await this.#queue;
     // Renewals end first, so that the key expires if the revocation fails.
-    const leases = [...new Set([this.#lease, this.#writtenWith])].filter((lease) => lease !== undefined);
+    const leases = this.#leases;
     for (const lease of leases) lease.abandon();
     for (const { id } of leases) {
       await this.#ports.leases.revoke(id, { retryWrites: "always" }).catch((error: unknown) => {
         if (!isLeaseGone(error)) throw error;
       });
     }
-    this.#lease = this.#writtenWith = undefined;
+    this.#lease = undefined;
+    this.#leases = [];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -147,7 +166,8 @@ export class Registration<V> implements AsyncDisposable {
     this.#view = await this.#ports.store.view(this.#key, { signal, timeoutMs });
     this.#view.on("change", () => this.#suspicion.abort());
     this.#view.on("connected", () => this.#suspicion.abort());
-    await this.#write(this.#value, signal, timeoutMs);
+    this.#known = this.#view.entry(this.#key);
+    await this.#write(this.#value, { signal, timeoutMs }, true);
   }
 
   async #maintain(): Promise<void> {
@@ -171,42 +191,83 @@ export class Registration<V> implements AsyncDisposable {
   }
 
   async #repair(signal: AbortSignal): Promise<void> {
-    if (this.#lease === undefined || this.#lease !== this.#writtenWith) return this.#write(this.#value, signal);
     if (this.#isRegistered && this.#isOwn(this.#view?.entry(this.#key))) return;
     // The view may be behind this registration's own write.
     const entry = await this.#ports.store.get(this.#key, { signal });
+    this.#known = entry;
     if (this.#isOwn(entry)) return this.#markRegistered();
-    const isTaken = entry !== undefined && entry.lease !== this.#writtenWith?.id;
-    if (entry === undefined || isTaken) {
-      const message = `the key "${this.#name}" was ${isTaken ? "overwritten by somebody else" : "deleted"}`;
-      this.#markLost(new ClientError({ code: "client/conflict", message }));
-    }
-    if (!isTaken) await this.#write(this.#value, signal);
+    if (!this.#mayReplace(entry)) return this.#markLost(this.#conflict("overwritten by somebody else"));
+    if (entry === undefined) this.#markLost(this.#conflict("deleted"));
+    await this.#write(this.#value, { signal });
   }
 
-  async #write(value: Uint8Array, signal: AbortSignal, timeoutMs?: number): Promise<void> {
-    const { leases, store } = this.#ports;
+  /**
+   * Every write is conditional on the entry that it replaces, so that none reaches a successor's key, however late it
+   * arrives.
+   * @param isFirst the first write takes the key from any other owner.
+   * @throws ClientError "client/conflict" if the key is somebody else's.
+   */
+  async #write(value: Uint8Array, options: CallOptions, isFirst = false): Promise<void> {
+    const { caller, store } = this.#ports;
+    const lease = await this.#currentLease(options);
+    const key = this.#key;
+    for (let attempt = 1; isFirst || attempt <= writeAttemptsMax; attempt += 1) {
+      const before = isFirst || this.#mayReplace(this.#known) ? this.#known : undefined;
+      const txn = {
+        // The lease is compared too, because a restored cluster uses revisions again.
+        if: [
+          store.compare.modRevision(key, "=", before?.modRevision ?? 0n),
+          store.compare.lease(key, "=", before?.lease ?? 0n),
+        ],
+        success: [store.op.put(key, value, { lease: lease.id }), store.op.get(key)],
+        failure: [store.op.get(key)],
+      } as const;
+      const response = await commitTxn(caller, txn, { ...options, retryWrites: "always" }).catch((error: unknown) => {
+        if (isLeaseGone(error)) lease.lose(error);
+        throw error;
+      });
+      const entry = response.succeeded ? response.results[1] : response.results[0];
+      this.#known = entry;
+      // After a lost response, the retry finds what the first attempt has written.
+      if (entry?.lease === lease.id && equalBytes(entry.value, value)) {
+        if (isFirst) this.#replaced = before;
+        this.#value = value;
+        this.#leases = [lease];
+        if (lease === this.#lease) this.#markRegistered();
+        return;
+      }
+      if (!isFirst && !this.#mayReplace(entry)) {
+        const error = this.#conflict("overwritten by somebody else");
+        this.#markLost(error);
+        throw error;
+      }
+    }
+    throw this.#conflict(`changed during each of ${writeAttemptsMax} attempts to write it`);
+  }
+
+  async #currentLease(options: CallOptions): Promise<HeldLease> {
+    if (this.#lease !== undefined) return this.#lease;
     const onLost = (error: ClientError) => this.#onLeaseLost(error);
-    this.#lease ??= await leases.hold({
-      ttlSeconds: this.#ttlSeconds,
-      signal,
-      timeoutMs,
-      retryWrites: "always",
-      onLost,
-    });
-    const lease = this.#lease;
-    try {
-      await store.put(this.#key, value, { lease: lease.id, signal, timeoutMs, retryWrites: "always" });
-    } catch (error) {
-      if (isLeaseGone(error)) lease.lose(error);
-      throw error;
-    }
-    this.#value = value;
-    this.#writtenWith = lease;
-    if (lease === this.#lease) this.#markRegistered();
+    const ttlSeconds = this.#ttlSeconds;
+    this.#lease = await this.#ports.leases.hold({ ...options, ttlSeconds, retryWrites: "always", onLost });
+    this.#leases = [...this.#leases, this.#lease].slice(-leasesMax);
+    return this.#lease;
   }
 
-  #isOwn(entry: Entry<Uint8Array, Uint8Array> | undefined): boolean {
+  /** Whether the key is free, is on a lease of this registration, or is the predecessor's again after a restore. */
+  #mayReplace(entry: RawEntry | undefined): boolean {
+    if (entry === undefined || this.#leases.some(({ id }) => id === entry.lease)) return true;
+    const replaced = this.#replaced;
+    if (entry.lease !== replaced?.lease || entry.createRevision !== replaced.createRevision) return false;
+    // Anybody may have written a key without a lease, so that one must be the very same.
+    return entry.lease === 0n ? isDeepStrictEqual(entry, replaced) : entry.version <= replaced.version;
+  }
+
+  #conflict(what: string): ClientError {
+    return new ClientError({ code: "client/conflict", message: `the key "${this.#name}" was ${what}` });
+  }
+
+  #isOwn(entry: RawEntry | undefined): boolean {
     return entry !== undefined && entry.lease === this.#lease?.id && equalBytes(entry.value, this.#value);
   }
 

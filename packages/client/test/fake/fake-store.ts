@@ -53,6 +53,17 @@ export class FakeStore {
     return { clusterId: this.clusterId, memberId: 0xfeed_0000_0000_0001n, revision: this.revision, raftTerm: 2n };
   }
 
+  /** A snapshot, which has the same cluster ID. */
+  copy(): FakeStore {
+    const copy = new FakeStore(this.clusterId);
+    copy.revision = this.revision;
+    copy.compactRevision = this.compactRevision;
+    copy.history.push(...this.history);
+    for (const [id, lease] of this.leases) copy.leases.set(id, structuredClone(lease));
+    for (const [key, record] of this.#keys) copy.#keys.set(key, record);
+    return copy;
+  }
+
   /** Called after each revision. @returns ends that. */
   listen(run: (events: readonly Event[]) => void): () => void {
     this.#listeners.add(run);

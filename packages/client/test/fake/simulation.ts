@@ -9,6 +9,7 @@ import { FakeWatchStream } from "./fake-watch.js";
 
 /** What happens to a message. "late" fails its call, but a request is still executed afterwards. */
 export type Fate = "deliver" | "delay" | "drop" | "reset" | "late";
+type Schedule = (run: () => void) => void;
 type Message = Readonly<{ method: string; url: string; isRequest: boolean }>;
 type Call = Readonly<{ method: string; url: string; needsLeader: boolean; end(failure?: CallFailure): void }>;
 
@@ -35,6 +36,7 @@ export class Simulation {
   /** Called whenever a client is about to be resumed, by a message or a timer. */
   onResume = (): void => {};
   #state: number;
+  #restores = 0;
 
   constructor(seed = 1) {
     this.#state = Math.imul(seed, 0x9e3779b1);
@@ -45,12 +47,13 @@ export class Simulation {
     return this.#state / 2 ** 32;
   };
 
-  client(options: Partial<ClientOptions> = {}): Client {
+  /** @param schedule runs the client's timers and hands it its messages. It can hold them back, as in a paused process. */
+  client(options: Partial<ClientOptions> = {}, schedule: Schedule = (run) => run()): Client {
     const after = (delayMs: number, run: () => void) => {
       // Node's timers can fire a fraction of a millisecond early.
       const timer = this.clock.after(Math.max(1, delayMs - this.random()), () => {
         this.onResume();
-        if (this.timers.delete(timer)) run();
+        schedule(() => this.timers.delete(timer) && run());
       });
       this.timers.add(timer);
       return { cancel: () => this.timers.delete(timer) && timer.cancel() };
@@ -58,7 +61,7 @@ export class Simulation {
     const clock = { nowMs: () => this.clock.nowMs(), after };
     return createClient(
       { endpoints: this.urls, ...options },
-      { clock, random: this.random, transport: ({ url }) => this.#transport(url) },
+      { clock, random: this.random, transport: ({ url }) => this.#transport(url, schedule) },
     );
   }
 
@@ -86,6 +89,14 @@ export class Simulation {
     for (const call of [...this.calls]) call.end(reset);
   }
 
+  /** Replaces the cluster by one that starts from this snapshot. Its leases begin their TTL again. */
+  restore(snapshot: FakeStore): void {
+    this.restart();
+    this.#restores += 1;
+    this.store = snapshot;
+    for (const id of snapshot.leases.keys()) this.#renew(id);
+  }
+
   /** The member loses its leader: it ends the calls that require one, and is silent on the others. */
   isolate(url: string): void {
     this.#leaderless.add(url);
@@ -102,9 +113,13 @@ export class Simulation {
     return this.store.range(range).kvs.map(({ key }) => Buffer.from(key).toString());
   }
 
-  #transport(url: string): Transport {
+  #transport(url: string, schedule: Schedule): Transport {
     const own = new Set<Call>();
-    const bidi: Transport["bidi"] = (path, settings, handlers) => this.#open({ url, path, own }, settings, handlers);
+    const bidi: Transport["bidi"] = (path, settings, handlers) =>
+      this.#open({ url, path, own }, settings, {
+        onMessage: (message) => schedule(() => handlers.onMessage(message)),
+        onEnd: (cause) => schedule(() => handlers.onEnd(cause)),
+      });
     return {
       bidi,
       unary: (path, request, settings) =>
@@ -162,7 +177,9 @@ export class Simulation {
     settings.signal?.addEventListener("abort", cancel);
     if (settings.signal?.aborted === true) cancel();
     if (call.needsLeader && this.#leaderless.has(url)) end(noLeader);
+    const restores = this.#restores;
     const serve = (request: Uint8Array) => {
+      if (restores !== this.#restores) return;
       if (watch !== undefined) return watch.receive(request, () => {});
       try {
         for (const response of this.#execute(method, request)) respond(response);

@@ -48,3 +48,24 @@ it("yields to a later registration of its key, and returns when that ends", asyn
   await world.run(other.release());
   expect([(await world.stored())?.value, world.registration.isRegistered]).toEqual(["a", true]);
 });
+
+it("leaves the key to its successor after it has lost its lease, and refuses an update", async () => {
+  using world = await registered();
+  const { lease = 0n } = (await world.stored()) ?? {};
+  const other = await world.run(world.client.text.register("service", "other"));
+  await world.run(world.client.leases.revoke(lease));
+  expect(await world.stored()).toMatchObject({ value: "other", version: 2n });
+  await expect(world.run(world.registration.update("b"))).rejects.toMatchObject({ code: "client/conflict" });
+  expect([(await world.stored())?.version, other.isRegistered]).toEqual([2n, true]);
+  await world.run(other.release());
+  expect((await world.stored())?.value).toBe("a");
+});
+
+it("takes the key again from a predecessor that a restore has brought back", async () => {
+  using world = await registered();
+  const snapshot = world.simulation.store.copy();
+  const other = await world.run(world.client.text.register("service", "other"));
+  world.simulation.restore(snapshot);
+  expect((await world.stored())?.value).toBe("other");
+  expect([other.isRegistered, world.registration.isRegistered]).toEqual([true, false]);
+});

@@ -16,3 +16,4 @@ export type {
   Transport,
   UnaryOutcome,
 } from "./transport.js";
+export { resumeHeader } from "./watch/visible-breaks.js";

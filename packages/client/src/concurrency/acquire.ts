@@ -39,6 +39,7 @@ export async function acquire({ caller, leases }: WaitQueuePorts, request: Acqui
         ? await leases.hold({ ttlSeconds: request.lease.ownTtlSeconds, signal, timeoutMs, onLost: () => {} })
         : request.lease;
     const belongsTo = lease === request.lease ? "caller" : "own";
+    lease.useForLock();
     const acquisition = new Acquisition(caller, waitQueue, lease);
     // No other call shares this lease, and revoking it deletes the key and fails delayed requests, so no cleanup is
     // needed.
@@ -54,9 +55,13 @@ export async function acquire({ caller, leases }: WaitQueuePorts, request: Acqui
       const ownership = new Ownership(waitQueue, { ...queueKey, acquiredRevision }, { lease, belongsTo }, () =>
         acquisition.onLost(),
       );
-      const release = () => {
+      const release = async () => {
         ownership.end();
-        return leave();
+        // The key of a lost lease expires by itself, so the outage that caused the loss must not fail the release too.
+        if (lease.isLost) return caller.awaitCleanup(leave());
+        await leave().catch((error: unknown) => {
+          if (!lease.isLost || caller.isClosed) throw error;
+        });
       };
       return { queueKey, ownership, release };
     } catch (error) {

@@ -39,6 +39,8 @@ export class Acquisition {
   /** Until when one of those requests is expected to be able to create the key. */
   #uncertainUntilMs = 0;
   #removing: Promise<bigint> | undefined;
+  /** A restore has left the key in the store, although it does not stand for this call any more. */
+  #isStray = false;
   /** The call has released the key or given up, and only its cleanup remains. */
   #hasLeft = false;
 
@@ -91,7 +93,11 @@ export class Acquisition {
     if (entry === undefined) throw lockLostError(key);
     if (!response.succeeded && this.#uncertainCreates > 0) this.#uncertainCreates -= 1;
     this.#revision = entry.createRevision;
-    return { key, createRevision: entry.createRevision, value: entry.value };
+    const onStray = (createRevision: bigint) => {
+      this.#revision = createRevision;
+      this.#isStray = true;
+    };
+    return { key, createRevision: entry.createRevision, value: entry.value, onStray };
   }
 
   /**
@@ -109,7 +115,7 @@ export class Acquisition {
 
   /** Called when the key was deleted or its lease was lost. It cleans up, because the holder may never call `leave`. */
   onLost(): void {
-    if (!this.#lease.endedSignal.aborted) this.#revision = undefined;
+    if (!this.#lease.endedSignal.aborted && !this.#isStray) this.#revision = undefined;
     void detached(() => this.#cleanUp());
   }
 

@@ -1,7 +1,7 @@
 import type { CallOptions } from "../call-options.js";
 import { checkCallOptions } from "../checks.js";
 import { ClientError } from "../client-error.js";
-import { type Bytes, toBytes } from "../codec.js";
+import { type Bytes, latin1Of, toBytes } from "../codec.js";
 import { follow, interruptible } from "../interrupt.js";
 import type { Entry } from "../kv/entry.js";
 import { commitTxn } from "../kv/txn.js";
@@ -18,8 +18,15 @@ export type Leadership = AsyncDisposable & {
    * the lease's `signal` and `onLost`, and is otherwise an unhandled rejection.
    */
   readonly signal: AbortSignal;
-  /** The create revision of the leader's key, which increases from leader to leader. */
+  /** The leader's key in the store. */
+  readonly key: Uint8Array;
+  /**
+   * The create revision of that key, which is a fencing token: it increases from leader to leader. `client.transact`
+   * compares it if the leadership is its `lock`.
+   */
   readonly revision: bigint;
+  /** @internal The prefix of all candidates' keys. */
+  readonly queuePrefix: Uint8Array;
   /** Publishes a new value to observers. @throws ClientError "client/not-leader" */
   proclaim(value: Bytes, options?: CallOptions): Promise<void>;
   /** Lets the next one lead. @throws ClientError */
@@ -70,7 +77,7 @@ export class Election {
       get signal() {
         return ownership.signal;
       },
-      revision: queueKey.createRevision,
+      ...this.#waitQueue.fenceOf(queueKey),
       proclaim: (next, call) => traced(tracer, "client.proclaim", () => this.#proclaim(queueKey, lease, next, call)),
       resign,
       [Symbol.asyncDispose]: resign,
@@ -101,18 +108,22 @@ export class Election {
     const signal = AbortSignal.any([followed.signal, returned]);
     const options = { ...given, signal, hasLeader: given.hasLeader ?? true };
     const sort = { by: "create", order: "ascend" } as const;
+    const read = async (ended: AbortSignal) => {
+      const now = await this.#waitQueue.keyspace.read(prefix(""), { ...options, signal: ended, sort, limit: 1 });
+      const [leader] = now.entries;
+      // The revision alone does not identify a state, because a restored cluster uses it again.
+      const state = leader && `${leader.key} ${leader.modRevision} ${latin1Of(leader.value)}`;
+      return { leader, state, revision: now.header.revision };
+    };
     try {
-      for (let lastModRevision = 0n; ;) {
-        const now = await this.#waitQueue.keyspace.read(prefix(""), { ...options, sort, limit: 1 });
-        const [leader] = now.entries;
-        if (leader !== undefined && leader.modRevision !== lastModRevision) {
-          lastModRevision = leader.modRevision;
-          yield leader;
-        }
-        await this.#waitQueue.waitForEvent(prefix(""), {
-          ...options,
-          timeoutMs: undefined,
-          startRevision: now.header.revision + 1n,
+      for (let lastState: string | undefined; ;) {
+        const { leader, state, revision } = await read(signal);
+        if (leader !== undefined && state !== lastState) yield leader;
+        lastState = state;
+        const watchOptions = { ...options, timeoutMs: undefined, startRevision: revision + 1n };
+        await this.#waitQueue.waitForEvent(prefix(""), watchOptions, async (ended) => {
+          const now = await read(ended);
+          return now.state === state ? now.revision : undefined;
         });
       }
     } catch (error) {

@@ -6,6 +6,7 @@ import type { Bytes } from "../codec.js";
 import { checkHeld, type HeldLease } from "../lease/held-lease.js";
 import { traced } from "../tracing.js";
 import { acquire } from "./acquire.js";
+import type { Fence } from "./fence.js";
 import { type WaitQueuePorts, WaitQueue } from "./wait-queue.js";
 import type { Ownership } from "./ownership.js";
 import type { OwnNames } from "../option-names.js";
@@ -35,13 +36,16 @@ export class Lock implements AsyncDisposable {
    * `lock`.
    */
   readonly revision: bigint;
+  /** @internal The prefix of the keys of the holder and all waiters. */
+  readonly queuePrefix: Uint8Array;
   readonly #release: () => Promise<void>;
   readonly #ownership: Ownership;
 
   /** @internal */
-  constructor(queueKey: { key: Uint8Array; revision: bigint }, ownership: Ownership, release: () => Promise<void>) {
-    this.key = queueKey.key;
-    this.revision = queueKey.revision;
+  constructor(fence: Fence, ownership: Ownership, release: () => Promise<void>) {
+    this.key = fence.key;
+    this.revision = fence.revision;
+    this.queuePrefix = fence.queuePrefix;
     this.#ownership = ownership;
     this.#release = release;
   }
@@ -91,11 +95,7 @@ export async function acquireLock(
     enter: (acquisition, ended) => acquisition.enter(new Uint8Array(0), ended),
   });
   const unlock = () => traced(ports.caller.ports.tracer, "client.unlock", release);
-  return new Lock(
-    { key: waitQueue.keyspace.keyBytes(queueKey.key), revision: queueKey.createRevision },
-    ownership,
-    unlock,
-  );
+  return new Lock(waitQueue.fenceOf(queueKey), ownership, unlock);
 }
 
 /** @returns undefined where `acquireLock` would wait for another call. */

@@ -15,8 +15,7 @@ export class Ownership {
   readonly #belongsTo: OwnershipLease["belongsTo"];
   readonly #stopWatching: () => void;
   readonly #onLeaseLost = () => {
-    // The caller's lease reports its own loss.
-    this.#lose(this.#lease.endedSignal.reason as ClientError, this.#belongsTo === "caller");
+    this.#lose(this.#lease.endedSignal.reason as ClientError, this.#isLeaseLossHandled);
   };
   #isSignalObserved = false;
   #isEnded = false;
@@ -32,7 +31,7 @@ export class Ownership {
     this.#belongsTo = belongsTo;
     this.#stopWatching = waitQueue.watchForLoss(queueKey, queueKey.acquiredRevision, (error) => {
       if (this.#isEnded) return;
-      const isLeaseLossHandled = belongsTo === "caller" && lease.isLossHandled;
+      const isLeaseLossHandled = this.#isLeaseLossHandled;
       this.#lose(error, isLeaseLossHandled);
       // `isGivenUp` means that the application has released or abandoned the lease.
       if (!isLeaseLossHandled || this.#isSignalObserved || lease.isGivenUp) return;
@@ -53,6 +52,10 @@ export class Ownership {
     this.#isEnded = true;
     this.#stopWatching();
     this.#lease.endedSignal.removeEventListener("abort", this.#onLeaseLost);
+  }
+
+  get #isLeaseLossHandled(): boolean {
+    return this.#belongsTo === "caller" && this.#lease.isLossHandled;
   }
 
   #lose(error: ClientError, isLossHandled: boolean): void {

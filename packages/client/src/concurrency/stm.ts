@@ -6,10 +6,8 @@ import type { Caller } from "../caller.js";
 import { checkCallOptions, checked } from "../checks.js";
 import { ClientError } from "../client-error.js";
 import { checkedMs } from "../clock.js";
-import { bytes } from "../codec.js";
-import { Comparisons } from "../kv/comparison.js";
-import { Operations } from "../kv/operation.js";
 import { commitTxn } from "../kv/txn.js";
+import { guardOf } from "./fence.js";
 import type { Lock } from "./lock.js";
 import { type StmView, View } from "./stm-view.js";
 import type { OwnNames } from "../option-names.js";
@@ -20,14 +18,15 @@ const transactNames = { runsMax: "any", lock: "any" } satisfies OwnNames<StmOpti
 export type StmOptions = CallOptions & {
   /** Runs the block at most so often before it gives up with "client/conflict". Default 32. */
   readonly runsMax?: number | undefined;
-  /** Writes only while this lock is held, however late the commit arrives. Else it fails with "client/lock-lost". */
+  /**
+   * Writes only while this lock or leadership is held, however late the commit arrives. Else it fails with
+   * "client/lock-lost".
+   */
   readonly lock?: Pick<Lock, "key" | "revision"> | undefined;
 };
 
 const runsMaxDefault = 32;
 const backoffMaxMs = 5_000;
-const byteKeys = { key: bytes, value: bytes };
-const keys = { op: new Operations(byteKeys), compare: new Comparisons(byteKeys) };
 
 /**
  * Software transactional memory (STM): runs `block` against a snapshot, and commits its writes if nothing that it has
@@ -44,6 +43,7 @@ export async function runStm<T>(
 ): Promise<T> {
   checkCallOptions(options, transactNames);
   checked("client/bad-option", () => checkType(block, "the first argument of transact", "function"));
+  const guard = options.lock === undefined ? undefined : guardOf(options.lock);
   const runsMax = options.runsMax ?? runsMaxDefault;
   const { clock, random } = caller.ports;
   const deadlineMs = clock.nowMs() + checkedMs("timeoutMs", options.timeoutMs ?? Number.POSITIVE_INFINITY);
@@ -90,10 +90,7 @@ export async function runStm<T>(
     await new Promise((resolve) => process.nextTick(resolve));
     const { conditions, operations } = view.finish();
     if (operations.length === 0) return result; // reads of one revision are consistent by themselves
-    const { lock } = options;
-    const lockConditions = lock === undefined ? [] : [keys.compare.createRevision(lock.key, "=", lock.revision)];
-    const readLockKey = lock === undefined ? [] : [keys.op.get(lock.key, { keysOnly: true })];
-    const txn = { if: [...lockConditions, ...conditions], success: operations, failure: readLockKey };
+    const txn = { if: [...(guard?.conditions ?? []), ...conditions], success: operations, failure: guard?.reads };
     // Counts the attempts of the commit whose outcome is unknown.
     let uncertain = 0;
     const response = await commitTxn(caller, txn, { ...nextCallOptions(), onUncertain: () => uncertain++ });
@@ -103,13 +100,8 @@ export async function runStm<T>(
       const message = "the commit was retried and conflicted, possibly with its own first attempt";
       throw new ClientError({ code: "client/conflict", message, mayHaveRun: true });
     }
-    if (lock !== undefined && response.results[0]?.createRevision !== lock.revision) throw lockLost(lock.key);
+    guard?.check(response.results);
   }
   const message = `the transaction conflicted with concurrent writes ${runsMax} times in a row`;
   throw new ClientError({ code: "client/conflict", message });
-}
-
-function lockLost(key: Uint8Array): ClientError {
-  const name = new TextDecoder().decode(key);
-  return new ClientError({ code: "client/lock-lost", message: `nothing was written: the lock "${name}" is lost` });
 }

@@ -20,7 +20,8 @@ export type HeldLeaseActions = {
 /**
  * A lease that this client keeps alive until it is released or lost. It is lost if it expires, is revoked, or no
  * renewal is confirmed for a whole TTL. A loss aborts `signal` and calls `onLost`. If the application uses neither, the
- * loss is an unhandled rejection, which by default ends a Node process.
+ * loss is an unhandled rejection, which by default ends a Node process. A lease that has been passed to `lock` or
+ * `campaign` leaves that to them: they reject, or abort their own `signal`.
  */
 export class HeldLease implements AsyncDisposable {
   readonly id: bigint;
@@ -33,6 +34,7 @@ export class HeldLease implements AsyncDisposable {
   readonly #onLost: ((error: ClientError) => void) | undefined;
   readonly #controller = new AbortController();
   #isSignalObserved = false;
+  #servesLocks = false;
   #isGivenUp = false;
   #isEnded = false;
 
@@ -67,6 +69,14 @@ export class HeldLease implements AsyncDisposable {
   /** @internal Whether the application will be notified of a loss, or has given the lease up. */
   get isLossHandled(): boolean {
     return this.#isSignalObserved || this.#isGivenUp || this.#onLost !== undefined;
+  }
+
+  /**
+   * @internal Leaves the report of a loss to locks and elections. That lasts beyond their end, because an outage can
+   * fail a call, or delete its key, before the lease is known to be lost.
+   */
+  useForLock(): void {
+    this.#servesLocks = true;
   }
 
   /** @internal Whether it was released or abandoned. */
@@ -112,7 +122,7 @@ export class HeldLease implements AsyncDisposable {
     this.#ended.abort(errorForLocks);
     this.#onLost?.(error);
     // Closing the client is an intended loss.
-    const isExpected = error.code === "client/closed" || this.isLossHandled;
+    const isExpected = error.code === "client/closed" || this.isLossHandled || this.#servesLocks;
     if (!isExpected) void Promise.reject(error);
   }
 

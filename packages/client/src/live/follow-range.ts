@@ -7,6 +7,7 @@ import type { KeyspacePorts } from "../kv/keyspace-ports.js";
 import { readPages } from "../kv/pages.js";
 import type { Span } from "../span.js";
 import { inEventTrace } from "../tracing.js";
+import { withVisibleBreaks } from "../watch/visible-breaks.js";
 import { Watch } from "../watch/watch.js";
 import type { WatchEvent } from "../watch/watch-event.js";
 
@@ -51,7 +52,7 @@ export async function followRange(
     signal: AbortSignal.any([given.signal, streamBroken.signal]),
   };
   const watch = (own: { startRevision?: bigint; only?: "delete" }) => {
-    const ports = { hub: hubFor(options), clock: caller.ports.clock, timeoutMs: caller.timeoutMs };
+    const ports = { hub: hubFor(withVisibleBreaks(options)), clock: caller.ports.clock, timeoutMs: caller.timeoutMs };
     return new Watch(target, { ...options, ...own, giveUpAfterMs: 0 }, codecs, ports);
   };
   // This watch only holds the stream open during the list, and reports its end.

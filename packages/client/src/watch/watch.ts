@@ -65,6 +65,8 @@ export type WatchPorts = { readonly hub: WatchHub; readonly clock: Clock; readon
 export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDisposable {
   /** The store's revision when the watch began. Rejects when it never did. */
   readonly ready: Promise<bigint>;
+  /** @internal Called whenever a member has created the watch, also again on a new stream. */
+  onCreated: (() => void) | undefined;
   /** Settles `ready`. */
   readonly #started = { resolve: (_revision: bigint): void => {}, reject: (_error: ClientError): void => {} };
   readonly #codecs: Codecs<K, V>;
@@ -95,6 +97,7 @@ export class Watch<K, V> implements AsyncIterable<WatchEvent<K, V>>, AsyncDispos
     const isFull = () => this.#bufferedEvents > bufferedMax;
     const sink: WatcherSink = {
       started: (revision) => this.#started.resolve(revision),
+      created: () => this.onCreated?.(),
       batch: (events, header, traces) => {
         this.#bufferedEvents += events.length;
         if (events.length > 0) this.#unfinished.add(firstRevision(events));

@@ -14,6 +14,8 @@ export type WatcherRequest = Pick<
 export interface WatcherSink {
   /** Once, when the first member has created the watch. */
   started(revision: bigint): void;
+  /** Whenever a member has created the watch, also again on a new stream. */
+  created?(): void;
   /** Whole revisions, each event once, in order. No events: all up to the header's revision has been delivered. */
   batch(events: readonly Event[], header: Header, traces?: EventTraces): void;
   /** The watch has failed and ended. */
@@ -89,6 +91,7 @@ export class Watcher {
     this.#createdRevision = revision;
     this.#isConnected = true;
     this.tokenRenewals = 0;
+    this.#sink.created?.();
     if (this.#isStarted) return;
     this.#isStarted = true;
     this.#sink.started(revision);

@@ -7,6 +7,8 @@ const election = client.election("scheduler");
 {
   await using leadership = await election.campaign(lease, "host-a"); // waits until this candidate leads
   leadership.signal.addEventListener("abort", () => console.error("leadership lost: stop the work"));
+  // This write commits only while this candidate leads, however late it arrives.
+  await client.transact((view) => view.put(client.text, "schedule", "by host-a"), { lock: leadership });
   const leader = await election.leader(); // any client can ask, or follow changes with `observe`
   console.log("leader:", leader && text.decode(leader.value));
 } // leaving the block resigns

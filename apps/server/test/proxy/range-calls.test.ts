@@ -25,7 +25,7 @@ async function read(isOrdered: boolean, ...revisions: bigint[]) {
 }
 
 describe("RangeCalls", () => {
-  it("forgets the cached range that a write has changed, and keeps the others", async () => {
+  it("forgets the cached range that a write has changed, and keeps the others until a restore", async () => {
     let revision = 5n;
     const respond = async (path: string) =>
       path.endsWith("Put")
@@ -36,6 +36,7 @@ describe("RangeCalls", () => {
       latestHeader: new LatestHeader(),
       call: respond,
       client: { endpoints: () => ["one"] },
+      connectionCount: 1,
     } as unknown as MemberPool;
     const ranges = new RangeCalls({ isOrdered: false }, { forwarder, members });
     const readAt = async (key: string) => {
@@ -46,6 +47,10 @@ describe("RangeCalls", () => {
     expect([await readAt("a"), await readAt("b")]).toEqual([5n, 5n]);
     await ranges.write(new FakeUnary("/etcdserverpb.KV/Put"), PutRequest.encode({ key: Buffer.from("a") }));
     expect([await readAt("b"), await readAt("a")]).toEqual([5n, 6n]);
+    // A restore sets the revision back, and the proxy has to connect again.
+    revision = 3n;
+    members.connectionCount += 1;
+    expect([await readAt("b"), await readAt("a")]).toEqual([3n, 3n]);
   });
 
   it("takes what a member has, unless reads have to be in order", async () => {

@@ -53,6 +53,7 @@ export class MemberStream implements WatchStream {
   readonly #member: WatchingMember;
   readonly #hooks: PersistentStreamHooks;
   #responses: WatchResponse[] = [];
+  #stops = 0;
   isOpen = false;
   isPaused = false;
 
@@ -68,18 +69,20 @@ export class MemberStream implements WatchStream {
   }
 
   stop(): void {
+    this.#stops += 1;
     this.isOpen = false;
     this.watchers.clear();
     this.#responses = [];
   }
 
-  /** The connection breaks, and is there again at once. What was on its way is lost. */
+  /** The connection breaks, and is there again at once unless the proxy stops the stream. What was on its way is lost. */
   break(): void {
     if (!this.isOpen) return;
     this.stop();
     this.isPaused = false;
+    const stops = this.#stops;
     this.#hooks.onBroken(new ClientError({ code: "etcd/unavailable", message: "gone", status: 14 }), false);
-    this.start();
+    if (stops === this.#stops) this.start();
   }
 
   markHealthy(): void {}

@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient, prefix, type WatchEvent } from "@quorate/client";
-import { findFreePort, makeCertificates, MemberProcess } from "@quorate/tests-harness";
+import { findFreePort, makeCertificates, MemberProcess, until } from "@quorate/tests-harness";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { FrontProgram } from "./front-program.js";
 
@@ -85,6 +85,27 @@ describe("grpc-proxy start", () => {
       if (event.type === "put" && event.entry.value === "2") break;
     }
     expect([...new Set(values)]).toEqual(["1", "2"]);
+  });
+
+  it("shows a restored cluster to live views and in cached reads", async () => {
+    await using own = await MemberProcess.launch();
+    const [data, backup] = [join(own.directory, "data"), join(own.directory, "backup")];
+    await using proxy = await FrontProgram.launch("grpc-proxy", `--endpoints=${own.clientUrl}`);
+    await using client = through(proxy, { retryWrites: "always", timeoutMs: 60_000, attemptsMax: 1_000 });
+    const cached = async () => (await client.text.get("mode", { serializable: true }))?.value;
+    await client.text.put("mode", "good");
+    await own.stop();
+    cpSync(data, backup, { recursive: true });
+    own.start();
+    await client.text.put("mode", "bad");
+    await using view = await client.text.view("mode");
+    expect([view.get("mode"), await cached()]).toEqual(["bad", "bad"]);
+    await own.stop();
+    rmSync(data, { recursive: true });
+    cpSync(backup, data, { recursive: true });
+    own.start();
+    await until("the view to follow", () => view.isConnected && view.get("mode") === "good");
+    expect(await cached()).toBe("good");
   });
 
   it("never answers from memory who has no right to the answer", async () => {

@@ -29,7 +29,7 @@ export class RangeCalls {
   readonly #forwarder: CallForwarder;
   readonly #members: MemberPool;
   readonly #isOrdered: boolean;
-  readonly #cache = new RangeCache();
+  #current = { cache: new RangeCache(), connectionCount: 0 };
   readonly #access: AnonymousAccessCheck;
   #hits = 0;
   #misses = 0;
@@ -44,6 +44,13 @@ export class RangeCalls {
 
   get stats(): CacheStats {
     return { hits: this.#hits, misses: this.#misses, keys: this.#cache.size };
+  }
+
+  /** A restored cluster uses revisions again for other data, so the cache starts empty after each new connection. */
+  get #cache(): RangeCache {
+    const { connectionCount } = this.#members;
+    if (connectionCount !== this.#current.connectionCount) this.#current = { cache: new RangeCache(), connectionCount };
+    return this.#current.cache;
   }
 
   async range(call: UnaryCall, request: Uint8Array): Promise<Uint8Array> {

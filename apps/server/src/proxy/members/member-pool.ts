@@ -50,11 +50,16 @@ const rawCodec: MessageCodec<RawMessage> = {
 export class MemberPool {
   readonly latestHeader = new LatestHeader();
   readonly client: Client;
+  /** How many connections have been opened for unary calls. Each may be the first to a restored cluster. */
+  connectionCount = 0;
   readonly #options: MemberPoolOptions;
 
   /** @throws ClientError for endpoints and certificates that cannot be used. */
   constructor(options: MemberPoolOptions, { clock }: { clock: Clock }) {
     this.#options = options;
+    const onConnected = () => {
+      this.connectionCount += 1;
+    };
     this.client = createClient(
       {
         endpoints: options.endpoints,
@@ -66,7 +71,8 @@ export class MemberPool {
       },
       {
         clock: { nowMs: () => clock.monotonicMs(), after: (delayMs, run) => clock.after(delayMs, run) },
-        transport: (endpoint) => new MemberTransport(endpoint, { ...options, connectTimeoutMs }, { clock }),
+        transport: (endpoint) =>
+          new MemberTransport(endpoint, { ...options, connectTimeoutMs }, { clock, onConnected }),
       },
     );
   }

@@ -49,7 +49,7 @@ export class MemberTransport implements Transport {
   readonly #channel: CallChannel;
   readonly #streams: Transport;
 
-  constructor(endpoint: Endpoint, options: MemberTransportOptions, ports: { clock: Clock }) {
+  constructor(endpoint: Endpoint, options: MemberTransportOptions, ports: { clock: Clock; onConnected?(): void }) {
     const { pings, connectTimeoutMs, receiveBytesMax: responseBytesMax } = options;
     this.#streams = createGrpcTransport(endpoint, { ...options, currentTls: () => currentTls(options.tls) });
     const { isTls } = endpoint;
@@ -61,11 +61,15 @@ export class MemberTransport implements Transport {
       () => ports.clock.monotonicMs(),
     );
     const route = { proxy: proxyFor(socketAddress, "https", process.env) };
-    const connect: CallChannelOptions["connect"] = (signal) => openSocket(socketAddress, tls(), signal, route);
+    const connect: CallChannelOptions["connect"] = async (signal) => {
+      const socket = await openSocket(socketAddress, tls(), signal, route);
+      ports.onConnected?.();
+      return socket;
+    };
     const scheme = isTls ? "https" : "http";
     this.#channel = createCallChannel(
       { scheme, authority, connect, connectTimeoutMs, answerBytesMax: responseBytesMax, pings },
-      ports,
+      { clock: ports.clock },
     );
   }
 

@@ -180,6 +180,9 @@ export class SharedWatches {
   #onOpen(): void {
     const waiting = this.#creations.filter((creation) => creation.watcher !== undefined && isWanted(creation));
     const known = [...this.#upstreams].map(([id, upstream]) => ({ upstream, id, watcher: undefined }));
+    // After a restore, the member's revision can be lower than where these resume, and new watchers must not join them.
+    for (const { upstream } of known)
+      if (upstream.coversFrom < upstream.nextRevision) upstream.coversFrom = upstream.nextRevision;
     this.#creations = [...known, ...waiting];
     for (const creation of this.#creations) this.#request(creation);
     if (this.#isIdle) this.#stream.markHealthy(); // No response will come to show that the stream works.

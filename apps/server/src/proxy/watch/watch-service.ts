@@ -1,5 +1,5 @@
 import type { PersistentStreamHooks } from "@quorate/client";
-import type { Namespace } from "@quorate/client/internal";
+import { type Namespace, resumeHeader } from "@quorate/client/internal";
 import type { Clock } from "@quorate/common";
 import { WatchRequest, WatchResponse } from "@quorate/proto";
 import type { GrpcServices, StreamCall } from "@quorate/transport";
@@ -73,8 +73,12 @@ export class WatchService {
     // A plain watcher asks for no progress notifications.
     const isPlain = first?.kind === "createRequest" && !first.value.progressNotify;
     const stays = behavior.failover === "never" || (behavior.failover === "if-expecting-progress" && isPlain);
-    // The header also passes this preference on, in case the endpoint is another proxy.
-    const identity = { ...identityOf(call.metadata), ...(stays && { [failoverHeader]: "false" }) };
+    // The headers also pass these preferences on, in case the endpoint is another proxy.
+    const identity = {
+      ...identityOf(call.metadata),
+      ...(stays && { [failoverHeader]: "false" }),
+      ...(call.metadata.get(resumeHeader) === "false" && { [resumeHeader]: "false" }),
+    };
     const groupKey = JSON.stringify(identity);
     const group = this.#groups.get(groupKey) ?? this.#createGroup(identity);
     this.#groups.set(groupKey, group);
@@ -83,10 +87,16 @@ export class WatchService {
 
   #createGroup(metadata: Readonly<Record<string, string>>): CallerGroup {
     const { members, clock } = this.#ports;
+    // The next stream may lead to a restored cluster, and no response would show that. Some clients ask to be told.
+    const resumes = metadata[resumeHeader] === undefined;
     const ports = {
       clock,
       open: (hooks: PersistentStreamHooks) =>
-        members.keepStream(path, metadata, { ...hooks, mayMove: () => watches.mayMove }),
+        members.keepStream(path, metadata, {
+          ...hooks,
+          onBroken: (error, isFinal) => hooks.onBroken(error, isFinal || !resumes),
+          mayMove: () => watches.mayMove,
+        }),
       decode: this.#decode,
       trustsProgress: ({ header }: WatchResponse) => this.#trust.trusts(header, metadata),
       coalescingStats: this.#coalescingStats,

@@ -7,13 +7,13 @@ export type Codec<Value> = Readonly<{
   decode(bytes: Uint8Array): Value;
 }>;
 
-/** The default codec of commands. It refuses every value that would not come back the same. */
+/**
+ * The default codec of commands. It leaves out undefined properties, and refuses other values that JSON would change.
+ * Every member applies the decoded command, so all see the same one, whatever their version.
+ */
 export const commandCodec: Codec<unknown> = { encode: (value) => encodeJson(value, "value"), decode: decodeJson };
 
-/**
- * The codec of the library's own records, and the default one of snapshots. A state may have shared objects and null
- * prototypes, because `restore` can rebuild them, and a check after the restore reports it if that has not happened.
- */
+/** The codec of the library's own records, which may have shared objects because nothing changes them. */
 export const jsonCodec: Codec<unknown> = {
   encode: (value) => encodeJson(value, "value", { ignoresStructure: true }),
   decode: decodeJson,

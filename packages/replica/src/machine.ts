@@ -1,8 +1,8 @@
 import { isAsyncFunction, isPromise } from "node:util/types";
 import { crc32 } from "node:zlib";
 import { withCode } from "@quorate/common/internal";
-import type { Codec } from "./codec.js";
 import { check } from "./replica-error.js";
+import type { SnapshotCodec } from "./snapshot-codec.js";
 import { StateSummarizer, type StateSummary } from "./state-summary.js";
 
 type Commands<Command, Result> = {
@@ -56,7 +56,7 @@ export type RecordMachine = Readonly<{
 const mustBeSynchronous = "machine.apply must be synchronous, and must not return a promise";
 
 /** @throws ReplicaError "replica/invalid-argument". */
-export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: Codec<unknown>): RecordMachine {
+export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: SnapshotCodec): RecordMachine {
   check(typeof given?.apply === "function" && typeof given === "object", "machine must be an object with apply");
   check(!isAsyncFunction(given.apply), mustBeSynchronous);
   check(["undefined", "function"].includes(typeof given.comparedValue), "machine.comparedValue must be a function");
@@ -91,9 +91,10 @@ export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: C
       return summarizer.summary;
     },
     async *records(summarizer) {
+      const encode = codec.createEncoder();
       for await (const record of await machine.snapshotStream()) {
         summarizer?.add(record);
-        yield codec.encode(record);
+        yield encode(record);
       }
     },
     async restore(records) {

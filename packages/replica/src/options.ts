@@ -2,9 +2,10 @@ import { resolve } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { inspect } from "node:util";
 import { type HostPort, splitHostPort, withCode } from "@quorate/common/internal";
-import { type Codec, commandCodec, guardCodec, jsonCodec } from "./codec.js";
+import { type Codec, commandCodec, guardCodec } from "./codec.js";
 import { adaptMachine, type Machine, type RecordMachine } from "./machine.js";
 import { check, ReplicaError } from "./replica-error.js";
+import { toSnapshotCodec } from "./snapshot-codec.js";
 import { peerIdOf } from "./member-list.js";
 
 export type ReplicaOptions<Command, Result, State> = Readonly<{
@@ -17,7 +18,7 @@ export type ReplicaOptions<Command, Result, State> = Readonly<{
   machine: Machine<Command, Result, State>;
   /** Encodes commands. Default: JSON. */
   codec?: Codec<Command> | undefined;
-  /** Encodes the state, or each record of a streamed snapshot. Default: JSON. */
+  /** Encodes the state, or each record of a streamed snapshot. Default: JSON, exact or refused. */
   snapshotCodec?: Codec<State> | undefined;
   /** The `host:port` to listen on. Default: this member's address. */
   listen?: string | undefined;
@@ -86,20 +87,19 @@ export function resolveSettings(options: ReplicaOptions<unknown, unknown, unknow
     check(Number.isSafeInteger(value) && value >= min, `${key} must be an integer of at least ${min}`);
     return value;
   };
-  const codec = (key: "codec" | "snapshotCodec"): Codec<unknown> => {
+  const codec = (key: "codec" | "snapshotCodec"): Codec<unknown> | undefined => {
     const given = options[key];
     const isCodec = typeof given?.encode === "function" && typeof given.decode === "function";
     check(given === undefined || isCodec, `${key} must have the functions encode and decode`);
-    if (given !== undefined) return guardCodec(given);
-    return key === "codec" ? commandCodec : jsonCodec;
+    return given && guardCodec(given);
   };
   return {
     directory: resolve(directory),
     name,
     addresses,
     listen: parseAddress("listen", options.listen ?? addresses.get(name)),
-    machine: adaptMachine(options.machine, codec("snapshotCodec")),
-    codec: codec("codec"),
+    machine: adaptMachine(options.machine, toSnapshotCodec(codec("snapshotCodec"))),
+    codec: codec("codec") ?? commandCodec,
     tls: options.tls === undefined ? undefined : checkTls(options.tls),
     tickMs: number("electionTimeoutMs") / electionTicks,
     requestTimeoutMs: number("requestTimeoutMs"),

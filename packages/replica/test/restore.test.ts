@@ -6,6 +6,8 @@ import { type Options, World } from "./support/world.js";
 
 const v8 = { encode: serialize, decode: deserialize };
 
+const jsonCopy = <Value>(value: Value): Value => JSON.parse(JSON.stringify(value));
+
 class Account {
   balance = 0;
   add(amount: number): number {
@@ -57,6 +59,36 @@ describe("a restart keeps the behavior of", () => {
     const options = () => ({
       machine: holding({ n: 0, none: undefined, both: [constant, constant] }, (state) => ++state.n),
     });
+    expect(await throughRestart(options)).toEqual(kept);
+  });
+
+  it.each<[string, () => Options]>([
+    [
+      "undefined properties",
+      () => ({
+        machine: holding<Record<string, undefined>>({}, (all) => {
+          all[`k${Object.keys(all).length}`] = undefined;
+          return Object.keys(all).length;
+        }),
+      }),
+    ],
+    [
+      "shared objects",
+      () => ({
+        machine: holding<Account[]>(Array(2).fill({ balance: 0 }), ([a, b]) => a && ++a.balance && b?.balance),
+      }),
+    ],
+    [
+      "null prototypes",
+      () => ({ machine: holding(Object.assign(Object.create(null), { n: 0 }), (all) => all.constructor ?? ++all.n) }),
+    ],
+    [
+      "frozen objects",
+      () => ({
+        machine: holding({ n: 0, fixed: Object.freeze({}) }, (all) => Reflect.set(all.fixed, "a", 1) || ++all.n),
+      }),
+    ],
+  ])("%s with the default codec", async (_, options) => {
     expect(await throughRestart(options)).toEqual(kept);
   });
 
@@ -138,8 +170,11 @@ describe("a restore is reported if it loses", () => {
       "class instances",
       () => ({ machine: holding<Account[]>([], (all) => all.push(new Account())), snapshotCodec: v8 }),
     ],
-    ["repeated references", () => ({ machine: holding([{}], (all) => all.push(all[0] as object)) })],
-    ["objects without a prototype", () => ({ machine: holding<object[]>([], (all) => all.push(Object.create(null))) })],
+    ["repeated references", () => ({ machine: holding([{}], (all) => all.push(all[0] as object), jsonCopy) })],
+    [
+      "objects without a prototype",
+      () => ({ machine: holding<object[]>([], (all) => all.push(Object.create(null))), snapshotCodec: v8 }),
+    ],
     [
       "values",
       () => ({

@@ -32,6 +32,7 @@ it.each([
   ["0.2.0", 200],
   ["0.3.0", 200],
   ["0.6.0", 200],
+  ["0.7.0", 200],
   ["0.2.0-after-rollback", 300],
   ["0.3.0-after-rollback", 300],
 ])("the files of %s open whole, and the members compare their outcomes", async (sample, last) => {

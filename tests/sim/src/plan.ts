@@ -125,8 +125,6 @@ export type Setting = Readonly<{
   livenessEpisodes?: number | undefined;
   /** The run has no steps, but the clients and faults of this seed: see `liveness/compare-masking.ts`. */
   clientsSeed?: number | undefined;
-  /** Before those faults, the leadership moves to this member. */
-  leaderDuringFaults?: number | undefined;
   /** The feature gate `FaultMasking`. Default: on. */
   masksFaults?: boolean | undefined;
   /** Files get corrupted in this run, and members scrub and repair them. */

@@ -63,8 +63,6 @@ export type RunCounts = Readonly<typeof noOverlaps> &
     /** Periods of faults in which liveness was checked, and the attempts that members sent elsewhere. */
     livenessEpisodes?: number;
     redirects?: number;
-    /** Clients that were worse off with masking, but no worse than if the new leader had led from the start. */
-    clientsLeftBehind?: number;
     /** Clients that failed more requests on a link with too little bandwidth, while all clients together failed no more. */
     clientsCrowdedOut?: number;
     /** Clients that were worse off with such a link and no healthy quorum. */

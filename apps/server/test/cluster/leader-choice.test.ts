@@ -126,6 +126,20 @@ describe("the leadership moves", () => {
 });
 
 describe("the leadership stays", () => {
+  it("for a member that reaches only the leader, whose client keeps its lease", async () => {
+    const { harness, leader, followers, between, load, elections } = await faulty(await mustStart({ members: 5 }));
+    const [lonely, ...others] = followers;
+    await harness.must(leader, "Lease/LeaseGrant", { ID: 7n, TTL: 5n });
+    for (const id of others) between(lonely, id, cut);
+    for (const id of others.slice(1)) between(leader, id, cut);
+    const renewals = harness.stream(lonely, pathOf("Lease/LeaseKeepAlive"));
+    for (let second = 0; second < 10; second++) {
+      renewals.receive(encodeRequest("Lease/LeaseKeepAlive", { ID: 7n }));
+      await load(1000, 8);
+    }
+    expect([renewals.sentMessages, harness.leader, elections()]).toEqual([10, leader, 0]);
+  });
+
   it.each([
     ["are cut", cut],
     ["lose packets", { lossChance: 0.15 }],

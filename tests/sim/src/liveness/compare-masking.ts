@@ -44,8 +44,6 @@ export async function compareMasking(seed: number, keep?: (line: string) => void
 
 /**
  * The manual publishes these exceptions, and the counts say how many clients needed each:
- * - The leadership moves at the cost of the clients that do not reach the new leader. They fare as they would without
- *   masking, had that member led from the start.
  * - Clients that are sent away compete with others for a link with too little bandwidth. Then only the total of failed
  *   requests is no higher.
  * - A leader cannot tell such a link from one that drops large packets, and steps down. If a second fault leaves no
@@ -55,7 +53,7 @@ export async function compareMasking(seed: number, keep?: (line: string) => void
 async function comparePair(run: Run) {
   const [unmasked, masked] = [await run({ masksFaults: false }), await run({ masksFaults: true })];
   if (masked.generated === undefined) return { masked, harms: [], exceptions: {} };
-  const { clients, leaders, hasNarrowLink, hasHealthyQuorum } = masked.generated;
+  const { clients, hasNarrowLink, hasHealthyQuorum } = masked.generated;
   const harmsBeside = ({ generated }: RunResult, excused?: string): Harms =>
     clients.map((client, at) => {
       const errors = client.errors.filter((error) => error !== excused);
@@ -71,25 +69,13 @@ async function comparePair(run: Run) {
   if (masked.counts.elections > unmasked.counts.elections && masked.counts.snapshots > 0)
     keepShared(harms, harmsBeside(unmasked, leaderFailed));
   const clientsBehindSnapshot = harmed - clientsCrowdedOut - countHarmed(harms);
-  for (const leader of leaders) {
-    const isLeftBehind = (at: number): boolean => harms[at]?.size !== 0 && !clients[at]?.members.includes(leader);
-    if (!clients.some((_, at) => isLeftBehind(at))) continue;
-    keepShared(harms, harmsBeside(await run({ masksFaults: false, leaderDuringFaults: Number(leader) })), isLeftBehind);
-  }
-  const clientsLeftBehind = harmed - clientsCrowdedOut - clientsBehindSnapshot - countHarmed(harms);
-  return {
-    masked,
-    harms,
-    exceptions: { clientsLeftBehind, clientsCrowdedOut, clientsBehindSnapshot, plainWatches },
-  };
+  return { masked, harms, exceptions: { clientsCrowdedOut, clientsBehindSnapshot, plainWatches } };
 }
 
 /** Removes the harms that the other comparison does not show. */
-function keepShared(harms: Harms, others: Harms, concerns = (_at: number): boolean => true): void {
-  for (const [at, ofClient] of harms.entries()) {
-    if (!concerns(at)) continue;
+function keepShared(harms: Harms, others: Harms): void {
+  for (const [at, ofClient] of harms.entries())
     for (const what of ofClient.keys()) if (others[at]?.has(what) !== true) ofClient.delete(what);
-  }
 }
 
 function countHarmed(harms: Harms): number {

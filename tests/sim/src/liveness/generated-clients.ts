@@ -6,7 +6,6 @@ import {
   AuthUserGrantRoleRequest,
   CompactionRequest,
   LeaseGrantRequest,
-  MoveLeaderRequest,
 } from "@quorate/proto";
 import { SimulatedRandom } from "@quorate/testkit";
 import { findUnexpectedMessages } from "@quorate/tests-data";
@@ -30,8 +29,6 @@ const drainMs = 12_000;
 /** What one client has experienced. */
 export type Experience = Readonly<{
   kind: ClientKind;
-  /** The members that its requests reach while all run. */
-  members: readonly MemberId[];
   errors: readonly string[];
   /** The requests that it sent during the faults, and that succeeded, by the milliseconds since the faults began. */
   served: ReadonlyMap<number, Outcome>;
@@ -71,9 +68,6 @@ export async function runGeneratedClients(parts: Parts, seed: number): Promise<G
   const { token } = AuthenticateResponse.decode(await ask("Auth/Authenticate", AuthenticateRequest.encode(account)));
   for (const at of kinds.keys())
     await ask("Lease/LeaseGrant", LeaseGrantRequest.encode({ ID: BigInt(1 + at), TTL: BigInt(sessionTtlSeconds) }));
-  const { leaderDuringFaults } = world.setting;
-  if (leaderDuringFaults !== undefined)
-    await ask("Maintenance/MoveLeader", MoveLeaderRequest.encode({ targetID: BigInt(leaderDuringFaults) }));
 
   const untilMs = world.nowMs() + warmUpMs + forMs + recoveryMs;
   const merged = new Map<string, Connection>();
@@ -87,7 +81,7 @@ export async function runGeneratedClients(parts: Parts, seed: number): Promise<G
     client.logIn(() => watch?.open());
     client.run(kind.everyMs, untilMs);
     const session = kind.holdsLock ? new GoSession(world, client, BigInt(1 + at)) : undefined;
-    return { kind, members: kind.route === "balancer" ? endpoints.slice(0, 1) : endpoints, client, watch, session };
+    return { kind, client, watch, session };
   });
   await cluster.advance(warmUpMs - 1000);
   const compaction = CompactionRequest.encode({ revision: BigInt(world.truth.revision), physical: false });
@@ -115,9 +109,8 @@ export async function runGeneratedClients(parts: Parts, seed: number): Promise<G
     hasNarrowLink: faults.links.some(({ fault }) => fault !== "reset" && fault.bytesPerSecond !== undefined),
     redirects: running.reduce((sum, { client }) => sum + client.redirects, 0),
     leaders: [...new Set(leaders)],
-    clients: running.map(({ kind, members, client, watch, session }) => ({
+    clients: running.map(({ kind, client, watch, session }) => ({
       kind,
-      members,
       errors: [...client.outcomes.flatMap(({ error }) => error ?? []), ...Array(client.pending).fill("no response")],
       served: new Map(
         client.outcomes

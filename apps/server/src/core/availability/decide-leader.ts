@@ -9,6 +9,7 @@ import { findFasterDisk } from "../condition/disk-speed.js";
 import { isQuorum } from "../contract/quorum.js";
 import { thresholds } from "../contract/thresholds.js";
 import type { LeaderChangeReason } from "./action.js";
+import { electionCutsOff, resignationCutsOff, timeToShowCutsMs, transferCutsOff } from "./cut-off.js";
 import type { LinkGrade } from "./link-report.js";
 import type { LinkView } from "./link.js";
 import {
@@ -56,12 +57,12 @@ export type LeaderView = Readonly<{
 
 /** Chooses the member that should lead instead of this one. Undefined unless a change is clearly better. */
 export function decideLeader(view: AvailabilityView, leaderView: LeaderView): LeaderChange | undefined {
-  return (
-    changeForStall(view, leaderView) ??
-    changeForLinks(view, leaderView) ??
-    changeForCpu(view, leaderView) ??
-    changeForSlowDisk(view, leaderView)
-  );
+  // A stalled leader serves no member, so its change cannot cost one anything.
+  const forced = changeForStall(view, leaderView);
+  if (forced !== undefined) return forced;
+  const change =
+    changeForLinks(view, leaderView) ?? changeForCpu(view, leaderView) ?? changeForSlowDisk(view, leaderView);
+  return change && { ...change, afterMs: Math.max(change.afterMs, timeToShowCutsMs(view, change.to)) };
 }
 
 /** Chooses the member that should lead when this one stops. Any connected voter is better than an election. */
@@ -86,7 +87,7 @@ export function isLeaderUnusable(view: AvailabilityView): boolean {
   const link = leaderLink(view);
   // Heartbeats on the bypass keep the election timeout from firing, so the backoff must not protect such a leader.
   if (link === undefined || !(link.isBypassed || (link.isTooSlow && !view.isBackingOff))) return false;
-  if (view.stall.isLogOverdue) return false;
+  if (view.stall.isLogOverdue || electionCutsOff(view, link)) return false;
   // The first overdue probe of the size of an entry shows that the followers' own links may drop large packets too.
   const passes = link.isTooSlow ? isUsable : isGood;
   return reachesQuorum(
@@ -140,7 +141,7 @@ function changeForLinks(
   const reachingMore = (than: readonly MemberId[], passes: (grade: LinkGrade) => boolean): MemberId | undefined => {
     const reach = (link: LinkView): MemberId[] => confirmedReach(view, link, passes);
     const better = links.filter(
-      (link) => mayLead(link) && reach(link).length > than.length && isQuorum(view.voters, reach(link)),
+      (link) => mayLead(view, link) && reach(link).length > than.length && isQuorum(view.voters, reach(link)),
     );
     return bestOf(better, (link) => [
       -failedTransferees.lastIndexOf(link.id),
@@ -148,7 +149,7 @@ function changeForLinks(
       votersReachedBy(view, link, isConnected).length,
     ])?.id;
   };
-  const mayStepDown = !isBackingOff && mayOthersBeQuorum(view) && !isNeededForQuorum(view);
+  const mayStepDown = !isBackingOff && mayOthersBeQuorum(view) && !isNeededForQuorum(view) && !resignationCutsOff(view);
 
   const better = reachingMore(usable, isGood);
   if (better !== undefined && !isQuorum(view.voters, usable)) {
@@ -185,8 +186,9 @@ function confirmedReach(view: AvailabilityView, peer: LinkView, passes: (grade: 
   return votersReachedBy(view, peer, passes).filter((voter) => !isContradicted(voter));
 }
 
-function mayLead({ grade, status }: LinkView): boolean {
-  return isConnected(grade) && status?.canLead === true && !status.isBackingOff;
+function mayLead(view: AvailabilityView, link: LinkView): boolean {
+  const { grade, status } = link;
+  return isConnected(grade) && status?.canLead === true && !status.isBackingOff && !transferCutsOff(view, link);
 }
 
 /**
@@ -207,7 +209,7 @@ function changeForCpu(
   const otherVoterCount = reachableVoters(view, isUsable).filter((id) => responding.includes(id)).length - 1;
   const best = bestOf(
     view.links
-      .filter((link) => responding.includes(link.id) && mayLead(link) && hasMoreCpu(view, link))
+      .filter((link) => responding.includes(link.id) && mayLead(view, link) && hasMoreCpu(view, link))
       .filter((link) => canCommit(link) && reach(link).length >= otherVoterCount),
     (link) => [-failedTransferees.lastIndexOf(link.id), reach(link).length],
   );
@@ -221,8 +223,8 @@ function changeForSlowDisk(
   if (!mayLeaveSlowDisk || conditions === undefined) return undefined;
   const faster = findFasterDisk(conditions)?.[1].memberId;
   const link = view.links.find(({ id }) => id === faster);
-  if (link === undefined || votersReachedBy(view, link, isUsable).length < reachableVoters(view, isUsable).length)
-    return undefined;
+  if (link === undefined || transferCutsOff(view, link)) return undefined;
+  if (votersReachedBy(view, link, isUsable).length < reachableVoters(view, isUsable).length) return undefined;
   return { to: link.id, reason: "slow-disk", afterMs: disk.slowMs };
 }
 

@@ -97,12 +97,16 @@ function findCauseWithoutLeader(view: AvailabilityView): ServiceCause {
 }
 
 function levelOf(view: AvailabilityView, cause: ServiceCause): ServiceLevel {
-  const { unavailableMs, timing } = view;
+  const { unavailableMs, leaderlessMs, timing } = view;
   if (cause === "none") return ServiceLevel.serving;
   const isMerelySlow = cause === "slow-link" && leaderLink(view)?.isTooSlow !== true;
   if (isMerelySlow || cause === "disk-full") return ServiceLevel.degraded;
-  if (unavailableMs < service.outage * timing.periodMs) return ServiceLevel.unavailable;
-  if (unavailableMs < service.moveWatches * timing.periodMs) return ServiceLevel.movingKeepAlives;
+  // A member that is often paused grades its links as cut only after it has lost its leader. Its watches must still move
+  // before those that require a leader are ended.
+  const hasBegunInTime = cause === "no-quorum" && leaderlessMs - unavailableMs < service.noLeader * timing.electionMs;
+  const isLastChance = hasBegunInTime && leaderlessMs >= service.moveWatches * timing.electionMs;
+  if (unavailableMs < service.moveWatches * timing.periodMs && !isLastChance)
+    return unavailableMs < service.outage * timing.periodMs ? ServiceLevel.unavailable : ServiceLevel.movingKeepAlives;
   return mayOthersBeQuorum(view) && unavailableMs >= timing.requestTimeoutMs
     ? ServiceLevel.refusingAll
     : ServiceLevel.movingWatches;

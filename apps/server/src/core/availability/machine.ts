@@ -176,6 +176,7 @@ export class AvailabilityMachine {
         : voters,
       mayPeerClaim: facts.witness?.namesOnlySelf === false,
       links: this.#peers.filter(({ id }) => voters.ids.includes(id)),
+      peers: this.#peers,
       leader,
       leaderlessMs: this.#leaderlessMs,
       unavailableMs: this.#unavailableMs,

@@ -19,6 +19,8 @@ export type AvailabilityView = Pick<Settings, "self" | "timing" | "isMasking"> &
     mayPeerClaim: boolean;
     /** The network links to the other voters, each with its measured grade and the peer's last status report. */
     links: readonly LinkView[];
+    /** The same for all other members, including learners. */
+    peers: readonly LinkView[];
     leader: MemberId | undefined;
     leaderlessMs: number;
     /** How long this member has been rejecting requests, at the service level `unavailable` or worse. */

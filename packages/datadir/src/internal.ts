@@ -2,6 +2,7 @@
 export { BoltFileDatabase } from "./bolt-file-database.js";
 export { membershipOf } from "./build-database.js";
 export { confStateFromJson, confStateOf, confStateToJson } from "./conf-state-json.js";
+export { checkConversion } from "./conversion/convert-in-place.js";
 export { checkFreeSpaceAsync } from "./conversion/free-space.js";
 export { copyKeyHistory } from "./copy-key-history.js";
 export { decodeOrigin, encodeOrigin, writeOrigin } from "./data-origin.js";
@@ -30,7 +31,7 @@ export { memberPaths, writeLog } from "./member-directory.js";
 export { databaseFilesOf, directoriesOf, latestCorruptPath } from "./member-files/layout.js";
 export { memberFilesOf } from "./member-files/member-files.js";
 export { memberFromJson } from "./member-json.js";
-export { lockFile, tryLockDatabase } from "./member-locks.js";
+export { isOpenInSqlite, lockFile, tryLockDatabase } from "./member-locks.js";
 export { type MemberLog, readMemberLog } from "./member-log.js";
 export { checkTarget, unfinishedRestoreIn } from "./member-target.js";
 export { encodeMigration, migrationOf } from "./migration-record.js";

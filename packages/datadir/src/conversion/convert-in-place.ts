@@ -62,6 +62,18 @@ export async function convertInPlace(target: InPlaceTarget, ports: Ports): Promi
   }
 }
 
+/**
+ * Makes the checks with which `convertInPlace` begins, and changes nothing.
+ * @throws DatadirError.
+ */
+export function checkConversion(target: InPlaceTarget, ports: Ports): void {
+  try {
+    if (findEtcdFiles(target) === "member") new InPlaceConversion(target, ports).check();
+  } catch (error) {
+    throw asDatadirError(error, target.dataDir);
+  }
+}
+
 async function lockWithoutWaiting(directory: string, ports: Ports): Promise<DirectoryLock> {
   if (!existsSync(directory)) throw new DatadirError({ code: "datadir/missing", path: directory });
   // The first attempt to lock is made before the call returns.
@@ -107,10 +119,30 @@ class InPlaceConversion {
     this.#installStaged(this.#guard);
   }
 
-  async #build(): Promise<void> {
+  check(): void {
+    this.#checkBackups();
+    const etcd = new StoppedEtcd(this.#target, { isMigration: true }, this.#ports);
+    try {
+      this.#checkSpace(etcd);
+    } finally {
+      etcd.close();
+    }
+  }
+
+  #checkSpace({ logBytes, database }: StoppedEtcd): void {
+    const isOneDisk = statSync(this.#snap).dev === statSync(this.#log).dev;
+    checkSpaceForConversion(database, this.#snap, isOneDisk ? logBytes : 0);
+    checkFreeSpace(this.#log, logBytes);
+  }
+
+  #checkBackups(): void {
     /** A backup directory that exists already, and must not be overwritten. */
     const taken = this.backups.flatMap((path) => [path, `${path}.part`]).find((path) => existsSync(path));
     if (taken !== undefined) throw new DatadirError({ code: "datadir/exists", path: taken });
+  }
+
+  async #build(): Promise<void> {
+    this.#checkBackups();
     this.#discardStaged();
     this.#ports.onProgress?.({ step: "reading the log", percent: 0, bytes: 0 });
     const etcd = new StoppedEtcd(this.#target, { isMigration: true }, this.#ports);
@@ -129,12 +161,9 @@ class InPlaceConversion {
   /** Writes Quorate's database and log into the staging directories. `#installStaged` later moves them into place. */
   async #stage(etcd: StoppedEtcd): Promise<void> {
     const { onProgress } = this.#ports;
-    const { logBytes, database: source } = etcd;
-    const bytes = source.dataBytes;
+    const bytes = etcd.database.dataBytes;
     onProgress?.({ step: "checking free space", percent: 0, bytes });
-    const isOneDisk = statSync(this.#snap).dev === statSync(this.#log).dev;
-    checkSpaceForConversion(source, this.#snap, isOneDisk ? logBytes : 0);
-    checkFreeSpace(this.#log, logBytes);
+    this.#checkSpace(etcd);
     const staged = { database: join(this.#snap, stageName, "db"), log: join(this.#log, stageName) };
     this.#create(dirname(staged.database));
     this.#create(staged.log);

@@ -35,6 +35,8 @@ export const staleFlagMarker = "left over\n";
 
 /** A member's opened WAL and database. `snapshotRecord` is the WAL's snapshot record. */
 type StoredState = Readonly<{ wal: Wal; mvcc: Mvcc; recovered: Recovered; snapshotRecord: LogMark | undefined }>;
+/** An open store, or the metadata of its file. */
+export type AppliedState = Pick<Mvcc, "applied" | "bucket">;
 type Survivor = Readonly<{ member: MemberId; cluster: ClusterId; peerURLs: readonly string[] | undefined }>;
 
 /**
@@ -70,12 +72,8 @@ export async function forceNewCluster(
     return recovered;
   }
   const stored = recovered.entries.map(({ data }) => decodeEntry(data));
-  const kept = stored.map((entry) => (entry.index > mvcc.applied.index ? withoutRemovalOf(member, entry) : entry));
-  const membership = membershipAfter(kept, mvcc, cluster);
-  const members = membership.list();
-  const self = members.find(({ id }) => id === member);
-  if (self === undefined) throw new RecoverError({ code: "recover/not-a-member", member });
-  const others = members.filter(({ id }) => id !== member);
+  const { kept, membership, self } = findSurvivor(stored, mvcc, survivor);
+  const others = membership.list().filter(({ id }) => id !== member);
   if (others.length > 0 || ports.files.read("forced") !== staleFlagMarker) {
     if ((await ports.confirmForce?.({ cluster, others })) === false) return recovered;
     await writeMarkers([markRecovered], ports);
@@ -109,6 +107,22 @@ export async function forceNewCluster(
   });
   const all = [...recovered.entries.slice(0, unchanged), ...entries];
   return { ...recovered, entries: all, state: encodedState };
+}
+
+/**
+ * The entries that a forced start keeps, and the members after them.
+ * @throws RecoverError "recover/not-a-member".
+ */
+export function findSurvivor(
+  stored: readonly Entry[],
+  mvcc: AppliedState,
+  { member, cluster }: Pick<Survivor, "member" | "cluster">,
+): Readonly<{ kept: readonly Entry[]; membership: Membership; self: MemberRecord }> {
+  const kept = stored.map((entry) => (entry.index > mvcc.applied.index ? withoutRemovalOf(member, entry) : entry));
+  const membership = membershipAfter(kept, mvcc, cluster);
+  const self = membership.list().find(({ id }) => id === member);
+  if (self === undefined) throw new RecoverError({ code: "recover/not-a-member", member });
+  return { kept, membership, self };
 }
 
 /**
@@ -167,7 +181,7 @@ function withoutRemovalOf(member: MemberId, entry: Entry): Entry {
 }
 
 /** The members once these entries are applied. Changes that apply will refuse do not count. */
-export function membershipAfter(entries: readonly Entry[], mvcc: Mvcc, cluster: ClusterId): Membership {
+export function membershipAfter(entries: readonly Entry[], mvcc: AppliedState, cluster: ClusterId): Membership {
   const membership = new Membership(cluster, mvcc);
   for (const entry of entries) if (entry.index > mvcc.applied.index) applyChanges(entry, membership);
   return membership;

@@ -125,9 +125,12 @@ export async function recoverMember(
   }
 }
 
-type RecoveredLog = Readonly<{ recovered: Recovered; snapshotRecord: LogMark | undefined }>;
+type RecoveredLog = Readonly<{
+  recovered: Pick<Recovered, "metadata" | "state" | "entries">;
+  snapshotRecord: LogMark | undefined;
+}>;
 
-function identityOf(recovered: Recovered): RecoveredMember["identity"] {
+export function identityOf(recovered: Pick<Recovered, "metadata">): RecoveredMember["identity"] {
   const metadata = Metadata.decode(recovered.metadata);
   return { member: (metadata.NodeID ?? 0n) as MemberId, cluster: (metadata.ClusterID ?? 0n) as ClusterId };
 }
@@ -136,11 +139,11 @@ function identityOf(recovered: Recovered): RecoveredMember["identity"] {
  * A WAL without a hard state and without a snapshot belongs to a member that has never voted or acknowledged an entry.
  * Its bootstrap entries, if any, are discarded, and the member bootstraps again.
  */
-function isUninitialized({ recovered, snapshotRecord }: RecoveredLog): boolean {
+export function isUninitialized({ recovered, snapshotRecord }: RecoveredLog): boolean {
   return recovered.state === undefined && snapshotRecord === undefined;
 }
 
-function entriesOf(found: RecoveredLog): readonly Entry[] {
+export function entriesOf(found: RecoveredLog): readonly Entry[] {
   return isUninitialized(found) ? [] : found.recovered.entries.map((entry) => decodeEntry(entry.data));
 }
 
@@ -204,7 +207,7 @@ function createRaftNode(
  * The initial Raft state of a member that bootstraps or joins a cluster.
  * @throws RecoverError if the WAL was created for a member that is not in the initial cluster.
  */
-function bootstrapStartOf(settings: MemberSettings, member: MemberId): RaftStart {
+export function bootstrapStartOf(settings: MemberSettings, member: MemberId): RaftStart {
   if (settings.isJoining === true) return { kind: "restart", hardState: undefined, confState: noMembers };
   if (!settings.initialMembers.some(({ id }) => id === member)) {
     throw new RecoverError({ code: "recover/not-a-founder", member });
@@ -243,8 +246,8 @@ function snapshotOf(mvcc: Mvcc, raft: RaftNode): Snapshot | undefined {
 const noData = new Uint8Array(0);
 
 /** The database must have applied all entries that the WAL has discarded, and none that the WAL lacks. */
-function checkLogMatchesDatabase(
-  mvcc: Mvcc,
+export function checkLogMatchesDatabase(
+  mvcc: Pick<Mvcc, "applied">,
   found: { snapshotRecord: LogMark | undefined; entries: readonly Entry[]; databasePath: string },
 ): void {
   const { snapshotRecord, entries } = found;

@@ -1,12 +1,11 @@
 import type { LogIndex } from "@quorate/common";
-import type { Mvcc } from "@quorate/mvcc";
 import type { Entry, MemoryLog } from "@quorate/raft";
 import { isCopy } from "../../origin/copy.js";
-import { membershipAfter } from "./force-new-cluster.js";
+import { type AppliedState, membershipAfter } from "./force-new-cluster.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";
 
-type Opened = Readonly<{ mvcc: Mvcc; log: MemoryLog; identity: MemberSettings["identity"] }>;
+type Opened = Readonly<{ mvcc: AppliedState; log: MemoryLog; identity: MemberSettings["identity"] }>;
 
 /**
  * Ends a start on another member's data, before Raft has sent a message under that member's ID.

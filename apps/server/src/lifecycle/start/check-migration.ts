@@ -34,7 +34,7 @@ export async function checkMigration(config: Config, ports: ListenerPorts): Prom
   );
 }
 
-function readMembers({ dataDir }: Config): readonly MemberRecord[] {
+export function readMembers({ dataDir }: Config): readonly MemberRecord[] {
   const path = directoriesOf(dataDir).database;
   let database: BoltFileDatabase | undefined;
   try {

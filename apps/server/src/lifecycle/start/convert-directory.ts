@@ -53,9 +53,13 @@ export async function convertDirectory(
     return undefined;
   } catch (error) {
     if (!(error instanceof DatadirError)) throw error;
-    const { cause, advice } = explain(error.fault, config) ?? { cause: error.message, advice: replaceAdvice(config) };
-    return { error: `cannot convert etcd's data directory ${dataDir}: ${cause}`, advice };
+    return explainConversion(error, config);
   }
+}
+
+export function explainConversion(error: DatadirError, config: Config): ExplainedError {
+  const { cause, advice } = explain(error.fault, config) ?? { cause: error.message, advice: replaceAdvice(config) };
+  return { error: `cannot convert etcd's data directory ${config.dataDir}: ${cause}`, advice };
 }
 
 const unchangedAdvice = "etcd's files are unchanged, so etcd can be started on them again.";

@@ -12,7 +12,7 @@ import { outvotedReasonPrefix } from "../../features/integrity/peer-comparison.j
 import type { MemberSettings } from "../member/member-options.js";
 import { openLog } from "../member/open-log.js";
 import { installReceivedSnapshot } from "./install-received-snapshot.js";
-import { hasCorruptHeader } from "./inspect.js";
+import { hasCorruptHeader, type InspectPorts } from "./inspect.js";
 import type { Outcome } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 
@@ -44,7 +44,7 @@ export async function installReceived(settings: MemberSettings, ports: StartPort
  * Checks the whole database, after the last run has found corruption in it.
  * @returns the failure if only records are corrupt. @throws MvccError for anything worse.
  */
-export function checkSuspectDatabase({ databasePath: path }: MemberSettings, ports: StartPorts): Failure | undefined {
+export function checkSuspectDatabase({ databasePath: path }: MemberSettings, ports: InspectPorts): Failure | undefined {
   ports.logger.warn("checking the database, in which damage was met", {
     path,
     reason: readCorruptionMarker(ports.files)?.reason,
@@ -98,7 +98,7 @@ export async function removeCorruptionMarker(
 }
 
 /** Why the database needs a repair: the error of this start, or else the reason in the last run's marker. */
-export function causeOf(failure: Failure | undefined, { files }: StartPorts): string {
+export function causeOf(failure: Failure | undefined, { files }: InspectPorts): string {
   const isCorrupt = failure?.outcome === "database-corrupt" || failure?.outcome === "records-corrupt";
   if (isCorrupt) return describeCorruption(failure.error as Error);
   if (hasCorruptHeader(files.places.database)) return "the header of the file is corrupt";

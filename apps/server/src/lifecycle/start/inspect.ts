@@ -12,11 +12,13 @@ import { decodeEntry, decodeHardState } from "@quorate/raft";
 import { WalError } from "@quorate/wal";
 import { type LogReadResult, readLog, readMetadata } from "@quorate/wal/internal";
 import { isReceived } from "../../core/snapshot/received-file.js";
+import { restartingMark } from "../../features/integrity/corruption-handler.js";
 import { readCorruptionMarker } from "../../features/integrity/corruption-marker.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";
 import type { FormerCluster } from "../join/enroll.js";
-import { possibleMembers } from "../member/force-new-cluster.js";
+import { possibleMembers, staleFlagMarker } from "../member/force-new-cluster.js";
 import type { MemberSettings } from "../member/member-options.js";
+import { readOutdatedLogMarker } from "../member/outdated-log.js";
 import { isRecovered, isUnusedRestore } from "../../origin/machine.js";
 import type { DirectoryState, LogContents } from "./plan.js";
 
@@ -104,6 +106,17 @@ export function storedMembers(path: string): Readonly<{ term: number; members: r
   } catch {
     return undefined;
   }
+}
+
+/**
+ * "restart": a process that restarts itself for a repair still has the --force-new-cluster that it has already carried
+ * out. "stale": the flag was set ever since the directory was empty, so a supervisor's restart would revive a member
+ * that has just been stopped for running apart from its real cluster (`isSecondStore`).
+ */
+export function whyForceIsIgnored(files: MemberFiles): "restart" | "stale" | undefined {
+  const marker = files.read("forced");
+  if (marker === restartingMark) return "restart";
+  return marker === staleFlagMarker && readOutdatedLogMarker(files)?.isSecondStore === true ? "stale" : undefined;
 }
 
 /** Classifies the last run's corruption marker. It lists `peers` only if that run has restarted itself for a repair. */

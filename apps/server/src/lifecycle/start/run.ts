@@ -3,16 +3,13 @@
 // A start leaves facts for later starts in marker files, which `files` reads and writes by name: "forced" for a
 // --force-new-cluster that was used, "joining" for a --join, "logOutdated" for a WAL that lacks entries or votes,
 // "migration" for a migration from etcd, and "format" for the data format. Writing `undefined` removes a marker.
-import { assert, type LogIndex } from "@quorate/common";
+import { assert } from "@quorate/common";
 import { encodeMigration } from "@quorate/datadir/internal";
-import { inspectDatabase } from "@quorate/mvcc";
 import { setForeignLogAside } from "@quorate/mvcc/internal";
-import { restartingMark, restoreAdvice } from "../../features/integrity/corruption-handler.js";
-import { staleFlagMarker } from "../member/force-new-cluster.js";
-import { loadMigration } from "../../features/migration/load-migration.js";
+import { restoreAdvice } from "../../features/integrity/corruption-handler.js";
 import { type Member, startMember } from "../member/member.js";
 import type { ConfirmForce, MemberSettings } from "../member/member-options.js";
-import { databaseBehindLog, RecoverError } from "../member/recover-error.js";
+import { staleFlagMarker } from "../member/force-new-cluster.js";
 import { askPeers } from "./ask-peers.js";
 import {
   causeOf,
@@ -23,10 +20,8 @@ import {
   installReceived,
   removeCorruptionMarker,
 } from "./database-steps.js";
-import { IntegrityFile, repairWindowDays } from "../../features/integrity/integrity-file.js";
-import { inspect, inspectLog, inspectUnlocked, isRestored, type InspectedLog } from "./inspect.js";
+import { inspect, inspectLog, inspectUnlocked, isRestored, type InspectedLog, whyForceIsIgnored } from "./inspect.js";
 import { JoinSteps, type StartedMember } from "./join-steps.js";
-import { readOutdatedLogMarker } from "../member/outdated-log.js";
 import { PeerRepair } from "./peer-repair.js";
 import {
   type PeerVerdict,
@@ -37,7 +32,8 @@ import {
   type StartSettings,
   type Step,
 } from "./plan.js";
-import { type MemberIdentity, type StartHost, StartRefused } from "./host.js";
+import { type Join, type MemberIdentity, type StartHost, StartRefused } from "./host.js";
+import { errorForRefusal } from "./refusal-error.js";
 import type { StartPorts } from "./start-ports.js";
 
 /** The tests of the plan show that no start takes this many. */
@@ -115,8 +111,7 @@ class StartRunner {
         await host.lock();
         // SQLite's write-ahead log beside the database may belong to another database file.
         setForeignLogAside(settings.databasePath, ports.logger);
-        await this.#ignoreForceAfterRestart();
-        await this.#ignoreStaleForce();
+        await this.#ignoreLeftoverForce();
         return "done";
       case "ask":
         if (directory.log === "none") this.#candidateIdentity = await host.identify({ hasLog: false });
@@ -163,33 +158,21 @@ class StartRunner {
     }
   }
 
-  /** A process that restarts itself for a repair still has the --force-new-cluster that it has already carried out. */
-  async #ignoreForceAfterRestart(): Promise<void> {
+  async #ignoreLeftoverForce(): Promise<void> {
     const { files, logger } = this.#ports;
     const { bootstrap } = this.#settings;
-    if (bootstrap.forcesNewCluster !== true || files.read("forced") !== restartingMark) return;
-    await files.write("forced", "");
-    logger.info("ignoring --force-new-cluster: the member has restarted itself");
-    this.#ignoreForce();
-  }
-
-  /**
-   * Ignores a --force-new-cluster that was set ever since the directory was empty. Otherwise a supervisor's restart
-   * would revive a member that has just been stopped for running apart from its real cluster.
-   */
-  async #ignoreStaleForce(): Promise<void> {
-    const { files, logger } = this.#ports;
-    if (files.read("forced") !== staleFlagMarker) return;
-    if (this.#settings.bootstrap.forcesNewCluster !== true) return void (await files.ensure("forced", undefined));
-    // `isSecondStore`: the member has run as a cluster of its own, although it belongs to a larger one.
-    if (readOutdatedLogMarker(files)?.isSecondStore !== true) return;
-    logger.warn("ignoring --force-new-cluster: it was already set when the data directory was empty");
-    this.#ignoreForce();
-  }
-
-  #ignoreForce(): void {
+    if (bootstrap.forcesNewCluster !== true) {
+      if (files.read("forced") === staleFlagMarker) await files.ensure("forced", undefined);
+      return;
+    }
+    const reason = whyForceIsIgnored(files);
+    if (reason === undefined) return;
+    if (reason === "restart") {
+      await files.write("forced", "");
+      logger.info("ignoring --force-new-cluster: the member has restarted itself");
+    } else logger.warn("ignoring --force-new-cluster: it was already set when the data directory was empty");
     this.#ignoresForce = true;
-    this.#settings = { ...this.#settings, bootstrap: { ...this.#settings.bootstrap, forcesNewCluster: false } };
+    this.#settings = { ...this.#settings, bootstrap: { ...bootstrap, forcesNewCluster: false } };
   }
 
   /** Writes the marker files before the WAL is created, because a member with a WAL does not ask its peers again. */
@@ -252,42 +235,10 @@ class StartRunner {
     return "done";
   }
 
-  #errorForRefusal({ rejection, reason }: Extract<Step, { kind: "refuse" }>): unknown {
-    const ports = this.#ports;
-    const path = this.#settings.databasePath;
-    const cause = this.#failure?.error;
-    switch (rejection) {
-      case "failure":
-        return cause ?? new Error(`the member does not start: ${reason}`);
-      case "migration-stopped":
-        return loadMigration(ports.files, ports); // It throws the reason.
-      case "log-outdated": {
-        const outdated = readOutdatedLogMarker(ports.files);
-        const code = outdated?.isSecondStore === true ? "recover/second-store" : "recover/log-lost";
-        return new RecoverError({ code, reason: outdated?.reason || reason });
-      }
-      case "database-without-log": {
-        const applied = inspectDatabase(path).applied.index; // It throws for a file that is no usable database.
-        return new RecoverError({ code: "recover/log-behind-database", applied, lastKept: 0 });
-      }
-      case "database-missing":
-        return databaseBehindLog(path, { applied: 0, base: ((this.#log?.firstKept ?? 1) - 1) as LogIndex });
-      case "database-corrupt":
-        return new RecoverError(
-          { code: "recover/database-damaged", path, reason: causeOf(this.#failure, ports) },
-          { cause },
-        );
-      case "repeated-repairs":
-        return new RecoverError({
-          code: "recover/repeated-repairs",
-          repairs: new IntegrityFile(ports.files, ports).recentRepairs,
-          days: repairWindowDays,
-          history: ports.files.path("integrity"),
-          reason: causeOf(this.#failure, ports),
-        });
-      default:
-        return new StartRefused(rejection, reason, this.#candidateIdentity?.settings.identity?.member);
-    }
+  #errorForRefusal(step: Extract<Step, { kind: "refuse" }>): unknown {
+    const member = this.#candidateIdentity?.settings.identity?.member;
+    const findings = { path: this.#settings.databasePath, failure: this.#failure, log: this.#log, member };
+    return errorForRefusal(step, findings, this.#ports);
   }
 }
 
@@ -295,9 +246,15 @@ const databaseReplacingSteps: readonly Step["kind"][] = ["install", "rebuild", "
 /** The steps that read the log or the database, and whose errors can therefore show which of them is at fault. */
 const diagnosingSteps: readonly Step["kind"][] = ["ask", "install", "check", "read-log", "open", "force"];
 
-function startSettingsOf(
+export function startSettingsOf(
   { bootstrap, integrity }: MemberSettings,
-  { etcd, join, repair, clusterState }: StartHost,
+  {
+    etcd,
+    join,
+    repair,
+    clusterState,
+  }: Pick<StartHost, "repair" | "clusterState"> &
+    Readonly<{ etcd?: Readonly<{ isAllowed: boolean }>; join?: Pick<Join, "urls"> | undefined }>,
 ): StartSettings {
   return {
     migratesFromEtcd: etcd?.isAllowed ?? true,

@@ -3,6 +3,7 @@ import type { GivenSettings } from "./parse-flags.js";
 import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
 import { readPlainValue } from "./plain-value.js";
 import { readYaml } from "./read-yaml.js";
+import { findSwallowedSecret, hidden } from "./secrets.js";
 
 /** Reads a whole file. @throws the system's error, with its `code`. */
 export type ReadFile = (path: string) => Uint8Array;
@@ -62,6 +63,14 @@ function readSettings(root: Readonly<Record<string, unknown>>, writtenRoot: unkn
     if (found.kind === "absent") continue;
     if (found.kind === "wrong")
       return wrongType(typeOf(found.json), `${fieldOf(name, found.key)} of type ${structOf(found.key)}`);
+    const secret = findSwallowedSecret(
+      name,
+      [found.json]
+        .flat()
+        .filter((one) => typeof one === "string")
+        .join(),
+    );
+    if (secret !== undefined) return { kind: "invalid", error: `${key}: ${secret.reason}` };
     let parsed = file.read(found.json);
     if (parsed === undefined) {
       // Templates write an empty string for an unset value.
@@ -83,14 +92,17 @@ function readSettings(root: Readonly<Record<string, unknown>>, writtenRoot: unkn
 }
 
 /** The keys of all settings that a file can have, with dots between nested ones. */
-const knownKeys: readonly string[] = acceptedNames.map((name) => syntaxOf(name).fileKey ?? name);
+export const knownKeys: readonly string[] = acceptedNames.map((name) => syntaxOf(name).fileKey ?? name).filter(Boolean);
 
 /** Keys that no setting is read from, with dots between nested ones. */
 function unknownKeys(object: Readonly<Record<string, unknown>>, parent: string): readonly string[] {
   return Object.entries(object).flatMap(([name, value]) => {
     const key = `${parent}${name.toLowerCase()}`;
+    // A dot in a key does not nest it.
+    const isKnown = !name.includes(".") && knownKeys.some((known) => known === key || known.startsWith(`${key}.`));
+    // Without a space after its colon, a value is a part of the key.
+    if (!isKnown) return [parent + name.replace(/([:=]|(?<=password|token)\s).+/is, `$1${hidden}`)];
     if (knownKeys.includes(key)) return [];
-    if (!knownKeys.some((known) => known.startsWith(`${key}.`))) return [`${parent}${name}`];
     return typeOf(value) === "object" && value !== null
       ? unknownKeys(value as Readonly<Record<string, unknown>>, `${key}.`)
       : [];

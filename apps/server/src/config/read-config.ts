@@ -5,7 +5,7 @@ import { hideUrlPasswords } from "@quorate/telemetry/internal";
 import { singleMemberCluster, type MemberUrl, parseUrls } from "@quorate/datadir/internal";
 import { buildConfig } from "./build-config.js";
 import type { Config } from "./config.js";
-import { parseConfigFile, type ReadFile } from "./config-file.js";
+import { knownKeys, parseConfigFile, type ReadFile } from "./config-file.js";
 import { type Environment, parseEnvironment } from "./environment.js";
 import type { LogLine } from "./log-line.js";
 import { defaultLogSettings, type LogSettings, parseLogSettings } from "./log-settings.js";
@@ -13,6 +13,7 @@ import { type GivenSettings, type ParsedFlags, parseFlags } from "./parse-flags.
 import { nearestName } from "./nearest-name.js";
 import { type AcceptedName, acceptedNames, syntaxOf } from "./former-settings.js";
 import { type Source, translateFormer } from "./translate-former.js";
+import { hidden, isSecret, withoutSecretsInText } from "./secrets.js";
 import { defaultSettings, type SettingName, type Settings } from "./settings.js";
 import { checkStart, type SettingError } from "./start-checks.js";
 import { flagsText, type Runtime, usageText, versionText } from "./usage.js";
@@ -73,7 +74,11 @@ export function readSettings(input: ConfigInput): (ConfigRun & EffectiveSettings
   if (flags.kind === "help") return exitWith({ exitCode: 0, stderr: `${usageText}\n`, stdout: flagsText() });
   if (flags.kind === "usage") return exitWith({ exitCode: 2, stderr: usageOf(flags) });
   const [word] = flags.positional;
-  if (word !== undefined) return invalidSettings(`${JSON.stringify(word)} is not a valid flag`, [], defaultLogSettings);
+  if (word !== undefined) {
+    // The word may be a secret that a space has separated from its flag, or from its own beginning.
+    const shown = isSecret(flags.written.at(-1)?.name ?? "") ? hidden : withoutSecretsInText(word);
+    return invalidSettings(`${JSON.stringify(shown)} is not a valid flag`, [], defaultLogSettings);
+  }
   if (flags.given.get("version") === true) return exitWith({ exitCode: 0, stdout: versionText(input.runtime) });
   const sources = collectSources(input, flags.given);
   return "kind" in sources ? sources : check(input, sources);
@@ -162,7 +167,9 @@ function unknownKeyLine(key: string): LogLine {
   const nearest = nearestName(key, acceptedNames);
   const meant = nearest === undefined ? undefined : (syntaxOf(nearest).fileKey ?? nearest);
   const hint = meant === "" ? { reason: `--${nearest} can only be a flag or a variable` } : { "did-you-mean": meant };
-  const fields = meant === undefined ? { key } : { key, ...hint };
+  const nesting =
+    key.includes(".") && knownKeys.includes(key) ? { reason: "write each part on a line of its own" } : {};
+  const fields = meant === undefined ? { key, ...nesting } : { key, ...hint };
   return { level: "warn", message: "the configuration file has a key that means nothing", fields };
 }
 

@@ -1,17 +1,22 @@
 // js-yaml 4 reads what Go's parser reads, such as a quoted text or a [list] that continues in a line without
 // indentation. The YAML specification forbids those, and so do js-yaml 5 and the package `yaml`.
 import { parseGoInteger } from "@quorate/common/internal";
-import { FAILSAFE_SCHEMA, loadAll, type Schema, Type, YAMLException } from "js-yaml";
+import { FAILSAFE_SCHEMA, type LoadOptions, loadAll, type Schema, Type, YAMLException } from "js-yaml";
 
 /** The first document of a file. `written` has each number and boolean as its original text. */
 export type YamlDocument = Readonly<{ typed: unknown; written: unknown }>;
 
-/** The last of two equal keys wins. @returns the document, or the reason why the text is not YAML. */
-export function readYaml(text: string): YamlDocument | string {
+/**
+ * The last of two equal keys wins.
+ * @param listener is told of each node of `written`.
+ * @returns the document, or the reason why the text is not YAML.
+ */
+export function readYaml(text: string, listener?: LoadOptions["listener"]): YamlDocument | string {
   const source = firstDocument(text);
-  const load = (schema: Schema): unknown => loadAll(source, null, { schema, json: true })[0] ?? {};
+  const load = (options: LoadOptions): unknown => loadAll(source, null, { ...options, json: true })[0] ?? {};
   try {
-    return { typed: load(schemaOf({ keepsText: false })), written: load(schemaOf({ keepsText: true })) };
+    const typed = load({ schema: schemaOf({ keepsText: false }) });
+    return { typed, written: load({ schema: schemaOf({ keepsText: true }), ...(listener && { listener }) }) };
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     return reasonOf(error);
@@ -19,7 +24,7 @@ export function readYaml(text: string): YamlDocument | string {
 }
 
 /** Go stops after the first document, but js-yaml would also report the errors of later ones. */
-function firstDocument(text: string): string {
+export function firstDocument(text: string): string {
   const lines = text.split(/\r\n?|\n/);
   const start = lines.findIndex((line) => !/^(%|\s*(#|$))/.test(line));
   const end = lines.findIndex((line, index) => index > start && /^(---|\.\.\.)([ \t]|$)/.test(line));
@@ -72,5 +77,9 @@ function reasonOf({ reason, mark }: YAMLException): string {
   if (reason === "unexpected end of the stream within a flow collection")
     return `${at(mark.line)}did not find expected node content`;
   const isTab = reason.startsWith("tab characters") || mark.buffer[mark.position - mark.column] === "\t";
-  return at(mark.line === 0 ? 0 : mark.line + 1) + (isTab ? "found character that cannot start any token" : reason);
+  // Some reasons end in the name of an alias or a tag, which is a password if that begins with "*" or "!".
+  const cause = /\b(alias|tag)\b/.test(reason)
+    ? `${reason.replace(/( "| !<|: ).*/s, "")}; put a value that begins with "*" or "!" in quotes`
+    : reason;
+  return at(mark.line === 0 ? 0 : mark.line + 1) + (isTab ? "found character that cannot start any token" : cause);
 }

@@ -66,7 +66,7 @@ function isByRevision(settings: Settings): boolean {
 
 function discoveryFields(settings: Settings): LogFields {
   return {
-    "discovery-token": settings["discovery-token"],
+    "discovery-token": withoutSecret("discovery-token", settings["discovery-token"]),
     "discovery-endpoints": withoutSecret("discovery-endpoints", settings["discovery-endpoints"].join(",")),
     "discovery-dial-timeout": formatGoDuration(settings["discovery-dial-timeout"]),
     "discovery-request-timeout": formatGoDuration(settings["discovery-request-timeout"]),

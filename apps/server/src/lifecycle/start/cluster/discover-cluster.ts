@@ -13,6 +13,7 @@ import {
 } from "../../../failure/start-failure.js";
 import { type IdentityPorts, type ClusterIdentity, resolveIdentity } from "./resolve-identity.js";
 import { writeLines } from "../../../config/log-line.js";
+import { hidden, withoutSecret } from "../../../config/secrets.js";
 import { retryingResolve } from "./retrying-resolve.js";
 import { joinByRegistry, type Registry } from "./registry-discovery.js";
 import type { HttpGet } from "./remote-cluster.js";
@@ -81,6 +82,13 @@ async function discoverViaSrv(config: Config, srv: ServiceDomain, ports: Discove
   return { clusterIdentity, peerServerName };
 }
 
+/** A discovery service can only bootstrap a cluster. */
+export function checkRegistryState({ bootstrap, name }: Config): StartFailure | undefined {
+  if (bootstrap.isNewCluster) return undefined;
+  const advice = `Remove the --discovery-* settings of member ${name}, and give it the --initial-cluster that "quoratectl member add" printed.`;
+  return withAdvice(bootstrapFailed("discovery URL should not be set when joining existing initial cluster"), advice);
+}
+
 /**
  * @see etcd 3.7.1, etcdserver.bootstrapNewClusterNoWAL and etcdmain.startEtcdOrProxyV2, for the wording of the log
  * messages.
@@ -91,12 +99,13 @@ async function discoverViaRegistry(
   ports: DiscoverPorts,
 ): Promise<ClusterIdentity | StartFailure> {
   const { bootstrap, name } = config;
-  if (!bootstrap.isNewCluster) {
-    const advice = `Remove the --discovery-* settings of member ${name}, and give it the --initial-cluster that "quoratectl member add" printed.`;
-    return withAdvice(bootstrapFailed("discovery URL should not be set when joining existing initial cluster"), advice);
-  }
+  const stateFailure = checkRegistryState(config);
+  if (stateFailure !== undefined) return stateFailure;
   const { token } = settings;
-  const logFields = { "discovery-token": token, "discovery-endpoints": settings.endpoints.join(",") };
+  const logFields = {
+    "discovery-token": hidden,
+    "discovery-endpoints": withoutSecret("discovery-endpoints", settings.endpoints.join(",")),
+  };
   const advertised = bootstrap.advertisedPeerUrls;
   const id = memberIdOf(
     advertised.map(({ text }) => text),

@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import type { Clock, Logger, MemberId } from "@quorate/common";
 import { formatGoDuration, messageOf } from "@quorate/common/internal";
 import { singleMemberCluster, type MemberUrl, parseInitialCluster } from "@quorate/datadir/internal";
+import { hidden } from "../../../config/secrets.js";
 
 /** One key of a registry. */
 export type RegistryEntry = Readonly<{ key: string; value: string; createRevision: bigint }>;
@@ -69,7 +70,7 @@ export async function joinByRegistry(token: string, self: InitialMember, ports: 
     rejectDuplicateName(initialMembers, { key: ownKey, value: ownValue });
     if (members[position]?.value !== ownValue) {
       await withRetries("register member itself", () => registry.write(ownKey, ownValue), ports);
-      logger.info("register member itself successfully", { memberKey: ownKey, memberInfo: ownValue });
+      logger.info("register member itself successfully", { memberKey: withoutToken(ownKey), memberInfo: ownValue });
       continue;
     }
     const counts = { clusterSize: size, "found-peers": members.length };
@@ -83,6 +84,11 @@ export async function joinByRegistry(token: string, self: InitialMember, ports: 
   }
 }
 
+/** A member's key as the log may show it. */
+function withoutToken(key: string): string {
+  return `/_etcd/registry/${hidden}/members/${posix.basename(key)}`;
+}
+
 function sizeOf(text: string | undefined): number {
   if (text === undefined) throw new PermanentDiscoveryError("discovery: size key not found");
   const size = /^\+?\d+$/.test(text) ? Number(text) : 0;
@@ -92,7 +98,7 @@ function sizeOf(text: string | undefined): number {
 
 function isMember({ key, value }: RegistryEntry, logger: Logger): boolean {
   if (value.includes("=")) return true;
-  logger.warn("invalid peer info returned from discovery service", { memberKey: key, memberInfo: value });
+  logger.warn("invalid peer info returned from discovery service", { memberKey: withoutToken(key), memberInfo: value });
   return false;
 }
 
@@ -113,7 +119,7 @@ function rejectDuplicateName(
     const other = keys.get(name);
     if (other !== undefined) {
       throw new PermanentDiscoveryError(
-        `discovery: two members have the name ${JSON.stringify(name)}: ${other} and ${key}`,
+        `discovery: two members have the name ${JSON.stringify(name)}: ${withoutToken(other)} and ${withoutToken(key)}`,
       );
     }
     keys.set(name, key);

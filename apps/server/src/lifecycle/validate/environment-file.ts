@@ -1,9 +1,12 @@
-/** The variables of an environment file, and the lines that do not mean what they seem to. */
-export type EnvironmentFile = Readonly<{
-  variables: ReadonlyMap<string, string>;
-  errors: readonly string[];
-  warnings: readonly string[];
-}>;
+import { variableOf } from "../../config/environment.js";
+import { acceptedNames } from "../../config/former-settings.js";
+import { nearestName } from "../../config/nearest-name.js";
+import { type Findings, lineNumbers } from "./findings.js";
+
+export type Assignment = Readonly<{ name: string; value: string; line: number }>;
+
+/** The assignments of an environment file in their order, and the lines that do not mean what they seem to. */
+export type EnvironmentFile = Findings & Readonly<{ assignments: Assignment[] }>;
 
 /** A comment, a line without `=`, or the name in an assignment. */
 const lineStart = /[ \t\r\n]*(?:(?<comment>[#;][^\r\n]*)|(?<name>[^\r\n][^=\r\n]*)(?<equals>=)?|$)/y;
@@ -11,16 +14,23 @@ const lineStart = /[ \t\r\n]*(?:(?<comment>[#;][^\r\n]*)|(?<name>[^\r\n][^=\r\n]
 const quoted = /[ \t]*(?:'(?<single>[^']*)(?<end>')?|"(?<double>(?:[^"\\]|\\.)*)(?<doubleEnd>")?)/sy;
 const unquoted = /[ \t]*(?<text>(?:[ \t]*(?:[^ \t\r\n\\]|\\.?))*)/sy;
 
+const knownVariables = acceptedNames.map(variableOf);
+/** An assignment to a variable of the member or of its libraries, whatever precedes it. */
+const knownAssignment = new RegExp(`(${knownVariables.join("|")}|(?:AWS|OTEL)_[A-Z_]+)[ \\t]*=`, "g");
+/** Any other assignment. One at the start or after a comma is an item of a list, such as a member and its URL. */
+const otherAssignment = /(?<=[^,\s"'\\][\s"'\\]*\s|[^,\s"'\\]["'])[A-Z][A-Z\d]*_\w+=/g;
+const unreadable = "systemd cannot read it; save the file as UTF-8";
+
 /**
  * Reads a file exactly as systemd's `EnvironmentFile=` does, which differs from a shell and from dotenv libraries. It
  * is no more lenient than systemd, because the member will get what systemd reads. Messages never quote a value.
  * @see systemd.exec(5).
  */
 export function parseEnvironmentFile(bytes: Uint8Array): EnvironmentFile {
-  const variables = new Map<string, string>();
-  const [errors, warnings]: [string[], string[]] = [[], []];
-  if (bytes.includes(0)) return { variables, warnings, errors: ["systemd cannot read it; save the file as UTF-8"] };
+  const file: EnvironmentFile = { assignments: [], errors: [], warnings: [] };
+  if (bytes.includes(0)) return { ...file, errors: [unreadable] };
   const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+  const lineAt = lineNumbers(text);
   let position = 0;
   const take = (pattern: RegExp): Readonly<Record<string, string | undefined>> | undefined => {
     pattern.lastIndex = position;
@@ -31,34 +41,99 @@ export function parseEnvironmentFile(bytes: Uint8Array): EnvironmentFile {
   while (position < text.length) {
     const { comment, name: written = "", equals } = take(lineStart) ?? {};
     const start = position;
-    const report = (list: string[], problem: string): void =>
-      void list.push(`line ${text.slice(0, start).split(/\r\n?|\n/).length}: ${problem}`);
-    if (comment?.endsWith("\\"))
-      report(warnings, "systemd before version 254 continues this comment in the next line; remove the backslash");
+    const report: Report = (kind, problem, offset = 0) =>
+      void file[kind].push(`line ${lineAt(start + offset)}: ${problem}`);
+    if (comment !== undefined) checkComment(comment, text.slice(position), report);
     const name = written.replace(/[ \t]+$/, "");
-    const setting = /^\ufeff?[#;]/.test(name) ? undefined : /ETCD_\w+/.exec(name)?.[0];
     if (equals === undefined) {
-      if (/^\s*[^\s#;\p{C}]/u.test(name))
-        report(setting === undefined ? warnings : errors, 'systemd ignores this line, because it has no "="');
+      if (/^[\s\p{C}]*[^\s#;\p{C}]/u.test(name))
+        report(namesSetting(name) ? "errors" : "warnings", 'systemd ignores this line, because it has no "="');
       continue;
     }
     let value = "";
     for (let part = take(quoted); part !== undefined; part = take(quoted)) {
       value += part.single ?? part.double?.replaceAll(/\\(?:\n|(["\\`$]))/g, "$1");
-      if ((part.end ?? part.doubleEnd) === undefined) report(errors, "a quote is not closed");
+      if ((part.end ?? part.doubleEnd) === undefined) report("errors", "a quote is not closed");
     }
     const rest = take(unquoted)?.text ?? "";
     value += rest.replaceAll(/\\(?:[\r\n]|(.?))/gs, "$1");
-    if ((name + value).includes("\ufffd")) report(errors, "systemd cannot read it; save the file as UTF-8");
+    const source = text.slice(start, position);
+    if (/[\ufffd\p{Noncharacter_Code_Point}]/u.test(name + value)) report("errors", unreadable);
     else if (/^[A-Za-z_]\w*$/.test(name)) {
-      variables.set(name, value);
-      if (/(^|\s)#/.test(rest)) report(warnings, `systemd takes the comment as a part of the value of ${name}`);
-    } else if (setting !== undefined) report(errors, `systemd ignores ${setting}; remove ${obstacleIn(name)}`);
+      file.assignments.push({ name, value, line: lineAt(start) });
+      checkName(name, report);
+      checkValue(name, source, report);
+      if (/(^|\s)#/.test(rest)) report("warnings", `systemd takes the comment as a part of the value of ${name}`);
+    } else reportIgnored(name, source, report);
   }
-  return { variables, errors, warnings };
+  return file;
+}
+
+/** `offset` counts from the "=" of the assignment, or from the end of a line without one. */
+type Report = (kind: keyof Findings, problem: string, offset?: number) => void;
+
+function checkComment(comment: string, following: string, report: Report): void {
+  // With CR LF, the backslash escapes only the CR.
+  if (/(?<!\\)(\\\\)*\\$/.test(comment) && /^[\r\n][ \t]*[^\s#;]/.test(following)) {
+    const problem = "systemd before version 254 takes this line as a part of the comment before it";
+    report("errors", `${problem}; remove the backslash there`, 1);
+  }
+  // A line was appended to a file that ended in a comment without a line feed.
+  for (const { 1: name, index } of comment.matchAll(knownAssignment)) {
+    if (!/[#;\s]["'`(]?$/.test(comment.slice(0, index))) report("warnings", `${name} is a part of a comment`);
+  }
+}
+
+/** The member warns of the unknown variables that begin with ETCD_, and cannot know that others were meant for it. */
+function checkName(name: string, report: Report): void {
+  if (/^Environment(File)?$/.test(name)) {
+    report("errors", `${name}= belongs in a unit file; here each line is NAME=VALUE`);
+    return;
+  }
+  if (name.startsWith("ETCD_")) return;
+  const upper = name.toUpperCase();
+  const unprefixed = nearestName(upper.replace(/^(ETCD|QUORATE|ETDC|ECTD|ETC)?_*/, ""), acceptedNames);
+  const meant = knownVariables.find((known) => upper.endsWith(known)) ?? (unprefixed && variableOf(unprefixed));
+  if (meant !== undefined) report("warnings", `the member does not read ${name}; did you mean ${meant}?`);
+}
+
+/** @param source the value as it is written, with its quotes and line ends. */
+function checkValue(name: string, source: string, report: Report): void {
+  if (name === "Environment") return;
+  const advice = "check the quotes, the backslashes and the line ends before it";
+  const known = [...source.matchAll(knownAssignment)];
+  for (const { 1: lost, index } of known)
+    report("errors", `systemd takes ${lost} as a part of the value of ${name}; ${advice}`, index);
+  for (const { index, 0: match } of source.matchAll(otherAssignment)) {
+    if (known.some((one) => one.index + one[0].length === index + match.length)) continue;
+    const kind = name.startsWith("ETCD_") ? "errors" : "warnings";
+    report(kind, `systemd takes an assignment as a part of the value of ${name}; ${advice}`, index);
+  }
+  if (name.startsWith("ETCD_") && /\$[{(]|(?<![\w$])\$[A-Z]/.test(source))
+    report("warnings", `systemd does not expand the "$" in the value of ${name}`);
+}
+
+/** An assignment whose name systemd does not accept. */
+function reportIgnored(name: string, source: string, report: Report): void {
+  const isComment = /^\ufeff[ \t]*[#;]/.test(name);
+  const setting = knownVariables.findLast((known) => name.includes(known));
+  if (setting !== undefined && !isComment) report("errors", `systemd ignores ${setting}; remove ${obstacleIn(name)}`);
+  else if (!isComment)
+    report(namesSetting(name) ? "errors" : "warnings", `systemd ignores this line; remove ${obstacleIn(name)}`);
+  for (const { 1: lost, index } of source.matchAll(knownAssignment)) {
+    if (!isComment || /[\r\n]/.test(source.slice(0, index)))
+      report("errors", `systemd takes ${lost} as a part of a line that it ignores`, index);
+  }
+}
+
+/** Whether a line begins as a flag or a key of a configuration file does, or has a variable of the member. */
+function namesSetting(text: string): boolean {
+  const word = /[a-z][a-z\d-]*/.exec(text)?.[0];
+  return /ETCD_\w/.test(text) || acceptedNames.some((name) => name === word);
 }
 
 function obstacleIn(name: string): string {
   if (name.startsWith("\ufeff")) return "the byte-order mark before it";
-  return /^export\s/.test(name) ? 'the word "export"' : 'everything but its name before the "="';
+  if (/^export\s/.test(name)) return 'the word "export"';
+  return 'everything but the name of a variable before the "="';
 }

@@ -1,25 +1,27 @@
 // `quorate validate`: checks a configuration with the code of a start, and shows the effective settings.
 import { messageOf } from "@quorate/common/internal";
 import { hideUrlPasswords } from "@quorate/telemetry/internal";
-import { fileError } from "../../config/config-file.js";
+import { fileError, type ReadFile } from "../../config/config-file.js";
 import { variableOf } from "../../config/environment.js";
 import { type AcceptedName, acceptedNames } from "../../config/former-settings.js";
 import type { LogLine } from "../../config/log-line.js";
-import { parseFlags } from "../../config/parse-flags.js";
+import { type GivenSettings, parseFlags } from "../../config/parse-flags.js";
 import { type ConfigExit, type ConfigInput, readSettings } from "../../config/read-config.js";
 import { displayName } from "../../config/translate-former.js";
 import { usageText } from "../../config/usage.js";
 import type { ProcessContext } from "../process/daemon.js";
-import { checkHost } from "./check-host.js";
-import { parseEnvironmentFile } from "./environment-file.js";
+import { checkHost, type HostServices } from "./check-host.js";
+import { type Assignment, parseEnvironmentFile } from "./environment-file.js";
+import type { Findings } from "./findings.js";
+import { findLostFlags } from "./lost-flags.js";
+import { findLostKeys } from "./lost-keys.js";
 import { settingsTable } from "./settings-table.js";
 
 /** `argv` begins with the subcommand. The variables of the files are written into `environment`, where libraries read them. */
 export type ValidateContext = ConfigInput &
-  Pick<ProcessContext, "resolve" | "journal" | "writeOut" | "writeError"> &
+  HostServices &
+  Pick<ProcessContext, "writeOut" | "writeError"> &
   Readonly<{ environment: Record<string, string | undefined> }>;
-
-type Findings = Readonly<{ errors: string[]; warnings: string[] }>;
 
 const usage = `Usage: quorate validate [--environment-file FILE]... [--all] [flags]
 
@@ -35,7 +37,8 @@ The exit code is 0 if they are valid, and otherwise 1.
 `;
 
 /** @returns the exit code. */
-export async function runValidate(context: ValidateContext): Promise<number> {
+export async function runValidate(given: ValidateContext): Promise<number> {
+  const context = { ...given, readFile: readingOnce(given.readFile) };
   const { argv, files, showsDefaults } = splitArguments(context.argv.slice(1));
   const flags = parseFlags(argv);
   if (flags.kind === "help") {
@@ -44,18 +47,21 @@ export async function runValidate(context: ValidateContext): Promise<number> {
   }
   const findings: Findings = { errors: [], warnings: [] };
   const fileOfVariable = loadEnvironment(context, files, findings);
-  // A file that was not understood would cause misleading errors about the settings.
+  const givenFlags = flags.kind === "flags" ? flags.given : new Map<AcceptedName, unknown>();
+  const configFile = String(givenFlags.get("config-file") || context.environment.ETCD_CONFIG_FILE || "");
+  if (flags.kind === "flags") add(findings, findLostFlags(flags.written), "");
+  if (configFile === "") removeEmptyVariables(givenFlags, context, findings);
+  else checkConfigFile(configFile, [...givenFlags.keys()], context, findings);
+  // A value that has swallowed another setting would cause misleading errors, and may hold a secret.
   const result = findings.errors.length > 0 ? undefined : readSettings({ ...context, argv });
   if (result?.kind === "exit") reportExit(result, findings);
-  if (result?.kind === "run" && flags.kind === "flags") {
-    const configFile = String(flags.given.get("config-file") || context.environment.ETCD_CONFIG_FILE || "");
+  if (result?.kind === "run") {
     const describe = (name: AcceptedName): string => {
       const source = result.sourceOf(name);
       const file = { file: configFile, variable: fileOfVariable.get(variableOf(name)), flag: undefined }[source];
       return `${file ?? source}: ${displayName(name, source)}`;
     };
     context.writeOut(settingsTable(result, { showsDefaults, describe }));
-    if (configFile !== "") warnOfIgnored([...flags.given.keys()], context, findings);
     const hostLines = await checkHost(result.config, context).catch((error: unknown): LogLine[] => [
       { level: "fatal", message: messageOf(error) },
     ]);
@@ -66,6 +72,16 @@ export async function runValidate(context: ValidateContext): Promise<number> {
   if (findings.errors.length > 0) return 1;
   context.writeOut("The configuration is valid.\n");
   return 0;
+}
+
+/** The configuration file is needed twice, and may be a pipe. */
+function readingOnce(readFile: ReadFile): ReadFile {
+  const contents = new Map<string, Uint8Array>();
+  return (path) => {
+    const bytes = contents.get(path) ?? readFile(path);
+    contents.set(path, bytes);
+    return bytes;
+  };
 }
 
 /** Separates the options of the command from the member's flags. */
@@ -87,7 +103,7 @@ function loadEnvironment(
   files: readonly string[],
   findings: Findings,
 ): ReadonlyMap<string, string> {
-  const fileOfVariable = new Map<string, string>();
+  const last = new Map<string, Assignment & Readonly<{ path: string }>>();
   // A service does not inherit the variables of the operator's shell.
   for (const name of Object.keys(environment))
     if (files.length > 0 && name.startsWith("ETCD_")) delete environment[name];
@@ -99,23 +115,54 @@ function loadEnvironment(
       findings.errors.push(`--environment-file: ${path === "" ? "the path is missing" : fileError(path, error)}`);
       continue;
     }
-    const { variables, errors, warnings } = parseEnvironmentFile(bytes);
-    findings.errors.push(...errors.map((error) => `${path}: ${error}`));
-    findings.warnings.push(...warnings.map((warning) => `${path}: ${warning}`));
-    for (const [name, value] of variables) {
+    const file = parseEnvironmentFile(bytes);
+    add(findings, file, `${path}: `);
+    for (const { name, value, line } of file.assignments) {
+      const earlier = last.get(name);
+      if (earlier !== undefined && earlier.value !== value && earlier.value !== "") {
+        const by = `line ${line}${earlier.path === path ? "" : ` of ${path}`}`;
+        findings.warnings.push(`${earlier.path}: line ${earlier.line}: ${name} is overridden by ${by}`);
+      }
       environment[name] = value;
-      fileOfVariable.set(name, path);
+      last.set(name, { name, value, line, path });
     }
   }
-  return fileOfVariable;
+  return new Map([...last].map(([name, { path }]) => [name, path]));
 }
 
-function warnOfIgnored(flags: readonly AcceptedName[], { environment }: ValidateContext, findings: Findings): void {
-  const ignored = acceptedNames
-    .filter((name) => name !== "config-file" && name !== "migrate-from-etcd")
-    .flatMap((name) => [flags.includes(name) && `--${name}`, environment[variableOf(name)] && variableOf(name)])
-    .filter(Boolean);
+function add(findings: Findings, { errors, warnings }: Findings, prefix: string): void {
+  for (const error of errors) findings.errors.push(prefix + error);
+  for (const warning of warnings) findings.warnings.push(prefix + warning);
+}
+
+/** An empty variable counts as unset, but a start calls it unrecognized, as etcd does. Beside its flag it is an error. */
+function removeEmptyVariables(flags: GivenSettings, { environment }: ValidateContext, findings: Findings): void {
+  for (const name of acceptedNames) {
+    const variable = variableOf(name);
+    if (environment[variable] !== "" || flags.has(name)) continue;
+    findings.warnings.push(`${variable} is empty, so the default applies`);
+    delete environment[variable];
+  }
+}
+
+function checkConfigFile(
+  path: string,
+  flags: readonly AcceptedName[],
+  { environment, readFile }: ValidateContext,
+  findings: Findings,
+): void {
+  const variables = Object.keys(environment).filter((name) => name.startsWith("ETCD_") && environment[name]);
+  const used = ["--config-file", "--migrate-from-etcd", "ETCD_MIGRATE_FROM_ETCD"];
+  if (environment.ETCD_CONFIG_FILE === path) used.push("ETCD_CONFIG_FILE");
+  const ignored = [...flags.map((name) => `--${name}`), ...variables].filter((name) => !used.includes(name));
   if (ignored.length > 0) findings.warnings.push(`ignored beside a configuration file: ${ignored.join(", ")}`);
+  let bytes: Uint8Array;
+  try {
+    bytes = readFile(path);
+  } catch {
+    return; // Reading the settings reports it.
+  }
+  add(findings, findLostKeys(bytes), `${path}: `);
 }
 
 /** A start ends with log lines, or with a text on stderr. */

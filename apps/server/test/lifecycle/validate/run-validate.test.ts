@@ -1,32 +1,8 @@
-import { readdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync } from "node:fs";
+import { MemberProcess } from "@quorate/tests-harness";
 import { expect, it } from "vitest";
-import { realHostServices } from "../../../src/lifecycle/process/real-process.js";
-import { runValidate } from "../../../src/lifecycle/validate/run-validate.js";
-import { serve } from "../../support/serving-member.js";
 import { scratchDirectory } from "../process/scratch.js";
-
-async function validate(argv: readonly string[], environment: Record<string, string> = {}) {
-  const output = { stdout: "", stderr: "" };
-  const exitCode = await runValidate({
-    ...realHostServices(),
-    argv: ["validate", ...argv],
-    environment,
-    writeOut: (text) => {
-      output.stdout += text;
-    },
-    writeError: (text) => {
-      output.stderr += text;
-    },
-  });
-  return { exitCode, ...output, rows: output.stdout.split("\n").map((line) => line.split(/ {2,}/)) };
-}
-
-function save(text: string): string {
-  const path = join(scratchDirectory(), "settings");
-  writeFileSync(path, text);
-  return path;
-}
+import { save, validate } from "./validate-in-process.js";
 
 it("shows each setting with its source and without secrets, and creates nothing", async () => {
   const directory = scratchDirectory();
@@ -78,7 +54,15 @@ it.each([
   ["--log-outputs=systemd/journal", "can't find journal"],
   ["--listen-metrics-urls=http://0.0.0.0:2380", "which have the same port"],
   ["--listen-peer-urls=http://192.0.2.1:2380", "192.0.2.1 is not an address of this host"],
-  ["--join=http://localhost:1 --join-user=root --join-password-file=/missing", "--join cannot read /missing"],
+  [
+    "--join=http://localhost:1 --join-user=root --join-password-file=/missing",
+    "cannot join the cluster: open /missing",
+  ],
+  [`--listen-peer-urls=unix:///tmp/${"s".repeat(104)}`, "the path has 109 bytes"],
+  ["--listen-peer-urls=unix:///dev/null", "/dev/null is not a socket"],
+  ["--wal-dir=/dev/null/wal", "--wal-dir: cannot write to /dev/null: not a directory"],
+  ["--initial-cluster-state=existing", "cannot fetch cluster info"],
+  ["--name --client-cert-auth", "--client-cert-auth is a part of the value of --name"],
   ["--metrics-export-address=ftp://collector", "--metrics-export-address: invalid collector address"],
   ["--enable-distributed-tracing --distributed-tracing-address=a:b", "invalid collector address"],
   ["--environment-file=/missing", "--environment-file: open /missing"],
@@ -99,15 +83,50 @@ it("hides the password of an address without a scheme", async () => {
   expect(rows.map(([, value]) => value)).toContain("ann:***@c:1");
 });
 
-it("warns of a WAL directory that cannot be created", async () => {
-  const { stderr } = await validate([`--data-dir=${scratchDirectory()}`, "--wal-dir=/dev/null/wal"]);
-  expect(stderr).toContain("--wal-dir: cannot write to /dev/null: not a directory");
+it("says that an empty variable has its default", async () => {
+  const { exitCode, stderr } = await validate([`--data-dir=${scratchDirectory()}`], { ETCD_WAL_DIR: "" });
+  expect(stderr).toContain("ETCD_WAL_DIR is empty, so the default applies");
+  expect(stderr).not.toContain("unrecognized");
+  expect(exitCode).toBe(0);
+});
+
+it.each([
+  ["a:\n  b: 1\n---\n# more\nname: a\n", "line 5: only the first YAML document is read"],
+  [
+    "socket-options:\n  reuse-port: true\nsocket-options:\n  reuse-address: true\n",
+    "line 2: socket-options.reuse-port is lost",
+  ],
+  ['{"name": "a",\n "name": "b"}', "line 1: name is overridden by line 2"],
+  ["name: a\n  auto-tls:true\n", "line 2: auto-tls is a part of the value of name"],
+  ["# the endpre-vote: false\n", "line 1: pre-vote is a part of a comment"],
+  ["socket-options.reuse-port: true\n", "means nothing (key: socket-options.reuse-port"],
+  ["discovery-config:\n  token: *secret\n", 'line 2: unidentified alias; put a value that begins with "*"'],
+])("names the lost line of %j", async (text, message) => {
+  expect((await validate(["--config-file", save(text)])).stderr).toContain(message);
+});
+
+it.each([
+  "--key-file=-----BEGIN PRIVATE KEY-----\nsesame",
+  "--name=a AWS_SECRET_ACCESS_KEY=sesame",
+  "--discovery-endpoints=root:sesame@127.0.0.1:1",
+  "--discovery-endpoints=http://root:sesame@127.0.0.1:1",
+  "--backup-url=s3://key:ses/sesame@bucket",
+  "--initial-cluster=a=http://root:sesame@127.0.0.1:1",
+])("prints no secret of %j", async (flag) => {
+  const token = flag.includes("endpoints") ? ["--discovery-token=sesame"] : [];
+  const { stdout, stderr } = await validate([`--data-dir=${scratchDirectory()}`, flag, ...token]);
+  expect(stdout + stderr).toContain("***");
+  expect(stdout + stderr).not.toContain("sesame");
 });
 
 it("runs beside the member, whose data makes the bootstrap settings irrelevant", async () => {
-  const member = await serve([]);
-  const url = `http://127.0.0.1:${member.port}`;
-  const own = [`--data-dir=${member.directory}/data`, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
-  expect(await validate([...own, "--initial-cluster=other=http://localhost:1"])).toMatchObject({ exitCode: 0 });
+  await using member = await MemberProcess.launch();
+  await member.waitForLog("ready to serve client requests");
+  const { directory, clientUrl: url } = member;
+  const own = [`--data-dir=${directory}/data`, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
+  const { exitCode, stderr } = await validate([...own, "--initial-cluster=other=http://localhost:1"]);
+  expect(exitCode, stderr).toBe(0);
+  const moved = await validate([...own, `--wal-dir=${directory}/fast`]);
+  expect(moved).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("move its files to") });
   expect((await fetch(`${url}/health`)).status).toBe(200);
 });

@@ -31,7 +31,7 @@ it.each(["an outage", "a revocation"])("a leader and a candidate that handle the
     else for (const { id } of [second, first]) simulation.store.revoke(id);
     await simulation.sleep(20_000);
     expect([signal.aborted, first.isLost, second.isLost]).toEqual([true, true, true]);
-    expect((await waiting).code).toMatch(/^client\/(lease|lock)-lost$/);
+    expect(await waiting).toMatchObject({ code: expect.stringMatching(/^client\/(lease|lock)-lost$/) });
   });
   expect(unhandled).toEqual([]);
 });

@@ -2,9 +2,10 @@ import type { ChangesResponse } from "@quorate/proto";
 import type { ChangeNote } from "@quorate/proto/internal";
 import { lagMaxMs } from "../../core/condition/apply-monitor.js";
 import { isMajorityOfCopies } from "../../core/contract/quorum.js";
+import { endOfRunMs } from "./revision-metadata.js";
 
 /** Members with correct clocks record times that differ by at most their apply lag plus the resolution of a second. */
-const spreadMaxUs = BigInt(lagMaxMs + 1_000) * 1000n;
+export const spreadMaxUs = BigInt(lagMaxMs + 1_000) * 1000n;
 
 /**
  * Merges the metadata that several members have recorded into one record for each revision. The time is the earliest
@@ -23,9 +24,16 @@ export function mergeRevisionMetadata(responses: readonly Pick<ChangesResponse, 
     const { address = "", program = "" } =
       records.find((record) => record.address !== "" || record.program !== "") ?? {};
     const user = records.find((record) => record.user !== "")?.user ?? "";
-    agreed.set(revision, { revision, timeUs, user, address, program });
+    const latestTimes = records.filter((record) => record.timeUs >= timeUs).map(latestTimeOf);
+    const latestTimeUs = BigInt(Math.min(...latestTimes.map(Number)));
+    agreed.set(revision, { revision, timeUs, latestTimeUs, user, address, program });
   }
   return agreed;
+}
+
+/** A member of release 0.7.0 or earlier reports only when the revision's run began. */
+function latestTimeOf({ timeUs, latestTimeUs }: ChangeNote): bigint {
+  return latestTimeUs > 0n ? latestTimeUs : BigInt(endOfRunMs(Number(timeUs / 1000n))) * 1000n;
 }
 
 function agreedTime(times: readonly bigint[]): bigint | undefined {

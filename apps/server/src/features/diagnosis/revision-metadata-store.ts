@@ -19,6 +19,8 @@ export class RevisionMetadataStore {
   #timer: Timer | undefined;
   /** The result of a recent `read`. */
   #cachedFileContents: RevisionMetadataTable | undefined;
+  /** The first revision in memory at that time. Once it is dropped from memory, the cache may end too early. */
+  #firstWhenCached = 0;
   #cacheExpiry: Timer | undefined;
   #isWriting = false;
   #hasFailed = false;
@@ -57,8 +59,10 @@ export class RevisionMetadataStore {
 
   /** Loads all metadata in the file. Lookups are rare, so the result is kept in memory only briefly. */
   read(): RevisionMetadataTable {
-    if (this.#cachedFileContents !== undefined) return this.#cachedFileContents;
-    const cachedFileContents = new RevisionMetadataTable();
+    const { first } = this.#metadata;
+    if (this.#cachedFileContents !== undefined && this.#firstWhenCached === first) return this.#cachedFileContents;
+    // The size of the file limits the number of runs.
+    const cachedFileContents = new RevisionMetadataTable({ runsMax: Number.POSITIVE_INFINITY });
     try {
       for (const file of this.#file?.read() ?? [])
         for (const block of decodeBlocks(file)) cachedFileContents.restore(block);
@@ -66,6 +70,8 @@ export class RevisionMetadataStore {
       this.#logger.warn("cannot read when revisions were made", { error: String(error) });
     }
     this.#cachedFileContents = cachedFileContents;
+    this.#firstWhenCached = first;
+    this.#cacheExpiry?.cancel();
     this.#cacheExpiry = this.#clock.after(readCacheMs, () => {
       this.#cachedFileContents = undefined;
     });

@@ -5,12 +5,19 @@ import { encodeBlock, type MetadataBlock, type Run } from "./revision-metadata-b
 /** When a revision was created, and by whom. An empty string means unknown. */
 export type RevisionMetadata = Readonly<{
   revision: Revision;
-  /** Since the Unix epoch, to the second. */
+  /** Since the Unix epoch. The revision was created between the two times, which lie in one second. */
   timeMs: number;
+  latestMs: number;
   user: string;
   address: string;
   program: string;
 }>;
+
+/** The revisions of which one was the newest at some time, as far as one member has seen them. */
+export type RevisionBounds = Readonly<{ min: number | undefined; max: number }>;
+
+/** The last millisecond of the second of `timeMs`. No revision of a run that began at `timeMs` is later. */
+export const endOfRunMs = (timeMs: number): number => (Math.floor(timeMs / runMs) + 1) * runMs - 1;
 
 /** The pseudo-client that is recorded as the author of deletions caused by the end of a lease. */
 export const leaseExpiryClient = encodeClientLabel("", "end of a lease");
@@ -20,10 +27,16 @@ export const leaseExpiryClient = encodeClientLabel("", "end of a lease");
  * concurrent writes.
  */
 const proposalsMax = 16_384;
-/** The most runs in memory. Beyond this, the older half is dropped. */
-const runsMax = 131_072;
+/** The most runs that a member holds in memory all the time. Beyond this, the older half is dropped. */
+const recentRunsMax = 131_072;
 const authorsMax = 4_096;
 const runMs = 1_000;
+/**
+ * A pause this long ends a run, because the time that somebody notes before a deployment lies in such a pause. Each
+ * further one in that second must be `pauseGrowth` times as long as the last, so that steady writers add few runs.
+ */
+const pauseMinMs = 20;
+const pauseGrowth = 4;
 /** The wall clock has jumped when it gains or loses this much against the monotonic one. */
 const jumpMinMs = 2_000;
 const unknownAuthor = 0;
@@ -35,9 +48,11 @@ export const emptyRevision = 1;
  * where the member did not apply changes as they happened, and no response of etcd's API depends on it.
  *
  * It is updated on every write, so it is run-length encoded. A run is a sequence of consecutive revisions that one
- * author (a user and a client) created within one second.
+ * author (a user and a client) created within one second, and has the time of the first. The last revision of such a
+ * sequence gets a run of its own, so that the times of both ends are exact.
  */
 export class RevisionMetadataTable {
+  readonly #runsMax: number;
   readonly #serials = new Float64Array(proposalsMax);
   readonly #clients = new Array<string>(proposalsMax).fill("");
   /**
@@ -51,6 +66,10 @@ export class RevisionMetadataTable {
   #nextRevision = 0;
   /** The first run that is not in the file yet. Earlier runs are closed, since the file cannot extend a run. */
   #firstUnwrittenRun = 0;
+  /** Whether the last run is only the end of the sequence in the run before it. */
+  #isLastRunEnd = false;
+  /** The shortest pause that ends a run in the current second. */
+  #pauseMs = pauseMinMs;
   /** "user\naddress\nprogram" for each author ID. The first stands for an unknown author. */
   readonly #authorNames: string[] = ["\n\n"];
   /**
@@ -62,6 +81,10 @@ export class RevisionMetadataTable {
   #lastUser = "";
   #lastClient = "";
   #lastAuthorId = unknownAuthor;
+
+  constructor({ runsMax = recentRunsMax }: { readonly runsMax?: number } = {}) {
+    this.#runsMax = runsMax;
+  }
 
   /** Remembers the client of a proposal until its entry is applied. */
   proposed(serial: number, client: string): void {
@@ -91,12 +114,22 @@ export class RevisionMetadataTable {
     const startMs = this.#times[last] ?? 0;
     // A run ends at a full second of the wall clock, since that second is reported for all of its revisions.
     const isSameTime = timeMs >= startMs && Math.floor(timeMs / runMs) === Math.floor(startMs / runMs);
+    const hasPaused = timeMs - startMs >= this.#pauseMs;
+    if (!isSameTime) this.#pauseMs = pauseMinMs;
+    else if (hasPaused) this.#pauseMs = pauseGrowth * (timeMs - startMs);
     const continuesRun =
       isSameTime &&
+      !hasPaused &&
       last >= this.#firstUnwrittenRun &&
       revision === this.#nextRevision &&
       this.#authors[last] === author;
-    if (!continuesRun) this.#beginRun(revision, timeMs, author);
+    if (continuesRun && this.#isLastRunEnd) {
+      this.#revisions[last] = revision;
+      this.#times[last] = timeMs;
+    } else {
+      this.#beginRun(revision, timeMs, author);
+      this.#isLastRunEnd = continuesRun;
+    }
     this.#nextRevision = revision + 1;
   }
 
@@ -122,41 +155,48 @@ export class RevisionMetadataTable {
     const [user = "", address = "", program = ""] = (this.#authorNames[this.#authors[low - 1] as number] ?? "").split(
       "\n",
     );
-    return { revision: revision as Revision, timeMs, user, address, program };
+    const nextMs = this.#times[low] ?? 0;
+    const endMs = Math.min(endOfRunMs(timeMs), nextMs >= timeMs ? nextMs : Number.POSITIVE_INFINITY);
+    const latestMs = revision === this.#revisions[low - 1] ? timeMs : endMs;
+    return { revision: revision as Revision, timeMs, latestMs, user, address, program };
   }
 
   /**
-   * The last revision known to have been created by `timeMs`, to the second. Later revisions that this member missed
-   * may also have been created by then.
+   * Finds the last revision that was surely created before `timeMs`, and the last that may have been created by then.
+   * Later revisions that this member missed may also have been created by then.
    * @param older the metadata that precedes this table.
    * @returns `emptyRevision` for a time before the store's first change. Undefined if the time otherwise precedes all
    * metadata, or if a jump of the clock skipped or repeated it.
    */
-  revisionAt(timeMs: number, older?: RevisionMetadataTable): number | undefined {
-    const runs = [...(older === undefined ? [] : older.#runsBefore(this.first)), ...this.#runsBefore(Infinity)];
-    const found: number[] = [];
+  revisionsAt(timeMs: number, older?: RevisionMetadataTable): RevisionBounds | undefined {
+    const found: RevisionBounds[] = [];
+    const isFromStart = Math.min(this.first, older?.first ?? this.first) === emptyRevision + 1;
+    // The bounds so far. A clock that has jumped can yield several, in `found`.
+    let min = isFromStart ? emptyRevision : undefined;
+    let max = min;
+    let hasJumped = false;
+    const visit = (first: number, end: number, startMs: number): void => {
+      if (first === end) hasJumped = true;
+      else if (startMs === 0) return;
+      else if (startMs <= timeMs) {
+        if (startMs < timeMs) min = endOfRunMs(startMs) < timeMs ? end - 1 : first;
+        max = end - 1;
+        return;
+      } else if (max !== undefined) found.push({ min, max });
+      min = max = undefined;
+    };
+    if (older !== undefined) older.#visitRunsBefore(this.first, visit);
+    this.#visitRunsBefore(Number.POSITIVE_INFINITY, visit);
+    if (max !== undefined) found.push({ min, max });
     // After a jump of the clock, the time of the first change no longer shows what came before it.
-    const isFromStart = runs[0]?.first === emptyRevision + 1 && runs.every(({ first, end }) => first !== end);
-    // The last revision so far that was created by `timeMs`. A clock that has jumped can yield several, in `found`.
-    let reached = isFromStart ? emptyRevision : undefined;
-    for (const { first, end, startMs } of runs) {
-      if (first === end) reached = undefined;
-      else if (startMs === 0) continue;
-      else if (startMs <= timeMs) reached = end - 1;
-      else if (reached !== undefined) {
-        found.push(reached);
-        reached = undefined;
-      }
-    }
-    if (reached !== undefined) found.push(reached);
-    return found.length === 1 ? found[0] : undefined;
+    const valid = found.filter((bounds) => !hasJumped || bounds.max !== emptyRevision);
+    return valid.length === 1 ? valid[0] : undefined;
   }
 
-  *#runsBefore(limit: number): Generator<{ first: number; end: number; startMs: number }, void> {
-    for (const [run, first] of this.#revisions.entries()) {
-      if (first >= limit) return;
+  #visitRunsBefore(limit: number, visit: (first: number, end: number, startMs: number) => void): void {
+    for (let run = 0; (this.#revisions[run] ?? limit) < limit; run++) {
       const end = Math.min(limit, this.#revisions[run + 1] ?? this.#nextRevision);
-      yield { first, end, startMs: this.#times[run] as number };
+      visit(this.#revisions[run] as number, end, this.#times[run] as number);
     }
   }
 
@@ -190,7 +230,8 @@ export class RevisionMetadataTable {
   }
 
   #beginRun(revision: number, timeMs: number, author: number): void {
-    if (this.#revisions.length >= runsMax) this.#forgetHalf();
+    if (this.#revisions.length >= this.#runsMax) this.#forgetHalf();
+    this.#isLastRunEnd = false;
     this.#revisions.push(revision);
     this.#times.push(timeMs);
     this.#authors.push(author);
@@ -204,7 +245,7 @@ export class RevisionMetadataTable {
   }
 
   #forgetHalf(): void {
-    const from = runsMax / 2;
+    const from = this.#runsMax / 2;
     this.#revisions = this.#revisions.slice(from);
     this.#times = this.#times.slice(from);
     this.#authors = this.#authors.slice(from);

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
@@ -40,7 +40,7 @@ describe("RevisionMetadataStore", () => {
     ]);
     expect(read.find(3)).toMatchObject({ user: "ann", address: "10.0.0.7", program: "grpc-go" });
     expect(read.find(7)).toMatchObject({ user: "", address: "10.0.0.8", program: "quoratectl" });
-    expect(read.revisionAt(5_000)).toBe(4);
+    expect(read.revisionsAt(5_000)).toEqual({ min: 4, max: 4 });
   });
 
   it("reads a file up to where it is cut off", () => {
@@ -82,6 +82,31 @@ describe("RevisionMetadataStore", () => {
     for (let block = 0; block < 12; block++) await file.append(new Uint8Array(1_048_576));
     expect(readdirSync(directory).filter((name) => name.startsWith("long"))).toEqual(["long", "long.old"]);
     expect(file.read().map(({ length }) => length)).toEqual([4_194_304, 4_194_304]);
+  });
+
+  // The manual gives these numbers. The test stops just after a rotation, when the files hold the least.
+  it.each([
+    { perSecond: 5_000, kept: 170_000 },
+    { perSecond: 1, kept: 30_000 },
+  ])("keeps $kept revisions of programs that write $perSecond a second", ({ perSecond, kept }) => {
+    const notes = new RevisionMetadataTable();
+    const path = join(directory, `kept-${perSecond}`);
+    const file = openRotatingFile(path);
+    const store = keep(notes, path);
+    const clients = Array.from({ length: 20 }, (_, n) => encodeClientLabel(`10.0.0.${n}`, "grpc-go/1.80.0"));
+    let revision = 1;
+    for (let second = 1; !existsSync(`${path}.old`);) {
+      const blocks = [];
+      for (const end = revision + 1_000; revision < end; second++) {
+        for (let n = 0; n < perSecond; n++)
+          notes.changed(++revision, second * 1_000, { user: "ann", client: clients[revision % 20] as string });
+        blocks.push(notes.takeUnwritten() as Uint8Array);
+      }
+      file.appendSync(Buffer.concat(blocks));
+      if (second < 3) store.read(); // What is cached now must not hide later blocks.
+    }
+    const read = store.read();
+    expect([revision - kept, revision - kept / 2].map((old) => read.find(old)?.user)).toEqual(["ann", "ann"]);
   });
 
   it("goes on when the file cannot be written", () => {

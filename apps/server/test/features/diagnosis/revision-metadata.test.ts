@@ -10,14 +10,36 @@ describe("RevisionMetadataTable", () => {
   it("knows when each revision was made, and by whom", () => {
     const notes = new RevisionMetadataTable();
     notes.changed(2, 1_000.7, ann);
-    notes.changed(3, 1_500, ann); // in the same second, so it counts as made with the one before
-    notes.changed(4, 1_600, nobody);
-    notes.changed(5, 9_000, ann);
+    notes.changed(3, 1_005, ann); // Between two others of the same author and second, it has no time of its own.
+    notes.changed(4, 1_010, ann);
+    notes.changed(5, 1_600, nobody);
+    notes.changed(6, 9_000, ann);
     const author = { user: "ann", address: "10.0.0.7", program: "grpc-go/1.80.0" };
-    expect(notes.find(2)).toEqual({ revision: 2, timeMs: 1_000, ...author });
-    expect(notes.find(3)).toEqual({ revision: 3, timeMs: 1_000, ...author });
-    expect(notes.find(4)).toEqual({ revision: 4, timeMs: 1_600, user: "", address: "", program: "" });
-    expect(notes.find(5)).toEqual({ revision: 5, timeMs: 9_000, ...author });
+    expect([2, 3, 4, 5, 6].map((revision) => notes.find(revision))).toEqual([
+      { revision: 2, timeMs: 1_000, latestMs: 1_000, ...author },
+      { revision: 3, timeMs: 1_000, latestMs: 1_010, ...author },
+      { revision: 4, timeMs: 1_010, latestMs: 1_010, ...author },
+      { revision: 5, timeMs: 1_600, latestMs: 1_600, user: "", address: "", program: "" },
+      { revision: 6, timeMs: 9_000, latestMs: 9_000, ...author },
+    ]);
+  });
+
+  it("resolves a time in a pause between two bursts, but adds few runs for a steady writer", () => {
+    const [bursts, steady] = [new RevisionMetadataTable(), new RevisionMetadataTable()];
+    for (const [n, timeMs] of [1_000, 1_002, 1_004, 1_300, 1_302, 1_304].entries()) bursts.changed(2 + n, timeMs, ann);
+    expect(bursts.revisionsAt(1_100)).toEqual({ min: 4, max: 4 });
+    for (let n = 0; n < 40; n++) steady.changed(2 + n, 1_000 + 25 * n, ann);
+    expect([...decodeBlocks(steady.takeUnwritten() as Uint8Array)][0]?.runs).toHaveLength(3);
+  });
+
+  it("takes a run of an earlier release to last until the end of its second", () => {
+    const notes = new RevisionMetadataTable();
+    notes.restore({ nextRevision: 6, runs: [[2, 1_100, 0]], names: { 0: "\n\n" } });
+    expect(notes.find(5)).toMatchObject({ timeMs: 1_100, latestMs: 1_999 });
+    expect([1_500, 2_000].map((timeMs) => notes.revisionsAt(timeMs))).toEqual([
+      { min: 2, max: 5 },
+      { min: 5, max: 5 },
+    ]);
   });
 
   it("names the latest authors after thousands of others, also when it reads them from the file", () => {
@@ -55,14 +77,15 @@ describe("RevisionMetadataTable", () => {
     notes.changed(2, 1_000, ann);
     notes.changed(3, 5_000, ann);
     notes.changed(4, 5_100, ann);
-    expect([999, 1_000, 4_999, 6_000].map((timeMs) => notes.revisionAt(timeMs))).toEqual([1, 2, 2, 4]);
+    const bounds = [999, 1_000, 4_999, 5_050, 6_000].map((timeMs) => notes.revisionsAt(timeMs));
+    expect(bounds.map((one) => `${one?.min}..${one?.max}`)).toEqual(["1..1", "1..2", "2..2", "3..3", "4..4"]);
   });
 
   it("does not count a change to the second before it", () => {
     const notes = new RevisionMetadataTable();
     notes.changed(2, 1_900, ann);
     notes.changed(3, 2_100, ann);
-    expect([notes.revisionAt(2_000), notes.find(3)?.timeMs]).toEqual([2, 2_100]);
+    expect([notes.revisionsAt(2_000)?.max, notes.find(3)?.timeMs]).toEqual([2, 2_100]);
   });
 
   it("finds no revision at a time that the clock has shown twice", () => {
@@ -70,7 +93,7 @@ describe("RevisionMetadataTable", () => {
     for (const [index, timeMs] of [10_000, 20_000, 30_000, 21_000, 40_000].entries()) {
       notes.changed(2 + index, timeMs, ann);
     }
-    expect([15_000, 25_000, 35_000].map((timeMs) => notes.revisionAt(timeMs))).toEqual([2, undefined, 5]);
+    expect([15_000, 25_000, 35_000].map((timeMs) => notes.revisionsAt(timeMs)?.max)).toEqual([2, undefined, 5]);
   });
 
   it("does not take a line of a user's name for an address", () => {

@@ -187,7 +187,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["part", "proxy-processes", 120, `${vitest("tests-compat", "proxies watch-message-size")} && ${vitest("tests-certificates", "programs")} && ${vitest("tests-chaos", "certificate-expiry")}`, [], { skips: packageSkips }],
   ["part", "peer-paths", 40, vitest("server", "lifecycle/start/peer-paths"), ["apps/ctl/src/{commands/migration/**,process/exchange-bytes.ts}"], { skips: packageSkips }],
   ["part", "repair-advice", 60, vitest("tests-chaos", "test/repair.test.ts"), ["apps/ctl/src/commands/repairing-endpoints.ts"], { skips: packageSkips }],
-  ["part", "backup-history", 120, vitest("tests-compat", "test/history/"), ["apps/ctl/src/{commands,offline}/history/**", "apps/ctl/src/offline/backup/open-archive.ts"], { needs: ["linux"] }],
+  ["part", "backup-history", 120, vitest("tests-compat", "test/history/ test/undo/"), ["apps/ctl/src/{commands,offline}/history/**", "apps/ctl/src/offline/backup/open-archive.ts"], { needs: ["linux"] }],
   ["part", "backup-status", 20, vitest("tests-compat", "process/backup.test.ts"), ["apps/ctl/src/commands/backup.ts"]],
   ["part", "offline-defrag", 60, vitest("tests-compat", "process/defragmentation.test.ts"), ["apps/ctl/src/offline/defrag.ts"], { skips: packageSkips }],
   ["part", "documented", 40, `${vitest("server", "embed/host-process")} && ${vitest("tests-compat", "glibc")}`, ["docs/{embedding,install}.md"], { needs: ["linux"] }],

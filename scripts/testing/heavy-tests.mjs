@@ -37,6 +37,6 @@ export const heavyTests = {
   ],
   "packages/wal": ["{threaded-wal,log-thread,directory-lock}"],
   "tests/certificates": ["{programs,roles}"],
-  "tests/compat": ["process/{stored-data,start-and-stop}", "api/replay", "http/http-replay"],
+  "tests/compat": ["process/{stored-data,start-and-stop}", "api/replay", "http/http-replay", "undo/search"],
   "tests/sim": ["{starts,limits,run-plan}"],
 };

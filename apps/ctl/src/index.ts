@@ -5,3 +5,5 @@ export { runCommandLine } from "./cli/run.js";
 export { realWorld } from "./process/real-world.js";
 // `ClosedPipe` is the error of a write to a closed pipe, and `ChildEnd` tells how a child process ended.
 export { ClosedPipe, type ChildEnd, type InputStream, type OutputStream, type World } from "./world.js";
+// `readBackup` is what `World.loadBackupReader` provides where archives and snapshots can be read.
+export { readBackup } from "./offline/history/read-backup.js";

@@ -10,6 +10,7 @@ import {
 } from "@quorate/proto";
 import { ChangeNote } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
+import { requireOneState } from "../../src/commands/history/history-point.js";
 import { authorText, timeText } from "../../src/commands/history/authors.js";
 import { diffPairs } from "../../src/commands/history/text-diff.js";
 import { type FakeRun, runFake } from "../fake-world.js";
@@ -84,7 +85,15 @@ describe("restore", () => {
     const alive = { "/etcdserverpb.Lease/LeaseTimeToLive": () => LeaseTimeToLiveResponse.encode({ ID: 77n, TTL: 5n }) };
     const words = ["restore", "--prefix", "", "--rev=5", "--missing-only", "--include-leased"];
     const run = await runFake(words, { answers: { ...responses, ...alive } });
-    expect([run.exitCode, run.stdout]).toEqual([0, "restored  c\n1 restored, 0 deleted, 0 left as they are\n"]);
+    expect(run.stdout.split("\n")).toEqual([
+      "left      a: it has another value or lease (--missing-only)",
+      "left      b: it has another value or lease (--missing-only)",
+      "left      e: it did not exist then (--missing-only)",
+      "restored  c",
+      "1 restored, 0 deleted, 3 left as they are",
+      "",
+    ]);
+    expect(run.exitCode).toBe(0);
   });
 
   it("changes nothing with --dry-run", async () => {
@@ -110,7 +119,7 @@ describe("times", () => {
       let asked: bigint | undefined;
       const changes = (message: Uint8Array) => {
         asked = ChangesRequest.decode(message).atUs;
-        return ChangesResponse.encode({ revisionAt: 5n });
+        return ChangesResponse.encode({ revisionAt: 5n, revisionAtMin: 5n, revisionAtMax: 5n });
       };
       const all = { ...responses, "/quoratepb.Insight/Changes": changes };
       const run = await runFake(["diff", "--from", text, "a"], { answers: all });
@@ -124,8 +133,41 @@ describe("times", () => {
     const run = await runFake(["restore", "--rev=5m ago", "a"], {
       answers: { ...responses, "/quoratepb.Insight/Changes": changes },
     });
-    expect(run.stderr).toBe("Error: the clocks of this machine and of the member differ by 600s: give a revision\n");
+    expect(run.stderr).toMatch(/^Error: the clocks of this machine and of the member differ by 600s: give a revision;/);
     expect(writesOf(run)).toEqual([]);
+  });
+
+  it.each([
+    ["a member whose clock is ahead", { revisionAtMin: 5n, revisionAtMax: 5n, nowUs: 300_000n }, [10_500, 10_800]],
+    [
+      "members whose clocks differ",
+      { revisionAtMin: 5n, revisionAtMax: 5n, clockSpreadUs: 40_000n },
+      [10_500, 10_460, 10_540],
+    ],
+    ["a member that knows only the second", { revisionAt: 5n }, [10_500, 9_999]],
+  ])("are looked up at both ends of the doubt with %s", async (_, response, timesMs) => {
+    const asked: number[] = [];
+    const changes = (message: Uint8Array) => {
+      asked.push(Number(ChangesRequest.decode(message).atUs / 1000n));
+      return ChangesResponse.encode(response);
+    };
+    await runFake(["diff", "--from=1970-01-01T00:00:10.500Z", "a"], {
+      answers: { ...responses, "/quoratepb.Insight/Changes": changes },
+    });
+    expect(asked).toEqual(timesMs);
+  });
+
+  it("are refused with a revision for each state that the keys may have had", async () => {
+    const point = { kind: "time", text: "noon", atMs: 0 } as const;
+    const check = (...revisions: number[]) =>
+      requireOneState(
+        point,
+        4n,
+        revisions.map((revision) => ({ revision: BigInt(revision) })),
+      );
+    await check();
+    await expect(check(6, 6, 9)).rejects.toThrow(/too close to noon .*: give revision 4, 6 or 9$/);
+    await expect(check(5, 6, 7, 8, 9, 10, 11, 12, 13)).rejects.toThrow(/ 4, 5, 6, 7, 8, 9, 10, 11, \.\.\. or 13$/);
   });
 
   it("may have no change between them", async () => {

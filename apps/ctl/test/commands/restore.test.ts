@@ -170,7 +170,7 @@ describe("a restore that fails", () => {
       "at once",
       ({ isWrite }) => isWrite && rejection(7, "etcdserver: permission denied"),
       "0 restored, 0 deleted, 0 left as they are",
-      "etcdserver: permission denied; nothing was changed",
+      "etcdserver: permission denied; the restore is incomplete, and nothing was changed: remove the cause and run it again",
     ],
     [
       "for a permission",
@@ -189,7 +189,7 @@ describe("a restore that fails", () => {
       ({ isWrite, applied }) =>
         !isWrite && applied > 0 && rejection(11, "etcdserver: mvcc: required revision has been compacted"),
       "127 restored, 0 deleted, 0 left as they are",
-      "revision 5 was compacted during the restore; the restore is incomplete",
+      "revision 5 was compacted during the restore; the restore is incomplete: continue with --rev=5 and an --archive or a --snapshot that has it",
     ],
   ];
   for (const [name, refuse, totals, error] of cases) {
@@ -202,6 +202,24 @@ describe("a restore that fails", () => {
       });
     });
   }
+});
+
+describe("a restore that does not bring everything back", () => {
+  it("says how to continue after it has skipped a key", async () => {
+    const run = await runOn({ past: [pair("a", 3n, 7n)], isAlive: () => false });
+    expect([run.exitCode, run.stderr]).toEqual([
+      1,
+      "Error: the restore is incomplete, as 1 key had to be skipped: remove the reasons that are listed, and run it again with --rev=5\n",
+    ]);
+  });
+
+  it("fails if no key matches, but not if all keys are intact", async () => {
+    const run = await runOn({ past: [] });
+    expect(run.exitCode).toBe(1);
+    expect(run.stderr).toContain('no key begins with "", neither at revision 5 nor now');
+    const intact = [pair("a", 3n)];
+    expect(await runOn({ past: intact, present: intact })).toMatchObject({ exitCode: 0, stderr: "" });
+  });
 });
 
 describe("restore beneath Kubernetes", () => {

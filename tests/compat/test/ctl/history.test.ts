@@ -75,13 +75,14 @@ describe("the history of keys", () => {
       "3 changed jobs/1",
       "Compacted at rev",
     ]);
-    const gone = "Error: revision 4 has been compacted away: the oldest one that is left is 6\n";
+    const gone = "Error: revision 4 has been compacted away: the oldest one that is left is 6";
     for (const words of [
       ["log", "--rev=4.."],
       ["diff", "--from=4"],
       ["restore", "--rev=4"],
     ]) {
-      expect(run(...words, "jobs/1")).toBe(gone);
+      const advice = "; the restore is incomplete, and nothing was changed: remove the cause and run it again";
+      expect(run(...words, "jobs/1")).toBe(`${gone}${words[0] === "restore" ? advice : ""}\n`);
     }
   });
 });

@@ -88,7 +88,8 @@ describe("a backup with 320 MB under one prefix", { timeout: 600_000 }, () => {
       withinMs: 120_000,
     });
     child.kill(signal);
-    expect(await result).toEqual({ code: 5, stdout: "", stderr: "Error: interrupted\n" });
+    const advice = command === "restore" ? "; the restore is incomplete, and nothing was changed: run it again" : "";
+    expect(await result).toEqual({ code: 5, stdout: "", stderr: `Error: interrupted${advice}\n` });
     expect(work.temporaryFiles).toEqual([]);
   });
 

@@ -9,13 +9,14 @@ import type { Session } from "../../connection/session.js";
 import type { World } from "../../world.js";
 import { readAuthors } from "./authors.js";
 import { readChanges } from "./changes.js";
-import { type HistoryPoint, revisionOf } from "./history-point.js";
+import { compactedChoiceFailure, type HistoryPoint, requireOneState } from "./history-point.js";
 import type { KeyHistory, KeyState, Log, LogQuery } from "./key-history.js";
 import type { KeySelection } from "./key-selection.js";
 import { RecentChanges, type Row, rowOfDeletion, rowOfPut } from "./log-rows.js";
 import { PairReader } from "./pair-reader.js";
 import { isTooLarge } from "./request-size.js";
 import { compactedFailure, newestRevision } from "./revisions.js";
+import { revisionsAt } from "./time-lookup.js";
 
 /** The maximum number of keys in one range request. */
 const pageKeys = 1_000n;
@@ -34,8 +35,22 @@ export class ClusterHistory implements KeyHistory {
     this.#options = options;
   }
 
-  revisionOf(point: HistoryPoint): Promise<bigint> {
-    return revisionOf(this.#session, point, this.#options);
+  /** A time resolves if the selected keys are the same in all revisions that may have been current then. */
+  async revisionOf(point: HistoryPoint): Promise<bigint> {
+    if (point.kind === "revision") return point.revision;
+    const { min, max } = await revisionsAt(this.#session, point, this.#options);
+    if (min === max) return min;
+    const changes = readChanges(this.#session, this.#selection, { first: min + 1n, last: max }, this.#options.world);
+    try {
+      await requireOneState(point, min, changes);
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== "etcd/compacted") throw error;
+      const oldest = error.compactRevision;
+      throw oldest === undefined || oldest > max
+        ? compactedFailure(max, oldest)
+        : compactedChoiceFailure(point, oldest, max);
+    }
+    return max;
   }
 
   async stateAt(point: HistoryPoint | undefined): Promise<KeyState> {

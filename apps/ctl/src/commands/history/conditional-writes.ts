@@ -29,17 +29,19 @@ export type ConditionalWrite = {
 
 /**
  * Executes the writes in one transaction, each in a nested transaction with its own comparison.
- * @returns for each write whether it was applied. It is false if the key was modified concurrently.
+ * @returns for each write whether it was applied, which is false if the key was modified concurrently, and the revision
+ * that the transaction has created, if any.
  * @throws ClientError
  */
 export async function executeWrites(
   session: Session,
   writes: readonly ConditionalWrite[],
   timeoutMs: number,
-): Promise<boolean[]> {
+): Promise<{ areDone: boolean[]; revision: bigint | undefined }> {
   const success = writes.map((write): RequestOp => ({ request: { kind: "requestTxn", value: guarded(write) } }));
-  const { responses } = await session.client.call(rpcs.txn, { success }, { timeoutMs });
-  return responses.map(({ response }) => response?.kind === "responseTxn" && response.value.succeeded);
+  const { header, responses } = await session.client.call(rpcs.txn, { success }, { timeoutMs });
+  const areDone = responses.map(({ response }) => response?.kind === "responseTxn" && response.value.succeeded);
+  return { areDone, revision: areDone.includes(true) ? header?.revision : undefined };
 }
 
 /** Builds a transaction that executes the write only if the key still has the expected `modRevision`. */

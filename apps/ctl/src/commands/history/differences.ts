@@ -15,18 +15,18 @@ type States = { readonly from: KeyState; readonly to: KeyState };
 
 /**
  * Yields the keys that differ between two states, in key order, with values and leases.
- * @param options with `isMissingOnly`, only the keys that do not exist in `from`.
+ * @param options `ignores` sees each key without its values, which are not read if it returns true.
  */
 export async function* readDifferences(
   states: States,
-  options: { readonly isMissingOnly?: boolean } = {},
+  options: { readonly ignores?: (candidate: Difference) => boolean } = {},
 ): AsyncGenerator<Difference, void> {
   // A backup may be of another cluster or timeline, in which the same revision was another write.
   const comparesRevisions = states.from.isLive && states.to.isLive;
   const batch: Difference[] = [];
   for await (const candidate of mergeKeys(states)) {
     const { from, to } = candidate;
-    if (options.isMissingOnly === true && from !== undefined) continue;
+    if (options.ignores?.(candidate) === true) continue;
     if (comparesRevisions && from?.modRevision === to?.modRevision) continue;
     if (batch.push(candidate) >= batchKeys) yield* withValues(batch.splice(0), states);
   }

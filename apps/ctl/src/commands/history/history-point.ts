@@ -1,7 +1,4 @@
-import { ClientError, rpcs } from "@quorate/client";
-import type { ChangesResponse } from "@quorate/proto";
 import { CommandFailure } from "../../command-failure.js";
-import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
 import { parseInt64, ValueError } from "../../cli/go-values.js";
 import type { World } from "../../world.js";
@@ -10,15 +7,11 @@ import { badArguments } from "../message-forms.js";
 /**
  * A point in the history as the user gives it: a revision, or a time, which means the revision that was current then.
  */
-export type HistoryPoint =
-  | { readonly kind: "revision"; readonly revision: bigint }
-  | { readonly kind: "time"; readonly text: string; readonly atMs: number };
+export type HistoryPoint = { readonly kind: "revision"; readonly revision: bigint } | TimePoint;
+export type TimePoint = { readonly kind: "time"; readonly text: string; readonly atMs: number };
 
-/**
- * A time is rejected if the clock skew to the member exceeds both `skewMinMs` and the fraction `skewShare` of its age.
- */
-const skewMinMs = 2_000;
-const skewShare = 0.01;
+/** The most revisions that the refusal of a time lists. */
+const choicesMax = 8;
 
 const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
@@ -31,7 +24,9 @@ const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600
 export function parseHistoryPoint(flag: string, text: string, world: Pick<World, "now">): HistoryPoint {
   const [, amount, unit = ""] = /^(\d{1,9}) ?([smhd]) ago$/.exec(text) ?? [];
   if (amount !== undefined) {
-    return { kind: "time", text, atMs: world.now().getTime() - Number(amount) * (unitMs[unit] ?? 0) };
+    const atMs = world.now().getTime() - Number(amount) * (unitMs[unit] ?? 0);
+    // Minutes and longer units count from a full second, because the members can resolve that even among many writes.
+    return { kind: "time", text, atMs: unit === "s" ? atMs : Math.floor(atMs / 1000) * 1000 };
   }
   if (/^\d{4}-\d\d-\d\d(T\d|$)/.test(text)) {
     // `Date.parse` would treat a date without a time as UTC.
@@ -53,37 +48,32 @@ function isCalendarDay(day: string): boolean {
 }
 
 /**
- * Resolves a point in the history to a revision. Only Quorate members can resolve a time.
- * @throws CommandFailure if the revision cannot be determined reliably, or ClientError.
+ * Refuses a time if the selected keys had more than one state among the revisions that may have been current then.
+ * @param min the first of those revisions.
+ * @param changes the changes of the selected keys in the other revisions, oldest first.
+ * @throws CommandFailure that names a revision for each state.
  */
-export async function revisionOf(
-  session: Session,
-  point: HistoryPoint,
-  { timeoutMs, world }: { readonly timeoutMs: number; readonly world: Pick<World, "now"> },
-): Promise<bigint> {
-  if (point.kind === "revision") return point.revision;
-  const { text, atMs } = point;
-  const sentMs = world.now().getTime();
-  const { revisionAt, nowUs } = await fetchRevisionAt(session, atMs, timeoutMs);
-  const memberMs = Number(nowUs / 1000n);
-  const skewMs = Math.max(sentMs - memberMs, memberMs - world.now().getTime());
-  if (skewMs > Math.max(skewMinMs, (sentMs - atMs) * skewShare)) {
-    throw timeLookupFailure(`the clocks of this machine and of the member differ by ${Math.round(skewMs / 1000)}s`);
+export async function requireOneState(
+  { text }: TimePoint,
+  min: bigint,
+  changes: AsyncIterable<{ readonly revision: bigint }> | Iterable<{ readonly revision: bigint }>,
+): Promise<void> {
+  const choices = [min];
+  let last = min;
+  for await (const { revision } of changes) {
+    if (revision !== last && choices.length < choicesMax) choices.push(revision);
+    last = revision;
   }
-  if (revisionAt > 0n) return revisionAt;
-  throw timeLookupFailure(`no member remembers which revision was the newest at ${text}`);
+  if (last === min) return;
+  const list = choices.at(-1) === last ? choices.slice(0, -1) : [...choices, "..."];
+  const reason = `the keys were changed too close to ${text} to tell which state they had then`;
+  throw new CommandFailure(ExitCode.Error, `${reason}: give revision ${list.join(", ")} or ${last}`);
 }
 
-async function fetchRevisionAt(session: Session, atMs: number, timeoutMs: number): Promise<ChangesResponse> {
-  try {
-    return await session.client.call(rpcs.changes, { atUs: BigInt(Math.max(1, atMs)) * 1000n }, { timeoutMs });
-  } catch (error) {
-    const code = error instanceof ClientError ? error.code : undefined;
-    if (code === "etcd/unimplemented") throw timeLookupFailure("this server does not know when revisions were made");
-    if (code === "etcd/permission-denied")
-      throw timeLookupFailure("permission denied: looking up a time needs the root role");
-    throw error;
-  }
+/** The error for a time if only the revisions from `oldest` to `max` are left of those that may have been current then. */
+export function compactedChoiceFailure({ text }: TimePoint, oldest: bigint, max: bigint): CommandFailure {
+  const reason = `the revision that was current at ${text} may have been compacted away`;
+  return new CommandFailure(ExitCode.Error, `${reason}: give a revision from ${oldest} to ${max}`);
 }
 
 export function timeLookupFailure(reason: string): CommandFailure {

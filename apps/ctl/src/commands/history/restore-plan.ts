@@ -36,3 +36,9 @@ export function skipReasonFor(
 
 export const leaseEnded = "its lease has ended";
 export const modifiedConcurrently = "it was modified concurrently";
+export const modifiedAfterwards = "it was modified after the restore had passed it";
+
+/** Why --missing-only leaves a key that exists. */
+export function missingOnlyReason({ put }: ConditionalWrite): string {
+  return `${put === undefined ? "it did not exist then" : "it has another value or lease"} (--missing-only)`;
+}

@@ -17,10 +17,18 @@ export type WriterOptions = {
   readonly timeoutMs: number;
 };
 
-type WriterDependencies = { readonly session: Session; readonly leases: LiveLeases; readonly report: RestoreReport };
+type WriterDependencies = {
+  readonly session: Session;
+  readonly leases: LiveLeases;
+  readonly report: RestoreReport;
+  /** No transaction begins after this is aborted. */
+  readonly interrupted: AbortSignal;
+};
 
 /** Batches the writes of a restore into transactions, and reports the outcome for each key. */
 export class RestoreWriter {
+  /** The revisions that the restore has created. */
+  readonly revisions = new Set<bigint>();
   readonly #options: WriterOptions;
   readonly #dependencies: WriterDependencies;
   /** Lowered when a member rejects a transaction for having too many operations. */
@@ -62,8 +70,7 @@ export class RestoreWriter {
     for (const write of writes) {
       const skipReason = skipReasonFor(write, { includesLeased, isAlive: (lease) => leases.isAlive(lease) });
       if (skipReason !== undefined) {
-        // A key that is "left" is skipped, and stays as it is.
-        report.left(write.key, skipReason);
+        report.skipped(write.key, skipReason);
         continue;
       }
       if (write.needsOwnRevision) {
@@ -84,18 +91,23 @@ export class RestoreWriter {
 
   async #commit(writes: readonly ConditionalWrite[]): Promise<void> {
     if (writes.length === 0) return;
-    const { session, report } = this.#dependencies;
+    const { session, report, interrupted } = this.#dependencies;
     const { isDryRun, timeoutMs } = this.#options;
-    let areDone: boolean[];
-    try {
-      areDone = isDryRun ? writes.map(() => true) : await executeWrites(session, writes, timeoutMs);
-    } catch (error) {
-      return this.#recover(writes, error);
+    interrupted.throwIfAborted();
+    let areDone = writes.map(() => true);
+    if (!isDryRun) {
+      try {
+        const outcome = await report.during(writes, executeWrites(session, writes, timeoutMs));
+        areDone = outcome.areDone;
+        if (outcome.revision !== undefined) this.revisions.add(outcome.revision);
+      } catch (error) {
+        return this.#recover(writes, error);
+      }
+      report.committed({ hasChangedKeys: areDone.includes(true) });
     }
-    if (!isDryRun) report.committed();
     for (const [index, { key, put }] of writes.entries()) {
       if (areDone[index] === true) report.done(key, put === undefined ? "deleted" : "restored");
-      else report.left(key, modifiedConcurrently);
+      else report.skipped(key, modifiedConcurrently);
     }
   }
 
@@ -112,14 +124,14 @@ export class RestoreWriter {
     await leases.refresh(writes.map(wantedLease));
     const hasEnded = (write: ConditionalWrite) => wantedLease(write) !== 0n && !leases.isAlive(wantedLease(write));
     if (!writes.some(hasEnded)) throw error;
-    for (const { key } of writes.filter(hasEnded)) report.left(key, leaseEnded);
+    for (const { key } of writes.filter(hasEnded)) report.skipped(key, leaseEnded);
     return this.#commit(writes.filter((write) => !hasEnded(write)));
   }
 
   async #split(writes: readonly ConditionalWrite[], error: ClientError): Promise<void> {
     const [only] = writes;
     if (writes.length === 1 && only !== undefined) {
-      return this.#dependencies.report.left(only.key, `it does not fit into a transaction: ${error.message}`);
+      return this.#dependencies.report.skipped(only.key, `it does not fit into a transaction: ${error.message}`);
     }
     const half = Math.ceil(writes.length / 2);
     if (error.code === "etcd/too-many-operations") this.#writesMax = Math.min(this.#writesMax, half);

@@ -1,22 +1,19 @@
-import { ClientError } from "@quorate/client";
 import { CommandFailure } from "../../command-failure.js";
-import { errorText } from "../../connection/go-error.js";
 import type { Session } from "../../connection/session.js";
 import { ExitCode } from "../../exit-codes.js";
 import { type CommandContext, defineCommand } from "../../cli/command.js";
 import type { FlagTable } from "../../cli/flag-table.js";
-import { untilInterrupted } from "../concurrency/interrupts.js";
 import { badArguments } from "../message-forms.js";
 import { ClusterHistory } from "./cluster-history.js";
-import { readDifferences } from "./differences.js";
-import { parseHistoryPoint } from "./history-point.js";
-import type { KeyState } from "./key-history.js";
-import { parseKeySelection } from "./key-selection.js";
+import { type HistoryPoint, parseHistoryPoint } from "./history-point.js";
+import { type KeySelection, parseKeySelection } from "./key-selection.js";
 import { LiveLeases } from "./live-leases.js";
-import { modifiedConcurrently, writeFor } from "./restore-plan.js";
+import { rememberKeys } from "./remembered-keys.js";
+import { Interrupts, skippedFailure, type States, stoppedFailure } from "./restore-ending.js";
+import { reportLaterChanges, type Start, writeDifferences } from "./restore-keys.js";
 import { RestoreReport } from "./restore-report.js";
 import { RestoreWriter } from "./restore-writer.js";
-import { findBackupReader, requireOutputFormat, sourceFlags } from "./source.js";
+import { type BackupReader, findBackupReader, requireOutputFormat, sourceFlags } from "./source.js";
 
 const flags = {
   "dry-run": { kind: "bool", help: "show the changes without applying them" },
@@ -46,13 +43,16 @@ The restore is one transaction, or several if there are more keys than --max-txn
 reported, and so is one whose lease has expired or that is too large for a transaction. Keys of live leases represent locks, leaders and running
 services: without --include-leased they are not deleted, created, attached or detached. If a key is skipped, the exit code is 1.
 
+With exit code 0, every key has the requested state or is listed as "left": because of --missing-only, or because it was modified after the restore had
+passed it. Any other end says on standard error how to continue. It is an error if no key matches, neither at the revision nor now.
+
 Each Kubernetes object gets its own transaction, because Kubernetes' watches rely on one revision for each change. Controllers act on each object as it
 appears: stop them before you restore objects that depend on each other. Objects are recognized by the prefix /registry/ or by their encoding.`,
   group: "Key-value commands",
   flags,
   async run(context) {
     // `world` is the process's I/O interface, which provides the time and delivers signals.
-    const { world, timeoutMs } = context;
+    const { world } = context;
     const selection = parseKeySelection("restore", context.args, context.flags);
     const takesWholeSnapshot = context.isGiven("snapshot") && !context.isGiven("rev");
     if (context.flags.rev === "" && !takesWholeSnapshot) {
@@ -65,73 +65,94 @@ appears: stop them before you restore objects that depend on each other. Objects
     const operationsMax = Number(context.flags["max-txn-ops"]);
     if (operationsMax < 2) throw badArguments(`bad --max-txn-ops ${operationsMax}, expecting 2 or more`);
     const readBackup = await findBackupReader(context);
-    const session = await context.connect();
-    requireOutputFormat(context, ["simple", "json"]);
-    const cluster = new ClusterHistory(session, selection, { timeoutMs, world });
-    if (readBackup === undefined) {
-      const [to, from] = [await cluster.stateAt(point), await cluster.stateAt(undefined)];
-      return writeState(context, session, { from, to, startRevision: from.revision });
-    }
-    const { revision: startRevision } = await cluster.stateAt(undefined);
-    return readBackup(context, selection, async (backup) => {
-      // The cluster is read second, because it may compact while the backup is read.
-      const [to, from] = [await backup.stateAt(point), await cluster.stateAt(undefined)];
-      return writeState(context, session, { from, to, startRevision });
-    });
+    const interrupts = new Interrupts(world);
+    await new Restore(context, { selection, point, readBackup }, interrupts).run().finally(interrupts.stop);
   },
 });
 
-type States = {
-  /** The state of the cluster before the first write. */
-  readonly from: KeyState;
-  /** The state to restore. */
-  readonly to: KeyState;
-  /** The cluster's revision when the command began. Reading a backup can take minutes, so `from` may be much later. */
-  readonly startRevision: bigint;
+type Request = {
+  readonly selection: KeySelection;
+  /** Undefined for the last revision of a snapshot. */
+  readonly point: HistoryPoint | undefined;
+  readonly readBackup: BackupReader | undefined;
 };
 
-/** Writes the differences into the cluster, and reports each key. @returns the exit code. */
-async function writeState(context: CommandContext<typeof flags>, session: Session, states: States): Promise<number> {
-  const { flags, timeoutMs } = context;
-  const { "dry-run": isDryRun, "include-leased": includesLeased } = flags;
-  const report = new RestoreReport((forms) => context.print(forms), { isDryRun });
-  const writer = new RestoreWriter(
-    { operationsMax: Number(flags["max-txn-ops"]), isDryRun, includesLeased, timeoutMs },
-    { session, leases: new LiveLeases(session, timeoutMs), report },
-  );
-  try {
-    await untilInterrupted(context.world, async (interrupted) => {
-      for await (const difference of readDifferences(states, { isMissingOnly: flags["missing-only"] })) {
-        if (interrupted.aborted) throw new CommandFailure(ExitCode.Error, "interrupted");
-        const write = writeFor(difference, { ignoresKubernetes: flags["ignore-kubernetes"] });
-        if (write === undefined) continue;
-        if (write.modRevision > states.startRevision) report.left(write.key, modifiedConcurrently);
-        else await writer.add(write);
-      }
-      if (interrupted.aborted) throw new CommandFailure(ExitCode.Error, "interrupted");
-      await writer.finish();
-    });
-  } catch (error) {
-    if (!(error instanceof ClientError || error instanceof CommandFailure)) throw error;
-    report.printTotals({ isComplete: false });
-    throw stoppedFailure(error, states, report);
-  }
-  report.printTotals({ isComplete: true });
-  return report.hasSkippedKeys ? ExitCode.Error : ExitCode.Success;
-}
+/** One run of the command, from its connection to its last words. */
+class Restore {
+  readonly #context: CommandContext<typeof flags>;
+  readonly #request: Request;
+  readonly #interrupts: Interrupts;
+  readonly #report: RestoreReport;
+  /** Set when the comparison begins. */
+  #states: States | undefined;
 
-/** Builds the error for a restore that stopped early: its cause, whether keys were changed, and how to continue or undo it. */
-function stoppedFailure(
-  cause: ClientError | CommandFailure,
-  { from, to }: States,
-  { mayHaveWritten }: RestoreReport,
-): CommandFailure {
-  const isCompacted = cause instanceof ClientError && cause.code === "etcd/compacted";
-  const text = cause instanceof ClientError ? errorText(cause) : cause.message;
-  const why = isCompacted ? `revision ${(to.isLive ? to : from).revision} was compacted during the restore` : text;
-  const undoFlags = to.isLive ? "" : " from the cluster's own history";
-  const undo = isCompacted ? "" : `, or undo it with --rev=${from.revision}${undoFlags}`;
-  const next = isCompacted && to.isLive ? "" : `: continue with --rev=${to.revision}${undo}`;
-  const state = mayHaveWritten ? `the restore is incomplete${next}` : "nothing was changed";
-  return new CommandFailure(ExitCode.Error, `${why}; ${state}`, { cause });
+  constructor(context: CommandContext<typeof flags>, request: Request, interrupts: Interrupts) {
+    this.#context = context;
+    this.#request = request;
+    this.#interrupts = interrupts;
+    this.#report = new RestoreReport((forms) => context.print(forms), { isDryRun: context.flags["dry-run"] });
+  }
+
+  /** @throws unless every key has the requested state, or is left for a reason that is no failure. */
+  async run(): Promise<void> {
+    const [context, report] = [this.#context, this.#report];
+    try {
+      await this.#readAndWrite();
+      report.printTotals({ isComplete: true });
+    } catch (error) {
+      try {
+        if (this.#states !== undefined) report.printTotals({ isComplete: false });
+      } catch {
+        // Standard output cannot be written, which must not keep the error from standard error.
+      }
+      throw stoppedFailure(error, { states: this.#states, report }, (line) => context.warn(line));
+    }
+    if (report.skippedKeys === 0) return;
+    throw skippedFailure(this.#states as States, report.skippedKeys, { isDryRun: context.flags["dry-run"] });
+  }
+
+  async #readAndWrite(): Promise<void> {
+    const context = this.#context;
+    const { selection, point, readBackup } = this.#request;
+    const read = <T>(work: Promise<T>) => this.#interrupts.until("first", work);
+    const session = await read(context.connect());
+    requireOutputFormat(context, ["simple", "json"]);
+    const cluster = new ClusterHistory(session, selection, { timeoutMs: context.timeoutMs, world: context.world });
+    // The first signal lets a transaction end, so that its outcome is known.
+    const write = (states: States, start: Start) =>
+      this.#interrupts.until("second", this.#write({ session, cluster }, states, start));
+    const first = await read(cluster.stateAt(undefined));
+    if (readBackup === undefined) {
+      const to = await read(cluster.stateAt(point));
+      return write({ from: first, to }, { revision: first.revision, hadKey: () => false });
+    }
+    const start = { revision: first.revision, hadKey: await read(rememberKeys(first)) };
+    return readBackup(context, selection, async (backup) => {
+      // The cluster is read again, because it may compact while the backup is read.
+      const [to, from] = [await backup.stateAt(point), await read(cluster.stateAt(undefined))];
+      return write({ from, to }, start);
+    });
+  }
+
+  async #write(
+    { session, cluster }: { readonly session: Session; readonly cluster: ClusterHistory },
+    states: States,
+    start: Start,
+  ): Promise<void> {
+    this.#states = states;
+    const { flags, timeoutMs, args } = this.#context;
+    const { "dry-run": isDryRun, "include-leased": includesLeased } = flags;
+    const [report, interrupted] = [this.#report, this.#interrupts.first];
+    const writer = new RestoreWriter(
+      { operationsMax: Number(flags["max-txn-ops"]), isDryRun, includesLeased, timeoutMs },
+      { session, leases: new LiveLeases(session, timeoutMs), report, interrupted },
+    );
+    const options = { isMissingOnly: flags["missing-only"], ignoresKubernetes: flags["ignore-kubernetes"] };
+    const dependencies = { cluster, writer, report, interrupted };
+    if (!(await writeDifferences({ ...states, start }, options, dependencies))) {
+      const missing = `no key ${flags.prefix ? "begins with" : "is named"} ${JSON.stringify(args[0])}`;
+      throw new CommandFailure(ExitCode.Error, `${missing}, neither at revision ${states.to.revision} nor now`);
+    }
+    if (!isDryRun) await reportLaterChanges(states, options, dependencies);
+  }
 }

@@ -15,7 +15,12 @@ import {
 import { allRanges, describeMark, intendedTimeline, parseTimelineName, timelineNameOf } from "@quorate/backup/internal";
 import { openReplica } from "@quorate/state-machine/replay";
 import { CommandFailure } from "../../command-failure.js";
-import type { HistoryPoint } from "../../commands/history/history-point.js";
+import {
+  compactedChoiceFailure,
+  type HistoryPoint,
+  requireOneState,
+  type TimePoint,
+} from "../../commands/history/history-point.js";
 import type { KeyHistory, KeyState, Log, LogQuery } from "../../commands/history/key-history.js";
 import type { Row } from "../../commands/history/log-rows.js";
 import { futureFailure } from "../../commands/history/revisions.js";
@@ -49,7 +54,8 @@ export class ArchiveHistory implements KeyHistory {
       const stored = await this.#open(await this.#planFirstBase(following));
       if (stored.compacted <= point.revision) return stored.stateAt(point.revision);
     }
-    const stored = await this.#open(await this.#plan(point === undefined ? { kind: "latest" } : targetOf(point)));
+    const plan = await this.#plan(point === undefined ? { kind: "latest" } : targetOf(point));
+    const stored = await (point?.kind === "time" ? this.#openAtTime(plan, point) : this.#open(plan));
     return stored.stateAt(stored.revision);
   }
 
@@ -66,7 +72,7 @@ export class ArchiveHistory implements KeyHistory {
     }
     const isAfterEnd = this.#timelines().every(({ end, ranges }) => point.atMs > (ranges.at(-1)?.to ?? end).timeMs);
     const plan = await this.#plan(isAfterEnd ? { kind: "latest" } : targetOf(point));
-    const revision = await (isAfterEnd ? this.#lastRevision(plan) : this.#replay(plan));
+    const revision = await (isAfterEnd ? this.#lastRevision(plan) : this.#revisionAtTime(plan, point));
     this.#bounds.set(point.text, { revision, timeline: plan.timeline });
     return revision;
   }
@@ -176,9 +182,34 @@ export class ArchiveHistory implements KeyHistory {
     return this.#plan({ kind: "index", value: from.index }, timelineName);
   }
 
-  async #open(plan: Plan): Promise<TemporaryHistory> {
-    const { path } = await this.#restore(plan, this.#workspace.newDirectory(), { openReplica });
+  async #open(plan: Plan, onSegment?: ReplayPorts["onSegment"]): Promise<TemporaryHistory> {
+    const { path } = await this.#restore(plan, this.#workspace.newDirectory(), { openReplica, onSegment });
     return openTemporary(path, this.#workspace);
+  }
+
+  /** The replay includes the changes of the time's own millisecond, which may have been made before or after it. */
+  async #openAtTime(plan: Plan, point: TimePoint): Promise<TemporaryHistory> {
+    let before: bigint | undefined;
+    const stored = await this.#open(plan, ({ marks }) => {
+      const earlier = marks.findLast(({ timeMs }) => timeMs < point.atMs);
+      before = earlier === undefined ? before : BigInt(earlier.revision);
+    });
+    const min = before ?? BigInt(plan.bases[0]?.at.revision ?? stored.revision);
+    if (min >= stored.revision) return stored;
+    if (min < stored.compacted) throw compactedChoiceFailure(point, stored.compacted, stored.revision);
+    const changes: Row[] = [];
+    await stored.collectChanges({ first: min + 1n, last: stored.revision }, (row) => {
+      if (row.revision !== changes.at(-1)?.revision) changes.push(row);
+    });
+    await requireOneState(point, min, changes);
+    return stored;
+  }
+
+  async #revisionAtTime(plan: Plan, point: TimePoint): Promise<bigint> {
+    const stored = await this.#openAtTime(plan, point);
+    const { revision } = stored;
+    await stored.discard();
+    return revision;
   }
 
   /** Replays the log without keeping the database. @returns the revision that it has reached. */

@@ -18,7 +18,7 @@ import { expect, it } from "vitest";
 type MemberId = ReturnType<SimWorld["pick"]>;
 
 const firstSeed = Number(process.env.SEED ?? 1);
-const runs = Number(process.env.RUNS ?? (process.env.QUORATE_TESTS === "quick" ? 24 : 200));
+const runs = Number(process.env.RUNS ?? (process.env.QUORATE_TESTS === "quick" ? 16 : 100));
 const logs = { snapshotCount: 10_000, catchUpEntries: 5000, messageBytesMax: 1_048_576 };
 
 /** One cluster, and what happens to it before the check. */

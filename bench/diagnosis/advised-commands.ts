@@ -2,7 +2,7 @@
 type Diagnosis = Readonly<{ findings?: { advice?: string }[] }>;
 
 /** Those that the faults of this benchmark can lead to. */
-const command = /: (move-leader [0-9a-f]+|trace [0-9a-f]+|top|du)$/;
+const command = /"quoratectl ((?:move-leader|trace|top|du)\b[^"]*)"/;
 
 /** @param diagnosis the JSON output of `quoratectl diagnose`, which is empty if it has failed. */
 export function advisedCommands(diagnosis: string): string[] {

@@ -57,9 +57,11 @@ describe("the score of a diagnosis", () => {
   });
 
   it("needs an advised command to succeed, and a transfer to make puts faster", () => {
-    const findings = ["Transfer it: move-leader 1f", "Check the disk.", "For all, run: top"].map((advice) => ({
-      advice,
-    }));
+    const findings = ['Run: "quoratectl move-leader 1f".', "Check the disk.", 'For all, run: "quoratectl top".'].map(
+      (advice) => ({
+        advice,
+      }),
+    );
     assert.deepEqual(advisedCommands(jsonOf({ findings })), ["move-leader 1f", "top"]);
     const followed = [
       { hasSucceeded: true },

@@ -206,7 +206,7 @@ describe("the alerts", { concurrency: 3 }, () => {
       leaveFree("first", 24 * megabyte);
       await site.expectOnly("QuorateDiskFilling", new RegExp(`:${m3.process.clientPort} is filling: [56]\\S*%`));
       const { status, stdout } = await ctl(m1, "diagnose", "--check");
-      assert.match(stdout, /The disk of member m3 is nearly full: \d+ MiB of 400 MiB are free/);
+      assert.match(stdout, /The disk of member m3 is nearly full: [\d.]+ MB of 419 MB are free/);
       assert.equal(status, 1);
       leaveFree("second", 4 * megabyte);
       await site.expectOnly("QuorateDiskFull", /is full/);

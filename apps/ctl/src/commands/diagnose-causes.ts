@@ -1,7 +1,9 @@
 import { type DiagnoseResponse, Finding_Severity as Severity } from "@quorate/proto";
 import { CauseAnalysis, type Finding } from "@quorate/proto/internal";
+import { splitAdvice } from "@quorate/proto/internal/advice";
 import type { OutputWriter } from "../output/output-writer.js";
 import { sanitizeForTerminal } from "../output/terminal-text.js";
+import type { CommandFormat } from "./diagnose-commands.js";
 
 /** A root cause, the findings that follow from it, and the cluster's automatic reactions to it. */
 type Cause = { finding: Finding; symptoms: Finding[]; reactions: string[] };
@@ -48,15 +50,22 @@ export function withFindings(
   return { ...response, findings, analysis: CauseAnalysis.create({ ...response.analysis, causes }) };
 }
 
-export function printCauses(page: OutputWriter, causes: readonly Cause[]): void {
+/** Each advised command gets a line of its own, so that it can be copied. */
+export function printCauses(page: OutputWriter, causes: readonly Cause[], format: CommandFormat): void {
   const detail = (label: string, text: string): void =>
     void page.line(`          ${label.padEnd(10)}${sanitizeForTerminal(text)}`);
+  const withCommands = (label: string, advice: string): void => {
+    for (const [at, { kind, text }] of splitAdvice(advice).entries())
+      detail(at === 0 ? label : "", kind === "command" ? `  ${format(text)}` : text);
+  };
   for (const { finding, symptoms, reactions } of causes) {
     page.line(`${severityOf(finding)}  ${sanitizeForTerminal(finding.sentence)}`);
-    for (const { kind, sentence, advice } of symptoms)
-      detail("Symptom:", kind === "slow-request" ? `${sentence} ${advice}` : sentence);
+    for (const { kind, sentence, advice } of symptoms) {
+      detail("Symptom:", sentence);
+      if (kind === "slow-request") withCommands("", advice);
+    }
     for (const reaction of reactions) detail("Response:", reaction);
-    if (finding.advice !== "") detail("Action:", finding.advice);
+    withCommands("Action:", finding.advice);
   }
 }
 

@@ -1,6 +1,7 @@
 import { ClientError } from "@quorate/client";
 import { DiagnoseResponse, Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
+import { splitAdvice } from "@quorate/proto/internal/advice";
 import { CommandFailure } from "../command-failure.js";
 import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../cli/command.js";
@@ -9,6 +10,7 @@ import { messageJson } from "../output/json.js";
 import { sanitizeForTerminal } from "../output/terminal-text.js";
 import { diagnoseAll } from "./diagnose-all.js";
 import { causesOf, printCauses, severityOf } from "./diagnose-causes.js";
+import { type CommandFormat, commandFormatOf } from "./diagnose-commands.js";
 import { findingsOf, isOutage, probeEndpoints } from "./probe-endpoints.js";
 import { corruptEndpoints, repairingEndpoints } from "./repairing-endpoints.js";
 
@@ -19,6 +21,7 @@ export const diagnose = defineCommand({
   short: "Diagnoses cluster problems and suggests fixes",
   long: `Collects the state of all members through all endpoints and reports the causes of problems, most severe first, such as a faulty link,
 a slow disk, a shortage of CPU time or memory, or an unreachable member. Each has its symptoms, the cluster's response and one action.
+The commands in an action repeat the endpoints, TLS files and user name that were given as flags, but no password or token.
 
 If no member can give a diagnosis, it reports which endpoints are unreachable or have no leader, and fails.
 Otherwise it succeeds whatever it finds, unless --check is given.`,
@@ -26,12 +29,13 @@ Otherwise it succeeds whatever it finds, unless --check is given.`,
   flags: { check: { kind: "bool", help: "fail if there is a warning or a critical finding" } },
   async run(context) {
     const { timeoutMs } = context;
+    const format = commandFormatOf(context);
     const session = await context.connect();
     try {
       const response = await diagnoseAll(session, timeoutMs);
       const worst = Math.max(Severity.NOTE, ...response.findings.map(({ severity }) => severity));
-      if (!context.flags.check || worst === Severity.NOTE) return formsOf(response);
-      context.print(formsOf(response));
+      if (!context.flags.check || worst === Severity.NOTE) return formsOf(response, format);
+      context.print(formsOf(response, format));
       throw new CommandFailure(
         ExitCode.Error,
         `the diagnosis has ${worst === Severity.WARNING ? "a warning" : "a critical finding"}`,
@@ -52,25 +56,25 @@ Otherwise it succeeds whatever it finds, unless --check is given.`,
         context.warn(`The member at ${one} is repairing its database, and accepts no requests until it has finished.`);
       }
       const findings = findingsOf(probes);
-      if (findings.length > 0) context.print(formsOf(DiagnoseResponse.create({ findings })));
+      if (findings.length > 0) context.print(formsOf(DiagnoseResponse.create({ findings }), format));
       throw error; // the diagnosis is incomplete
     }
   },
 });
 
 /** Returns a printer of the response for each --write-out format. */
-function formsOf(response: DiagnoseResponse): Forms {
+function formsOf(response: DiagnoseResponse, format: CommandFormat): Forms {
   const { findings, members } = response;
   return {
     simple: (page) => {
       if (findings.length === 0) page.line(`No problems found. Members checked: ${members.length}`);
-      printCauses(page, causesOf(response));
+      printCauses(page, causesOf(response), format);
       if (response.analysis?.risk) page.line(sanitizeForTerminal(response.analysis.risk));
       if (members.some(({ version }) => version !== "")) page.line(`Versions: ${versionsOf(members)}`);
     },
     json: () => messageJson(DiagnoseResponse.name, response),
     protobuf: () => DiagnoseResponse.encode(response),
-    table: () => ({ header: ["severity", "what", "advice"], rows: findings.map(rowOf) }),
+    table: () => ({ header: ["severity", "what", "advice"], rows: findings.map((one) => rowOf(one, format)) }),
   };
 }
 
@@ -81,6 +85,7 @@ function versionsOf(members: readonly MemberCondition[]): string {
   return sanitizeForTerminal(texts.join(", "));
 }
 
-function rowOf(finding: Finding): string[] {
-  return [severityOf(finding), sanitizeForTerminal(finding.sentence), sanitizeForTerminal(finding.advice)];
+function rowOf(finding: Finding, format: CommandFormat): string[] {
+  const advice = splitAdvice(finding.advice).map(({ kind, text }) => (kind === "command" ? `"${format(text)}"` : text));
+  return [severityOf(finding), sanitizeForTerminal(finding.sentence), sanitizeForTerminal(advice.join(" "))];
 }

@@ -1,6 +1,9 @@
 import { rpcs } from "@quorate/client";
 import { MoveLeaderResponse } from "@quorate/proto";
+import { CommandFailure } from "../command-failure.js";
+import { ExitCode } from "../exit-codes.js";
 import { defineCommand } from "../cli/command.js";
+import type { Session } from "../connection/session.js";
 import { badArguments, messageForms, parseMemberId } from "./message-forms.js";
 
 export const moveLeader = defineCommand({
@@ -8,14 +11,24 @@ export const moveLeader = defineCommand({
   usage: "<transferee-member-id>",
   short: "Transfers leadership to another etcd cluster member.",
   group: "Cluster maintenance commands",
+  flags: {
+    cluster: {
+      kind: "bool",
+      isQuorateOnly: true,
+      help: "find the leader in the cluster member list, not only among the endpoints",
+    },
+  },
   async run(context) {
     const [text = ""] = context.args;
     if (context.args.length !== 1) throw badArguments("move-leader command needs 1 argument");
     const target = parseMemberId(text, (reason) => reason);
-    const session = await context.connect();
+    const given = await context.connect();
     // `world` provides all I/O of the process, including its clock, so that tests can replace it.
     const { clock } = context.world;
     const deadlineMs = clock.nowMs() + context.timeoutMs;
+    const session = context.flags.cluster
+      ? await context.connectTo({ endpoints: await leaderUrls(given, context.timeoutMs) })
+      : given;
     for (const endpoint of session.endpoints) {
       const { header, leader } = await session.call(
         rpcs.status,
@@ -36,3 +49,13 @@ export const moveLeader = defineCommand({
     throw badArguments(`no leader endpoint given at [${session.endpoints.join(" ")}]`);
   },
 });
+
+async function leaderUrls(session: Session, timeoutMs: number): Promise<string[]> {
+  const [{ leader }, { members }] = await Promise.all([
+    session.call(rpcs.status, {}, { timeoutMs }),
+    session.call(rpcs.memberList, { linearizable: true }, { timeoutMs }),
+  ]);
+  const urls = members.find(({ ID }) => ID === leader)?.clientURLs ?? [];
+  if (urls.length === 0) throw new CommandFailure(ExitCode.Error, "no leader with a client URL is known");
+  return [...urls];
+}

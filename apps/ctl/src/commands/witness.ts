@@ -14,6 +14,7 @@ import type { Forms } from "../output/forms.js";
 import { messageJson } from "../output/json.js";
 import { sanitizeForTerminal } from "../output/terminal-text.js";
 import { printCauses } from "./diagnose-causes.js";
+import { type CommandFormat, commandFormatOf } from "./diagnose-commands.js";
 
 /**
  * Exceeds the member's own timeout for the witness or a peer, so that its specific error is shown instead of a timeout.
@@ -64,9 +65,10 @@ const status = defineCommand({
   flags: { check: { kind: "bool", help: "fail unless the cluster would survive the loss of either member" } },
   async run(context) {
     requireNoArguments(context.args);
+    const format = commandFormatOf(context);
     const response = await readStatus(await context.connect(), context.timeoutMs);
-    if (response.redundant || !context.flags.check) return formsOf(response);
-    context.print(formsOf(response));
+    if (response.redundant || !context.flags.check) return formsOf(response, format);
+    context.print(formsOf(response, format));
     const reason = response.url === "" ? "has no witness" : "is not redundant";
     throw new CommandFailure(ExitCode.Error, `the cluster ${reason}`);
   },
@@ -135,7 +137,7 @@ function stateOf({ silent, memberId, witness }: MemberCondition, { record }: Wit
 }
 
 /** Returns a printer of the status for each --write-out format. */
-function formsOf(response: WitnessStatusResponse): Forms {
+function formsOf(response: WitnessStatusResponse, format: CommandFormat): Forms {
   const { url, redundant, record, members, findings } = response;
   const time = new Date(Number(record?.timeUs ?? 0) / 1000).toISOString();
   const rows = [
@@ -155,6 +157,7 @@ function formsOf(response: WitnessStatusResponse): Forms {
       printCauses(
         page,
         findings.map((finding) => ({ finding, symptoms: [], reactions: [] })),
+        format,
       );
     },
     json: () => messageJson(WitnessStatusResponse.name, response),

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  AuthenticateResponse,
   DiagnoseRequest,
   DiagnoseResponse,
   Member as ListedMember,
@@ -97,13 +98,36 @@ describe("diagnose with several endpoints", () => {
     });
     expect(stdout.replaceAll(/:1: .*/g, "").split("\n")).toEqual([
       "WARNING   Gone.",
-      "          Symptom:  Slow. See it.",
+      "          Symptom:  Slow.",
+      "                    See it.",
       "          Symptom:  No member responds at gone",
       "          Response: Elected.",
       "          Action:   Start it.",
       "WARNING   No member responds at wrong",
       "          Action:   Check that the member is running, its log, the address and the TLS options.",
       "No spare.",
+      "",
+    ]);
+  });
+
+  it("prints each command on a line of its own, for the same cluster and user, without the password", async () => {
+    const advice = 'Run: "quoratectl compaction 7 --command-timeout=10m", "quoratectl alarm disarm". Then wait.';
+    const view = DiagnoseResponse.encode({ findings: [Finding.create({ sentence: "Full.", advice })] });
+    const { stdout } = await runFake(["diagnose", "--endpoints=[::1]:1", "--user=o'neil:secret"], {
+      // A command refuses a flag whose variable is set.
+      env: { ETCDCTL_COMMAND_TIMEOUT: "30s" },
+      answers: {
+        "/quoratepb.Insight/Diagnose": () => view,
+        "/etcdserverpb.Auth/Authenticate": () => AuthenticateResponse.encode({ token: "token" }),
+      },
+    });
+    const program = "quoratectl --endpoints='[::1]:1' --user='o'\\''neil'";
+    expect(stdout.split("\n").map((line) => line.trim())).toEqual([
+      "NOTE      Full.",
+      "Action:   Run:",
+      `${program} compaction 7`,
+      `${program} alarm disarm`,
+      "Then wait.",
       "",
     ]);
   });

@@ -38,9 +38,11 @@ export async function diagnose(
   const hasLeader = leadership.leader !== undefined;
   const more = await moreFindings(members);
   const { heartbeatMs } = options.raft;
+  const { revision, compactedRevision } = state.mvcc;
+  const uncompactedRevision = revision === compactedRevision ? undefined : revision;
   return {
     response: analyzeCluster(
-      { members, hasLeader, alarms, heartbeatMs, slowRequests, nowMs: ports.clock.wallMs() },
+      { members, hasLeader, alarms, uncompactedRevision, heartbeatMs, slowRequests, nowMs: ports.clock.wallMs() },
       more,
     ),
   };

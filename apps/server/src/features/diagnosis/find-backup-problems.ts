@@ -1,5 +1,6 @@
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
+import { commandList } from "@quorate/proto/internal/advice";
 import { formatDuration } from "./explain-request.js";
 import { type FindingKind, finding } from "../../core/condition/finding.js";
 
@@ -24,8 +25,7 @@ function checkMemberBackup({ backup, memberId, memberName: member, leader, learn
     return found(leader ? Severity.CRITICAL : Severity.WARNING, "backup-not-configured", sentence, sameSettingsAdvice);
   }
   const { error, lagUs, maxLagUs, gapAfterRevision, gapBeforeRevision } = backup;
-  const advice =
-    "Check the backup target: its endpoint, its credentials, its key file, and that no other cluster has used this --backup-url. Writes are not affected. See: backup status.";
+  const advice = `Check the backup target: its endpoint, its credentials, its key file, and that no other cluster has used this --backup-url. Writes are not affected. For details, run: ${commandList("backup status")}.`;
   // Only one member uploads. The others test whether they could take over, and report a failure as `error`.
   if (!backup.uploader) {
     if (error === "") return [];
@@ -57,6 +57,6 @@ function checkMemberBackup({ backup, memberId, memberName: member, leader, learn
     Severity.NOTE,
     "backup-gap",
     sentence,
-    'Raise --max-wals to bridge longer outages. "backup verify" names lost objects.',
+    "Raise --max-wals to bridge longer outages. To find lost objects, verify the archive, as docs/backup.md describes.",
   );
 }

@@ -163,7 +163,8 @@ function summarize({ finding, symptoms }: Cause): Cause {
 
 /** Chooses the advice for a cause. It must be sufficient, since the advice of the symptoms is not shown. */
 function chooseAction({ kind, advice }: Finding, symptoms: readonly Finding[]): string {
-  if (kind === "prefix-fills-quota" && symptoms.some((one) => one.kind === "quota-reached"))
-    return `${advice} Then run: alarm disarm.`;
-  return advice;
+  if (kind !== "prefix-fills-quota") return advice;
+  // Both kinds have the same advice, which covers the alarm if it is active.
+  const shortage = symptoms.find((one) => one.kind === "quota-reached" || one.kind === "near-quota");
+  return shortage === undefined ? advice : `${advice} ${shortage.advice}`;
 }

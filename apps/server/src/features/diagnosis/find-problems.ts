@@ -1,5 +1,7 @@
+import { formatGoBytes } from "@quorate/common/internal";
 import { type AlarmMember, AlarmType, Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto/internal";
+import { commandList } from "@quorate/proto/internal/advice";
 import {
   findFasterDisk,
   isShortOfCpu,
@@ -18,20 +20,21 @@ import { findRefusedPeers, isExplainedByRefusal } from "./find-refused-peers.js"
 import { findDifferentSettings, findTwoVoters } from "./find-setup-problems.js";
 import { mergeLinks } from "./merge-views.js";
 import { findSlowClients } from "./slow-clients.js";
+import { spaceAdvice, type StoreState } from "./space-advice.js";
 import { type FindingKind, finding, isNearQuota } from "../../core/condition/finding.js";
 
 /** The input of a diagnosis. */
-export type Evidence = Readonly<{
-  /** Each member's status report, beginning with the one that serves the diagnosis. `silent`: it has not responded. */
-  members: readonly MemberCondition[];
-  hasLeader: boolean;
-  alarms: readonly AlarmMember[];
-  heartbeatMs: number;
-  /** Slow requests of the last minutes, the slowest first. */
-  slowRequests: readonly TraceSummary[];
-  /** Wall-clock time. */
-  nowMs: number;
-}>;
+export type Evidence = StoreState &
+  Readonly<{
+    /** Each member's status report, beginning with the one that serves the diagnosis. `silent`: it has not responded. */
+    members: readonly MemberCondition[];
+    hasLeader: boolean;
+    heartbeatMs: number;
+    /** Slow requests of the last minutes, the slowest first. */
+    slowRequests: readonly TraceSummary[];
+    /** Wall-clock time. */
+    nowMs: number;
+  }>;
 
 /** A single fsync this long is reported, even if the median is normal. */
 const stuckSyncUs = 1_000_000;
@@ -53,12 +56,12 @@ export function findProblems(evidence: Evidence): Finding[] {
   const refusals = findRefusedPeers(members);
   const absences = [...findSilent(evidence.members), ...findLinkFaults(links, members)];
   const findings = [
-    ...findCorruption(evidence.members, evidence.nowMs),
+    ...findCorruption(evidence.members, evidence),
     ...findLeaderless(evidence.members, evidence.hasLeader),
-    ...evidence.alarms.flatMap((alarm) => checkAlarm(alarm, evidence.members)),
+    ...evidence.alarms.flatMap((alarm) => checkAlarm(alarm, evidence)),
     ...refusals,
     ...absences.filter((one) => !isExplainedByRefusal(one, refusals)),
-    ...members.filter(({ silent }) => !silent).flatMap((member) => checkMember(member, members)),
+    ...members.filter(({ silent }) => !silent).flatMap((member) => checkMember(member, members, evidence)),
     ...findCpuShortage(members),
     ...findClocksApart(members),
     ...findSlowClients(members),
@@ -72,13 +75,12 @@ export function findProblems(evidence: Evidence): Finding[] {
   return findings.sort((a, b) => b.severity - a.severity);
 }
 
-function checkAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCondition[]): Finding[] {
-  const name = members.find(({ memberId }) => memberId === memberID)?.memberName ?? memberID.toString(16);
+function checkAlarm({ alarm, memberID }: AlarmMember, evidence: Evidence): Finding[] {
+  const name = evidence.members.find(({ memberId }) => memberId === memberID)?.memberName ?? memberID.toString(16);
   const about = memberID === 0n ? [] : [memberID];
   if (alarm === AlarmType.NOSPACE) {
     const sentence = `The database quota is exceeded: member ${name} has raised the NOSPACE alarm, and writes are rejected.`;
-    const advice =
-      "Delete unneeded keys, then run: compaction, defrag, alarm disarm. Or raise --quota-backend-bytes on all members, then run: alarm disarm.";
+    const advice = spaceAdvice(evidence, evidence.members);
     return [finding({ severity: Severity.CRITICAL, kind: "quota-reached", sentence, advice, about }, { member: name })];
   }
   if (alarm !== AlarmType.CORRUPT) return [];
@@ -89,12 +91,12 @@ function checkAlarm({ alarm, memberID }: AlarmMember, members: readonly MemberCo
   const advice =
     memberID === 0n
       ? "Stop writing, take a snapshot of each member, and compare them before one is restored."
-      : `Run: member repair ${memberID.toString(16)}. It gives member ${name} a consistent copy and disarms the alarm.`;
+      : `Run: ${commandList(`member repair ${memberID.toString(16)}`)}. It gives member ${name} a consistent copy and disarms the alarm.`;
   const sentence = `${who}: the CORRUPT alarm blocks all writes.`;
   return [finding({ severity: Severity.CRITICAL, kind: "different-data", sentence, advice, about }, { member: name })];
 }
 
-function checkMember(member: MemberCondition, members: readonly MemberCondition[]): Finding[] {
+function checkMember(member: MemberCondition, members: readonly MemberCondition[], store: StoreState): Finding[] {
   const { memberName: name, memberId } = member;
   const found: Finding[] = [];
   const report = (
@@ -135,7 +137,7 @@ function checkMember(member: MemberCondition, members: readonly MemberCondition[
   );
   if (filling !== undefined && !member.diskFull) {
     const { directory, freeBytes, sizeBytes } = filling;
-    const sentence = `The ${directory === "wal" ? "WAL's " : ""}disk of member ${name} is nearly full: ${megabytes(freeBytes)} of ${megabytes(sizeBytes)} are free.`;
+    const sentence = `The ${directory === "wal" ? "WAL's " : ""}disk of member ${name} is nearly full: ${formatGoBytes(freeBytes)} of ${formatGoBytes(sizeBytes)} are free.`;
     const advice = "Free some disk space, or enlarge the disk. Do not delete the member's files.";
     report(Severity.WARNING, "disk-filling", [sentence, advice], { directory, freeBytes, sizeBytes });
   }
@@ -151,9 +153,8 @@ function checkMember(member: MemberCondition, members: readonly MemberCondition[
   }
   if (isNearQuota(member)) {
     const percent = Math.floor((100 * Number(databaseBytes)) / Number(quotaBytes));
-    const sentence = `The database of member ${name} is near its quota: ${percent} % of ${megabytes(quotaBytes)} are used.`;
-    const advice = "Compact the history and defragment, delete unneeded keys, or raise --quota-backend-bytes.";
-    report(Severity.WARNING, "near-quota", [sentence, advice], { databaseBytes, quotaBytes });
+    const sentence = `The database of member ${name} is near its quota: ${percent} % of ${formatGoBytes(quotaBytes)} are used.`;
+    report(Severity.WARNING, "near-quota", [sentence, spaceAdvice(store, members)], { databaseBytes, quotaBytes });
   }
   if (member.pendingEvents >= pendingEventsMax) {
     const { slowWatchers, pendingEvents } = member;
@@ -213,7 +214,7 @@ function findSlowLeader(members: readonly MemberCondition[]): Finding[] {
   const [leader, best] = better;
   if (latestSyncUs(leader) < slowSyncUs) return [];
   const sentence = `The leader, member ${leader.memberName}, has a slow disk: its median fsync latency is ${formatMicroseconds(leader.syncMedianUs)}, against ${formatMicroseconds(best.syncMedianUs)} on member ${best.memberName}.`;
-  const advice = `A transfer to member ${best.memberName} saves the other members' writes one round trip. With the leader among the endpoints, run: move-leader ${best.memberId.toString(16)}`;
+  const advice = `A transfer to member ${best.memberName} saves the other members' writes one round trip. Run: ${commandList(`move-leader ${best.memberId.toString(16)} --cluster`)}.`;
   const about = [leader.memberId, best.memberId];
   const facts = { leader: leader.memberName, better: best.memberName, betterId: best.memberId.toString(16) };
   return [finding({ severity: Severity.WARNING, kind: "leader-should-move", sentence, advice, about }, facts)];
@@ -229,7 +230,7 @@ function findSlowRequests(requests: readonly TraceSummary[]): Finding[] {
     severity: Severity.NOTE,
     kind: "slow-request",
     sentence: `${explanation}.${more}`,
-    advice: `Show its spans: trace ${id}`,
+    advice: `Show its spans: ${commandList(`trace ${id}`)}.`,
     about: [memberId],
   } as const;
   return [finding(findingFields, { id })];
@@ -237,8 +238,4 @@ function findSlowRequests(requests: readonly TraceSummary[]): Finding[] {
 
 function formatMicroseconds(us: bigint): string {
   return formatDuration(Number(us) / 1000);
-}
-
-function megabytes(bytes: bigint): string {
-  return `${Math.round(Number(bytes) / 1_048_576)} MiB`;
 }

@@ -2,6 +2,7 @@
 // where a member knows the reason.
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
+import { commandList } from "@quorate/proto/internal/advice";
 import { isCertificateError } from "../../core/peers/certificate-error.js";
 import { finding } from "../../core/condition/finding.js";
 import { formatMemberList, peerConditionOf } from "./find-absent.js";
@@ -10,8 +11,7 @@ type Members = readonly MemberCondition[];
 type Refusal = Readonly<{ what: keyof typeof adviceByWhat; reason: string }>;
 
 const adviceByWhat = {
-  "the certificate of":
-    "Reissue that peer certificate, or correct the CA file of the refusing member. Neither needs a restart. To see the CAs in use, run: certificates",
+  "the certificate of": `Reissue that peer certificate, or correct the CA file of the refusing member. Neither needs a restart. To see the CAs in use, run: ${commandList("certificates")}.`,
   "the calls of": "The logs of both members have the details. The network between them works.",
 };
 

@@ -35,7 +35,8 @@ export function findTwoVoters(members: Members): Finding[] {
   if (voters.length !== 2 || voters.some(({ silent }) => silent) || reportedWitness(members) !== undefined) return [];
   const sentence =
     "The cluster has two voting members and no witness: if either one stops, even for a restart, it loses its quorum.";
-  const advice = "Add a third voting member (member add, or member promote for a learner), or a witness (witness add).";
+  const advice =
+    "Add a third voting member, as docs/membership.md describes, or a witness, as docs/two-machines.md describes.";
   const about = voters.map(({ memberId }) => memberId);
   return [finding({ severity: Severity.WARNING, kind: "two-voters", sentence, advice, about })];
 }

@@ -2,6 +2,7 @@ import type { MemberId } from "@quorate/common";
 import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
 import { DiagnoseResponse, Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
+import { commandList } from "@quorate/proto/internal/advice";
 import { finding } from "../../core/condition/finding.js";
 import type { KernelView } from "../../core/kernel.js";
 import { PeerRequestKind } from "../../core/peers/peer-requests.js";
@@ -64,7 +65,7 @@ export class LoadFindings {
       `The client ${clientDescription.filter(Boolean).join(" ")} ${when}${quotedPrefix && `, mostly under ${quotedPrefix}`}: ` +
       `${requests} ${requests === 1 ? "request" : "requests"} with ${formatGoBytes(receivedBytes + sentBytes)} took ` +
       `${(timeMs / 1000).toFixed(1)} s in the last minute, ${percent} % of the work for clients while the member was busy.`;
-    const advice = "If this load is unexpected, fix or stop the client. For all clients and prefixes, run: top";
+    const advice = `If this load is unexpected, fix or stop the client. For all clients and prefixes, run: ${commandList("top")}.`;
     const severity = timeMs >= warningMs ? Severity.WARNING : Severity.NOTE;
     const figures = { requests, timeUs: Math.round(1000 * timeMs), percent, firstAgoSeconds, agoSeconds };
     return finding(

@@ -2,6 +2,7 @@ import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
 import type { UsageReport } from "@quorate/mvcc";
 import { AlarmType, Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
+import { commandList } from "@quorate/proto/internal/advice";
 import { finding, isNearQuota } from "../../core/condition/finding.js";
 import type { KernelView } from "../../core/kernel.js";
 import { prefixOf } from "./key-prefix.js";
@@ -55,7 +56,7 @@ export class QuotaFindings {
     const last = this.#running === undefined ? this.#last : this.#reusable();
     if (last !== undefined) return last.report === undefined ? [] : findDominantPrefix(last.report, membersNearQuota);
     const sentence = "The database is being scanned for the prefix that fills the quota.";
-    const advice = "Repeat the diagnosis shortly, or run: du";
+    const advice = `Repeat the diagnosis shortly, or run: ${commandList("du")}.`;
     return [finding({ severity: Severity.NOTE, kind: "measuring-prefixes", sentence, advice, about: [state.member] })];
   }
 
@@ -129,8 +130,8 @@ function findDominantPrefix({ total, prefixes }: UsageReport, membersNearQuota: 
   // Clients choose the keys, so the prefix stays out of commands that an operator might paste.
   const advice =
     historyBytes > liveBytes
-      ? "Most of it is history: compact and defragment, and consider --auto-compaction-retention."
-      : "Run du on this prefix, delete the keys that are not needed, then compact and defragment.";
+      ? "Most of it is history, which --auto-compaction-retention limits."
+      : "Most of it is current data, so look for unneeded keys with this prefix.";
   const about = membersNearQuota.map(({ memberId }) => memberId);
   const facts = { prefix: quoted.slice(1, -1), ...sums, quotaBytes };
   return [finding({ severity: Severity.WARNING, kind: "prefix-fills-quota", sentence, advice, about }, facts)];

@@ -4,6 +4,7 @@
 import { formatGoDuration } from "@quorate/common/internal";
 import { Finding_Severity as Severity, WitnessStatusResponse } from "@quorate/proto";
 import type { Finding, MemberCondition, WitnessRecord } from "@quorate/proto/internal";
+import { commandList } from "@quorate/proto/internal/advice";
 import { type FindingKind, finding } from "../../core/condition/finding.js";
 import { canClaim, newestRecord, reportedWitness, supportsWitness } from "../../core/contract/reported-witness.js";
 
@@ -11,7 +12,7 @@ type Members = readonly MemberCondition[];
 
 /** Writes should resume within three seconds after the loss of a voter. A disk wait this long would prevent that. */
 const stalledUs = 3_000_000n;
-const replaceAdvice = "replace the witness while both members run: witness remove, then witness add";
+const replaceAdvice = "replace the witness while both members run, as docs/two-machines.md describes";
 
 /**
  * Says whether a cluster with a witness would survive the loss of either voter, and if not, why.
@@ -68,7 +69,7 @@ function findUnusable(voter: MemberCondition, id: string): Finding[] {
   };
   if (voter.integrity?.halted === true) {
     const sentence = `Member ${name} could not continue alone: it has stopped applying entries because its data is corrupt.`;
-    const advice = `Keep its peer running, and run "quoratectl member repair" for member ${name}.`;
+    const advice = `Keep its peer running, and run: ${commandList(`member repair ${voter.memberId.toString(16)}`)}.`;
     return findingAbout(voter, "witness-unusable", Severity.CRITICAL, sentence, advice);
   }
   if (!supportsWitness(voter)) {

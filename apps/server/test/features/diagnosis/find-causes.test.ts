@@ -298,7 +298,7 @@ describe("the causes of a diagnosis", () => {
   it("advise no transfer to a member that the leader cannot reach", () => {
     expect(
       judge({ members: { 1: slowDisk }, links: { "1-2": "cut" } }).findings.map(({ advice }) => advice),
-    ).toContainEqual(expect.stringMatching(/move-leader 3$/));
+    ).toContainEqual(expect.stringMatching(/move-leader 3 /));
   });
 
   it("advise to free a leader's full disk, which a transfer does not do", () => {
@@ -311,7 +311,9 @@ describe("the causes of a diagnosis", () => {
     const words = { severity: 1, kind: "prefix-fills-quota", sentence: "", advice: "Delete.", about: [1n] } as const;
     const adviceWith = (alarms: Evidence["alarms"]) =>
       judge({ findings: [finding(words)], more: { alarms } }).analysis?.causes.map((one) => one.finding?.advice);
-    expect(adviceWith([{ memberID: 1n, alarm: AlarmType.NOSPACE }])).toEqual(["Delete. Then run: alarm disarm."]);
+    expect(adviceWith([{ memberID: 1n, alarm: AlarmType.NOSPACE }])).toEqual([
+      expect.stringMatching(/^Delete\. .*"quoratectl defrag .*"quoratectl alarm disarm"/),
+    ]);
     expect(adviceWith([])).toEqual(["Delete."]);
   });
 

@@ -1,5 +1,6 @@
 import { AlarmType } from "@quorate/proto";
 import { LinkCondition, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto/internal";
+import { splitAdvice } from "@quorate/proto/internal/advice";
 import { describe, expect, it } from "vitest";
 import { type Evidence, findProblems } from "../../../src/features/diagnosis/find-problems.js";
 
@@ -53,7 +54,7 @@ describe("a diagnosis", () => {
       buildEvidence({ three: { diskFull: true } }),
     ],
     [
-      "The database of member one is near its quota: 90 % of 2048 MiB are used.",
+      "The database of member one is near its quota: 90 % of 2.1 GB are used.",
       buildEvidence({ one: { databaseBytes: 1_932_735_300n } }),
     ],
     [
@@ -88,6 +89,18 @@ describe("a diagnosis", () => {
   it.each(cases)("says: %s", (sentence, evidence) => {
     expect(sentencesOf(evidence)).toEqual([sentence]);
     expect(findProblems(evidence)[0]?.advice).toMatch(/^[A-Z].{10,}/);
+  });
+
+  it("names no compaction that would be refused, and no command that would disarm CORRUPT", () => {
+    const commandsWith = (more: Partial<Evidence>): string[] =>
+      findProblems(buildEvidence({}, more))
+        .filter(({ kind }) => kind === "quota-reached")
+        .flatMap(({ advice }) => splitAdvice(advice).filter(({ kind }) => kind === "command"))
+        .map(({ text }) => text.replace(/ --.*/, ""));
+    const alarms = [{ memberID: 1n, alarm: AlarmType.NOSPACE }];
+    expect(commandsWith({ alarms, uncompactedRevision: 7 })).toEqual(["compaction 7", "defrag", "alarm disarm"]);
+    expect(commandsWith({ alarms })).toEqual(["defrag", "alarm disarm"]);
+    expect(commandsWith({ alarms: [...alarms, { memberID: 2n, alarm: AlarmType.CORRUPT }] })).toEqual([]);
   });
 
   it("counts a member as behind by the entries that it has not applied", () => {

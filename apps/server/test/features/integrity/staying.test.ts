@@ -238,7 +238,7 @@ describe("a corrupt member", () => {
       const line = lines.findLast(({ member, message }) => member === id && /not repaired automatically/.test(message));
       expect(line?.fields).toMatchObject({
         error: expect.stringContaining("precious"),
-        advice: expect.stringContaining("quorateutl snapshot restore"),
+        advice: expect.stringContaining("restore a backup"),
       });
     }
   });

@@ -1,5 +1,6 @@
 // An operator who reads advice and does what it says.
 import { readFileSync, writeFileSync } from "node:fs";
+import { splitAdvice } from "@quorate/proto/internal/advice";
 import { expect } from "vitest";
 import { type Host, startAll, stopAll } from "../site.js";
 
@@ -25,7 +26,7 @@ function actionsOf(host: Host, other: Host, flags: readonly string[]): [RegExp, 
     [/stop them|stop all members/, () => stopAll(host.all)],
     [/once with --force-new-cluster|force a new cluster/, () => startAll([other], "--force-new-cluster")],
     [/start the member again|Restart it|Start member m\d again|restart one member/, () => startAll([host])],
-    [/Run: (member repair \w+)/, (words) => other.ctl(...words.split(" "))],
+    [/Run: "quoratectl (member repair \w+)"/, (words) => other.ctl(...words.split(" "))],
   ];
 }
 
@@ -42,6 +43,13 @@ export function stepsOf(advice: string, words: string, host: Host, flags: readon
 
 export async function follow(...given: Parameters<typeof stepsOf>): Promise<void> {
   for (const { run } of stepsOf(...given)) await run();
+}
+
+/** Runs the commands of the advice exactly as it gives them. */
+export async function runCommands(advice: string, host: Host): Promise<void> {
+  const commands = splitAdvice(advice).filter(({ kind }) => kind === "command");
+  expect(commands, advice).not.toEqual([]);
+  for (const { text } of commands) await host.ctl(...text.split(" "));
 }
 
 /** The path, number or command that the pattern's group finds in the advice. */

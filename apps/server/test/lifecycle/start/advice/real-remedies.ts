@@ -10,7 +10,7 @@ import type { FindingKind } from "../../../../src/core/condition/finding.js";
 import { scratchDirectory } from "../../process/scratch.js";
 import { expectHealthy, type Host, launchHosts, startAll, under } from "../site.js";
 import { issue } from "./certificate.js";
-import { corrupt, follow, named } from "./follow.js";
+import { corrupt, follow, named, runCommands } from "./follow.js";
 
 /** For each kind, a test that causes the finding, does what it says, and expects its end and a healthy cluster. */
 export type Remedies = Partial<Record<FindingKind, (kind: FindingKind) => Promise<void>>>;
@@ -109,15 +109,12 @@ export const realRemedies: Remedies = {
         { everyMs: 10 },
       );
     await fill();
-    await remedy(host, kind, "Delete unneeded keys", async (advice) => {
-      const { revision } = JSON.parse(await host.ctl("del", "unneeded", "-w", "json")).header;
-      for (const command of named(advice, /then run: ([^.]+)/).split(", "))
-        await host.ctl(...command.replace("compaction", `$& ${revision}`).split(" "));
-    });
+    await host.ctl("del", "unneeded");
+    await remedy(host, kind, "To discard the history", (advice) => runCommands(advice, host));
     await fill();
-    await remedy(host, kind, "Or raise", async (advice) => {
+    await remedy(host, kind, "before you disarm the alarm", async (advice) => {
       await startAll([host], `${named(advice, /raise (\S+)/)}=20000000`);
-      await host.ctl(...named(advice, /all members, then run: ([^.]+)/).split(" "));
+      await host.ctl("alarm", "disarm");
     });
   },
 

@@ -119,8 +119,10 @@ async function nearQuota(keyOf: (n: number) => string): Promise<Site> {
   return site;
 }
 
-async function shrink(site: Site): Promise<void> {
-  await site.compact();
+const revisionIn = (advice: string): bigint => BigInt(named(advice, /"quoratectl compaction (\d+)"/));
+
+async function shrink(site: Site, advice: string): Promise<void> {
+  await site.harness.must(m1, "KV/Compact", { revision: revisionIn(advice) });
   await site.harness.must(m1, "Maintenance/Defragment", {});
 }
 
@@ -211,7 +213,7 @@ export const simulatedRemedies: Remedies = {
   "witness-unusable": async (kind) => {
     const { harness, appendRecord, add } = await witnessedCluster();
     appendRecord({ members: [] });
-    await new Site(harness).remedy(kind, "witness remove, then witness add", async () => {
+    await new Site(harness).remedy(kind, "replace the witness", async () => {
       await harness.must(m1, "Witness/Remove", {});
       await add();
     });
@@ -326,13 +328,13 @@ export const simulatedRemedies: Remedies = {
 
   "near-quota": async (kind) => {
     const site = await nearQuota(() => "hot");
-    await site.remedy(kind, "Compact the history and defragment", () => shrink(site));
+    await site.remedy(kind, "To discard the history", (advice) => shrink(site, advice));
   },
   "prefix-fills-quota": async (kind) => {
     const site = await nearQuota((n) => `/events/${n}`);
-    await site.remedy(kind, "delete the keys that are not needed, then compact and defragment", async () => {
+    await site.remedy(kind, "look for unneeded keys", async () => {
       await site.harness.must(m1, "KV/DeleteRange", { key: "/events/", rangeEnd: "/events0" });
-      await shrink(site);
+      await shrink(site, (await site.find("near-quota")) ?? "");
     });
   },
   "measuring-prefixes": async (kind) => {
@@ -381,9 +383,9 @@ export const simulatedRemedies: Remedies = {
     expect(makeUndecodable(support.databaseOf(harness, m2), "bad")).toBe(true);
     await harness.start(m2);
     await harness.ask(m2, "KV/Range", { key: "bad" });
-    await site.remedy(kind, "Overwrite or delete the key, then run: compaction, scrub", async () => {
+    await site.remedy(kind, "Overwrite or delete the key, and repeat the diagnosis", async () => {
       await harness.must(m1, "KV/Put", { key: "bad" });
-      await site.compact();
+      await harness.must(m1, "KV/Compact", { revision: revisionIn((await site.find(kind)) ?? ""), physical: true });
       await site.wait();
       await support.scrub(harness, m2);
     });
@@ -437,7 +439,7 @@ export const simulatedRemedies: Remedies = {
     site.setSyncMs(m1, 400);
     await site.remedy(kind, "Show its spans", async (advice) => {
       const { spans } = await site.harness.must(m1, "Insight/Trace", {
-        id: named(advice, /trace (\S+)/),
+        id: named(advice, /trace (\w+)/),
         exportedNames: true,
       });
       expect((spans as { name: string }[]).map(({ name }) => name)).toContain("wal.append");

@@ -4,7 +4,8 @@ import { App, AppProvider } from "./app.js";
 import { Connection } from "./member/connection.js";
 import { Session } from "./member/session.js";
 import { keepFocusIn } from "./components/keep-focus.js";
-import { clearRouteValues } from "./route.js";
+import { guardTypedText } from "./components/typed-text.js";
+import { beginLoginHistory } from "./route.js";
 import { Shell } from "./shell.js";
 import "./style/base.css";
 import "./style/parts.css";
@@ -16,13 +17,20 @@ const root = document.getElementById("page") ?? document.body;
 let app: App | undefined;
 
 keepFocusIn(root);
+addEventListener("beforeunload", guardTypedText);
 addEventListener("securitypolicyviolation", ({ blockedURI }) => connection.recordBlocked(blockedURI));
+// The browser's back/forward cache would revive this page with its token and data, even after a later page of the same
+// tab has logged out.
+addEventListener("pagehide", () => render(null, root));
+addEventListener("pageshow", ({ persisted }) => {
+  if (persisted) location.reload();
+});
 // Loaded and typed data belongs to one user, so all state and components are rebuilt when the user changes.
 page.session.user.subscribe(() => {
   render(null, root);
   app?.dispose();
   // Keep the URL's parameters at the first login, so that a link opened before it still works.
-  if (app?.user !== undefined) clearRouteValues();
+  if (app !== undefined) beginLoginHistory({ keepsValues: app.user === undefined });
   app = new App(page);
   render(
     <AppProvider value={app}>

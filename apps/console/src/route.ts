@@ -1,19 +1,51 @@
 import { signal } from "@preact/signals";
 import { type ByteString, fromBase64, toBase64 } from "@quorate/proto/internal/values";
+import { mayDiscardTypedText } from "./components/typed-text.js";
 
 /**
  * The current screen and its parameters. They are kept in the URL's fragment, so that it can be bookmarked and shared.
  */
 export type Route = Readonly<{ screen: string; values: URLSearchParams }>;
 
-function readRoute(): Route {
+/**
+ * A page cannot delete entries of the tab's history. So each entry is marked with the login that made it, and loses its
+ * parameters, such as a key or a search, if it is visited during another one.
+ */
+type EntryState = Readonly<{ login: string }> | null;
+const loginStorage = "quorate-history";
+
+function newLoginMark(): string {
+  const mark = crypto.getRandomValues(new Uint32Array(2)).join("-");
+  sessionStorage.setItem(loginStorage, mark);
+  return mark;
+}
+
+let login = sessionStorage.getItem(loginStorage) ?? newLoginMark();
+
+function parseUrl(): Route {
   const [screen = "", query = ""] = location.hash.replace(/^#\/?/, "").split("?");
   return { screen: screen || "cluster", values: new URLSearchParams(query) };
 }
 
-export const route = signal<Route>(readRoute());
-addEventListener("hashchange", () => {
-  route.value = readRoute();
+/** Marks the current entry of the history as one of this login, and returns its route. */
+function claimEntry({ keepsValues }: { keepsValues: boolean }): Route {
+  history.replaceState({ login }, "", keepsValues ? location.href : urlOf(parseUrl().screen));
+  return parseUrl();
+}
+
+function visitEntry(): Route {
+  // An entry without a mark is new: it comes from a link or the address bar.
+  const state = history.state as EntryState;
+  return claimEntry({ keepsValues: state === null || state.login === login });
+}
+
+export const route = signal<Route>(visitEntry());
+// Unlike `hashchange`, this also fires for a link to the current URL, which removes the entry's mark.
+addEventListener("popstate", () => {
+  const [next, { screen, values }] = [visitEntry(), route.peek()];
+  // A dialog disappears with its screen.
+  if (next.screen === screen || mayDiscardTypedText()) route.value = next;
+  else history.pushState({ login }, "", urlOf(screen, Object.fromEntries(values)));
 });
 
 export function urlOf(screen: string, values: Readonly<Record<string, string | undefined>> = {}): string {
@@ -28,10 +60,10 @@ export function navigate(screen: string, values: Readonly<Record<string, ByteStr
   location.hash = urlOf(screen, Object.fromEntries(written));
 }
 
-/** Removes the parameters, such as a key or a search, from the URL, and stays on the screen. */
-export function clearRouteValues(): void {
-  history.replaceState(null, "", urlOf(route.peek().screen));
-  route.value = readRoute();
+/** Withholds the parameters of all earlier entries of the history from the next user, and stays on the screen. */
+export function beginLoginHistory(current: { keepsValues: boolean }): void {
+  login = newLoginMark();
+  route.value = claimEntry(current);
 }
 
 /** The URL of a key's view. Keys may hold any bytes, so they are encoded as base64. */

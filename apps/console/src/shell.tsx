@@ -13,6 +13,8 @@ import { LoginDialog } from "./components/login-dialog.js";
 import { usePolled } from "./components/polled.js";
 import { Preferences } from "./components/preferences.js";
 import { ErrorAlert } from "./components/error-alert.js";
+import { ScreenHeader } from "./components/screen-header.js";
+import { useOfferedScreens } from "./offered-screens.js";
 import { urlOf, route } from "./route.js";
 import { AccessScreen } from "./screens/access/access-screen.js";
 import { ClusterScreen } from "./screens/cluster/cluster-screen.js";
@@ -23,7 +25,7 @@ import { StorageScreen } from "./screens/storage/storage-screen.js";
 import { UsageScreen } from "./screens/usage/usage-screen.js";
 import { WatchScreen } from "./screens/watch/watch-screen.js";
 
-type Screen = Readonly<{ name: string; icon: IconName; title: () => string; view: ComponentType }>;
+type Screen = Readonly<{ name: string; icon: IconName; title: () => string; view: ComponentType; needsRoot?: boolean }>;
 
 const screens: readonly Screen[] = [
   { name: "cluster", icon: "cluster", title: () => translate("Cluster"), view: ClusterScreen },
@@ -32,8 +34,8 @@ const screens: readonly Screen[] = [
   { name: "leases", icon: "leases", title: () => translate("Leases"), view: LeasesScreen },
   { name: "access", icon: "access", title: () => translate("Access"), view: AccessScreen },
   { name: "storage", icon: "storage", title: () => translate("Storage"), view: StorageScreen },
-  { name: "usage", icon: "usage", title: () => translate("Usage"), view: UsageScreen },
-  { name: "requests", icon: "requests", title: () => translate("Requests"), view: RequestsScreen },
+  { name: "usage", icon: "usage", title: () => translate("Usage"), view: UsageScreen, needsRoot: true },
+  { name: "requests", icon: "requests", title: () => translate("Requests"), view: RequestsScreen, needsRoot: true },
 ];
 
 const healthEveryMs = 3000;
@@ -68,7 +70,8 @@ export function Shell() {
     // Events link to their keys, so the watch keeps running on the keys screen.
     if (!["watch", "keys"].includes(route.value.screen)) app.watch.end();
   }, [app, route.value.screen]);
-  const offered = screens.filter(({ name }) => !["usage", "requests"].includes(name) || diagnostics.isAvailable.value);
+  const offeredNames = useOfferedScreens();
+  const offered = screens.filter(({ name }) => offeredNames.has(name));
   useEffect(() => {
     document.documentElement.lang = language.value === "zh" ? "zh-CN" : "en";
   }, [language.value]);
@@ -114,7 +117,14 @@ export function Shell() {
         ) : (
           <>
             <ErrorAlert error={connection.state.value.kind === "lost" ? undefined : healthPoll.error} />
-            {screen === undefined ? undefined : <screen.view />}
+            {screen === undefined ? undefined : screen.needsRoot === true && !session.rights.value.isRoot ? (
+              <>
+                <ScreenHeader title={title} />
+                <p class="faint">{translate("This screen is for users with the role root.")}</p>
+              </>
+            ) : (
+              <screen.view />
+            )}
           </>
         )}
       </main>

@@ -15,7 +15,12 @@ export async function openBrowser(): Promise<Browser> {
   const quiet = ["background-networking", "component-update", "sync", "quic", "default-apps"].map(
     (name) => `--disable-${name}`,
   );
-  return chromium.launch({ executablePath: chromiumPath ?? "chromium", args: ["--no-first-run", ...quiet] });
+  return chromium.launch({
+    executablePath: chromiumPath ?? "chromium",
+    args: ["--no-first-run", ...quiet],
+    // Playwright turns off this cache, which users' browsers have.
+    ignoreDefaultArgs: ["--disable-back-forward-cache"],
+  });
 }
 
 /** A page, and what went wrong in it: errors, and requests to hosts that are not this machine. */

@@ -117,6 +117,51 @@ describe.skipIf(chromiumPath === undefined)("keys, leases and storage in the con
     expect(await focusOf(page)).toBe("INPUT.");
   });
 
+  it("does not call an existing key saved because it has the same value", async () => {
+    const { ID } = await cluster.call<{ ID: string }>("lease/grant", { TTL: 400 });
+    await cluster.call("kv/put", { key: base64("leased"), value: base64("same"), lease: ID });
+    await cluster.put("lasting", "same");
+    const page = await newTab();
+    await open(page, "keys");
+    for (const key of ["leased", "lasting"]) {
+      await press(await fillNewKey(page, key, "same"), "Write");
+      await see(page, "This key already exists.");
+      expect(await page.getByText("was saved").count()).toBe(0);
+      await press(page, "Cancel");
+    }
+    await cluster.call("lease/revoke", { ID });
+  });
+
+  it.each([
+    ["keys", "New key", "Value"],
+    ["access", "User", "Password"],
+    ["access", "Role", "Name"],
+    ["cluster", "Add a member", "Peer URL"],
+  ])("asks before Escape, Back or a reload discards typed text: %s, %s", async (screen, button, label) => {
+    const page = await newTab();
+    const dialog = page.getByRole("dialog");
+    const field = dialog.getByLabel(label);
+    const answer = async (choice: "accept" | "dismiss", act: () => Promise<unknown>): Promise<void> => {
+      await Promise.all([page.waitForEvent("dialog").then((question) => question[choice]()), act()]);
+    };
+    const pressEscape = () => page.keyboard.press("Escape");
+    await open(page, "watch");
+    await open(page, screen);
+    await press(page, button);
+    await pressEscape();
+    await dialog.waitFor({ state: "detached" });
+    await press(page, button);
+    await field.pressSequentially("typed");
+    // A page cannot prevent a repeated Escape from closing its dialog.
+    for (let times = 0; times < 3; times += 1) await answer("dismiss", pressEscape);
+    await answer("dismiss", () => page.evaluate(() => history.back()));
+    await answer("dismiss", () => page.evaluate(() => void setTimeout(() => location.reload())));
+    expect([await field.isVisible(), await field.inputValue()]).toEqual([true, "typed"]);
+    expect(page.url()).toContain(`#/${screen}`);
+    await answer("accept", pressEscape);
+    await dialog.waitFor({ state: "detached" });
+  });
+
   it("still has the events of a watch after a look at one of their keys", async () => {
     const page = await newTab();
     await open(page, "watch", { prefix: "jobs/" });

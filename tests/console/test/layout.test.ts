@@ -91,6 +91,7 @@ describe.skipIf(chromiumPath === undefined)("the layout of the console", () => {
     await open(page, "keys");
     await fillNewKey(page, `${key}\\xff`, "value");
     await look("new-key", "With its escapes replaced");
+    await press(page, "Cancel");
     await open(page, "watch");
     await see(page, "Waiting for the first change.");
     await write(3);
@@ -115,6 +116,54 @@ describe.skipIf(chromiumPath === undefined)("the layout of the console", () => {
       .click();
     await look("trace", "Span");
     expect(overflow).toEqual({});
+  });
+
+  it.each([400, 1920])("shows whole keys in every list at %i px, and the end of an overlong one", async (width) => {
+    const page = await newTab({ viewport: { width, height: 900 } });
+    const prefix = `/siblings-${width}/`;
+    const names = ["a-1", "a-2", "b-1"].map(
+      (part) => `${prefix}kube-system.${part[0]}.horizontal-pod-autoscaler-7d9f8b6c5d-${part[2]}`,
+    );
+    /** The characters of each key that are really visible, as a click would find them. */
+    const visibleKeys = (): Promise<string[]> =>
+      page.locator(".long-list .name").evaluateAll((cells) =>
+        cells.map((cell) => {
+          const text = document.createTreeWalker(cell, NodeFilter.SHOW_TEXT).nextNode() as Text;
+          const isVisible = (_: string, at: number): boolean => {
+            const range = new Range();
+            range.setStart(text, at);
+            range.setEnd(text, at + 1);
+            const { x, y, width, height } = range.getBoundingClientRect();
+            return cell.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+          };
+          return [...text.data].filter(isVisible).join("");
+        }),
+      );
+    const expectWhole = async (screen: string): Promise<void> => {
+      await expect.poll(visibleKeys, { message: screen }).toEqual(expect.arrayContaining(names));
+      await takePicture(page, `siblings-${screen}-${width}`);
+    };
+    await logIn(page, "root");
+    await open(page, "watch", { prefix });
+    await see(page, "Waiting for the first change.");
+    const leases: string[] = [];
+    for (const name of names) {
+      const { ID } = await cluster.call<{ ID: string }>("lease/grant", { TTL: 3000 });
+      await cluster.call("kv/put", { key: base64(name), value: base64("value"), lease: ID });
+      leases.push(ID);
+    }
+    await expectWhole("watch");
+    await open(page, "leases");
+    await expectWhole("leases");
+    await open(page, "keys", { prefix });
+    await expectWhole("tree");
+    await open(page, "keys", { part: prefix });
+    await expectWhole("found");
+    await cluster.put(`${prefix}${"0123456789".repeat(200)}-end`, "");
+    await press(page, "Refresh");
+    await expect.poll(visibleKeys).toContainEqual(expect.stringMatching(/^\d+-end$/));
+    await expectWhole("overlong");
+    for (const ID of leases) await cluster.call("lease/revoke", { ID });
   });
 
   it("keeps the main button readable under the pointer", async () => {

@@ -54,10 +54,71 @@ describe.skipIf(chromiumPath === undefined)("logins in the console", () => {
       await see(page, "Authentication is enabled.");
       expect(await contentOf(page)).not.toContain(text);
       await logIn(page, "reader");
-      await see(page, /You do not have permission|that you may read|your own user only/);
+      await see(page, /requires read permission|role root|that you may read|your own user only/);
       expect(await contentOf(page)).not.toContain(text);
       await press(page, "Log out");
     }
+  });
+
+  it("keeps one user's keys and searches from the next one who goes back or forward", async () => {
+    const page = await tabOf("root");
+    const secrets = { key: "classified/key", part: "classified" };
+    const expectNoSecret = async (): Promise<void> => {
+      await page.getByRole("heading", { level: 1 }).waitFor();
+      expect(page.url()).not.toContain("?");
+      expect(await contentOf(page)).not.toContain("classified");
+    };
+    await open(page, "keys", secrets);
+    // A link to the current address replaces the entry of the history.
+    await page.evaluate(() => Object.assign(document.createElement("a"), { href: location.href }).click());
+    await open(page, "cluster");
+    await open(page, "watch", { prefix: "classified/" });
+    await page.goBack();
+    await page.goBack();
+    await page.reload();
+    await see(page, "classified value");
+    await page.goForward();
+    await press(page, "Log out");
+    await logIn(page, "reader");
+    await page.goBack();
+    await see(page, "Only the keys that you may read");
+    await expectNoSecret();
+    await page.reload();
+    await page.goForward();
+    await page.goForward();
+    await see(page, "Waiting for the first change.");
+    await expectNoSecret();
+  });
+
+  it("does not revive an earlier page of the tab with its user", async () => {
+    const page = await tabOf("root");
+    await open(page, "keys", { key: "classified/key" });
+    await see(page, "classified value");
+    await page.goto(`${cluster.url}/version`);
+    await page.goto(`${cluster.url}/console/`);
+    await press(page, "Log out");
+    await logIn(page, "reader");
+    await page.evaluate(() => history.go(-2));
+    await see(page, "Only the keys that you may read");
+    expect(await contentOf(page)).not.toContain("classified");
+  });
+
+  it("offers each user only the screens and actions that work", async () => {
+    const screensOf = (page: Page) => () => page.locator("nav li a").allTextContents();
+    const { ID } = await cluster.call<{ ID: string }>("lease/grant", { TTL: 3000 });
+    await cluster.call("kv/put", { key: base64("a/1"), value: base64("leased"), lease: ID });
+    const [reader, writer] = [await tabOf("reader"), await tabOf("writer")];
+    await open(reader, "keys", { key: "a/1" });
+    await reader.getByRole("link", { name: BigInt(ID).toString(16) }).click();
+    await see(reader, "left of");
+    await see(reader, "Listing the leases requires read permission");
+    expect(await reader.getByRole("button", { name: /Revoke|Renew/ }).count()).toBe(0);
+    for (const screen of ["usage", "requests"]) {
+      await open(reader, screen);
+      await see(reader, "This screen is for users with the role root.");
+    }
+    await expect.poll(screensOf(reader)).toEqual(["Cluster", "Keys", "Watch", "Access", "Storage"]);
+    await expect.poll(screensOf(writer)).toEqual(["Cluster", "Keys", "Access"]);
   });
 
   it("ends a watch and drafts with the login, also across a reload", async () => {

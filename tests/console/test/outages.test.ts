@@ -2,7 +2,7 @@ import type { MemberProcess } from "@quorate/tests-harness";
 import { beforeAll, describe, expect, it } from "vitest";
 import { chromiumPath, openBrowser, takePicture, visit } from "../src/chromium.js";
 import { base64, ConsoleCluster, quickLogins } from "../src/cluster.js";
-import { logIn, open, press, see } from "../src/steps.js";
+import { fillNewKey, logIn, open, press, see } from "../src/steps.js";
 import { useConsole } from "./use-console.js";
 
 // Without a browser there is nothing to use the page with.
@@ -30,6 +30,19 @@ describe.skipIf(chromiumPath === undefined)("the console while members fail", ()
       process.kill(pid, "SIGCONT");
     }
     await page.getByText("m1 is not responding.").waitFor({ state: "detached" });
+  });
+
+  it("reports a write as saved if only its response was lost", async () => {
+    const page = await newTab();
+    await see(page, "The leader is");
+    await open(page, "keys");
+    const dialog = await fillNewKey(page, "unanswered", "value");
+    await page.route(`${member(1).clientUrl}/v3/kv/txn`, async (route) => {
+      await route.fetch();
+      await route.abort();
+    });
+    await press(dialog, "Write");
+    await see(page, "unanswered was saved.");
   });
 
   it("does not report an outage because the browser reaches only one member", async () => {

@@ -75,9 +75,7 @@ describe.skipIf(chromiumPath === undefined)("the console of a cluster with TLS a
   const otherScreens = [
     ["Watch", "Waiting for the first change."],
     ["Leases", "There are no leases."],
-    ["Usage", "You do not have permission for this request."],
     ["Storage", "1 key that you may read."],
-    ["Requests", "You do not have permission for this request."],
   ] as const;
   for (const [screen, text] of otherScreens) {
     it(`shows a user what he may see, or says why not: ${screen}`, async () => {

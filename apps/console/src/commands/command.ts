@@ -54,6 +54,14 @@ export function plainCommand(...words: readonly string[]): Command {
   return { words: words.map(fromText) };
 }
 
+/** A command that is given as its arguments, as in a diagnosis. Its timeout becomes a variable: see `commandText`. */
+export function parseCommand(text: string): Command {
+  const [flag = "", timeout] = / --command-timeout=(\w+)/.exec(text) ?? [];
+  const words = text.replace(flag, "").split(" ");
+  const variables = timeout === undefined ? {} : { ETCDCTL_COMMAND_TIMEOUT: fromText(timeout) };
+  return { ...plainCommand(...words), variables, visitsMembers: words.includes("--cluster") };
+}
+
 /** A command line without the program name. `fixed` holds the subcommands and flags, and `operands` follow them. */
 type Call = Readonly<{ fixed: readonly string[]; operands: readonly ByteString[] }>;
 

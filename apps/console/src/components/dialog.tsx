@@ -6,6 +6,7 @@ import { translate } from "../language/translate.js";
 import { useAsyncAction } from "./use-async-action.js";
 import { CommandLine } from "./command-line.js";
 import { ErrorAlert } from "./error-alert.js";
+import { mayDiscardTypedText, recordTyping } from "./typed-text.js";
 
 type DialogProps = Readonly<{
   title: string;
@@ -15,7 +16,7 @@ type DialogProps = Readonly<{
   isWide?: boolean;
 }>;
 
-/** A modal dialog. The browser traps the focus in it and closes it on Escape. */
+/** A modal dialog. The browser traps the focus in it. Escape closes it, but asks first if typed text would be lost. */
 export function Dialog({ title, onClose, children, isWide = false }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const name = useId();
@@ -25,18 +26,29 @@ export function Dialog({ title, onClose, children, isWide = false }: DialogProps
     if (dialog?.open === false) dialog.showModal();
     return () => dialog?.close();
   }, []);
+  const dismiss = (): void => {
+    if (onClose !== undefined && mayDiscardTypedText()) onClose();
+  };
   const cancel = (event: Event): void => {
+    if (!event.cancelable) return;
     event.preventDefault();
-    onClose?.();
+    dismiss();
   };
   // Browsers close a dialog on a second Escape, even if the page prevents it.
   const closed = (): void => {
     if (element.current?.isConnected !== true) return;
-    if (onClose === undefined) element.current.showModal();
-    else onClose();
+    element.current.showModal();
+    dismiss();
   };
   return (
-    <dialog ref={element} aria-labelledby={name} class={isWide ? "wide" : ""} onCancel={cancel} onClose={closed}>
+    <dialog
+      ref={element}
+      aria-labelledby={name}
+      class={isWide ? "wide" : ""}
+      onCancel={cancel}
+      onClose={closed}
+      onInput={onClose && recordTyping}
+    >
       <h2 id={name}>{title}</h2>
       {children}
     </dialog>

@@ -1,4 +1,4 @@
-import type { ComponentChildren, HTMLAttributes } from "preact";
+import type { ComponentChildren, HTMLAttributes, RefObject } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Position, positionAfterScroll, scrolledTo, elementHeight } from "./scroll-map.js";
 
@@ -7,8 +7,9 @@ const overscanRows = 8;
 
 type VirtualListProps = Readonly<{
   count: number;
-  rowHeight: number;
-  /** Renders `count` rows from index `first`. Each must be exactly `rowHeight` high. */
+  /** All rows have the same height, which grows from this to that of the tallest row that has been rendered. */
+  rowHeightMin: number;
+  /** Renders `count` rows from index `first`, each as one element. */
   render: (first: number, count: number) => ComponentChildren;
   /** Called when the range of rendered rows changes. */
   onRangeChange?: (first: number, count: number) => void;
@@ -20,7 +21,7 @@ type VirtualListProps = Readonly<{
 /** A virtualized list, which renders only the rows in and near the viewport. */
 export function VirtualList({
   count,
-  rowHeight,
+  rowHeightMin,
   render,
   onRangeChange,
   showRow,
@@ -28,6 +29,9 @@ export function VirtualList({
   ...rest
 }: VirtualListProps) {
   const element = useRef<HTMLDivElement>(null);
+  const rows = useRef<HTMLDivElement>(null);
+  const [width, setWidth] = useState(0);
+  const rowHeight = useRowHeight(rows, { rowHeightMin, width, count });
   const [viewportHeight, setView] = useState(600);
   const [position, setPosition] = useState<Position>({ top: 0, shift: 0 });
   // The latest position, for event handlers that run before the next render. `top` is the offset in the full list, and
@@ -45,11 +49,22 @@ export function VirtualList({
   useLayoutEffect(() => {
     const div = element.current;
     if (div === null) return;
-    const observer = new ResizeObserver(() => setView(div.clientHeight));
+    const observer = new ResizeObserver(() => {
+      setView(div.clientHeight);
+      setWidth(div.offsetWidth);
+    });
     observer.observe(div);
     setView(div.clientHeight);
     return () => observer.disconnect();
   }, []);
+
+  // The same row stays at the top when the rows change their height.
+  const placedRowHeight = useRef(rowHeight);
+  useLayoutEffect(() => {
+    const top = (current.current.top * rowHeight) / placedRowHeight.current;
+    placedRowHeight.current = rowHeight;
+    moveTo(scrolledTo(Math.round(top), { height, view: viewportHeight }));
+  }, [rowHeight]);
 
   useLayoutEffect(() => {
     if (showRow === undefined) return;
@@ -73,10 +88,31 @@ export function VirtualList({
   return (
     <div ref={element} class={`long-list ${name ?? ""}`} onScroll={onScroll} {...rest}>
       <div role="presentation" style={{ height: `${elementHeight(height)}px` }}>
-        <div role="presentation" style={{ transform: `translateY(${first * rowHeight - position.shift}px)` }}>
+        <div
+          ref={rows}
+          class="rows"
+          role="presentation"
+          style={{ transform: `translateY(${first * rowHeight - position.shift}px)`, "--row-height": `${rowHeight}px` }}
+        >
           {render(first, shown)}
         </div>
       </div>
     </div>
   );
+}
+
+/** The height of the tallest row so far. It is measured anew when the list changes its width or loses rows. */
+function useRowHeight(
+  rows: RefObject<HTMLElement | null>,
+  { rowHeightMin, width, count }: { rowHeightMin: number; width: number; count: number },
+): number {
+  const [tallest, setTallest] = useState(0);
+  const last = useRef({ width, count });
+  useLayoutEffect(() => {
+    const isOutdated = width !== last.current.width || count < last.current.count;
+    last.current = { width, count };
+    const heights = [...(rows.current?.children ?? [])].map((row) => (row as HTMLElement).offsetHeight);
+    setTallest(isOutdated && tallest > 0 ? 0 : Math.max(tallest, ...heights));
+  });
+  return Math.max(rowHeightMin, tallest);
 }

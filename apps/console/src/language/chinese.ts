@@ -190,8 +190,6 @@ export const chinese: Readonly<Record<string, string>> = {
   "The member was added. Run this on its host, with its own client URLs and an empty data directory:":
     "集群正在等待它。请在它的机器上运行，使用它自己的客户端 URL 和空的数据目录：",
   "The command asks for the password.": "该命令会询问密码。",
-  "The database has reached the quota, so the cluster accepts only reads and deletes. Delete keys, compact and defragment, then disarm the alarm.":
-    "数据已达到配额，集群只接受删除，不接受写入。请删除、压缩并整理碎片，然后解除告警。",
   "This member's data is inconsistent with the other members. Replace the member before you disarm the alarm.":
     "该成员的数据与其他成员不一致。请先更换该成员，再解除告警。",
   "Showing the first {found} matches. Enter more text to narrow the search.":
@@ -453,4 +451,27 @@ export const chinese: Readonly<Record<string, string>> = {
     "{keys} 个键，{size}。大小为键和值未压缩时的大小，不含历史。",
   "All other folders and keys": "其他所有目录和键",
   "Open the key of this name, even if deleted": "打开此名称的键（即使已删除）",
+  "Discard what you have typed?": "放弃已输入的内容？",
+  "Listing the leases requires read permission for all of their keys. To see the lease of one key, open that key.":
+    "列出租约需要对其所有键的读权限。要查看某个键的租约，请打开该键。",
+  "This screen is for users with the role root.": "此页面仅供拥有 root 角色的用户使用。",
+  "The history is compacted.": "历史已压缩。",
+  "Compact the history?": "压缩历史？",
+  "Compact the history": "压缩历史",
+  Compact: "压缩",
+  "All deleted keys and earlier values are discarded, and can no longer be read or restored. Current keys stay. A watcher that is behind has to read its keys again.":
+    "所有已删除的键和旧值都将被丢弃，无法再读取或恢复。当前的键保持不变。落后的监听者需要重新读取其键。",
+  "This browser cannot reach it.": "此浏览器无法访问它。",
+  "{name} is not defragmented: {reason}": "{name} 未完成碎片整理：{reason}",
+  "All voting members are defragmented.": "所有投票成员已完成碎片整理。",
+  "Defragment all members": "整理所有成员的碎片",
+  "The database has reached the quota, so the cluster accepts only reads and deletes.":
+    "数据库已达到配额，集群只接受读取和删除。",
+  "Delete the keys that you do not need, if there are any.": "删除不需要的键（如果有）。",
+  "Show what takes the space": "查看空间占用",
+  "Discard the history, which still holds deleted keys and earlier values.": "丢弃历史，其中仍保存着已删除的键和旧值。",
+  "Shrink the database files.": "缩小数据库文件。",
+  "Accept writes again.": "恢复写入。",
+  "{name} still uses {usage}. Follow the earlier steps first, or raise --quota-backend-bytes.":
+    "{name} 仍占用 {usage}。请先完成前面的步骤，或提高 --quota-backend-bytes。",
 };

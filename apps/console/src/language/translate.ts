@@ -40,11 +40,13 @@ export function formatNumber(value: number): string {
 
 const units = ["B", "kB", "MB", "GB", "TB"];
 
+/** Uses the units and the rounding of `quoratectl` and of the diagnosis, so that one size reads the same everywhere. */
 export function formatBytes(bytes: number): string {
   const power = bytes < 1000 ? 0 : Math.min(units.length - 1, Math.floor(Math.log10(bytes) / 3));
-  const digits = power === 0 ? 0 : 1;
-  const amount = new Intl.NumberFormat(locales[language.value], { maximumFractionDigits: digits });
-  return `${amount.format(bytes / 1000 ** power)} ${units[power]}`;
+  const amount = Math.round((10 * bytes) / 1000 ** power) / 10;
+  const digits = power > 0 && amount < 10 ? 1 : 0;
+  const options = { minimumFractionDigits: digits, maximumFractionDigits: digits, roundingMode: "halfEven" } as const;
+  return `${new Intl.NumberFormat(locales[language.value], options).format(amount)} ${units[power]}`;
 }
 
 export function formatDateTime(atMs: number): string {

@@ -40,6 +40,8 @@ export type RequestOptions = Readonly<{
   signal?: AbortSignal | undefined;
   timeoutMs?: number;
   repeat?: RetryPolicy;
+  /** Called before the request is sent to another member, because the failed attempt may have been applied. */
+  onRetry?: () => void;
   /** Marks a periodic background request, as opposed to one that the user has caused. */
   isPoll?: boolean;
   /** Overrides the login's token, or sends none if null. An authentication error then does not end the login. */
@@ -88,6 +90,7 @@ export class Connection {
     let failure: unknown;
     const [currentOrigin = ownOrigin, ...others] = this.#origins();
     for (const origin of [currentOrigin, ...others]) {
+      if (origin !== currentOrigin) options.onRetry?.();
       try {
         const response = await callOrigin<Response>(origin, path, request, { ...options, token });
         this.#recordResponse(origin);

@@ -143,6 +143,15 @@ function knowsLeader({ status }: MemberHealth): boolean {
   return (status?.leader ?? "0") !== "0";
 }
 
+/** The active alarms according to the members' status, as one text that is empty if there is none. */
+export function alarmsOf(members: readonly MemberHealth[]): string {
+  const errors = new Set(members.flatMap(({ status }) => status?.errors ?? []));
+  return [...errors]
+    .filter((error) => error.includes("alarm:"))
+    .sort()
+    .join();
+}
+
 /** The leader according to the responding member with the highest term. */
 export function leaderOf(members: readonly MemberHealth[]): string | undefined {
   const newest = members

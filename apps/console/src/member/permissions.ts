@@ -1,5 +1,13 @@
 import { type ByteString, fromBase64, noBytes } from "@quorate/proto/internal/values";
-import { contains, type KeyRange, nextKey, openEnd, overlap, prefixOfRange } from "../bytes/key-range.js";
+import {
+  contains,
+  type KeyRange,
+  nextKey,
+  openEnd,
+  overlap,
+  prefixOfRange,
+  rangeOfPrefix,
+} from "../bytes/key-range.js";
 import type { WirePermission } from "./messages.js";
 
 export type Action = "read" | "write";
@@ -78,8 +86,9 @@ export function readableParts(permissionSet: PermissionSet, range: KeyRange): re
   return permissionSet.isRoot ? [range] : readableRanges(permissionSet).flatMap((one) => overlap(one, range) ?? []);
 }
 
-/** The prefix that a screen shows by default: the empty one for root, or else that of the first readable range. */
+/** The prefix that a screen shows by default: the empty one for root, or else that of the first readable range that has one. */
 export function firstPrefix(permissionSet: PermissionSet): ByteString {
-  const [first] = permissionSet.isRoot ? [] : readableRanges(permissionSet);
-  return first === undefined ? noBytes : (prefixOfRange(first) ?? first.from);
+  const ranges = permissionSet.isRoot ? [] : readableRanges(permissionSet);
+  const prefixes = ranges.map((range) => prefixOfRange(range) ?? range.from);
+  return prefixes.find((one) => isPermitted(permissionSet, "read", rangeOfPrefix(one))) ?? prefixes[0] ?? noBytes;
 }

@@ -116,17 +116,23 @@ export class Store {
   }
 
   /**
-   * Writes a key if its `modRevision` is still `expectedRevision`, which is "0" for an absent key. If a response is lost, the retry
-   * finds the key changed by the first attempt, so a key that already has the new value counts as success.
+   * Writes a key if its `modRevision` is still `expectedRevision`, which is "0" for an absent key. If a response is
+   * lost, the retry finds the key changed by the first attempt. Only then does a key that is already as requested count
+   * as success.
    */
   async put(
     { key, value, lease }: { key: ByteString; value: ByteString; lease?: "keep" | "none" },
     expectedRevision: string,
   ): Promise<WriteResult> {
     const put = { key: toBase64(key), value: toBase64(value), ...(lease === "keep" ? { ignore_lease: true } : {}) };
-    const change = await this.#compareAndSwap(key, expectedRevision, { request_put: put });
-    const isOurs = change.kind === "overtaken" && change.current?.value === value;
-    return isOurs ? { kind: "done", revision: change.current?.modRevision ?? "0" } : change;
+    let wasRetried = false;
+    const onRetry = (): void => {
+      wasRetried = true;
+    };
+    const change = await this.#compareAndSwap(key, expectedRevision, { request_put: put }, { onRetry });
+    const current = wasRetried && change.kind === "overtaken" ? change.current : undefined;
+    const isAsRequested = current?.value === value && (lease === "keep" || current.lease === undefined);
+    return isAsRequested ? { kind: "done", revision: current.modRevision } : change;
   }
 
   /** Deletes a key if its `modRevision` is still `expectedRevision`. */
@@ -135,10 +141,19 @@ export class Store {
     return change.kind === "overtaken" && change.current === undefined ? { kind: "done", revision: "0" } : change;
   }
 
-  async #compareAndSwap(key: ByteString, expectedRevision: string, request: unknown): Promise<WriteResult> {
+  async #compareAndSwap(
+    key: ByteString,
+    expectedRevision: string,
+    request: unknown,
+    options: RequestOptions = {},
+  ): Promise<WriteResult> {
     const compare = [{ key: toBase64(key), target: "MOD", result: "EQUAL", mod_revision: expectedRevision }];
     const failure = [{ request_range: { key: toBase64(key) } }];
-    const response = await this.#connection.call<TxnResponse>("kv/txn", { compare, success: [request], failure });
+    const response = await this.#connection.call<TxnResponse>(
+      "kv/txn",
+      { compare, success: [request], failure },
+      options,
+    );
     if (response.succeeded === true) return { kind: "done", revision: response.header.revision ?? "0" };
     const current = response.responses?.[0]?.response_range?.kvs?.[0];
     return { kind: "overtaken", current: current === undefined ? undefined : entryOf(current) };

@@ -41,13 +41,14 @@ export function AddMember({ onClose }: { onClose: () => void }) {
     >
       <label class="field">
         {translate("Name")}
-        <input required value={name} onInput={(event) => setName(event.currentTarget.value)} />
+        <input required autocomplete="off" value={name} onInput={(event) => setName(event.currentTarget.value)} />
       </label>
       <label class="field">
         {translate("Peer URL")}
         <input
           required
           type="url"
+          autocomplete="off"
           placeholder="http://10.0.0.4:2380"
           value={url}
           onInput={(event) => setUrl(event.currentTarget.value)}

@@ -3,7 +3,7 @@ import { useApp } from "../../app.js";
 import { plainCommand } from "../../commands/command.js";
 import { translate } from "../../language/translate.js";
 import { needsToken } from "../../member/gateway.js";
-import type { MemberHealth } from "../../member/health.js";
+import { alarmsOf, type MemberHealth } from "../../member/health.js";
 import { CommandLine } from "../../components/command-line.js";
 import { Icon } from "../../components/icon.js";
 import { usePolled } from "../../components/polled.js";
@@ -21,6 +21,7 @@ import { memberStatsOf } from "./member-stats.js";
 import { Migration } from "./migration.js";
 import { quorumOf } from "./quorum.js";
 import { RoundTrips } from "./round-trips.js";
+import { CompactDialog } from "./space-dialogs.js";
 import { WitnessPanel } from "./witness-panel.js";
 
 type PendingAction = Readonly<{ action: MemberAction; health: MemberHealth }>;
@@ -35,16 +36,19 @@ export function ClusterScreen() {
   const members = health.members.value;
   const [pendingAction, setPendingAction] = useState<PendingAction>();
   const [isAdding, setAdding] = useState(false);
+  const [isCompacting, setCompacting] = useState(false);
   const { leader } = quorumOf(members);
+  // Every user sees the alarms, whereas only root gets a diagnosis.
+  const hasAlarm = alarmsOf(members) !== "";
   const mayChange = !isReadOnly.value && session.rights.value.isRoot;
   const mayDiagnose = diagnostics.isAvailable.value && session.rights.value.isRoot;
   // A member is `silent` if it has not responded to the diagnosis.
   const [hasSilent, setSilent] = useState(false);
   const { value: diagnosis } = usePolled(async (stop) => (mayDiagnose ? diagnostics.diagnosis(stop) : undefined), {
     everyMs: hasSilent ? unresponsivePollEveryMs : diagnosisEveryMs,
-    // A change of `about` discards the result. A diagnosis from before a member has gone or returned would contradict
-    // the member's card.
-    about: [mayDiagnose, members.map(({ isResponding }) => isResponding).join()],
+    // A change of `about` discards the result. A diagnosis from before a member has gone or returned, or an alarm has
+    // changed, would contradict the rest of the screen.
+    about: [mayDiagnose, hasAlarm, members.map(({ isResponding }) => isResponding).join()],
     refetchOn: [leader],
   });
   const conditions = diagnosis?.members ?? [];
@@ -53,7 +57,7 @@ export function ClusterScreen() {
   }, [diagnosis]);
   const links = diagnosis?.network?.links ?? [];
   const causes = diagnosis?.analysis?.causes ?? [];
-  const hasProblem = causes[0]?.finding.severity !== undefined;
+  const hasProblem = hasAlarm || causes[0]?.finding.severity !== undefined;
   const summary =
     members.length === 0 ? (
       <p class="faint">{translate("Loading member status…")}</p>
@@ -64,16 +68,21 @@ export function ClusterScreen() {
     <>
       <ScreenHeader title={translate("Cluster")}>
         {mayChange ? (
-          <button type="button" onClick={() => setAdding(true)}>
-            <Icon name="plus" size={16} /> {translate("Add a member")}
-          </button>
+          <span class="buttons">
+            <button type="button" onClick={() => setCompacting(true)}>
+              {translate("Compact the history")}
+            </button>
+            <button type="button" onClick={() => setAdding(true)}>
+              <Icon name="plus" size={16} /> {translate("Add a member")}
+            </button>
+          </span>
         ) : undefined}
       </ScreenHeader>
+      <AlarmList mayChange={mayChange} />
       {hasProblem ? undefined : summary}
       <Diagnosis causes={causes} />
       {hasProblem ? summary : undefined}
       {mayDiagnose ? <Migration /> : undefined}
-      <AlarmList mayChange={mayChange} />
       <div class="members">
         {members.map((one) => (
           <MemberCard
@@ -106,6 +115,7 @@ export function ClusterScreen() {
       {pendingAction === undefined ? undefined : (
         <MemberActionDialog {...pendingAction} onClose={() => setPendingAction(undefined)} />
       )}
+      {isCompacting ? <CompactDialog onClose={() => setCompacting(false)} /> : undefined}
       {isAdding ? <AddMember onClose={() => setAdding(false)} /> : undefined}
     </>
   );
@@ -119,7 +129,7 @@ type ClusterSummaryProps = Readonly<{
 }>;
 
 /**
- * The state of the cluster in a sentence or two. It is the headline unless the diagnosis has found a problem. A witness
+ * The state of the cluster in a sentence or two. It is the headline unless there is an alarm or a diagnosed problem. A witness
  * is an external tiebreaker that lets one of two voters continue alone.
  */
 function ClusterSummary({ members, hasProblem, risk }: ClusterSummaryProps) {

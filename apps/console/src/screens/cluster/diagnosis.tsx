@@ -1,4 +1,5 @@
-import { plainCommand } from "../../commands/command.js";
+import { splitAdvice } from "@quorate/proto/internal/advice";
+import { parseCommand, plainCommand } from "../../commands/command.js";
 import { translate } from "../../language/translate.js";
 import type { Cause } from "../../member/diagnostics.js";
 import { CommandLine } from "../../components/command-line.js";
@@ -26,7 +27,7 @@ function CauseCard({ finding: { severity, sentence, advice = "" }, symptoms = []
         {symptoms.length === 0 ? undefined : <dt>{translate("Symptoms")}</dt>}
         {symptoms.map((one) => (
           <dd key={one.sentence}>
-            {one.sentence} {one.kind === "slow-request" ? <WithTraces text={one.advice ?? ""} /> : undefined}
+            {one.sentence} {one.kind === "slow-request" ? <Advice advice={one.advice ?? ""} /> : undefined}
           </dd>
         ))}
         {reactions.length === 0 ? undefined : <dt>{translate("Response")}</dt>}
@@ -35,22 +36,24 @@ function CauseCard({ finding: { severity, sentence, advice = "" }, symptoms = []
         ))}
         <dt>{translate("Action")}</dt>
         <dd>
-          <WithTraces text={advice} />
+          <Advice advice={advice} />
         </dd>
       </dl>
     </div>
   );
 }
 
-/** Renders text with each trace ID as a link to its trace. */
-function WithTraces({ text }: { text: string }) {
-  return text.split(/\b([0-9a-f]{32})\b/).map((part, at) =>
-    at % 2 === 0 ? (
-      part
-    ) : (
-      <a key={part} href={urlOf("requests", { id: part })}>
-        {part}
+/** Shows each command as the other screens do, with the endpoint and the user. A trace is linked instead. */
+function Advice({ advice }: { advice: string }) {
+  return splitAdvice(advice).map(({ kind, text }) => {
+    if (kind === "prose") return `${text} `;
+    const [name, id] = text.split(" ");
+    return name === "trace" ? (
+      <a key={text} href={urlOf("requests", { id })}>
+        {id}
       </a>
-    ),
-  );
+    ) : (
+      <CommandLine key={text} command={parseCommand(text)} />
+    );
+  });
 }

@@ -1,6 +1,7 @@
 import { useApp } from "../../app.js";
 import { plainCommand } from "../../commands/command.js";
 import { translate } from "../../language/translate.js";
+import type { Connection } from "../../member/connection.js";
 import type { MemberHealth } from "../../member/health.js";
 import { ActionDialog } from "../../components/dialog.js";
 import { majorityOf, quorumOf } from "./quorum.js";
@@ -12,7 +13,11 @@ export function hexId(id: string): string {
   return BigInt(id).toString(16);
 }
 
-const defragmentTimeoutMs = 60_000;
+const defragmentTimeoutMs = 600_000;
+
+export async function defragment(connection: Connection, origin: string): Promise<void> {
+  await connection.callAt(origin, "maintenance/defragment", {}, { timeoutMs: defragmentTimeoutMs, repeat: "once" });
+}
 
 /**
  * The confirmation dialog for an action on a member, which explains its consequences. A witness, which limits
@@ -128,12 +133,7 @@ export function MemberActionDialog(props: { action: MemberAction; health: Member
     }
     case "defragment": {
       const act = async (): Promise<string> => {
-        await connection.callAt(
-          origin ?? "",
-          "maintenance/defragment",
-          {},
-          { timeoutMs: defragmentTimeoutMs, repeat: "once" },
-        );
+        await defragment(connection, origin ?? "");
         await all.refresh();
         return translate("{name} is defragmented.", { name });
       };

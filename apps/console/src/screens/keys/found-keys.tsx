@@ -7,7 +7,7 @@ import { translate } from "../../language/translate.js";
 import { ErrorAlert } from "../../components/error-alert.js";
 import { VirtualList } from "../../components/virtual-list.js";
 import { usePolled } from "../../components/polled.js";
-import { EscapedBytes } from "../../components/escaped-bytes.js";
+import { KeyName } from "../../components/key-name.js";
 
 type FoundKeysProps = Readonly<{
   range: KeyRange;
@@ -19,7 +19,7 @@ type FoundKeysProps = Readonly<{
   choose: (key: ByteString) => void;
 }>;
 
-const rowHeight = 32;
+const rowHeightMin = 32;
 
 /** Lists the keys that contain a substring, updating as the search proceeds. */
 export function FoundKeys({ range, substring, refetchOn, chosen, choose }: FoundKeysProps) {
@@ -49,14 +49,12 @@ export function FoundKeys({ range, substring, refetchOn, chosen, choose }: Found
       <VirtualList
         class="found"
         count={keys.length}
-        rowHeight={rowHeight}
+        rowHeightMin={rowHeightMin}
         render={(first, count) =>
           keys.slice(first, first + count).map((key) => (
-            <div key={key} style={{ height: `${rowHeight}px` }}>
-              <button type="button" class={`row ${key === chosen ? "chosen" : ""}`} onClick={() => choose(key)}>
-                <EscapedBytes bytes={key} />
-              </button>
-            </div>
+            <button key={key} type="button" class={`row ${key === chosen ? "chosen" : ""}`} onClick={() => choose(key)}>
+              <KeyName bytes={key} />
+            </button>
           ))
         }
       />

@@ -12,6 +12,7 @@ import { ErrorAlert } from "../../components/error-alert.js";
 import { Icon } from "../../components/icon.js";
 import { usePolled } from "../../components/polled.js";
 import { EscapedBytes } from "../../components/escaped-bytes.js";
+import { urlOf } from "../../route.js";
 import { DeleteDialog, RestoreDialog, type Restoring } from "./change-dialogs.js";
 import { KeyHistory } from "./key-history.js";
 import { ValueEditor } from "./value-editor.js";
@@ -154,7 +155,13 @@ function KeyMetadata({ entry }: { entry: Entry }) {
       <dt>{translate("Create revision")}</dt>
       <dd>{createRevision}</dd>
       <dt>{translate("Lease")}</dt>
-      <dd>{lease === undefined ? translate("none") : BigInt(lease).toString(16)}</dd>
+      <dd>
+        {lease === undefined ? (
+          translate("none")
+        ) : (
+          <a href={urlOf("leases", { lease })}>{BigInt(lease).toString(16)}</a>
+        )}
+      </dd>
     </dl>
   );
 }

@@ -8,7 +8,7 @@ import { translate, formatNumber } from "../../language/translate.js";
 import { ErrorAlert } from "../../components/error-alert.js";
 import { Icon } from "../../components/icon.js";
 import { VirtualList } from "../../components/virtual-list.js";
-import { EscapedBytes } from "../../components/escaped-bytes.js";
+import { KeyName } from "../../components/key-name.js";
 
 type KeyRowsProps = Readonly<{
   range: KeyRange;
@@ -117,7 +117,6 @@ export function KeyRows({ range, prefix, separator, refetchOn, chosen, choose }:
         key={first + at}
         id={`key-row-${first + at}`}
         row={row}
-        height={height}
         isActive={first + at === active}
         isChosen={row.kind === "item" && row.item.kind === "key" && row.item.key === chosen}
         keys={row.kind === "item" && row.item.kind === "folder" ? counts.of(row.item.key) : undefined}
@@ -138,7 +137,7 @@ export function KeyRows({ range, prefix, separator, refetchOn, chosen, choose }:
         aria-activedescendant={`key-row-${active}`}
         tabIndex={0}
         count={tree.rowCount}
-        rowHeight={height}
+        rowHeightMin={height}
         showRow={active}
         onRangeChange={onRangeChange}
         onKeyDown={onKeyDown}
@@ -151,7 +150,6 @@ export function KeyRows({ range, prefix, separator, refetchOn, chosen, choose }:
 type TreeRowProps = Readonly<{
   id: string;
   row: Row;
-  height: number;
   isActive: boolean;
   isChosen: boolean;
   /** The number of keys in the folder, if the row is one. */
@@ -159,8 +157,8 @@ type TreeRowProps = Readonly<{
   onClick: () => void;
 }>;
 
-function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRowProps) {
-  const style = { height: `${height}px`, paddingInlineStart: `${row.level * 16 - 8}px` };
+function TreeRow({ id, row, isActive, isChosen, keys, onClick }: TreeRowProps) {
+  const style = { paddingInlineStart: `${row.level * 16 - 8}px` };
   const name = `${isActive ? "active" : ""} ${isChosen ? "chosen" : ""}`;
   if (row.kind === "unread") {
     return (
@@ -194,9 +192,7 @@ function TreeRow({ id, row, height, isActive, isChosen, keys, onClick }: TreeRow
       onClick={onClick}
     >
       <span class={`arrow ${isOpen ? "open" : ""}`}>{isFolder ? <Icon name="folder" size={14} /> : undefined}</span>
-      <span class="name">
-        <EscapedBytes bytes={isComplete ? item.key : (item.key.slice(prefix.length) as ByteString)} />
-      </span>
+      <KeyName bytes={isComplete ? item.key : (item.key.slice(prefix.length) as ByteString)} />
       {keys === undefined ? undefined : <span class="count">{formatNumber(keys)}</span>}
     </div>
   );

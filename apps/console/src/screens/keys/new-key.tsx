@@ -22,7 +22,7 @@ export function NewKey({
   /** Called for a key that the user may read. */
   onAdded: (key: ByteString) => void;
 }) {
-  const { store, session } = useApp();
+  const { store, session, user } = useApp();
   const [name, setName] = useState(visibleText(initialPrefix));
   const [text, setText] = useState("");
   const [isHex, setHex] = useState(false);
@@ -40,7 +40,8 @@ export function NewKey({
       // Revision "0" requires the key to be absent. "overtaken" means that this comparison failed.
       const change = await store.put({ key, value }, "0");
       if (change.kind === "overtaken") throw new Error(translate("This key already exists. Open it to edit it."));
-      onAdded(key);
+      // A late response must not open the key for the next user.
+      if (session.user.peek() === user) onAdded(key);
     }
     return translate("{key} was saved.", { key: visibleText(key) });
   };

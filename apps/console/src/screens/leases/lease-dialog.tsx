@@ -1,7 +1,9 @@
 import { useState } from "preact/hooks";
 import { useApp } from "../../app.js";
+import { rangeOfKey } from "../../bytes/key-range.js";
 import { plainCommand } from "../../commands/command.js";
 import { translate, formatDuration } from "../../language/translate.js";
+import { isPermitted } from "../../member/permissions.js";
 import { useAsyncAction } from "../../components/use-async-action.js";
 import { CommandLine } from "../../components/command-line.js";
 import { ActionDialog, Dialog } from "../../components/dialog.js";
@@ -17,7 +19,7 @@ const shownMax = 500;
 
 /** Shows a lease's TTL and keys, with actions to renew and revoke it. */
 export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }) {
-  const { connection, isReadOnly, notice } = useApp();
+  const { connection, isReadOnly, notice, session } = useApp();
   const hex = BigInt(id).toString(16);
   const [revoking, setRevoking] = useState<Lease>();
   const { error, attempt } = useAsyncAction();
@@ -38,6 +40,8 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
       notice.value = translate("The lease is renewed.");
     });
   const keys = lease?.keys ?? [];
+  const mayChange =
+    !isReadOnly.value && keys.every((key) => isPermitted(session.rights.value, "write", rangeOfKey(key)));
   const shownError = error ?? pollError;
   if (revoking !== undefined)
     return <Revoke lease={revoking} onClose={() => setRevoking(undefined)} onDone={onClose} />;
@@ -68,7 +72,7 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
         <button type="button" onClick={onClose}>
           {translate("Close")}
         </button>
-        {isReadOnly.value ? undefined : (
+        {!mayChange ? undefined : (
           <>
             <button type="button" disabled={lease?.isGone !== false} onClick={() => setRevoking(lease)}>
               {translate("Revoke now")}
@@ -79,7 +83,7 @@ export function LeaseDialog({ id, onClose }: { id: string; onClose: () => void }
           </>
         )}
       </div>
-      {isReadOnly.value ? undefined : <CommandLine command={plainCommand("lease", "keep-alive", "--once", hex)} />}
+      {mayChange ? <CommandLine command={plainCommand("lease", "keep-alive", "--once", hex)} /> : undefined}
     </Dialog>
   );
 }

@@ -1,5 +1,6 @@
 import { type ByteString, fromBase64 } from "@quorate/proto/internal/values";
 import type { RequestOptions, Connection } from "../../member/connection.js";
+import { permissionDenied, RejectionError } from "../../member/gateway.js";
 
 /** The state of a lease at the time of the query. */
 export type Lease = Readonly<{
@@ -22,4 +23,15 @@ export async function readLease(connection: Connection, id: string, options: Req
     grantedSeconds: Number(response.grantedTTL ?? 0),
     keys: (response.keys ?? []).map(fromBase64),
   };
+}
+
+/** The IDs of all leases. As in etcd, a member denies the whole list if the user may not read one attached key. */
+export async function listLeases(connection: Connection, signal: AbortSignal): Promise<readonly string[] | "denied"> {
+  try {
+    const response = await connection.call<{ leases?: { ID: string }[] }>("lease/leases", {}, { signal, isPoll: true });
+    return (response.leases ?? []).map(({ ID }) => ID);
+  } catch (error) {
+    if (error instanceof RejectionError && error.code === permissionDenied) return "denied";
+    throw error;
+  }
 }

@@ -11,10 +11,11 @@ import { Icon } from "../../components/icon.js";
 import { VirtualList } from "../../components/virtual-list.js";
 import { ScreenHeader } from "../../components/screen-header.js";
 import { EscapedBytes } from "../../components/escaped-bytes.js";
+import { KeyName } from "../../components/key-name.js";
 import { urlOfKey, bytesInRoute, navigate, route } from "../../route.js";
 import { eventsMax, type WatchEvent, type WatchState } from "../../watching/live-watch.js";
 
-const rowHeight = 34;
+const rowHeightMin = 34;
 
 /** Shows the live events of the keys with a prefix. */
 export function WatchScreen() {
@@ -77,7 +78,7 @@ export function WatchScreen() {
       <VirtualList
         class="events"
         count={shown?.events.length ?? 0}
-        rowHeight={rowHeight}
+        rowHeightMin={rowHeightMin}
         render={(first, count) => rows(shown, first, count)}
       />
       <CommandLine command={watchCommand(prefix)} />
@@ -102,15 +103,13 @@ function rows(shown: WatchState | undefined, first: number, count: number) {
 
 function EventRow({ event: { atMs, isDelete, entry } }: { event: WatchEvent }) {
   return (
-    <a class="event" href={urlOfKey(entry.key)} style={{ height: `${rowHeight}px` }}>
+    <a class="event" href={urlOfKey(entry.key)}>
       <time>{formatTimeOfDay(atMs)}</time>
       <span class="revision">{entry.modRevision}</span>
       <span class={isDelete ? "deleted" : "written"}>
         {isDelete ? translate("deleted") : entry.version === "1" ? translate("created") : translate("written")}
       </span>
-      <span class="name">
-        <EscapedBytes bytes={entry.key} />
-      </span>
+      <KeyName bytes={entry.key} />
       <span class="preview">{isDelete ? "" : <EscapedBytes bytes={entry.value} />}</span>
     </a>
   );

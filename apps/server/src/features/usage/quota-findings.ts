@@ -131,7 +131,7 @@ function findDominantPrefix({ total, prefixes }: UsageReport, membersNearQuota: 
   const advice =
     historyBytes > liveBytes
       ? "Most of it is history, which --auto-compaction-retention limits."
-      : "Most of it is current data, so look for unneeded keys with this prefix.";
+      : "Most of it is current data, so delete the keys with this prefix that are not needed.";
   const about = membersNearQuota.map(({ memberId }) => memberId);
   const facts = { prefix: quoted.slice(1, -1), ...sums, quotaBytes };
   return [finding({ severity: Severity.WARNING, kind: "prefix-fills-quota", sentence, advice, about }, facts)];

@@ -332,7 +332,7 @@ export const simulatedRemedies: Remedies = {
   },
   "prefix-fills-quota": async (kind) => {
     const site = await nearQuota((n) => `/events/${n}`);
-    await site.remedy(kind, "look for unneeded keys", async () => {
+    await site.remedy(kind, "delete the keys with this prefix", async () => {
       await site.harness.must(m1, "KV/DeleteRange", { key: "/events/", rangeEnd: "/events0" });
       await shrink(site, (await site.find("near-quota")) ?? "");
     });

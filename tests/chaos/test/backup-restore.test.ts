@@ -125,6 +125,32 @@ describe("an archive of a real member", { timeout: 180_000 }, () => {
     await until("a good status", async () => (await backup("status")).code === 0);
   });
 
+  it("restores a late member with the bump of the others, but refuses that bump for a second cluster", async () => {
+    const copy = `file://${directory}/bumped`;
+    cpSync(join(directory, "archive"), join(directory, "bumped"), { recursive: true });
+    await using cluster = await new Cluster({ size: 3, flags: [`--backup-url=${copy}`] }).prepare();
+    const [first, second, late] = cluster.members as [MemberProcess, MemberProcess, MemberProcess];
+    const restore = (member: MemberProcess, dataDir = `${member.directory}/data`) =>
+      run(programPath("quorateutl"), [
+        ...["backup", "restore", copy, "--to-revision=3", "--bump-revision=1000000000", "--mark-compacted"],
+        ...[`--name=${member.name}`, `--data-dir=${dataDir}`, `--initial-cluster=${cluster.initialCluster}`],
+        `--initial-advertise-peer-urls=${member.peerUrl}`,
+      ]);
+    for (const member of [first, second]) {
+      expect(await restore(member)).toMatchObject({ code: 0 });
+      member.start();
+    }
+    await using client = createClient({ endpoints: [first.clientUrl] });
+    await until("a write", () => client.text.put("seen", "by a client"));
+    const now = () => run(programPath("quoratectl"), ["backup", "now", `--endpoints=${first.clientUrl}`]);
+    await until("a base", async () => (await now()).code === 0);
+    expect(await restore(late)).toMatchObject({ code: 0 });
+    expect(await restore(first, `${first.directory}/again`)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("clients would see revisions twice"),
+    });
+  });
+
   it("gives each restored cluster a timeline with new revisions, also after a second restore of one point", async () => {
     const [original] = (await quorateutl<Listing>(["backup", "list", url])).timelines;
     for (const start of [2_000_000_000, 4_000_000_000]) {

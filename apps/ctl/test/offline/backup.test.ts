@@ -121,6 +121,11 @@ describe("backup restore", { timeout: 60_000 }, () => {
     [[plain, "--timeline=1"], "the archive has no timeline 1"],
     [[plain, "--bump-revision=1"], "--mark-compacted required"],
     [[plain, "--start-revision=14"], "must be above the restored revision, 14"],
+    [
+      [plain, "--to-revision=5", "--start-revision=14"],
+      "has reached revision 14, so clients would see revisions twice",
+    ],
+    [[plain, "--to-revision=5", "--bump-revision=2", "--mark-compacted"], "would start at revision 7, but timeline"],
     [[plain, "--start-revision=99", "--bump-revision=0"], "only one of"],
     [[plain, "--etcd-version=3.6"], "needs --output"],
     [[plain, "--output=file"], "pass --data-dir to"],
@@ -164,6 +169,24 @@ describe("backup list and verify", { timeout: 60_000 }, () => {
       1,
       expect.stringMatching(`${name} is corrupt.*last good point before it is revision 1[0-3] `),
     ]);
+  });
+
+  it("accept known damage once asked to, and still name it", async () => {
+    const copy = fresh();
+    cpSync(join(fixture, "plain"), copy, { recursive: true });
+    const name = readdirSync(copy, { recursive: true, encoding: "utf8" }).find((one) =>
+      /log.*-r2-/.test(one),
+    ) as string;
+    writeFileSync(join(copy, name), "corrupt");
+    const verify = (...words: string[]) => runOffline("backup", "verify", `file://${copy}`, ...words);
+    expect(await verify()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("once with --accept-damage") });
+    expect((await verify("--accept-damage", "--no-record")).stderr).toContain("only one of");
+    expect((await verify("--accept-damage")).exitCode).toBe(0);
+    expect(await verify()).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining(": accepted damage, "),
+      stderr: expect.stringContaining(`Accepted damage: object ${name} is corrupt`),
+    });
   });
 
   it("show a bar and record the result, if the target allows that", async () => {

@@ -42,6 +42,7 @@ const hashOf = (requests: readonly string[]): number =>
 /** Entry N is the request `${label}N`, makes revision N, and is applied at second `startSeconds` + N. */
 export class History {
   nowMs = 0;
+  monotonicMs = 0;
   readonly store: MemoryStore;
   readonly #label: string;
   readonly #startSeconds: number;
@@ -63,7 +64,10 @@ export class History {
 
   open(options: Partial<WriterOptions> = {}): Promise<ArchiveWriter> {
     const defaults = { store: this.store, key: undefined, cluster: 0xc1n, minLeaseTtlSeconds: 2, entryAt: this.entry };
-    return ArchiveWriter.open({ ...defaults, ...options }, { clock: { wallMs: () => this.nowMs } });
+    return ArchiveWriter.open(
+      { ...defaults, ...options },
+      { clock: { wallMs: () => this.nowMs, monotonicMs: () => this.monotonicMs } },
+    );
   }
 
   async append(writer: ArchiveWriter, first: number, last: number): Promise<string> {
@@ -112,11 +116,16 @@ export async function restore(
   );
 }
 
-export async function verifyAll(store: ObjectStore, timelineId?: string, onProgress?: (share: number) => void) {
+export async function verifyAll(
+  store: ObjectStore,
+  timelineId?: string,
+  onProgress?: (share: number) => void,
+  acceptsDamage = false,
+) {
   const archive = { store, key: undefined };
   const catalog = await readCatalog(archive);
   const ports = { openReplica, onProgress: (_: unknown, fraction: number) => onProgress?.(fraction) };
-  return inDirectory((directory) => verifyArchive(archive, { catalog, timelineId, directory }, ports));
+  return inDirectory((directory) => verifyArchive(archive, { catalog, timelineId, directory, acceptsDamage }, ports));
 }
 
 /** @returns each problem with the revision of its last good point. */

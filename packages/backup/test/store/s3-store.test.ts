@@ -52,6 +52,18 @@ async function modelServer(options: S3Options = {}) {
 }
 
 describe("S3Store", () => {
+  it.each([
+    [403, "InvalidObjectState", true],
+    [403, "AccessDenied", true],
+    [400, "KMS.DisabledException", true],
+    [400, "ExpiredToken", undefined],
+    [403, "RequestTimeTooSkewed", undefined],
+  ])("says whether a read that fails with %i %s concerns the object", async (status, code, isLasting) => {
+    const store = await storeAt((_, response) => response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`));
+    const { fault } = await read(store, "a").catch((error) => error);
+    expect([fault.code, fault.isLasting]).toEqual(["store/failed", isLasting]);
+  });
+
   it("retries a request, in path style and with the given region", async () => {
     const seen: string[] = [];
     const listener: RequestListener = ({ url = "", headers }, response) => {

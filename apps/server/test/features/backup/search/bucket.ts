@@ -28,6 +28,8 @@ export class Bucket {
   readonly objects = new Map<string, Stored>();
   /** When each timeline got its first whole base. */
   readonly firstBaseMs = new Map<string, number>();
+  /** The timelines whose objects are listed, but not returned, as in a cold storage class. */
+  withheld: readonly string[] = [];
   onDelete: (object: Stored) => void = () => {};
   /** The deleted objects that a listing may still show, with the time of their deletion. */
   readonly #deleted = new Map<Stored, number>();
@@ -65,6 +67,7 @@ export class Bucket {
     const send = <T>(operation: Operation, name: string, signal: AbortSignal | undefined, effect: () => T) =>
       this.#send(client, { operation, name, signal }, effect);
     const find = (name: string, signal?: AbortSignal) => send("read", name, signal, () => this.#find(name)?.bytes);
+    const isWithheld = (name: string) => this.withheld.includes(describeName(name).timeline);
     const page = (prefix: string, after: string) => this.#page(prefix, after);
     return {
       put: async (name, body, signal) => {
@@ -75,6 +78,14 @@ export class Bucket {
       async *get(name, signal) {
         const bytes = await find(name, signal);
         if (bytes === undefined) throw new StoreError({ code: "store/not-found", name });
+        if (isWithheld(name))
+          throw new StoreError({
+            code: "store/failed",
+            operation: "read",
+            name,
+            reason: "it is cold",
+            isLasting: true,
+          });
         yield bytes;
       },
       has: async (name, signal) => (await find(name, signal)) !== undefined,

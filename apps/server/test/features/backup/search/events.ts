@@ -6,9 +6,11 @@ import { isData, type Stored } from "./ledger.js";
 import type { Data, ModelCluster } from "./model-cluster.js";
 import {
   archivedBy,
+  checkAcceptance,
   checkLatest,
   checkPoint,
   checkRetention,
+  checkSecondDamage,
   checkStatus,
   checkVerification,
   demand,
@@ -145,9 +147,12 @@ async function runBeside(world: World, name: string, data: Data, startsTimeline:
   if ((await checkStatus(world, intended)) !== undefined) await choose(world, intended);
 }
 
-function harm(world: World, object: Stored | undefined): void {
+function harm(
+  world: World,
+  object: Stored | undefined,
+  how = world.random.pick(["cut", "cut", "altered", "lost"] as const),
+): void {
   if (object?.state !== "whole") return;
-  const how = world.random.pick(["cut", "cut", "altered", "lost"] as const);
   const { bytes } = object;
   world.trace(`${object.name} is ${how}`);
   world.isLogCut ||= object === ownObjects(world, "log").at(-1);
@@ -169,6 +174,27 @@ async function restart(world: World): Promise<void> {
   await world.time.pass(random.pick([1, 40]) * secondMs);
   for (const id of intended.ids) intended.start(id);
   intended.elect();
+}
+
+/** Two objects are harmed, at the same moment or before the first damage has expired. Often one is the first base. */
+export async function twoDamages(world: World): Promise<void> {
+  const { random } = world;
+  const some = (kind: string): Stored | undefined => {
+    const objects = ownObjects(world, kind);
+    return objects[random.integer(0, objects.length)];
+  };
+  await recover(world);
+  await world.work(15);
+  const earliest = [...ownObjects(world, "log").slice(0, 6), ...ownObjects(world, "log").slice(-4)];
+  if (random.chance(0.6)) harm(world, ownObjects(world, "base")[0], "lost");
+  else harm(world, some(random.pick(["base", "log"])));
+  if (random.chance(0.4)) harm(world, some(random.pick(["base", "log", "log"])));
+  await checkLatest(world, world.archive());
+  if (random.chance(0.3)) await restart(world);
+  await world.work(random.pick([0, 20]));
+  await recover(world);
+  await checkSecondDamage(world, [...new Set([...earliest, ...ownObjects(world, "base").slice(0, 2)])]);
+  await checkAcceptance(world);
 }
 
 export const events: Readonly<Record<string, (world: World) => Promise<void>>> = {
@@ -234,6 +260,22 @@ export const events: Readonly<Record<string, (world: World) => Promise<void>>> =
     await checkLatest(world, world.archive());
     if (random.chance(0.5)) await restart(world);
     await unrest(world);
+  },
+  "two objects are harmed": twoDamages,
+  async "the earlier timelines go to cold storage"(world) {
+    await recover(world);
+    const { bucket, intended } = world;
+    const { timeline } = intended.uploader?.condition() ?? {};
+    bucket.withheld = bucket.visible
+      .filter((one) => isData(one) && one.timeline !== timeline)
+      .map((one) => one.timeline);
+    await restart(world);
+    intended.write();
+    await world.calmDown();
+    const failure = await checkStatus(world, intended);
+    demand(failure === undefined, `an earlier timeline stops the backup: ${failure}`);
+    await checkAcceptance(world);
+    bucket.withheld = [];
   },
   async "the newest base is harmed before idle days"(world) {
     world.hasLargeBases = true;

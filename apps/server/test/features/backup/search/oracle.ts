@@ -94,6 +94,31 @@ export async function checkVerification(world: World, archive: Archive): Promise
   return failure;
 }
 
+/** No further corruption turns a verification that has failed for lost points into a success. The bucket must work. */
+export async function checkSecondDamage(world: World, candidates: readonly Stored[]): Promise<void> {
+  const failure = await verify(world.archive());
+  if (failure === undefined || !hasLostPoints(world, ["damaged", "lost"])) return;
+  for (const object of candidates.filter(isWhole)) {
+    const { bytes } = object;
+    object.bytes = bytes.subarray(0, -9);
+    const second = await verify(world.archive());
+    object.bytes = bytes;
+    demand(second !== undefined, `the corruption of ${object.name} hides a loss: ${failure}`);
+  }
+}
+
+/** Once the latest point can be restored, the operator can make the verification pass, and loses nothing by that. */
+export async function checkAcceptance(world: World): Promise<void> {
+  const { bucket } = world;
+  const before = new Set(bucket.objects.keys());
+  const failure = (await verify(world.archive(), undefined, true)) ?? (await verify(world.archive()));
+  const latest = await checkLatest(world, world.archive());
+  demand("refusal" in latest === (failure !== undefined), `accepted damage gives "${failure}" for ${describe(latest)}`);
+  demand(before.isSubsetOf(bucket.objects), "accepting damage has deleted an object");
+  // The other rules expect all damage to count.
+  for (const name of new Set(bucket.objects.keys()).difference(before)) await world.archive().store.delete(name);
+}
+
 /** Compares the status with a restore, after the members have had their time. @returns why both fail. */
 export async function checkStatus(world: World, cluster: ModelCluster): Promise<string | undefined> {
   const found = await checkLatest(world, world.archive());

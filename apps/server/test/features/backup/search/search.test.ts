@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { type ObjectStore, openObjectStore } from "@quorate/backup";
 import { SimulatedRandom } from "@quorate/testkit";
 import { beforeAll, it, onTestFinished, vi } from "vitest";
-import { events, recover } from "./events.js";
+import { events, recover, twoDamages } from "./events.js";
 import { checkDeletion, demand } from "./oracle.js";
 import { makeRepeatable } from "./time.js";
 import { World } from "./world.js";
@@ -41,6 +41,11 @@ it.each(Array.from({ length: count }, (_, n) => first + n))("finds no violation 
   };
   try {
     await world.work(10);
+    // A timeline has its first base for only three days, so the random events would seldom find it.
+    if (seed % 2 === 0) {
+      world.trace("== two objects of the first timeline are harmed");
+      await twoDamages(world);
+    }
     for (let left = eventsPerSeed; left >= 0; left--) {
       const [name, event] = left > 0 ? world.random.pick(Object.entries(events)) : (["the end", recover] as const);
       world.trace(`== ${name}`);

@@ -42,11 +42,16 @@ export function restore(archive: Archive, target: Target, timeline?: string) {
   }).catch(rejectionOf);
 }
 
-/** @returns why it fails, or undefined. */
-export function verify(archive: Archive, nowMs: number): Promise<string | undefined> {
+/** The result is recorded if `nowMs` is given. @returns why it fails, or undefined. */
+export function verify(archive: Archive, nowMs?: number, acceptsDamage = false): Promise<string | undefined> {
   return inDirectory(async (directory) => {
-    const verified = await verifyArchive(archive, { catalog: await readCatalog(archive), directory }, { openReplica });
-    if (verified.record !== undefined) await writeVerification(archive, { ...verified.record, timeMs: nowMs });
+    const verified = await verifyArchive(
+      archive,
+      { catalog: await readCatalog(archive), directory, acceptsDamage },
+      { openReplica },
+    );
+    if (verified.record !== undefined && nowMs !== undefined)
+      await writeVerification(archive, { ...verified.record, timeMs: nowMs });
     return verified.failures[0];
   }).catch((error: unknown) => rejectionOf(error).refusal);
 }

@@ -176,8 +176,8 @@ async function restart(world: World): Promise<void> {
   intended.elect();
 }
 
-/** Two objects are harmed, at the same moment or before the first damage has expired. Often one is the first base. */
-export async function twoDamages(world: World): Promise<void> {
+/** Two objects are harmed, at the same moment or before the first damage has expired. `checkSecondDamage` adds the latter. */
+export async function twoDamages(world: World, losesFirstBase = world.random.chance(0.6)): Promise<void> {
   const { random } = world;
   const some = (kind: string): Stored | undefined => {
     const objects = ownObjects(world, kind);
@@ -186,9 +186,8 @@ export async function twoDamages(world: World): Promise<void> {
   await recover(world);
   await world.work(15);
   const earliest = [...ownObjects(world, "log").slice(0, 6), ...ownObjects(world, "log").slice(-4)];
-  if (random.chance(0.6)) harm(world, ownObjects(world, "base")[0], "lost");
-  else harm(world, some(random.pick(["base", "log"])));
-  if (random.chance(0.4)) harm(world, some(random.pick(["base", "log", "log"])));
+  if (losesFirstBase) harm(world, ownObjects(world, "base")[0], "lost");
+  else for (const kind of [random.pick(["base", "log"]), random.pick(["base", "log"])]) harm(world, some(kind));
   await checkLatest(world, world.archive());
   if (random.chance(0.3)) await restart(world);
   await world.work(random.pick([0, 20]));

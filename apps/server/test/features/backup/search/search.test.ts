@@ -44,7 +44,7 @@ it.each(Array.from({ length: count }, (_, n) => first + n))("finds no violation 
     // A timeline has its first base for only three days, so the random events would seldom find it.
     if (seed % 2 === 0) {
       world.trace("== two objects of the first timeline are harmed");
-      await twoDamages(world);
+      await twoDamages(world, true);
     }
     for (let left = eventsPerSeed; left >= 0; left--) {
       const [name, event] = left > 0 ? world.random.pick(Object.entries(events)) : (["the end", recover] as const);

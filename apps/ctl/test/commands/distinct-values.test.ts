@@ -38,6 +38,12 @@ const { document } = fc.letrec((tie) => ({
 /** Values whose difference must be readable, so their hashes do not count. */
 const readable: Record<string, fc.Arbitrary<Buffer>> = {
   "protobuf fields": protobuf(2).map((spec) => object(message([1, "a"]), spec)),
+  "protobuf lists": fc
+    .array(fc.array(fc.constantFrom(1, 2), { maxLength: 2 }), { maxLength: 3 })
+    .map((entries) =>
+      entries.map((numbers) => [2, message(...numbers.map((number) => [number, "a"] as const))] as const),
+    )
+    .map((entries) => object(message([1, "a"]), message(...entries))),
   "protobuf metadata": protobuf(1, [1, 2, 3, 8, 11, 12]).map((metadata) => object(metadata, message([1, 1]))),
   JSON: fc
     .tuple(document, fc.constantFrom(0, 1, 2), fc.constantFrom("", "\n"))

@@ -46,8 +46,11 @@ export async function rowOfPut(
 
 /** One line for a value. Unless that is the whole value, it begins with a short hash, so that no two look the same. */
 export function valuePreview({ size, start, summary, sha256 }: Row): string {
-  const text = truncated(summary ?? printableText(start.subarray(0, 4 * shownCharacters)), shownCharacters);
-  const isWhole = size === start.length && Buffer.from(text.trim()).equals(start) && !/^#[0-9a-f]+ /.test(text);
+  const printable = printableText(start.subarray(0, 4 * shownCharacters));
+  const text = truncated(summary ?? printable, shownCharacters);
+  // A backslash of the value could be taken for an escape.
+  const isClear = !start.includes(0x5c) && !/^ | $|^#[0-9a-f]+ /.test(text);
+  const isWhole = size <= 4 * shownCharacters && text === printable && isClear;
   return isWhole ? text : `#${sha256?.slice(0, shownHashDigits)} ${text}`;
 }
 

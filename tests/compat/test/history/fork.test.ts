@@ -62,7 +62,8 @@ describe("a forked timeline", { timeout: 300_000 }, () => {
       stderr: expect.stringContaining("two clusters have written"),
     });
     expect(refused.stderr).not.toContain("--to-");
-    expect(await work.ctl(member, "log", "a", forked)).toEqual(refused);
+    const stderr = refused.stderr.replace(/; the restore is incomplete, and nothing was changed.*/, "");
+    expect(await work.ctl(member, "log", "a", forked)).toEqual({ ...refused, stderr });
     expect(await valuesOf("--rev=..2")).toEqual(["common"]);
 
     const [one = "", two = ""] = refused.stderr.match(/--timeline=\w+\/\d/g) ?? [];

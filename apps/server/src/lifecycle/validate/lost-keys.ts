@@ -38,6 +38,7 @@ export function findLostKeys(bytes: Uint8Array): Findings {
     }
     if (!node.value && /^\s*[!&]\S+\s*(#|$)/.test(source))
       findings.errors.push(`line ${line}: YAML reads the value of ${key} as a tag or an anchor; put it in quotes`);
+    else if (isRead && (node.value ?? "") === "") findings.warnings.push(`line ${line}: ${key} is empty`);
     if (isRead || node.value === null || isDeepStrictEqual(read?.node.value, node.value)) continue;
     if (read !== undefined) findings.warnings.push(`line ${line}: ${key} is overridden by line ${read.line}`);
     else findings.errors.push(`line ${line}: ${key} is lost, because its section occurs again; merge the sections`);

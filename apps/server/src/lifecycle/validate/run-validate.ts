@@ -117,6 +117,7 @@ function loadEnvironment(
     }
     const file = parseEnvironmentFile(bytes);
     add(findings, file, `${path}: `);
+    if (file.assignments.length + file.errors.length === 0) findings.warnings.push(`${path} sets no variable`);
     for (const { name, value, line } of file.assignments) {
       const earlier = last.get(name);
       if (earlier !== undefined && earlier.value !== value && earlier.value !== "") {

@@ -98,6 +98,7 @@ it.each([
   ],
   ['{"name": "a",\n "name": "b"}', "line 1: name is overridden by line 2"],
   ["name: a\n  auto-tls:true\n", "line 2: auto-tls is a part of the value of name"],
+  ["name: a\npre-vote:\n", "line 2: pre-vote is empty"],
   ["# the endpre-vote: false\n", "line 1: pre-vote is a part of a comment"],
   ["socket-options.reuse-port: true\n", "means nothing (key: socket-options.reuse-port"],
   ["discovery-config:\n  token: *secret\n", 'line 2: unidentified alias; put a value that begins with "*"'],

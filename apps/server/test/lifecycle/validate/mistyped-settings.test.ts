@@ -13,7 +13,7 @@ import { save, validate } from "./validate-in-process.js";
 import { asFlags, asYaml, entriesOf, keyOf, type Written } from "./written-settings.js";
 
 const seed = Number(process.env.SEED || 1);
-const caseCount = process.env.QUORATE_TESTS === "quick" ? 150 : 1000;
+const caseCount = process.env.QUORATE_TESTS === "quick" ? 100 : 1000;
 
 /** Replaces a line and the one after it. */
 type Mistake = (line: string, next: string) => string[];

@@ -21,9 +21,7 @@ export type ClientKind = Readonly<{
   wantsProgress?: boolean;
 }>;
 
-/** `leader` is the place of the member that is given the leadership before the faults. */
-export type Plan = Faults &
-  Readonly<{ hasAuth: boolean; compactsInMs: number; leader?: number; clients: readonly ClientKind[] }>;
+export type Plan = Faults & Readonly<{ hasAuth: boolean; compactsInMs: number; clients: readonly ClientKind[] }>;
 
 const clientCount = 10;
 /** Longer than any fault. */

@@ -12,8 +12,6 @@ export type Experience = Readonly<{
 export type Pair = Readonly<{
   own: readonly Experience[];
   peer: readonly Experience[];
-  /** The peer's run in which the member that ended up leading in Quorate's led from the start. */
-  moved?: Readonly<{ leader: number; clients: readonly Experience[] }>;
 }>;
 
 /** The margin of the simulation: a client may fail this many further requests, and those that it sends in this time. */
@@ -57,23 +55,10 @@ function harmsOf(kind: ClientKind, own: Experience, peer: Experience): Map<strin
   return harms;
 }
 
-/** A client that does not reach the new leader pays for the change. Its bound is the peer's result under that leader. */
-export function isLeftBehind({ route, endpoints }: ClientKind, leader: number): boolean {
-  // A TCP balancer keeps a client at one member, which may be any.
-  return leader !== 0 && (!endpoints.includes(leader) || (route === "haproxy-tcp" && endpoints.length > 1));
-}
-
-function harmsInPair(kind: ClientKind, at: number, { own, peer, moved }: Pair): Map<string, string> {
-  const beside = (others: readonly Experience[]) => harmsOf(kind, own[at] as Experience, others[at] as Experience);
-  const harms = beside(peer);
-  if (moved === undefined || !isLeftBehind(kind, moved.leader)) return harms;
-  return new Map([...harms].filter(([what]) => beside(moved.clients).has(what)));
-}
-
 /** The harms that every pair shows, described as in the last one. */
 export function repeatedHarms(kinds: readonly ClientKind[], pairs: readonly Pair[]): string[] {
   return kinds.flatMap((kind, at) => {
-    const all = pairs.map((pair) => harmsInPair(kind, at, pair));
+    const all = pairs.map(({ own, peer }) => harmsOf(kind, own[at] as Experience, peer[at] as Experience));
     return [...(all.at(-1) ?? [])]
       .filter(([what]) => all.every((harms) => harms.has(what)))
       .map(([, text]) => `the client ${JSON.stringify(kind).replaceAll('"', "")} ${text}`);

@@ -1,16 +1,8 @@
 // The random mode: each seed's faults and clients run on Quorate and on the peer.
 import { drawPlan, type Plan } from "./draw-plan.ts";
-import {
-  type Experience,
-  failuresOf,
-  isLeftBehind,
-  type Pair,
-  pairsMax,
-  repeatedHarms,
-  unexpectedMessages,
-} from "./harms.ts";
+import { type Experience, failuresOf, type Pair, pairsMax, repeatedHarms, unexpectedMessages } from "./harms.ts";
 
-export type PlanResult = Readonly<{ clients: readonly Experience[]; wrong: number; leader: number }>;
+export type PlanResult = Readonly<{ clients: readonly Experience[]; wrong: number }>;
 export type SeedResult = Readonly<{ seed: number; plan: Plan; pairs: readonly Pair[]; harms: readonly string[] }>;
 type RunPlan = (name: string, side: "quorate" | "peer", plan: Plan) => Promise<PlanResult>;
 
@@ -30,12 +22,6 @@ export async function compareSeed(seed: number, members: number, run: RunPlan): 
     const unexpected = unexpectedMessages(plan.clients, own.clients);
     if (unexpected.length > 0) return { seed, plan, pairs, harms: unexpected };
     harms = repeatedHarms(plan.clients, pairs);
-    const { leader } = own;
-    if (harms.length === 0 || pairs.length < pairsMax || !plan.clients.some((kind) => isLeftBehind(kind, leader)))
-      continue;
-    const { clients } = await run(`seed-${seed}-peer-moved`, "peer", { ...plan, leader });
-    pairs.push({ ...(pairs.pop() as Pair), moved: { leader, clients } });
-    harms = repeatedHarms(plan.clients, pairs);
   } while (harms.length > 0 && pairs.length < pairsMax);
   return { seed, plan, pairs, harms };
 }
@@ -48,7 +34,6 @@ export function describeSeed({ seed, plan: { links, members, hasAuth }, pairs, h
     `seed ${seed}, Quorate/peer: failed requests ${totals(failuresOf)}, ` +
       `lost watches ${totals(({ watchLostBy }) => Number(watchLostBy !== undefined))}, ` +
       `lost locks ${totals(({ hasLostLock }) => Number(hasLostLock === true))}; pairs ${pairs.length}; ` +
-      (pairs.at(-1)?.moved === undefined ? "" : "also compared under the new leader; ") +
       `${hasAuth ? "with tokens; " : ""}faults ${JSON.stringify([...members, ...links]).replaceAll('"', "")}`,
     ...harms.map((harm) => `  WORSE OFF: ${harm}`),
   ].join("\n");

@@ -70,13 +70,11 @@ describe("the goals of gray-failures", () => {
 describe("the random mode of gray-failures", () => {
   const seed = 3;
   const { clients } = drawPlan(seed, 3);
-  const pinned = clients.findIndex(({ endpoints }) => endpoints.join() === "0");
   const balanced = clients.findIndex(({ endpoints, route }) => endpoints.length === 3 && route === "direct");
   /** `suffers` says whether the client at `at` loses its watch in a run. */
   const compare = async (at, suffers) => {
     const { pairs, harms } = await compareSeed(seed, 3, async (name) => ({
       wrong: 0,
-      leader: 1,
       clients: clients.map((_, index) => ({ errors: {}, ...(index === at && suffers(name) && { watchLostBy: "x" }) })),
     }));
     return [pairs.length, harms.length];
@@ -86,12 +84,6 @@ describe("the random mode of gray-failures", () => {
     assert.deepEqual(await compare(balanced, () => true), [1, 0]);
     assert.deepEqual(await compare(balanced, (name) => /quorate-[12]/.test(name)), [3, 0]);
     assert.deepEqual(await compare(balanced, (name) => /quorate/.test(name)), [3, 1]);
-  });
-
-  it("excuses only a client that does not reach the new leader, and only as far as the peer under that leader", async () => {
-    assert.deepEqual(await compare(pinned, (name) => /quorate|moved/.test(name)), [3, 0]);
-    assert.deepEqual(await compare(pinned, (name) => /quorate/.test(name)), [3, 1]);
-    assert.deepEqual(await compare(balanced, (name) => /quorate|moved/.test(name)), [3, 1]);
   });
 
   it("reports at once a message that etcd would not have sent", async () => {

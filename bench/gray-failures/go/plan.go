@@ -22,7 +22,6 @@ const (
 type plan struct {
 	HasAuth      bool
 	CompactsInMs int // from a second before the faults
-	Leader       int // the place of the member that is given the leadership before the faults
 	Links        []struct {
 		From, To, DelayMs, LargestPacket int
 		Loss, BytesPerSecond             float64
@@ -45,9 +44,6 @@ func runPlan() {
 	first := c.leader
 	memberAt := func(place int) int { return (first + place) % *size }
 	ctx := context.Background()
-	if target := memberAt(p.Leader); target != first {
-		must(c.pinned[first].MoveLeader(ctx, must(c.pinned[target].Status(ctx, clientURL(target))).Header.MemberId))
-	}
 	if p.HasAuth {
 		must(c.pinned[0].UserAdd(ctx, "root", password))
 		must(c.pinned[0].UserGrantRole(ctx, "root", "root"))
@@ -97,7 +93,7 @@ func runPlan() {
 	c.findLeader()
 	time.AfterFunc(drain, cancelRequests)
 	pending.Wait()
-	json.NewEncoder(os.Stdout).Encode(map[string]any{"clients": conclude(clients, operator), "wrong": history.wrong, "leader": (c.leader - first + *size) % *size})
+	json.NewEncoder(os.Stdout).Encode(map[string]any{"clients": conclude(clients, operator), "wrong": history.wrong})
 }
 
 // suffer injects the plan's faults, and returns when they have ended.

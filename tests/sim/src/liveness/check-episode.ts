@@ -7,6 +7,8 @@ export type Episode = Readonly<{
   beganMs: number;
   endedMs: number;
   elections: number;
+  /** The faulty leader may stay, because a change could cut off a member. */
+  mayKeepLeader?: boolean;
   snapshotAtMs: ReadonlyMap<MemberId, number>;
   /** The requests of a Go client that knows all voters, and of clients that know one each. */
   balanced: readonly Outcome[];
@@ -22,12 +24,13 @@ const electionsMax = 3;
 
 export function checkEpisode(episode: Episode): Violation | undefined {
   const { elections, balanced, pinned } = episode;
+  if (elections > electionsMax) return { rule: "the leadership settles", text: `${elections} leader changes` };
+  if (episode.mayKeepLeader === true) return undefined;
   const failed = [...balanced, ...pinned].find((one) => one.error !== undefined && !mayFail(one, episode));
   if (failed !== undefined) return { rule: "no request fails at a healthy member", text: describe(failed) };
   const downtimeMs = downtimeOf(episode);
   if (downtimeMs > downtimeMsMax[episode.faults.links.some(isGradual) ? "gradual" : "abrupt"])
     return { rule: "retrying clients make progress", text: `${downtimeMs} ms of downtime` };
-  if (elections > electionsMax) return { rule: "the leadership settles", text: `${elections} leader changes` };
   return undefined;
 }
 

@@ -7,6 +7,7 @@ import { SimFailure } from "../sim-failure.js";
 import type { SimWorld } from "../sim-world.js";
 import { checkEpisode } from "./check-episode.js";
 import { describeFaults, drawFaults, type Faults, type Roles } from "./draw-faults.js";
+import { mayKeepLeader } from "./may-keep-leader.js";
 import { RetryingClient, timeoutMs } from "./retrying-client.js";
 
 const warmUpMs = 1500;
@@ -68,7 +69,8 @@ export class Liveness {
     const outcomes = { balanced: balanced.outcomes, pinned: pinned.flatMap((client) => client.outcomes) };
     const elections = truth.elections - electionsBefore;
     const { snapshotAtMs } = truth;
-    const broken = checkEpisode({ faults, beganMs, endedMs, elections, snapshotAtMs, ...outcomes });
+    const episode = { faults, beganMs, endedMs, elections, snapshotAtMs, ...outcomes };
+    const broken = checkEpisode({ ...episode, mayKeepLeader: mayKeepLeader(roles, faults) });
     if (broken !== undefined) throw new SimFailure(broken.rule, `${broken.text}. Faults ${description}`);
   }
 

@@ -1,4 +1,5 @@
 // Several damages at once, damage to earlier timelines, and the ways in which a failed verification ends.
+import { buffer } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { encodeMetadata } from "../../src/format/content.js";
 import { seal, unseal } from "../../src/format/envelope.js";
@@ -33,7 +34,7 @@ async function withReplacedBase() {
 /** Rewrites all objects as release 0.7.0 wrote them. */
 async function dropFirstBase(store: MemoryStore): Promise<void> {
   for (const name of [...store.objects.keys()]) {
-    const content = Buffer.concat(await Array.fromAsync(unseal(name, store.get(name), undefined)));
+    const content = await buffer(unseal(name, store.get(name), undefined));
     const end = 4 + content.readUInt32BE();
     const metadata = encodeMetadata({ ...JSON.parse(content.subarray(4, end).toString()), firstBase: undefined });
     await store.put(name, seal(name, [metadata, content.subarray(end)], undefined));

@@ -34,9 +34,10 @@ function claimEntry({ keepsValues }: { keepsValues: boolean }): Route {
 }
 
 function visitEntry(): Route {
-  // An entry without a mark is new: it comes from a link or the address bar.
   const state = history.state as EntryState;
-  return claimEntry({ keepsValues: state === null || state.login === login });
+  if (state?.login === login) return parseUrl();
+  // An entry without a mark is new: it comes from a link or the address bar.
+  return claimEntry({ keepsValues: state === null });
 }
 
 export const route = signal<Route>(visitEntry());

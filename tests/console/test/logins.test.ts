@@ -63,8 +63,12 @@ describe.skipIf(chromiumPath === undefined)("logins in the console", () => {
   it("keeps one user's keys and searches from the next one who goes back or forward", async () => {
     const page = await tabOf("root");
     const secrets = { key: "classified/key", part: "classified" };
+    // Playwright's `goBack` also returns when the page only marks an entry, so this waits for the screen.
+    const go = async (steps: number, name: string): Promise<void> => {
+      await page.evaluate((delta) => history.go(delta), steps);
+      await page.getByRole("heading", { level: 1, name }).waitFor();
+    };
     const expectNoSecret = async (): Promise<void> => {
-      await page.getByRole("heading", { level: 1 }).waitFor();
       expect(page.url()).not.toContain("?");
       expect(await contentOf(page)).not.toContain("classified");
     };
@@ -73,19 +77,19 @@ describe.skipIf(chromiumPath === undefined)("logins in the console", () => {
     await page.evaluate(() => Object.assign(document.createElement("a"), { href: location.href }).click());
     await open(page, "cluster");
     await open(page, "watch", { prefix: "classified/" });
-    await page.goBack();
-    await page.goBack();
+    await go(-1, "Cluster");
+    await go(-1, "Keys");
     await page.reload();
     await see(page, "classified value");
-    await page.goForward();
+    await go(1, "Cluster");
     await press(page, "Log out");
     await logIn(page, "reader");
-    await page.goBack();
+    await go(-1, "Keys");
     await see(page, "Only the keys that you may read");
     await expectNoSecret();
     await page.reload();
-    await page.goForward();
-    await page.goForward();
+    await go(1, "Cluster");
+    await go(1, "Watch");
     await see(page, "Waiting for the first change.");
     await expectNoSecret();
   });

@@ -98,9 +98,10 @@ export function adaptMachine(given: Machine<unknown, unknown, unknown>, codec: S
       }
     },
     async restore(records) {
+      const decode = codec.createDecoder();
       let isRead = false;
       async function* decoded(): AsyncIterable<unknown> {
-        for await (const record of records) yield codec.decode(record);
+        for await (const record of records) yield decode(record);
         isRead = true;
       }
       await machine.restoreStream(decoded());

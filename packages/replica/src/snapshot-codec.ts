@@ -1,8 +1,11 @@
 import { type Codec, jsonCodec } from "./codec.js";
 import { restoreStructure, type Structure, StructureReader } from "./structure.js";
 
-/** Each snapshot has an encoder of its own, which may remember the records that it has seen. */
-export type SnapshotCodec = Pick<Codec<unknown>, "decode"> & Readonly<{ createEncoder(): Codec<unknown>["encode"] }>;
+/** Each snapshot has an encoder and a decoder of its own, which may remember the records that they have seen. */
+export type SnapshotCodec = Readonly<{
+  createEncoder(): Codec<unknown>["encode"];
+  createDecoder(): Codec<unknown>["decode"];
+}>;
 
 /** JSON's four kinds of white space. Each stands for two bits. */
 const digits = Buffer.from(" \t\n\r");
@@ -25,19 +28,24 @@ const exactJsonCodec: SnapshotCodec = {
       return Buffer.concat([json, marker, toWhiteSpace(Buffer.from(JSON.stringify(structure)))]);
     };
   },
-  decode(bytes) {
-    const end = bytes.findLastIndex((byte) => !digitValues.has(byte)) + 1;
-    const record = jsonCodec.decode(bytes.subarray(0, end));
-    const structureAt = end + marker.length;
-    if (marker.equals(bytes.subarray(end, structureAt)))
-      restoreStructure(record, jsonCodec.decode(fromWhiteSpace(bytes.subarray(structureAt))) as Structure);
-    return record;
+  createDecoder() {
+    const frozen: object[] = [];
+    return (bytes) => {
+      const end = bytes.findLastIndex((byte) => !digitValues.has(byte)) + 1;
+      const record = jsonCodec.decode(bytes.subarray(0, end));
+      const structureAt = end + marker.length;
+      if (!marker.equals(bytes.subarray(end, structureAt))) return record;
+      const structure = jsonCodec.decode(fromWhiteSpace(bytes.subarray(structureAt))) as Structure;
+      return restoreStructure(record, structure, frozen);
+    };
   },
 };
 
 /** @param given the option `snapshotCodec`. */
 export function toSnapshotCodec(given?: Codec<unknown>): SnapshotCodec {
-  return given === undefined ? exactJsonCodec : { createEncoder: () => given.encode, decode: given.decode };
+  return given === undefined
+    ? exactJsonCodec
+    : { createEncoder: () => given.encode, createDecoder: () => given.decode };
 }
 
 function toWhiteSpace(bytes: Uint8Array): Uint8Array {

@@ -8,7 +8,7 @@ import { createLists, fill, fillPastSnapshots } from "./support/list-world.js";
 
 const seed = Number(process.env.SEED ?? 1);
 const runs = Number(process.env.RUNS ?? 1500);
-const { createEncoder, decode } = toSnapshotCodec();
+const { createEncoder, createDecoder } = toSnapshotCodec();
 const encodeAll = (records: readonly unknown[]): Uint8Array[] => records.map(createEncoder());
 
 /** Everything that reflection shows of the values, as a flat list. An object that occurs again is its first position. */
@@ -75,12 +75,15 @@ const refused: Readonly<Record<string, () => unknown>> = {
 function draw(random: SimulatedRandom): { records: unknown[]; mayBeRefused: boolean } {
   let mayBeRefused = false;
   const earlier: object[] = [];
+  /** The frozen objects of earlier records, which any record may use again. */
+  const constants: object[] = [];
   let made: object[] = [];
   const part = (depth: number): unknown => {
     if (random.chance(0.015)) {
       mayBeRefused = true;
       return earlier.length > 0 && random.chance(0.5) ? random.pick(earlier) : random.pick(Object.values(refused))();
     }
+    if (constants.length > 0 && random.chance(0.1)) return random.pick(constants);
     if (made.length > 0 && random.chance(0.1)) return random.pick(made);
     if (depth === 0 || random.chance(0.25)) return random.pick(primitives);
     const chosen = Array.from({ length: random.integer(0, 4) }, () => random.pick(keys));
@@ -92,8 +95,9 @@ function draw(random: SimulatedRandom): { records: unknown[]; mayBeRefused: bool
     made.push(object);
     return object;
   };
-  const records = Array.from({ length: random.integer(1, 3) }, () => {
+  const records = Array.from({ length: random.integer(1, 4) }, () => {
     earlier.push(...made);
+    constants.push(...made.filter((object) => !Array.isArray(object) && Object.isFrozen(object)));
     made = [];
     return part(4);
   });
@@ -114,7 +118,7 @@ it(`restores a state exactly or refuses it, with SEED=${seed}`, () => {
       refusals++;
       continue;
     }
-    const [saved, restored] = [observe(records), observe(encoded.map(decode))];
+    const [saved, restored] = [observe(records), observe(encoded.map(createDecoder()))];
     const at = saved.findIndex((fact, index) => fact !== restored[index]);
     expect([at, restored.length], `run ${run}: ${JSON.stringify(records)}`).toEqual([-1, saved.length]);
     // Versions up to 0.7.0 read a record with JSON.parse.
@@ -130,15 +134,32 @@ it.each(Object.entries(refused))("names the path and the cause of a refusal: %s"
 });
 
 it("refuses an object that two records share, but not one that two snapshots do", () => {
-  const shared = Object.freeze({});
+  const shared = {};
   expect(() => encodeAll([[shared], 1, { a: shared }])).toThrow("value.a is also in an earlier record");
   expect(encodeAll([shared])).toEqual(encodeAll([shared]));
 });
 
+it("keeps a frozen object that several records share", () => {
+  const none = Object.freeze([]);
+  const defaults = Object.freeze({ tags: none, limits: { size: 1 } });
+  const records = [["ann", defaults], ["bob", { tags: none, again: none }], defaults, { a: [defaults], b: defaults }];
+  expect(observe(encodeAll(records).map(createDecoder()))).toEqual(observe(records));
+});
+
+it.each<PropertyKey>(["name", Symbol("name"), Symbol.for("nodejs.util.inspect.custom")])(
+  "refuses a long array with the hidden property %s",
+  (key) => {
+    const list = Array.from({ length: 1000 }, (_, index) => index);
+    expect(createDecoder()(createEncoder()(list))).toEqual(list);
+    Object.defineProperty(list, key, { value: 1 });
+    expect(() => encodeAll([list])).toThrow("is an array with named properties");
+  },
+);
+
 it("writes plain data as plain JSON, and reads JSON that ends with white space", () => {
   const state = { a: [1, { b: null }] };
   expect(Buffer.from(createEncoder()(state)).toString()).toBe(JSON.stringify(state));
-  expect(decode(Buffer.from(`${JSON.stringify(state, undefined, 2)}\r\n`))).toEqual(state);
+  expect(createDecoder()(Buffer.from(`${JSON.stringify(state, undefined, 2)}\r\n`))).toEqual(state);
 });
 
 it("reads a stored record with every kind of structure", () => {
@@ -148,7 +169,7 @@ it("reads a stored record with every kind of structure", () => {
   );
   const shared = Object.freeze([Object.seal({ n: 1 })]);
   const state = { none: undefined, a: shared, b: shared, bare: Object.preventExtensions(Object.create(null)) };
-  expect(observe([decode(stored)])).toEqual(observe([state]));
+  expect(observe([createDecoder()(stored)])).toEqual(observe([state]));
 });
 
 it("gives a member that receives a snapshot, or adopts a state, the same state as the others", async () => {

@@ -1,10 +1,13 @@
-import { abortedError, ClientError } from "../client-error.js";
+import { abortedError, ClientError, type ErrorCode } from "../client-error.js";
 import { checkedMs } from "../clock.js";
 import { follow } from "../interrupt.js";
 import type { HeldLease } from "../lease/held-lease.js";
 import { Acquisition } from "./acquisition.js";
 import type { WaitQueuePorts, QueueKey, WaitQueue } from "./wait-queue.js";
 import { Ownership } from "./ownership.js";
+
+/** The failures with which the caller has given up waiting. They say nothing about its lease. */
+const givenUpCodes: ReadonlySet<ErrorCode> = new Set(["client/aborted", "client/deadline", "client/conflict"]);
 
 type AcquireRequest = Readonly<{
   waitQueue: WaitQueue;
@@ -39,7 +42,7 @@ export async function acquire({ caller, leases }: WaitQueuePorts, request: Acqui
         ? await leases.hold({ ttlSeconds: request.lease.ownTtlSeconds, signal, timeoutMs, onLost: () => {} })
         : request.lease;
     const belongsTo = lease === request.lease ? "caller" : "own";
-    lease.useForLock();
+    const endUse = lease.useForLock();
     const acquisition = new Acquisition(caller, waitQueue, lease);
     // No other call shares this lease, and revoking it deletes the key and fails delayed requests, so no cleanup is
     // needed.
@@ -62,6 +65,7 @@ export async function acquire({ caller, leases }: WaitQueuePorts, request: Acqui
         await leave().catch((error: unknown) => {
           if (!lease.isLost || caller.isClosed) throw error;
         });
+        if (!ownership.isLost) endUse();
       };
       return { queueKey, ownership, release };
     } catch (error) {
@@ -72,6 +76,7 @@ export async function acquire({ caller, leases }: WaitQueuePorts, request: Acqui
       else if (signal?.aborted === true) failure = abortedError(signal, {}, false);
       else if (timeoutMs !== undefined) failure = withoutDeadline(error);
       await caller.awaitCleanup(leave());
+      if (failure instanceof ClientError && givenUpCodes.has(failure.code)) endUse();
       throw failure;
     }
   } finally {

@@ -48,7 +48,7 @@ export class Acquisition {
     this.#caller = caller;
     this.#waitQueue = waitQueue;
     this.#lease = lease;
-    this.#key = BigInt.asUintN(64, lease.id).toString(16);
+    this.#key = BigInt.asUintN(64, lease.ownId).toString(16);
     this.#acquisitions = (lease.ownerKeys.get(this.#name) as Set<Acquisition> | undefined) ?? new Set();
     const [first] = this.#acquisitions;
     lease.ownerKeys.set(this.#name, this.#acquisitions.add(this));
@@ -85,7 +85,11 @@ export class Acquisition {
     const { op, compare } = this.#waitQueue.keyspace;
     const response = await commitTxn(
       this.#caller,
-      { if: [compare.missing(key)], success: [op.put(key, value, { lease: this.#lease.id })], failure: [op.get(key)] },
+      {
+        if: [compare.missing(key)],
+        success: [op.put(key, value, { lease: this.#lease.ownId })],
+        failure: [op.get(key)],
+      },
       // A retry finds the key of the first attempt.
       { signal, retryWrites: "always", onUncertain },
     );

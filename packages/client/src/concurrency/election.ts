@@ -139,7 +139,7 @@ export class Election {
       this.#ports.caller,
       {
         if: [compare.createRevision(queueKey.key, "=", queueKey.createRevision)],
-        success: [op.put(queueKey.key, toBytes(value), { lease: lease.id })],
+        success: [op.put(queueKey.key, toBytes(value), { lease: lease.ownId })],
       },
       options,
     );

@@ -36,7 +36,7 @@ export class Ownership {
       // `isGivenUp` means that the application has released or abandoned the lease.
       if (!isLeaseLossHandled || this.#isSignalObserved || lease.isGivenUp) return;
       // The holder listens only to its lease. Renewals end too, because nobody is expected to release a lost lease.
-      const message = `lease ${lease.id.toString(16)} is lost with its lock or leadership: ${error.message}`;
+      const message = `lease ${lease.ownId.toString(16)} is lost with its lock or leadership: ${error.message}`;
       lease.lose(new ClientError({ code: "client/lease-lost", message, cause: error }), true, error);
     });
     lease.endedSignal.addEventListener("abort", this.#onLeaseLost, { once: true });
@@ -45,6 +45,10 @@ export class Ownership {
   get signal(): AbortSignal {
     this.#isSignalObserved = true;
     return this.#controller.signal;
+  }
+
+  get isLost(): boolean {
+    return this.#controller.signal.aborted;
   }
 
   /** Stops tracking, so that the intended deletion of the key is not reported as a loss. */

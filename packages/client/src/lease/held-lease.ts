@@ -21,10 +21,12 @@ export type HeldLeaseActions = {
  * A lease that this client keeps alive until it is released or lost. It is lost if it expires, is revoked, or no
  * renewal is confirmed for a whole TTL. A loss aborts `signal` and calls `onLost`. If the application uses neither, the
  * loss is an unhandled rejection, which by default ends a Node process. A lease that has been passed to `lock` or
- * `campaign` leaves that to them: they reject, or abort their own `signal`.
+ * `campaign` leaves that to them: they reject, or abort their own `signal`. When all of them have ended without a loss,
+ * it reports its loss again if the application has read its `id`, because it may then hold other keys.
  */
 export class HeldLease implements AsyncDisposable {
-  readonly id: bigint;
+  /** @internal The ID. Using it does not count as putting keys of the application on the lease. */
+  readonly ownId: bigint;
   /** The TTL that was granted. */
   readonly ttlSeconds: number;
   /** @internal The keys that calls of `lock` and `campaign` are using, each with its queue of calls. */
@@ -34,20 +36,29 @@ export class HeldLease implements AsyncDisposable {
   readonly #onLost: ((error: ClientError) => void) | undefined;
   readonly #controller = new AbortController();
   #isSignalObserved = false;
-  #servesLocks = false;
+  #isIdKnown: boolean;
+  /** The calls of `lock` and `campaign` that have reported a loss, or would. Undefined before the first call. */
+  #lockCalls: number | undefined;
   #isGivenUp = false;
   #isEnded = false;
 
   constructor(
-    lease: { readonly id: bigint; readonly ttlSeconds: number },
+    lease: { readonly id: bigint; readonly ttlSeconds: number; readonly isIdKnown?: boolean },
     actions: HeldLeaseActions,
     onLost?: (error: ClientError) => void,
   ) {
-    this.id = lease.id;
+    this.ownId = lease.id;
+    this.#isIdKnown = lease.isIdKnown ?? false;
     this.ttlSeconds = lease.ttlSeconds;
     this.#actions = actions;
     this.ownerKeys = actions.ownerKeys ?? new Map();
     this.#onLost = onLost;
+  }
+
+  /** Pass it as the `lease` of a put to attach the key. */
+  get id(): bigint {
+    this.#isIdKnown = true;
+    return this.ownId;
   }
 
   /** Aborted when the lease is lost, with the error as its reason. Pass it to whatever must not outlive the lease. */
@@ -72,11 +83,17 @@ export class HeldLease implements AsyncDisposable {
   }
 
   /**
-   * @internal Leaves the report of a loss to locks and elections. That lasts beyond their end, because an outage can
-   * fail a call, or delete its key, before the lease is known to be lost.
+   * @internal Leaves the report of a loss to a call of `lock` or `campaign`. That lasts beyond a failure, because an
+   * outage can fail the call, or delete its key, before the lease is known to be lost.
+   * @returns a function to call if the application ends the call without having learned of a loss. Safe to repeat.
    */
-  useForLock(): void {
-    this.#servesLocks = true;
+  useForLock(): () => void {
+    this.#lockCalls = (this.#lockCalls ?? 0) + 1;
+    let isEnded = false;
+    return () => {
+      if (!isEnded) (this.#lockCalls as number) -= 1;
+      isEnded = true;
+    };
   }
 
   /** @internal Whether it was released or abandoned. */
@@ -95,7 +112,7 @@ export class HeldLease implements AsyncDisposable {
     this.#isGivenUp = true;
     this.#actions.stopRenewing();
     // Holders of locks must stop before the revocation lets their successors in.
-    const message = `lease ${this.id.toString(16)} was released`;
+    const message = `lease ${this.ownId.toString(16)} was released`;
     this.#ended.abort(new ClientError({ code: "client/lock-lost", message }));
     await this.#actions.revoke(options);
     this.#isEnded = true;
@@ -121,8 +138,9 @@ export class HeldLease implements AsyncDisposable {
     this.#controller.abort(error);
     this.#ended.abort(errorForLocks);
     this.#onLost?.(error);
+    const isLeftToLocks = this.#lockCalls !== undefined && (this.#lockCalls > 0 || !this.#isIdKnown);
     // Closing the client is an intended loss.
-    const isExpected = error.code === "client/closed" || this.isLossHandled || this.#servesLocks;
+    const isExpected = error.code === "client/closed" || this.isLossHandled || isLeftToLocks;
     if (!isExpected) void Promise.reject(error);
   }
 

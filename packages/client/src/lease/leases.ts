@@ -115,7 +115,8 @@ export class Leases {
       const startMs = this.#caller.ports.clock.nowMs();
       const granted = await this.grant(options.ttlSeconds, { ...callOptionsOf(options), id: options.id });
       try {
-        return this.#startRenewing(granted, await this.#renewIfSlow(granted, startMs, options), options);
+        const lease = { ...granted, isIdKnown: granted.id === options.id };
+        return this.#startRenewing(lease, await this.#renewIfSlow(granted, startMs, options), options);
       } catch (error) {
         if (granted.id !== options.id) void detached(() => this.#revokeUncertainGrant(granted.id, options));
         if (!(error instanceof ClientError)) throw error;
@@ -132,7 +133,7 @@ export class Leases {
   ): Promise<HeldLease> {
     checkCallOptions(options, renewalNames);
     const startMs = this.#caller.ports.clock.nowMs();
-    const lease = { id, ttlSeconds: await this.keepAliveOnce(id, callOptionsOf(options)) };
+    const lease = { id, ttlSeconds: await this.keepAliveOnce(id, callOptionsOf(options)), isIdKnown: true };
     return this.#startRenewing(lease, await this.#renewIfSlow(lease, startMs, options), options);
   }
 
@@ -203,7 +204,7 @@ export class Leases {
   }
 
   #startRenewing(
-    lease: { id: bigint; ttlSeconds: number },
+    lease: { id: bigint; ttlSeconds: number; isIdKnown: boolean },
     sentMs: number,
     options: Pick<HoldOptions, "onLost" | "onRenewed">,
   ): HeldLease {

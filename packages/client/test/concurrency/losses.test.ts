@@ -1,5 +1,6 @@
 import process from "node:process";
 import { expect, it, onTestFinished } from "vitest";
+import type { Client, HeldLease } from "../../src/index.js";
 import { errorOf } from "../build.js";
 import { Simulation } from "../fake/simulation.js";
 
@@ -25,6 +26,7 @@ it.each(["an outage", "a revocation"])("a leader and a candidate that handle the
     await using second = await client.leases.hold({ ttlSeconds: 8 });
     await using leadership = await client.election("boss").campaign(first, "ann");
     const { signal } = leadership;
+    for (const { id } of [first, second]) await client.text.put(`presence/${id}`, "here", { lease: id });
     const waiting = errorOf(client.election("boss").campaign(second, "bob"));
     await simulation.sleep(100);
     if (cause === "an outage") simulation.fateOf = () => "drop";
@@ -44,6 +46,30 @@ it("a leader that listens to nothing does not run on after its lease is lost", a
     await simulation.sleep(20_000);
   });
   expect(unhandled).toEqual(["client/lease-lost"]);
+});
+
+const endings = {
+  "a release": async (client: Client, lease: HeldLease) => (await client.lock("jobs", { lease })).release(),
+  "a resignation": async (client: Client, lease: HeldLease) =>
+    (await client.election("boss").campaign(lease, "ann")).resign(),
+  "a refusal": (client: Client, lease: HeldLease) => client.tryLock("taken", { lease }),
+  "a timeout": (client: Client, lease: HeldLease) => errorOf(client.lock("taken", { lease, timeoutMs: 500 })),
+};
+
+it.each(Object.entries(endings))("after %s, only a lease with keys of its own reports its loss", async (_, use) => {
+  const unhandled = await simulate(async (simulation) => {
+    await using client = simulation.client();
+    await client.lock("taken", { ttlSeconds: 600 });
+    const bare = await client.leases.hold({ ttlSeconds: 8 });
+    const withKey = await client.leases.hold({ ttlSeconds: 8 });
+    const withKnownId = await client.leases.keepAlive((await client.leases.grant(8)).id);
+    await client.text.put("presence", "here", { lease: withKey.id });
+    for (const lease of [bare, withKey, withKnownId]) await use(client, lease);
+    simulation.fateOf = () => "drop";
+    await simulation.sleep(20_000);
+    expect(bare.isLost).toBe(true);
+  });
+  expect(unhandled).toEqual(["client/lease-lost", "client/lease-lost"]);
 });
 
 it("a restore that brings back the previous leader ends the leadership and its writes", async () => {

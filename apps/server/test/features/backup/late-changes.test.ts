@@ -1,9 +1,11 @@
+import { mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { planRestore, readCatalog, restorePoint } from "@quorate/backup";
 import type { MemberId } from "@quorate/common";
 import { openReplica } from "@quorate/state-machine/replay";
 import { expect, it } from "vitest";
 import { backedUpCluster } from "./backed-up-cluster.js";
-import { inDirectory } from "./search/tools.js";
 
 it("refuses a time near changes that a member has seen late, also after entries without a change", async () => {
   const { harness, target, pass, put, stop } = await backedUpCluster();
@@ -25,6 +27,7 @@ it("refuses a time near changes that a member has seen late, also after entries 
   await put(1, "fourth").then(() => pass(4000));
   const archive = { store: target, key: undefined };
   const plan = await planRestore(archive, await readCatalog(archive), { kind: "timeMs", value });
-  const restoring = inDirectory((directory) => restorePoint(archive, { plan, directory }, { openReplica }));
+  using scratch = mkdtempDisposableSync(join(tmpdir(), "quorate-late-"));
+  const restoring = restorePoint(archive, { plan, directory: scratch.path }, { openReplica });
   await expect(restoring).rejects.toThrow("are not known");
 });

@@ -157,6 +157,9 @@ importers:
       '@quorate/common':
         specifier: workspace:*
         version: link:../../packages/common
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../../packages/core
       '@quorate/datadir':
         specifier: workspace:*
         version: link:../../packages/datadir
@@ -361,6 +364,55 @@ importers:
       '@opentelemetry/api':
         specifier: 1.10.0
         version: 1.10.0
+
+  packages/core:
+    dependencies:
+      '@opentelemetry/api':
+        specifier: 1.10.0
+        version: 1.10.0
+      '@quorate/auth':
+        specifier: workspace:*
+        version: link:../auth
+      '@quorate/backup':
+        specifier: workspace:*
+        version: link:../backup
+      '@quorate/common':
+        specifier: workspace:*
+        version: link:../common
+      '@quorate/datadir':
+        specifier: workspace:*
+        version: link:../datadir
+      '@quorate/lease':
+        specifier: workspace:*
+        version: link:../lease
+      '@quorate/mvcc':
+        specifier: workspace:*
+        version: link:../mvcc
+      '@quorate/proto':
+        specifier: workspace:*
+        version: link:../proto
+      '@quorate/raft':
+        specifier: workspace:*
+        version: link:../raft
+      '@quorate/state-machine':
+        specifier: workspace:*
+        version: link:../state-machine
+      '@quorate/transport':
+        specifier: workspace:*
+        version: link:../transport
+      '@quorate/wal':
+        specifier: workspace:*
+        version: link:../wal
+    devDependencies:
+      '@opentelemetry/sdk-trace':
+        specifier: 3.2.0
+        version: 3.2.0(@opentelemetry/api@1.10.0)
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      '@quorate/tests-harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
 
   packages/datadir:
     dependencies:

@@ -1,6 +1,6 @@
 export type { Config } from "./config/config.js";
 export { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from "./config/read-config.js";
-export { type CoreObserver, noopObserver } from "./core/contract/core-options.js";
+export { type CoreObserver, noopObserver } from "@quorate/core/contract";
 export { EntryField } from "@quorate/state-machine";
 export type { MemberRecord } from "@quorate/datadir";
 export type { Member } from "./lifecycle/member/member.js";

@@ -1,7 +1,7 @@
 import { effectiveDefaults } from "../../../apps/server/dist/config/effective-defaults.js";
 import { divideMemory } from "../../../apps/server/dist/config/memory-budget.js";
 import { settings } from "../../../apps/server/dist/config/settings.js";
-import { messageBytesMax, responseBoundsMax } from "../../../apps/server/dist/core/contract/core-options.js";
+import { messageBytesMax, responseBoundsMax } from "../../../packages/core/dist/contract/core-options.js";
 import { type ErrorDetail, publicErrors, txnMessagesMax } from "../../../packages/state-machine/dist/index.js";
 import { defaultLimits } from "../../../packages/transport/dist/internal.js";
 import { code, table } from "../markdown.ts";

@@ -36,7 +36,7 @@ test("verify reports every failed check", (context) => {
 });
 
 test("verify takes a folder of the server, and runs only its tests", (context) => {
-  for (const name of ["core/lease", "server/core/lease", "apps/server/src/core/lease/"]) {
+  for (const name of ["core/lease", "server/core/lease", "packages/core/src/lease/"]) {
     const { status, output } = verify(context, "nothing", name);
     assert.equal(status, 0);
     const files = /^--dir apps\/server run --if-present test (.*)/m.exec(output[3])[1].split(" ");

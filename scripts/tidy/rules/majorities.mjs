@@ -1,4 +1,4 @@
-const owner = "apps/server/src/core/contract/quorum.ts";
+const owner = "packages/core/src/contract/quorum.ts";
 
 /** The usual ways to write "more than half of the members". */
 const majorities = [

@@ -1,4 +1,4 @@
-const owner = "apps/server/src/origin/machine.ts";
+const owner = "packages/core/src/origin/machine.ts";
 
 /** The usual ways to infer where a member's data came from. */
 const inferences = [

@@ -17,42 +17,42 @@ export type Plant = Readonly<{
 
 export const plants: Readonly<Record<string, Plant>> = {
   "ack-before-sync": {
-    file: "/apps/server/dist/core/driver.js",
+    file: "/packages/core/dist/driver.js",
     from: "wal.append(batch, () => {",
     to: `if (snapshot === undefined) { wal.append(batch, () => {}); this.#written(write); }
         else wal.append(batch, () => {`,
     why: "votes and acknowledgements leave before the log is on disk",
   },
   "claim-when-not-named": {
-    file: "/apps/server/dist/core/witness/claims.js",
+    file: "/packages/core/dist/witness/claims.js",
     from: "!members.includes(self)",
     to: "false",
     why: "a member claims although its peer has committed entries without it",
     needsWitness: true,
   },
   "claim-after-lost-race": {
-    file: "/apps/server/dist/core/witness/claim-keeper.js",
+    file: "/packages/core/dist/witness/claim-keeper.js",
     from: 'isCreated ? "created" : "failed"',
     to: '"created"',
     why: "a member acts alone although its record was not created",
     needsWitness: true,
   },
   "release-too-early": {
-    file: "/apps/server/dist/core/witness/claim-keeper.js",
+    file: "/packages/core/dist/witness/claim-keeper.js",
     from: 'this.#step({ kind: "rejoin" });',
     to: "void link.append({ ...latest, number: latest.number + 1, members: raft.confState.voters });",
     why: "a leader keeps acting alone after the witness names both voters again",
     needsWitness: true,
   },
   "vote-with-new-log": {
-    file: "/apps/server/dist/origin/statement.js",
+    file: "/packages/core/dist/origin/statement.js",
     from: "memberStatement.isFresh === true",
     to: "false",
     why: "a member that was wiped or restored again votes under its old ID",
     needsVolumeFaults: true,
   },
   "serve-second-store": {
-    file: "/apps/server/dist/origin/verdict.js",
+    file: "/packages/core/dist/origin/verdict.js",
     from: "isUnknownCaller && isSecondStore(own, call)",
     to: "false",
     why: "the emptied first member of a grown cluster keeps serving an empty store",
@@ -60,7 +60,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     needsVolumeFaults: true,
   },
   "share-per-connection": {
-    file: "/apps/server/dist/core/schedule/fair-queue.js",
+    file: "/packages/core/dist/schedule/fair-queue.js",
     from: "this.#child(this.#root, client)",
     to: "this.#root",
     why: "a client with many connections starves the others",
@@ -78,7 +78,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     why: "an entry of an older term is committed by counting who has it (Raft paper, figure 8)",
   },
   "read-without-index": {
-    file: "/apps/server/dist/core/read/reads.js",
+    file: "/packages/core/dist/read/reads.js",
     from: "readIndexQueue.wait(read);",
     to: "read.serve();",
     why: "a linearizable read is served from what this member has, without asking the leader",
@@ -96,13 +96,13 @@ export const plants: Readonly<Record<string, Plant>> = {
     why: "a new leader counts the time of leases from before it led",
   },
   "renew-before-apply": {
-    file: "/apps/server/dist/core/lease/unapplied-revocations.js",
+    file: "/packages/core/dist/lease/unapplied-revocations.js",
     from: "if (applied >= last)",
     to: "if (true)",
     why: "a leader that lags behind renews a lease whose revocation another member has acknowledged",
   },
   "renew-when-deposed": {
-    file: "/apps/server/dist/core/lead/leader-lease.js",
+    file: "/packages/core/dist/lead/leader-lease.js",
     from: "this.#raft.singleVoterReadIndex !== undefined",
     to: "true",
     why: "a leader serves leases without knowing that it still leads",
@@ -116,14 +116,14 @@ export const plants: Readonly<Record<string, Plant>> = {
     firstSeed: 6,
   },
   "lead-while-stalled": {
-    file: "/apps/server/dist/core/availability/decide-leader.js",
+    file: "/packages/core/dist/availability/decide-leader.js",
     from: "changeForStall(view, leaderView) ??",
     to: "",
     why: "a stalled leader keeps leading although a quorum is healthy",
     firstSeed: 99,
   },
   "renew-on-own-link-only": {
-    file: "/apps/server/dist/core/lease/lease-forwarding.js",
+    file: "/packages/core/dist/lease/lease-forwarding.js",
     from: "else if (network !== undefined)",
     to: "else if (network?.status(leader)?.isConnected === true)",
     why: "renewals do not reach a leader whose peer port is closed, although Raft does",
@@ -136,7 +136,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     why: "a watch that goes on at another member begins one revision too late",
   },
   "watch-outlives-right": {
-    file: "/apps/server/dist/core/access/watch-access.js",
+    file: "/packages/core/dist/access/watch-access.js",
     from: "revision === this.#checkedRevision",
     to: "true",
     why: "a watcher goes on when its user may not read the keys any more",
@@ -171,7 +171,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     needsComparison: true,
   },
   "move-plain-watch": {
-    file: "/apps/server/dist/core/watch/watch-streams.js",
+    file: "/packages/core/dist/watch/watch-streams.js",
     from: "!hasOptedIn && !expectsProgress(watches, stream.hasRequestedProgress)",
     to: "false",
     why: "a watch is moved although it cannot be told where to resume",
@@ -187,21 +187,21 @@ export const plants: Readonly<Record<string, Plant>> = {
     needsComparison: true,
   },
   "append-in-another-term": {
-    file: "/apps/server/dist/core/driver.js",
+    file: "/packages/core/dist/driver.js",
     from: "this.#dependencies.forwarded.isOutdated(input)",
     to: "false",
     why: "a forwarded write reaches the log in a later term, although its sender has proposed it again",
     needsLiveness: true,
   },
   "resend-across-snapshot": {
-    file: "/apps/server/dist/core/propose/forwarded-proposals.js",
+    file: "/packages/core/dist/propose/forwarded-proposals.js",
     from: "snapshotInstalled() {",
     to: "snapshotInstalled() { return;",
     why: "a write is proposed again although a snapshot contains it",
     needsLiveness: true,
   },
   "proposal-twice": {
-    file: "/apps/server/dist/core/peers/peer-messenger.js",
+    file: "/packages/core/dist/peers/peer-messenger.js",
     from: ".duplicateFilter.accept(header.incarnation, header.number))",
     to: ".duplicateFilter.accept(header.incarnation, header.number) && false)",
     why: "a forwarded write that the network repeats is carried out twice",

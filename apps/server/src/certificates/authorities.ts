@@ -2,9 +2,9 @@
 // still depends on an old one.
 import { createHash, type X509Certificate } from "node:crypto";
 import type { Clock } from "@quorate/common";
+import { clientSource } from "@quorate/core/contract";
 import { AuthorityUse } from "@quorate/proto/internal";
 import { publicKeyOf, shortName } from "./expiry.js";
-import { clientSource } from "../core/contract/certificate-expiry.js";
 import { type ClientObservation, retentionMs } from "./recent-clients.js";
 
 const subjectsMax = 5;

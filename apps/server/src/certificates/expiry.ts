@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import type { CertificateExpiry } from "../core/contract/certificate-expiry.js";
+import type { CertificateExpiry } from "@quorate/core/contract";
 
 const subjectLengthMax = 200;
 /** As many as the largest public bundles have. */

@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/common";
-import { type CertificateExpiry, dayMs, warningTimeMs } from "../core/contract/certificate-expiry.js";
+import { type CertificateExpiry, dayMs, warningTimeMs } from "@quorate/core/contract";
 
 /** With more certificates than this, the one whose expiry warning is furthest away is dropped. */
 export const recentClientsMax = 128;

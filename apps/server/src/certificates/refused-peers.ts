@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/common";
-import { isCertificateError } from "../core/peers/certificate-error.js";
+import { isCertificateError } from "@quorate/core/peers";
 
 /** A peer that is refused tries again within a few seconds. */
 const keptMs = 15_000;

@@ -1,5 +1,5 @@
 import { assert } from "@quorate/common";
-import type { MaintenanceOptions } from "../core/contract/core-options.js";
+import type { MaintenanceOptions } from "@quorate/core/contract";
 import { backupSettings, s3Settings } from "./backup-settings.js";
 import type { Config, RegistrySettings } from "./config.js";
 import { effectiveDefaults } from "./effective-defaults.js";

@@ -5,7 +5,7 @@ import type {
   RaftOptions,
   ReconfigOptions,
   StoreOptions,
-} from "../core/contract/core-options.js";
+} from "@quorate/core/contract";
 import type { TracingOptions } from "@quorate/telemetry";
 import type { MetricsExportOptions } from "@quorate/telemetry/internal";
 import type { MemberUrl } from "@quorate/datadir/internal";

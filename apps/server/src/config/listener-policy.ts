@@ -2,11 +2,11 @@
 // A `ListenerPlan` is one socket to listen on, with its address and protocols.
 // contributing/decisions/0060-listener-policy.md has the rules as a table, and tests/differential compares them with etcd.
 import { join } from "node:path";
+import { grpcOverheadBytes } from "@quorate/core/contract";
 import { isSecure, type MemberUrl, socketPath } from "@quorate/datadir/internal";
 import { txnMessagesMax } from "@quorate/state-machine";
 import { type Limits, type ListenerOptions, peerLimitsFor } from "@quorate/transport";
 import { type SelfSignedCertificate, selfSignedFiles } from "../certificates/self-signed.js";
-import { grpcOverheadBytes } from "../core/contract/core-options.js";
 import type { Config, ListenerPlan, PeerTlsSettings, TlsSettings } from "./config.js";
 import type { Settings } from "./settings.js";
 import { openSslSuite, parseTlsVersion, defaultSuites } from "./tls-settings.js";

@@ -1,4 +1,4 @@
-import { responseBoundsMax } from "../core/contract/core-options.js";
+import { responseBoundsMax } from "@quorate/core/contract";
 
 const mebibyte = 1024 * 1024;
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readJwtKeys } from "@quorate/auth/internal";
 import { formatGoDuration } from "@quorate/common/internal";
-import type { AutoCompactionOptions } from "../core/contract/core-options.js";
+import type { AutoCompactionOptions } from "@quorate/core/contract";
 import type { Config } from "./config.js";
 import type { ReadFile } from "./config-file.js";
 import { readKeyFiles, type TokenConfig } from "./token-config.js";

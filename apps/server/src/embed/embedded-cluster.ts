@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { withCode } from "@quorate/common/internal";
-import { quorumSize } from "../core/contract/quorum.js";
+import { quorumSize } from "@quorate/core/contract";
 import type { Cluster, ClusterMember } from "./api.js";
 import type { EmbeddedMember } from "./embedded-member.js";
 import { setTimeout } from "./real-timers.js";

@@ -1,4 +1,5 @@
 import { AssertionError, type MemberId } from "@quorate/common";
+import { readConfChange } from "@quorate/core/wire";
 import { translateV2Request, whyUnsafeProposal } from "@quorate/datadir/internal";
 import { DeleteRangeRequest, InternalRaftRequest, PutRequest, TxnRequest } from "@quorate/proto";
 import { decodeConfChange, type ProposedEntry } from "@quorate/raft";
@@ -11,7 +12,6 @@ import {
   type EntryView,
   viewEntry,
 } from "@quorate/state-machine";
-import { readConfChange } from "../core/wire/conf-change-id.js";
 
 /**
  * The cluster's state, against which a proposal is checked. An entry that is already in a leader's log is not checked

@@ -1,7 +1,7 @@
 import type { ClusterId, MemberId } from "@quorate/common";
+import type { MemberCore } from "@quorate/core";
 import type { MemberState } from "@quorate/state-machine";
 import type { Migration } from "../features/migration/feature.js";
-import type { MemberCore } from "../core/member-core.js";
 
 /** The parts of a running member that etcd's peer protocol uses. */
 export type MigratingMember = Readonly<{

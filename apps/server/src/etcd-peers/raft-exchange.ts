@@ -1,11 +1,11 @@
 import { AssertionError, type Clock, type Logger, type MemberId, type Random } from "@quorate/common";
+import type { DirectReceiver, DirectRoute } from "@quorate/core/peers";
 import { DatadirError } from "@quorate/datadir";
 import { RaftpbMessage, RaftpbMessageType } from "@quorate/proto";
 import type { Envelope, RaftMessage } from "@quorate/raft";
 import type { MemberState } from "@quorate/state-machine";
 import type { Rafthttp } from "@quorate/transport";
 import type { MessageSource } from "@quorate/transport/internal";
-import type { DirectReceiver, DirectRoute } from "../core/peers/direct-route.js";
 import { checkMessage } from "./check-message.js";
 import { ReadContexts } from "./read-contexts.js";
 import { messageFromEtcd, messageToEtcd } from "./translate-message.js";

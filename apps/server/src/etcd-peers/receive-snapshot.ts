@@ -3,11 +3,11 @@ import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { assert, collectGarbage, type LogIndex, type MemberId, type Term } from "@quorate/common";
 import { formatGoBytes, formatGoDuration, inheritOwnerInBackground } from "@quorate/common/internal";
+import { encodeSnapshotHeader, type SnapshotMessage } from "@quorate/core/snapshot";
 import { convertInThread, DatadirError } from "@quorate/datadir";
 import { checkFreeSpaceAsync } from "@quorate/datadir/internal";
 import type { RaftpbMessage } from "@quorate/proto";
 import { ascending } from "@quorate/raft/internal";
-import { encodeSnapshotHeader, type SnapshotMessage } from "../core/snapshot/snapshot-header.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 import { chunkBytes, removeTemporary, temporaryPath } from "./snapshot-files.js";
 

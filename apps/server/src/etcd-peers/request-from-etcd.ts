@@ -1,4 +1,7 @@
 import { type MemberId, PeerError } from "@quorate/common";
+import { decodeLeasePayload, secondsToBytes } from "@quorate/core/lease";
+import { promotionRejectedPrefix } from "@quorate/core/members";
+import { PeerRequestKind } from "@quorate/core/peers";
 import {
   HashKVRequest,
   HashKVResponse,
@@ -11,9 +14,6 @@ import {
   MemberListResponse,
   ResponseHeader,
 } from "@quorate/proto";
-import { decodeLeasePayload, secondsToBytes } from "../core/lease/lease-payload.js";
-import { promotionRejectedPrefix } from "../core/members/promote-learner.js";
-import { PeerRequestKind } from "../core/peers/peer-requests.js";
 import { hashRejections, leaseNotFound, promoteRejections, etcdRequestPaths } from "./request-constants.js";
 
 /** One HTTP request to an etcd member's peer port. A GET can have a body. */

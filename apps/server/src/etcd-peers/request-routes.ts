@@ -1,4 +1,6 @@
 import { messageOf } from "@quorate/common/internal";
+import { encodeLeasePayload, readSeconds } from "@quorate/core/lease";
+import { encodePeerRequest, PeerRequestKind } from "@quorate/core/peers";
 import {
   HashKVRequest,
   HashKVResponse,
@@ -10,8 +12,6 @@ import {
   MemberListResponse,
   ResponseHeader,
 } from "@quorate/proto";
-import { encodeLeasePayload, readSeconds } from "../core/lease/lease-payload.js";
-import { encodePeerRequest, PeerRequestKind } from "../core/peers/peer-requests.js";
 import { plainTextResponse, notFound } from "../api/http/responses.js";
 import {
   type EtcdRejection,

@@ -1,7 +1,7 @@
 import { assert, type MemberId, type SnapshotSource } from "@quorate/common";
+import { decodeSnapshotHeader } from "@quorate/core/snapshot";
 import { convertInThread } from "@quorate/datadir";
 import { RaftpbMessageType } from "@quorate/proto";
-import { decodeSnapshotHeader } from "../core/snapshot/snapshot-header.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 import { chunksOf, removeTemporary, temporaryPath } from "./snapshot-files.js";
 

@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
+import { PeerRequestKind } from "@quorate/core/peers";
 import { MemberCondition } from "@quorate/proto/internal";
-import { PeerRequestKind } from "../core/peers/peer-requests.js";
 import { methodNotAllowed, textResponse } from "../api/http/responses.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 

@@ -1,4 +1,4 @@
-import { encodePeerRequest, PeerRequestKind } from "../core/peers/peer-requests.js";
+import { encodePeerRequest, PeerRequestKind } from "@quorate/core/peers";
 import { requestFromEtcd } from "./request-from-etcd.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 import { handleEtcdRequest, type LocalMember } from "./request-routes.js";

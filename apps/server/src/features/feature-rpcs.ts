@@ -1,5 +1,4 @@
-import type { Feature } from "../core/contract/feature.js";
-import type { Rpc } from "../core/contract/rpc.js";
+import type { Feature, Rpc } from "@quorate/core/contract";
 import { backupRpcs } from "./backup/rpcs.js";
 import { diagnosisRpcs } from "./diagnosis/rpcs.js";
 import { integrityRpcs } from "./integrity/rpcs.js";

@@ -1,7 +1,8 @@
 import type { MemberId } from "@quorate/common";
 import type { OriginChecker } from "@quorate/common/internal";
-import type { Features } from "../core/contract/feature.js";
-import type { Kernel } from "../core/kernel.js";
+import type { Kernel } from "@quorate/core";
+import type { Features } from "@quorate/core/contract";
+import type { PeerHistory } from "@quorate/core/origin";
 import type { MemberBackup } from "./backup/backup-port.js";
 import { type BackupDependencies, openBackupFeature } from "./backup/feature.js";
 import { openDiagnosis } from "./diagnosis/feature.js";
@@ -11,7 +12,6 @@ import { type Integrity, type IntegrityDependencies, openIntegrity } from "./int
 import type { CorruptionCheck } from "./maintenance/corruption-check.js";
 import { openMaintenance } from "./maintenance/feature.js";
 import type { OriginRecord } from "../origin/driver/origin-check.js";
-import type { PeerHistory } from "../origin/statement.js";
 import { Migration, type OpenMigration } from "./migration/feature.js";
 import { openUsage } from "./usage/feature.js";
 import type { LoadPeriod } from "./usage/load-period.js";

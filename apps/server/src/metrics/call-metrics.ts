@@ -1,9 +1,9 @@
+import type { ToCore } from "@quorate/core/contract";
 import { services } from "@quorate/proto";
 import type { Metrics } from "@quorate/telemetry";
 import type { Exemplar } from "@quorate/telemetry/internal";
 import { Code } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
-import type { ToCore } from "../core/contract/core-link.js";
 
 /** The methods whose latency is exported, with the value of their `type` label. */
 const requestTypes: Readonly<Record<string, string>> = {

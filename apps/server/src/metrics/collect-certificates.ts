@@ -1,6 +1,6 @@
+import { type CertificateExpiry, warningTimeMs } from "@quorate/core/contract";
 import type { Metrics } from "@quorate/telemetry";
 import type { Family, GaugeCell } from "@quorate/telemetry/internal";
-import { type CertificateExpiry, warningTimeMs } from "../core/contract/certificate-expiry.js";
 
 /**
  * The expiry of each loaded certificate and authority, and of the certificates of recent clients. `metrics.own`

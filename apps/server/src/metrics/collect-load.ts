@@ -1,9 +1,8 @@
+import type { PeerLoad } from "@quorate/core/condition";
+import { linkFaults, serviceCauses } from "@quorate/core/contract";
 import { databaseBytesOf } from "@quorate/state-machine";
 import type { Metrics } from "@quorate/telemetry";
 import type { Family, FamilySpec, GaugeCell } from "@quorate/telemetry/internal";
-import type { PeerLoad } from "../core/condition/core-load.js";
-import { linkFaults } from "../core/contract/link-state.js";
-import { serviceCauses } from "../core/contract/service-level.js";
 import type { Member } from "../lifecycle/member/member.js";
 
 /** `To` is the peer's hexadecimal ID, as in etcd's peer metrics, so that queries can join the two. */

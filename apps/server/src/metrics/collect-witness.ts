@@ -1,6 +1,6 @@
+import type { WitnessReport } from "@quorate/core/witness";
 import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
-import type { WitnessReport } from "../core/witness/claim-keeper.js";
 import type { Member } from "../lifecycle/member/member.js";
 
 type Core = Pick<Member["core"], "witness" | "witnessStatus">;

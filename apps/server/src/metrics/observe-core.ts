@@ -1,9 +1,8 @@
+import { type CoreObserver, serviceCauses } from "@quorate/core/contract";
 import type { Committed } from "@quorate/mvcc";
 import { EntryField } from "@quorate/state-machine";
 import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, EtcdMetrics, Family } from "@quorate/telemetry/internal";
-import type { CoreObserver } from "../core/contract/core-options.js";
-import { serviceCauses } from "../core/contract/service-level.js";
 import type { PrefixMetrics } from "./prefix-metrics.js";
 
 /** Names of replicated requests as metrics show them. */

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "@quorate/common";
 import { cgroupsOf, type ReadText } from "@quorate/common/internal";
+import type { CpuLimit } from "@quorate/core/contract";
 import { pollText } from "./poll-text.js";
-import type { CpuLimit } from "../core/contract/process-ports.js";
 
 type Quota = Readonly<{ directory: string; millicores: number; periodMs: number }>;
 /** `throttledMs` is the total length of the periods in which the quota has run out. */

@@ -1,5 +1,5 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
-import type { MemoryPressure } from "../core/contract/process-ports.js";
+import type { MemoryPressure } from "@quorate/core/contract";
 
 /** The measurements of a process's memory, and the ways to reduce it. */
 export type GuardedMemory = Readonly<{

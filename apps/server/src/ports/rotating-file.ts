@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, statSync } from "node:fs";
 import { appendFile, rename } from "node:fs/promises";
 import { inheritOwner, inheritOwnerInBackground } from "@quorate/common/internal";
-import type { RotatingFile } from "../core/contract/process-ports.js";
+import type { RotatingFile } from "@quorate/core/contract";
 
 /** At this size the file is renamed to `.old`, replacing the previous one. So between 4 and 8 MiB are retained. */
 const bytesMax = 4_194_304;

@@ -1,7 +1,7 @@
 import { performance } from "node:perf_hooks";
 import process from "node:process";
+import type { CpuUsage, ThreadUsage } from "@quorate/core/contract";
 import { pollText } from "./poll-text.js";
-import type { CpuUsage, ThreadUsage } from "../core/contract/process-ports.js";
 
 /** Reads `CpuUsage`, and keeps the last reading for callers that need only a recent one. */
 export type CpuUsageReader = Readonly<{ read(): CpuUsage; latest(): CpuUsage }>;

@@ -1,4 +1,4 @@
-import type { Turn } from "../core/contract/process-ports.js";
+import type { Turn } from "@quorate/core/contract";
 
 const settled = Promise.resolve();
 

@@ -1,5 +1,5 @@
+import type { WorkTime } from "@quorate/core/contract";
 import { type CpuUsageReader, cpuUsageReader } from "./thread-usage.js";
-import type { WorkTime } from "../core/contract/process-ports.js";
 
 /** Reading the usage takes two system calls. Each Raft tick does it, so it is repeated only after this much work. */
 const readAfterWorkMs = 4;

@@ -1,11 +1,11 @@
 import { X509Certificate } from "node:crypto";
 import { EventEmitter } from "node:events";
+import { type CertificateExpiry, dayMs, warningTimeMs } from "@quorate/core/contract";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import { MemberCondition } from "@quorate/proto/internal";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { expiriesIn } from "../../src/certificates/expiry.js";
-import { type CertificateExpiry, dayMs, warningTimeMs } from "../../src/core/contract/certificate-expiry.js";
 import { makeCertificate } from "../../src/certificates/make-certificate.js";
 import { RecentClients, recentClientsMax } from "../../src/certificates/recent-clients.js";
 import { findExpiringCertificates, selectExpiring } from "../../src/features/diagnosis/expiring-certificates.js";

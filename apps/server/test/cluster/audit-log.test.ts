@@ -1,7 +1,7 @@
 import { type LogFields, type MemberId, silentLogger } from "@quorate/common";
+import { Requesters } from "@quorate/core/contract";
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import { expect, it } from "vitest";
-import { Requesters } from "../../src/core/contract/requesters.js";
 import { clusters } from "../support/clusters.js";
 import { newConnection } from "../support/fake-call.js";
 import { type Ask, guard, logIn } from "../support/guarded.js";

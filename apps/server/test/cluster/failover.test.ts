@@ -1,6 +1,6 @@
 import type { MemberId, PeerNetwork } from "@quorate/common";
+import { PeerRequestKind } from "@quorate/core/peers";
 import { describe, expect, it, vi } from "vitest";
-import { PeerRequestKind } from "../../src/core/peers/peer-requests.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { asEtcd, clusters } from "../support/clusters.js";
 import type { FakeStream } from "../support/fake-call.js";

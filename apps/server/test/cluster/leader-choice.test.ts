@@ -1,6 +1,6 @@
+import { Links } from "@quorate/core/availability";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { Links } from "../../src/core/availability/links.js";
 import { asEtcd, clusters } from "../support/clusters.js";
 import { faulty } from "../support/faulty-cluster.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";

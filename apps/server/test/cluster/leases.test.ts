@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
+import { PeerRequests } from "@quorate/core/peers";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerRequests } from "../../src/core/peers/peer-requests.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { asEtcd, clusters } from "../support/clusters.js";
 import type { FakeStream } from "../support/fake-call.js";

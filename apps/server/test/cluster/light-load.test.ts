@@ -1,7 +1,7 @@
 // Most of a lightly loaded member's CPU time goes to wake-ups, so these tests count messages, writes and timers.
 import type { MemberId } from "@quorate/common";
+import { decodeBatchHeader, decodeBatchMessages, unwrapReport } from "@quorate/core/peers";
 import { expect, it, vi } from "vitest";
-import { decodeBatchHeader, decodeBatchMessages, unwrapReport } from "../../src/core/peers/message-batch.js";
 import { clusters } from "../support/clusters.js";
 
 const mustStart = clusters();

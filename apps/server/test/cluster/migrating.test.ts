@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { LeaseId, MemberId } from "@quorate/common";
+import { anonymousCaller } from "@quorate/core/contract";
 import { entryFromEtcd, entryToEtcd, readMigration, writeMigration } from "@quorate/datadir";
 import { whyUnsafeProposal } from "@quorate/datadir/internal";
 import {
@@ -11,7 +12,6 @@ import {
 } from "@quorate/proto";
 import { encodeMigrationFinish, EntryField, viewEntry } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
-import { anonymousCaller } from "../../src/core/contract/core-link.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { FakeUnary } from "../support/fake-call.js";

@@ -1,8 +1,8 @@
 import type { MemberId, Revision } from "@quorate/common";
+import { PeerRequestKind, PeerRequests, unknownRequestMessage } from "@quorate/core/peers";
+import { Proposals } from "@quorate/core/propose";
 import { MigrationMember_Hash as Hash } from "@quorate/proto";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerRequestKind, PeerRequests, unknownRequestMessage } from "../../src/core/peers/peer-requests.js";
-import { Proposals } from "../../src/core/propose/proposals.js";
 import { DivergenceCheck } from "../../src/features/migration/divergence-check.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";

@@ -1,6 +1,6 @@
 import { type Logger, type MemberId, silentLogger } from "@quorate/common";
+import type { CoreObserver } from "@quorate/core/contract";
 import { describe, expect, it } from "vitest";
-import type { CoreObserver } from "../../src/core/contract/core-options.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { asEtcd, clusters } from "../support/clusters.js";
 

@@ -1,7 +1,7 @@
 import type { MemberId, PeerNetwork } from "@quorate/common";
+import { ForwardedProposals } from "@quorate/core/propose";
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { ForwardedProposals } from "../../src/core/propose/forwarded-proposals.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import type { CallOptions, FakeUnary } from "../support/fake-call.js";

@@ -1,9 +1,8 @@
 import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
-import type { MemberId } from "@quorate/common";
-import { type LogFields, type Logger, silentLogger } from "@quorate/common";
+import { type LogFields, type Logger, type MemberId, silentLogger } from "@quorate/common";
+import type { CoreObserver } from "@quorate/core/contract";
 import { describe, expect, it } from "vitest";
-import type { CoreObserver } from "../../src/core/contract/core-options.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import type { FakeStream } from "../support/fake-call.js";

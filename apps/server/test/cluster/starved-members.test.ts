@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
+import { ServiceLevel } from "@quorate/core/contract";
 import { describe, expect, it } from "vitest";
-import { ServiceLevel } from "../../src/core/contract/service-level.js";
 import { clusters } from "../support/clusters.js";
 import { newConnection } from "../support/fake-call.js";
 import { faulty, goMetadata } from "../support/faulty-cluster.js";

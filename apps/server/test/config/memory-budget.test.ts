@@ -1,9 +1,9 @@
+import { ResponseMemory } from "@quorate/core/respond";
 import { describe, expect, it } from "vitest";
 import { parseByteSize } from "../../src/config/byte-size.js";
 import type { Config } from "../../src/config/config.js";
 import { resizeBudget, divideMemory } from "../../src/config/memory-budget.js";
 import { readConfig } from "../../src/config/read-config.js";
-import { ResponseMemory } from "../../src/core/respond/response-memory.js";
 import { storeMemoryOf } from "../../src/lifecycle/member/memory-shares.js";
 import { memberSettings } from "../../src/lifecycle/process/member-settings.js";
 import { realHostServices } from "../../src/lifecycle/process/real-process.js";

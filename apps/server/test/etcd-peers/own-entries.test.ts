@@ -1,4 +1,5 @@
 import type { LogIndex, MemberId, Term } from "@quorate/common";
+import { readConfChange, stampConfChange } from "@quorate/core/wire";
 import { entryFromEtcd, entryToEtcd, whyFatalToEtcd } from "@quorate/datadir";
 import { InternalRaftRequest, RaftpbConfChange, RaftpbEntry, RaftpbEntryType } from "@quorate/proto";
 import { decodeConfChange, type Entry } from "@quorate/raft";
@@ -12,7 +13,6 @@ import {
 } from "@quorate/state-machine";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { readConfChange, stampConfChange } from "../../src/core/wire/conf-change-id.js";
 
 const seed = Number(process.env.SEED ?? 1);
 const place = { index: 9 as LogIndex, term: 2 as Term };

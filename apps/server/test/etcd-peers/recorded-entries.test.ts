@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import type { MemberId } from "@quorate/common";
+import { readConfChange } from "@quorate/core/wire";
 import { entryFromEtcd, entryToEtcd, whyFatalToEtcd } from "@quorate/datadir";
 import { whyUnsafeProposal } from "@quorate/datadir/internal";
 import { RaftpbEntry } from "@quorate/proto";
@@ -16,7 +17,6 @@ import {
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { EntryExaminer } from "../../src/features/migration/entry-examiner.js";
-import { readConfChange } from "../../src/core/wire/conf-change-id.js";
 import { ClusterHarness } from "../support/cluster-harness.js";
 
 /** These entries are small, so none takes more than one step. */

@@ -1,9 +1,9 @@
 import type { MemberId } from "@quorate/common";
+import { encodeLeasePayload, readSeconds, secondsToBytes } from "@quorate/core/lease";
+import { encodePeerRequest, PeerRequestKind } from "@quorate/core/peers";
 import { HashKVRequest, HashKVResponse, LeaseTimeToLiveResponse, Member, MemberListResponse } from "@quorate/proto";
 import { SimulatedRandom } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { encodeLeasePayload, readSeconds, secondsToBytes } from "../../src/core/lease/lease-payload.js";
-import { encodePeerRequest, PeerRequestKind } from "../../src/core/peers/peer-requests.js";
 import { requestFromEtcd, type EtcdCall } from "../../src/etcd-peers/request-from-etcd.js";
 import { handleEtcdRequest, type LocalMember } from "../../src/etcd-peers/request-routes.js";
 

@@ -1,12 +1,12 @@
 // What a running member states, admits and records. A change of `decisions/` is a change of behaviour.
 import { type LogIndex, type MemberId, silentLogger, type Term } from "@quorate/common";
+import { LogCompaction } from "@quorate/core/snapshot";
+import { emptyFiles, generation, generationFiles, originFiles, snapshot } from "@quorate/core/test/marker-contents";
 import { emptyConfState, type Entry, MemoryLog } from "@quorate/raft";
 import { expect, it } from "vitest";
-import { LogCompaction } from "../../src/core/snapshot/log-compaction.js";
 import { OriginCheck } from "../../src/origin/driver/origin-check.js";
 import { loadOrigin } from "../../src/lifecycle/member/load-origin.js";
 import { type Case, decisionTables } from "./support/decision-table.js";
-import { emptyFiles, generation, generationFiles, originFiles, snapshot } from "./support/marker-contents.js";
 import { brief, recordedFiles } from "./support/recorded-files.js";
 
 const clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => {} }) };

@@ -12,6 +12,14 @@ import {
   type Term,
 } from "@quorate/common";
 import type { OriginChecker } from "@quorate/common/internal";
+import {
+  emptyFiles,
+  generation,
+  generationFiles,
+  logOriginFiles,
+  originFiles,
+  snapshot,
+} from "@quorate/core/test/marker-contents";
 import { buildOwnDatabase, encodeMark, type LogMark } from "@quorate/datadir";
 import { confStateOf, encodeOrigin } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
@@ -24,14 +32,6 @@ import { askPeers } from "../../src/lifecycle/start/ask-peers.js";
 import { inspectLog, isRestored } from "../../src/lifecycle/start/inspect.js";
 import { PeerRepair } from "../../src/lifecycle/start/peer-repair.js";
 import { decisionTables } from "./support/decision-table.js";
-import {
-  emptyFiles,
-  generation,
-  generationFiles,
-  logOriginFiles,
-  originFiles,
-  snapshot,
-} from "./support/marker-contents.js";
 import { brief, recordedFiles } from "./support/recorded-files.js";
 
 const root = mkdtempSync(join(tmpdir(), "origin-"));

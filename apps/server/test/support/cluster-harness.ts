@@ -8,10 +8,10 @@ import {
   type Logger,
   type Tracer,
 } from "@quorate/common";
+import { type CoreObserver, noopObserver } from "@quorate/core/contract";
 import type { MemberRecord } from "@quorate/datadir";
 import { type MemberWorld, type NetworkFaults, SimulatedCluster, type SimulatedProcess } from "@quorate/testkit";
 import { GrpcServices, type ServerStreamHandler, type StreamHandler, type UnaryHandler } from "@quorate/transport";
-import { type CoreObserver, noopObserver } from "../../src/core/contract/core-options.js";
 import { registerInterceptors } from "../../src/api/grpc/interceptors.js";
 import type { Member } from "../../src/lifecycle/member/member.js";
 import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";

@@ -1,6 +1,6 @@
 import type { Random } from "@quorate/common";
+import type { MemoryOptions } from "@quorate/core/contract";
 import { divideMemory } from "../../src/config/memory-budget.js";
-import type { MemoryOptions } from "../../src/core/contract/core-options.js";
 
 const mebibyte = 1024 * 1024;
 

@@ -13,6 +13,7 @@ import {
   type Meter,
   type Tracer,
 } from "@quorate/common";
+import { type CoreObserver, type MemoryGauge, type PasswordHasher, noopObserver } from "@quorate/core/contract";
 import { StatusResponse } from "@quorate/proto";
 import { SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit";
 import {
@@ -23,12 +24,6 @@ import {
   type UnaryHandler,
 } from "@quorate/transport";
 import { simulatedOptions } from "../../src/lifecycle/start/simulated-options.js";
-import {
-  type CoreObserver,
-  type MemoryGauge,
-  type PasswordHasher,
-  noopObserver,
-} from "../../src/core/contract/core-options.js";
 import { registerInterceptors } from "../../src/api/grpc/interceptors.js";
 import type { Member } from "../../src/lifecycle/member/member.js";
 import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";

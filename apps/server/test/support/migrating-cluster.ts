@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import type { MemberId } from "@quorate/common";
+import { anonymousCaller } from "@quorate/core/contract";
 import { writeMigration } from "@quorate/datadir";
 import { InternalRaftRequest, PutRequest, RequestHeader, Writer } from "@quorate/proto";
 import type { Entry } from "@quorate/raft";
 import { vi } from "vitest";
-import { anonymousCaller } from "../../src/core/contract/core-link.js";
 import { importMigration } from "../../src/features/migration/load-migration.js";
 import type { MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "./cluster-harness.js";

@@ -1,4 +1,4 @@
-import type { PasswordHasher } from "../../src/core/contract/core-options.js";
+import type { PasswordHasher } from "@quorate/core/contract";
 
 /** Passwords that take no time: tests with a clock of their own cannot wait for bcrypt. */
 export const plainPasswords: PasswordHasher = {

@@ -1,4 +1,5 @@
 import type { Clock, Random, Tracer } from "@quorate/common";
+import type { CpuLimit, Turn } from "@quorate/core/contract";
 import { type AppLogger, createMeter, type Metrics } from "@quorate/telemetry";
 import {
   type ConnectionRoom,
@@ -19,7 +20,6 @@ import type { ClientObserver } from "../listen/observe-clients.js";
 import { listenerOptions, type OpenListener, openListeners } from "../listen/open-listeners.js";
 import { CallMetrics } from "../../metrics/call-metrics.js";
 import { type ClientLoad, collectTraffic } from "../../metrics/collect-traffic.js";
-import type { CpuLimit, Turn } from "../../core/contract/process-ports.js";
 import { ConnectionBudget } from "./connection-budget.js";
 import { ConnectionScheduler, type Scheduling } from "./connection-scheduler.js";
 import { livenessOnly } from "./liveness-only.js";

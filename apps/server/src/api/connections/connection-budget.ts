@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/common";
+import { connectionFraction, reserveFraction } from "@quorate/core/contract";
 import type { ConnectionGate, ConnectionPermit } from "@quorate/transport";
-import { connectionFraction, reserveFraction } from "../../core/contract/fair-share.js";
 import { UsageByClient } from "./usage-by-client.js";
 
 const kibibyte = 1024;

@@ -1,9 +1,8 @@
+import type { Turn } from "@quorate/core/contract";
+import type { Flow, Flows, Scheduler } from "@quorate/core/schedule";
 import type { PeerInfo } from "@quorate/transport";
 import type { ListenerScheduler } from "@quorate/transport/internal";
-import type { Flow, Flows } from "../../core/schedule/flows.js";
-import type { Scheduler } from "../../core/schedule/scheduler.js";
 import { connectionOf } from "../grpc/caller.js";
-import type { Turn } from "../../core/contract/process-ports.js";
 
 /** A thread's fair scheduler, and its table of flows. A flow has the requests of one user on one connection. */
 export type Scheduling = Readonly<{ scheduler: Scheduler; flows: Flows }>;

@@ -1,25 +1,25 @@
 import { type Clock, IdMap, type Logger, type Tracer } from "@quorate/common";
+import {
+  type ApiState,
+  type Caller,
+  type CallerOptions,
+  type CoreLink,
+  type CoreObserver,
+  type FromCore,
+  fullService,
+  isSameService,
+  type Limits,
+  localMemberCaller,
+  type ResponseBounds,
+  responseBoundsOf,
+  ServiceLevel,
+  type ToCore,
+} from "@quorate/core/contract";
+import type { RequestIds } from "@quorate/core/wire";
 import type { RangeQuery } from "@quorate/mvcc";
 import { type MessageCodec, ProtoError, tooManyMessages } from "@quorate/proto";
 import { type ErrorDetail, publicError } from "@quorate/state-machine";
 import { Code, type UnaryCall } from "@quorate/transport";
-import {
-  type Caller,
-  type CoreLink,
-  type ApiState,
-  type FromCore,
-  localMemberCaller,
-  type ToCore,
-} from "../../core/contract/core-link.js";
-import {
-  type CallerOptions,
-  type Limits,
-  type ResponseBounds,
-  responseBoundsOf,
-  type CoreObserver,
-} from "../../core/contract/core-options.js";
-import { fullService, isSameService, ServiceLevel } from "../../core/contract/service-level.js";
-import type { RequestIds } from "../../core/wire/request-ids.js";
 import { CallDeadlines } from "./call-deadlines.js";
 import { CallRecorder, type TraceStore } from "./call-recorder.js";
 import { LargeResponses, type ChunkedResponseCall } from "./large-responses.js";

@@ -1,4 +1,5 @@
 import { findPasswordError } from "@quorate/auth/internal";
+import type { PasswordChange } from "@quorate/core/contract";
 import {
   AuthDisableRequest,
   AuthEnableRequest,
@@ -20,7 +21,6 @@ import {
 } from "@quorate/proto";
 import { EntryField } from "@quorate/state-machine";
 import type { UnaryCall } from "@quorate/transport";
-import type { PasswordChange } from "../../core/contract/core-link.js";
 import { callerOf } from "./caller.js";
 import { decodeRequest, type ApiLayer } from "./api-layer.js";
 import { propose } from "./kv-service.js";

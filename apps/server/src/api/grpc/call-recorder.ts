@@ -1,9 +1,9 @@
 import type { Clock } from "@quorate/common";
+import type { ToCore } from "@quorate/core/contract";
+import { ifSampled } from "@quorate/core/tracing";
 import type { TraceSpan } from "@quorate/proto/internal";
 import { Code, Metadata } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
-import type { ToCore } from "../../core/contract/core-link.js";
-import { ifSampled } from "../../core/tracing/sampled.js";
 import { type CallStep, CallSteps } from "./call-steps.js";
 
 /** The metadata key with which a client asks for the stage timings of its request in the response's trailers. */

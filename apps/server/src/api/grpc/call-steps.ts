@@ -1,5 +1,5 @@
 import type { Clock } from "@quorate/common";
-import type { ToCore } from "../../core/contract/core-link.js";
+import type { ToCore } from "@quorate/core/contract";
 
 /** The fields that identify a request in the core's recorded stage timings. It holds no key or value. */
 export type RequestSummary = Readonly<{

@@ -1,8 +1,6 @@
+import { type Caller, encodeClientLabel, encodeConnection } from "@quorate/core/contract";
 import type { PeerInfo } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
-import { encodeConnection } from "../../core/contract/client-connection.js";
-import { encodeClientLabel } from "../../core/contract/client-text.js";
-import type { Caller } from "../../core/contract/core-link.js";
 import type { ApiLayer } from "./api-layer.js";
 
 /**

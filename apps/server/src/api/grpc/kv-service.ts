@@ -4,6 +4,7 @@
 // problems gets the same error as on etcd. A read then goes as a query to the core, the part of a member that runs
 // Raft, apply and reads. A write is not encoded again: the client's bytes are wrapped in a log entry with a request ID
 // (`serial`) and proposed. When the entry is applied, the ID leads back to the waiting call.
+import type { ToCore } from "@quorate/core/contract";
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -31,7 +32,6 @@ import {
   txnMessagesMax,
 } from "@quorate/state-machine";
 import type { StreamCall, UnaryCall } from "@quorate/transport";
-import type { ToCore } from "../../core/contract/core-link.js";
 import { callerOf, clientDescriptionOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type ApiLayer } from "./api-layer.js";

@@ -1,7 +1,7 @@
+import type { CoreLink } from "@quorate/core/contract";
+import type { WaitPorts } from "@quorate/core/tracing";
 import { lengthOf } from "@quorate/state-machine";
 import type { UnaryCall } from "@quorate/transport";
-import type { CoreLink } from "../../core/contract/core-link.js";
-import type { WaitPorts } from "../../core/tracing/wait-span.js";
 import { SendSpan } from "./send-span.js";
 
 /** A call whose response can be sent in chunks. */

@@ -1,6 +1,6 @@
+import type { Rpc } from "@quorate/core/contract";
 import type { GrpcServices } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
-import type { Rpc } from "../../core/contract/rpc.js";
 import { callerOf } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type ApiLayer } from "./api-layer.js";

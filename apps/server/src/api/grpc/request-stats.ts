@@ -1,5 +1,7 @@
 import type { LogFields } from "@quorate/common";
 import { formatGoDuration, joinHostPort, quoteGoBytes, VarintReader } from "@quorate/common/internal";
+import type { ToCore } from "@quorate/core/contract";
+import { ifSampled, traceField } from "@quorate/core/tracing";
 import {
   Compare_CompareResult,
   Compare_CompareTarget,
@@ -15,8 +17,6 @@ import { lengthOf, viewEntry } from "@quorate/state-machine";
 import type { AppLogger } from "@quorate/telemetry";
 import { logTime } from "@quorate/telemetry/internal";
 import type { CallInfo } from "@quorate/transport/internal";
-import type { ToCore } from "../../core/contract/core-link.js";
-import { ifSampled, traceField } from "../../core/tracing/sampled.js";
 
 /** A unary call that has ended, and when. */
 export type EndedCall = Readonly<{

@@ -1,6 +1,5 @@
 import type { Span, SpanContext } from "@opentelemetry/api";
-import { ifSampled } from "../../core/tracing/sampled.js";
-import { startPastWait, type WaitPorts } from "../../core/tracing/wait-span.js";
+import { ifSampled, startPastWait, type WaitPorts } from "@quorate/core/tracing";
 
 /** The `core.send` span of a response that is sent in chunks, with the time for which its client did not read. */
 export class SendSpan {

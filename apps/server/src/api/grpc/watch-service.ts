@@ -1,7 +1,7 @@
+import { watchStreamBytesMin } from "@quorate/core/contract";
 import { WatchRequest } from "@quorate/proto";
 import type { ErrorDetail } from "@quorate/state-machine";
 import type { StreamCall } from "@quorate/transport";
-import { watchStreamBytesMin } from "../../core/contract/core-options.js";
 import { callerOf, reauthenticatesPerStream } from "./caller.js";
 import { streamChunks } from "./chunk-stream.js";
 import { decodeRequest, type ApiLayer } from "./api-layer.js";

@@ -1,10 +1,10 @@
 import type { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { type Clock, readTlsFiles, type TlsFiles } from "@quorate/common";
+import type { CertificateExpiry } from "@quorate/core/contract";
 import { AuthorityUse } from "@quorate/proto/internal";
 import { authorityName, authorityOf, ClientAuthorities } from "../../certificates/authorities.js";
 import { certificatesPerFileMax, expiriesIn, parseCertificates } from "../../certificates/expiry.js";
-import type { CertificateExpiry } from "../../core/contract/certificate-expiry.js";
 import { type ClientObservation, RecentClients } from "../../certificates/recent-clients.js";
 import type { Config } from "../../config/config.js";
 import { loadTlsFiles, type TlsPaths } from "../../config/tls-paths.js";

@@ -1,7 +1,7 @@
 import type { TLSSocket } from "node:tls";
 import type { Clock, Timer } from "@quorate/common";
+import { type CertificateExpiry, clientSource, dayMs } from "@quorate/core/contract";
 import { expiryOf } from "../../certificates/expiry.js";
-import { type CertificateExpiry, clientSource, dayMs } from "../../core/contract/certificate-expiry.js";
 import { type ClientObservation, stillConnectedEveryMs } from "../../certificates/recent-clients.js";
 
 /**

@@ -1,8 +1,7 @@
 import { Worker } from "node:worker_threads";
 import type { Clock, Timer, Tracer } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
-import type { FromCore, ApiState } from "../../core/contract/core-link.js";
-import { isSameService } from "../../core/contract/service-level.js";
+import { type ApiState, type FromCore, isSameService } from "@quorate/core/contract";
 import { ResponsePacker } from "./packed-responses.js";
 import type { FromApiThread, ApiThreadData, ToApiThread } from "./thread-messages.js";
 import { ThreadWaits } from "./thread-waits.js";

@@ -1,6 +1,9 @@
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { assert, collectGarbage, RealRandom } from "@quorate/common";
 import { bufferBound } from "@quorate/common/internal";
+import { schedulingOf, type ToCore } from "@quorate/core/contract";
+import { Flows, Scheduler } from "@quorate/core/schedule";
+import { RequestIds } from "@quorate/core/wire";
 import {
   type AppLogger,
   createLogger,
@@ -12,11 +15,6 @@ import {
 } from "@quorate/telemetry";
 import { ConnectionRoom } from "@quorate/transport";
 import { ClientServer } from "../connections/client-server.js";
-import type { ToCore } from "../../core/contract/core-link.js";
-import { schedulingOf } from "../../core/contract/core-options.js";
-import { Flows } from "../../core/schedule/flows.js";
-import { Scheduler } from "../../core/schedule/scheduler.js";
-import { RequestIds } from "../../core/wire/request-ids.js";
 import { ThreadLoad } from "../../features/usage/thread-load.js";
 import { ApiLayer } from "../grpc/api-layer.js";
 import { observeClients } from "../listen/observe-clients.js";

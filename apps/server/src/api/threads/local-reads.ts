@@ -1,10 +1,10 @@
 import { AssertionError, type Clock, type Logger } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
+import type { FromCore, ToCore } from "@quorate/core/contract";
+import { isSampled } from "@quorate/core/tracing";
 import { Mirror, type MirrorPlace, MvccError } from "@quorate/mvcc";
 import { recordsNeeded } from "@quorate/mvcc/internal";
 import { encodeRangeResponse, lengthOf } from "@quorate/state-machine";
-import type { FromCore, ToCore } from "../../core/contract/core-link.js";
-import { isSampled } from "../../core/tracing/sampled.js";
 import { ReadDemand } from "./read-demand.js";
 
 type RangeRequest = Extract<ToCore, { kind: "range" }>;

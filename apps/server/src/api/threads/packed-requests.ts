@@ -5,8 +5,8 @@ import { deserialize, serialize } from "node:v8";
 import { createTraceState } from "@opentelemetry/api";
 import type { LeaseId, Revision, SpanContext } from "@quorate/common";
 import { ByteSlab } from "@quorate/common/internal";
+import { anonymousCaller, type Caller, type ToCore } from "@quorate/core/contract";
 import type { RangeQuery } from "@quorate/mvcc";
-import { anonymousCaller, type Caller, type ToCore } from "../../core/contract/core-link.js";
 import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 import { StringTableDecoder, StringTableEncoder } from "./string-table.js";
 

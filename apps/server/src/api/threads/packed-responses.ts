@@ -1,7 +1,12 @@
 import { deserialize, serialize } from "node:v8";
 import type { MemberId } from "@quorate/common";
-import type { FromCore, ApiState } from "../../core/contract/core-link.js";
-import { type ServiceCause, serviceCauses, type ServiceLevel } from "../../core/contract/service-level.js";
+import {
+  type ApiState,
+  type FromCore,
+  type ServiceCause,
+  serviceCauses,
+  type ServiceLevel,
+} from "@quorate/core/contract";
 import { BytePacker, ByteUnpacker } from "./byte-packer.js";
 
 /** The type tag of a message. `other` is an error, which is encoded with `v8.serialize`. */

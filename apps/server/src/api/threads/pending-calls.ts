@@ -1,6 +1,6 @@
 import { IdMap } from "@quorate/common";
-import type { FromCore, ToCore } from "../../core/contract/core-link.js";
-import type { Flow, Flows } from "../../core/schedule/flows.js";
+import type { FromCore, ToCore } from "@quorate/core/contract";
+import type { Flow, Flows } from "@quorate/core/schedule";
 
 /** The number of pending calls of one flow. Each of those calls refers to this one object. */
 type Count = { calls: number };

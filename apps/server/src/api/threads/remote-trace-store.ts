@@ -1,4 +1,4 @@
-import type { ToCore } from "../../core/contract/core-link.js";
+import type { ToCore } from "@quorate/core/contract";
 import { type EndedRequest, RetainedRequests } from "../../features/diagnosis/retained-requests.js";
 import type { EndedCall, TraceStore, RequestStages } from "../grpc/call-recorder.js";
 

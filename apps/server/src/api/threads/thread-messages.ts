@@ -1,4 +1,5 @@
 import type { MemberId } from "@quorate/common";
+import type { ApiThreadSlot } from "@quorate/core/wire";
 import type { MirrorPlace } from "@quorate/mvcc";
 import type { LineFacts } from "@quorate/telemetry";
 import type { MetricIncrements } from "@quorate/telemetry/internal";
@@ -7,7 +8,6 @@ import type { HttpInfo } from "@quorate/transport/internal";
 import type { ClientObservation } from "../../certificates/recent-clients.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
 import type { EndedCall, RequestStages } from "../grpc/call-recorder.js";
-import type { ApiThreadSlot } from "../../core/wire/request-ids.js";
 import type { StartFailure } from "../../failure/start-failure.js";
 import type { LoadPeriod } from "../../features/usage/load-period.js";
 import type { Readiness } from "../grpc/health-service.js";

@@ -1,7 +1,6 @@
 import type { SpanContext } from "@opentelemetry/api";
-import type { FromCore, ToCore } from "../../core/contract/core-link.js";
-import { isSampled } from "../../core/tracing/sampled.js";
-import { startPastWait, type WaitPorts } from "../../core/tracing/wait-span.js";
+import type { FromCore, ToCore } from "@quorate/core/contract";
+import { isSampled, startPastWait, type WaitPorts } from "@quorate/core/tracing";
 
 /** The most sampled requests that are remembered until their responses. Beyond this, the oldest are forgotten. */
 const tracedMax = 10_000;

@@ -1,9 +1,9 @@
 import type { EtcdDeviations } from "@quorate/backup/internal";
 import type { Clock, Disk } from "@quorate/common";
+import { readWal } from "@quorate/core/snapshot";
 import type { Entry } from "@quorate/raft";
 import { type EtcdDeviationLog, withoutCredentials } from "@quorate/state-machine";
 import type { ScanPosition } from "@quorate/wal/internal";
-import { readWal } from "../../core/snapshot/read-wal.js";
 import { isChange } from "./is-change.js";
 import { entryOverheadBytes, type Journal, type JournalPoint } from "./journal.js";
 

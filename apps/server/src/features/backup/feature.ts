@@ -1,9 +1,8 @@
 import type { MemberId } from "@quorate/common";
+import type { KernelView } from "@quorate/core";
+import { type Feature, routesOf, type RpcResult, unaryHandler } from "@quorate/core/contract";
+import { PeerRequestKind } from "@quorate/core/peers";
 import { BackupResponse } from "@quorate/proto";
-import type { Feature } from "../../core/contract/feature.js";
-import { unaryHandler, routesOf, type RpcResult } from "../../core/contract/rpc.js";
-import type { KernelView } from "../../core/kernel.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import type { BackupSource, MemberBackup } from "./backup-port.js";
 import { backupRpcs } from "./rpcs.js";
 

@@ -1,5 +1,5 @@
+import type { Rpcs } from "@quorate/core/contract";
 import { BackupRequest } from "@quorate/proto";
-import type { Rpcs } from "../../core/contract/rpc.js";
 
 export const backupRpcs = {
   status: { path: "/quoratepb.Insight/BackupStatus", request: BackupRequest, permission: "admin" },

@@ -1,13 +1,12 @@
 import type { Clock, MemberId } from "@quorate/common";
+import { type ApplyMonitor, lagMaxMs } from "@quorate/core/condition";
+import type { RpcResult } from "@quorate/core/contract";
+import { type OtherMembers, PeerRequestKind, type PeerRequests } from "@quorate/core/peers";
 import { ChangesRequest, ChangesResponse } from "@quorate/proto";
 import { ChangeNote as WireNote } from "@quorate/proto/internal";
 import type { MemberState } from "@quorate/state-machine";
-import type { RpcResult } from "../../core/contract/rpc.js";
-import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 import { mergeRevisionMetadata, spreadMaxUs } from "./merge-revision-metadata.js";
 import { type RevisionMetadataTable, emptyRevision } from "./revision-metadata.js";
-import { type ApplyMonitor, lagMaxMs } from "../../core/condition/apply-monitor.js";
 import type { RevisionMetadataStore } from "./revision-metadata-store.js";
 
 /** The most revisions that one request can look up. */

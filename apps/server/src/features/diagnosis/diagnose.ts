@@ -1,10 +1,10 @@
 // Serves `Diagnose`. Every member reports its condition, a snapshot of its health figures. The conditions are turned
 // into findings, each one problem with a severity and advice. Findings are then grouped into causes and their symptoms,
 // and the cluster's reactions, such as a leader change, are attached to the causes.
+import type { KernelView } from "@quorate/core";
+import type { RpcResult } from "@quorate/core/contract";
 import { AlarmType, type DiagnoseRequest, DiagnoseResponse, TracesRequest } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
-import type { RpcResult } from "../../core/contract/rpc.js";
-import type { KernelView } from "../../core/kernel.js";
 import { explainImpact, withImpactInAdvice } from "./explain-impact.js";
 import { findCauses } from "./find-causes.js";
 import { type Evidence, findProblems } from "./find-problems.js";

@@ -1,7 +1,6 @@
 import type { LogIndex, MemberId } from "@quorate/common";
+import { type EntryStages, microseconds } from "@quorate/core/tracing";
 import { EntryPart, type Fact, TraceSpan } from "@quorate/proto/internal";
-import { microseconds } from "../../core/tracing/microseconds.js";
-import type { EntryStages } from "../../core/tracing/stages.js";
 
 /** A span that has no ID or parent yet. Times are in milliseconds on this member's monotonic clock. */
 export type SpanRecord = Readonly<{

@@ -1,7 +1,7 @@
+import { finding } from "@quorate/core/condition";
+import { type CertificateExpiry, clientSource, warningTimeMs } from "@quorate/core/contract";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import { ExpiringCertificate, type Finding, type MemberCondition } from "@quorate/proto/internal";
-import { type CertificateExpiry, clientSource, warningTimeMs } from "../../core/contract/certificate-expiry.js";
-import { finding } from "../../core/condition/finding.js";
 
 /** A member reports at most this many of its own certificates, and as many of its clients'. The metrics have all. */
 const reportedMax = 16;

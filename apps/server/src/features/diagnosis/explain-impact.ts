@@ -1,9 +1,6 @@
+import type { Cause, FindingKind } from "@quorate/core/condition";
+import { canClaim, isLinkFault, isQuorum, reportedVoters, type ServiceCause } from "@quorate/core/contract";
 import type { ClusterLink, ClusterNetwork, Finding, LeaderChange, MemberCondition } from "@quorate/proto/internal";
-import type { Cause, FindingKind } from "../../core/condition/finding.js";
-import { isLinkFault } from "../../core/contract/link-state.js";
-import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";
-import { canClaim } from "../../core/contract/reported-witness.js";
-import type { ServiceCause } from "../../core/contract/service-level.js";
 import { hadBegun, timeOfChange } from "./fault-timeline.js";
 import { isDown, nameOf } from "./find-absent.js";
 import type { Evidence } from "./find-problems.js";

@@ -1,8 +1,8 @@
 // Estimates when faults began and symptoms occurred, so that a fault is never blamed for an earlier symptom. All times
 // in this file are milliseconds on the wall clock of the member that serves the diagnosis.
+import { type FindingKind, factOf } from "@quorate/core/condition";
+import type { OnsetKind } from "@quorate/core/tracing";
 import type { Finding, LeaderChange, MemberCondition } from "@quorate/proto/internal";
-import { type FindingKind, factOf } from "../../core/condition/finding.js";
-import type { OnsetKind } from "../../core/tracing/fault-onsets.js";
 import type { Evidence } from "./find-problems.js";
 
 type EvidenceSubset = Pick<Evidence, "members" | "nowMs">;

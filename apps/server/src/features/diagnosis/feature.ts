@@ -1,7 +1,6 @@
+import type { KernelView } from "@quorate/core";
+import { type ChangeRecorder, type Feature, routesOf, unaryHandler } from "@quorate/core/contract";
 import { ChangesResponse, DiagnoseResponse, TraceResponse, TracesResponse } from "@quorate/proto";
-import type { ChangeRecorder, Feature } from "../../core/contract/feature.js";
-import { unaryHandler, routesOf } from "../../core/contract/rpc.js";
-import type { KernelView } from "../../core/kernel.js";
 import { ChangesHandler } from "./changes-handler.js";
 import { RevisionMetadataTable } from "./revision-metadata.js";
 import { diagnose, type MoreFindings } from "./diagnose.js";

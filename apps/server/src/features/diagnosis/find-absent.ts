@@ -1,11 +1,10 @@
 // Findings about members that do not respond (`silent` ones) and about a missing leader. Silence does not show whether
 // a member is lost, paused or partitioned. No advice in this file may therefore remove a member or discard data: only
 // the operator can know that this is needed.
+import { finding } from "@quorate/core/condition";
+import { isQuorum, reportedVoters, reportedWitness } from "@quorate/core/contract";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition, PeerCondition, ReportedShortage } from "@quorate/proto/internal";
-import { finding } from "../../core/condition/finding.js";
-import { isQuorum, reportedVoters } from "../../core/contract/quorum.js";
-import { reportedWitness } from "../../core/contract/reported-witness.js";
 
 /** The status reports (conditions) of all members, beginning with the one that serves the diagnosis. */
 type Members = readonly MemberCondition[];

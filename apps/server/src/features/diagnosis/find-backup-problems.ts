@@ -1,8 +1,8 @@
+import { type FindingKind, finding } from "@quorate/core/condition";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { commandList } from "@quorate/proto/internal/advice";
 import { formatDuration } from "./explain-request.js";
-import { type FindingKind, finding } from "../../core/condition/finding.js";
 
 /** A backup that exceeds its allowed lag by this much is critical. */
 const criticalLagUs = 300_000_000n;

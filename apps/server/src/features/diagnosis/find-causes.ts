@@ -1,5 +1,5 @@
+import { type Cause, type FindingKind, factOf } from "@quorate/core/condition";
 import type { Finding } from "@quorate/proto/internal";
-import { type Cause, type FindingKind, factOf } from "../../core/condition/finding.js";
 import { findCommonMembers, findSharedShortages } from "./find-common-causes.js";
 import { hadBegun, timeOfSymptom } from "./fault-timeline.js";
 import { isQuorumLost } from "./find-absent.js";

@@ -1,7 +1,7 @@
+import { type Cause, type FindingKind, factOf, finding } from "@quorate/core/condition";
+import { type LinkFault, linkFaults } from "@quorate/core/contract";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
-import { type Cause, type FindingKind, factOf, finding } from "../../core/condition/finding.js";
-import { type LinkFault, linkFaults } from "../../core/contract/link-state.js";
 import { isDown, formatMemberList } from "./find-absent.js";
 import { linkFaultAdvice } from "./find-link-faults.js";
 

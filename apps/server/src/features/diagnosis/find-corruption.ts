@@ -1,9 +1,9 @@
+import { type FindingKind, finding } from "@quorate/core/condition";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { commandList } from "@quorate/proto/internal/advice";
 import { formatDuration } from "./explain-request.js";
 import { compactionCommands, type StoreState } from "./space-advice.js";
-import { type FindingKind, finding } from "../../core/condition/finding.js";
 
 /** A repair is mentioned for as long as it counts against the limit of repairs. */
 const reportWindowMs = 7 * 24 * 3_600_000;

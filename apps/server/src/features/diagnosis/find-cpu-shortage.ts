@@ -1,9 +1,8 @@
+import { finding, isShortOfCpu, isSyncCpuBound, isThrottled, throttledDelayUs } from "@quorate/core/condition";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
-import { isShortOfCpu, isSyncCpuBound, isThrottled, throttledDelayUs } from "../../core/condition/disk-speed.js";
 import { formatDuration } from "./explain-request.js";
 import { starvationOfSilent } from "./find-absent.js";
-import { finding } from "../../core/condition/finding.js";
 
 const hostAdvice = "Reduce the other load on its host, or move it to a host with free CPUs.";
 

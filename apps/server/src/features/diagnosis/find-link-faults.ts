@@ -1,7 +1,7 @@
+import { finding } from "@quorate/core/condition";
+import { isLinkFault, type LinkFault } from "@quorate/core/contract";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { ClusterLink, Finding, MemberCondition } from "@quorate/proto/internal";
-import { finding } from "../../core/condition/finding.js";
-import { isLinkFault, type LinkFault } from "../../core/contract/link-state.js";
 import { formatDuration } from "./explain-request.js";
 import { nameOf } from "./find-absent.js";
 

@@ -1,14 +1,17 @@
 import { formatGoBytes } from "@quorate/common/internal";
-import { type AlarmMember, AlarmType, Finding_Severity as Severity } from "@quorate/proto";
-import type { Finding, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto/internal";
-import { commandList } from "@quorate/proto/internal/advice";
 import {
   findFasterDisk,
+  finding,
+  type FindingKind,
+  isNearQuota,
   isShortOfCpu,
   isSyncCpuBound,
   latestSyncUs,
   slowSyncUs,
-} from "../../core/condition/disk-speed.js";
+} from "@quorate/core/condition";
+import { type AlarmMember, AlarmType, Finding_Severity as Severity } from "@quorate/proto";
+import type { Finding, MemberCondition, PeerCondition, TraceSummary } from "@quorate/proto/internal";
+import { commandList } from "@quorate/proto/internal/advice";
 import { findExpiringCertificates } from "./expiring-certificates.js";
 import { formatDuration } from "./explain-request.js";
 import { findLeaderless, findSilent } from "./find-absent.js";
@@ -21,7 +24,6 @@ import { findDifferentSettings, findTwoVoters } from "./find-setup-problems.js";
 import { mergeLinks } from "./merge-views.js";
 import { findSlowClients } from "./slow-clients.js";
 import { spaceAdvice, type StoreState } from "./space-advice.js";
-import { type FindingKind, finding, isNearQuota } from "../../core/condition/finding.js";
 
 /** The input of a diagnosis. */
 export type Evidence = StoreState &

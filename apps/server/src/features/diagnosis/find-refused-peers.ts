@@ -1,10 +1,10 @@
 // A member that refuses a peer looks like a cut link, or like a member that is down. These findings replace those two
 // where a member knows the reason.
+import { finding } from "@quorate/core/condition";
+import { isCertificateError } from "@quorate/core/peers";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { commandList } from "@quorate/proto/internal/advice";
-import { isCertificateError } from "../../core/peers/certificate-error.js";
-import { finding } from "../../core/condition/finding.js";
 import { formatMemberList, peerConditionOf } from "./find-absent.js";
 
 type Members = readonly MemberCondition[];

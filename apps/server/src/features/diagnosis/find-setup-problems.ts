@@ -1,8 +1,8 @@
 // Findings about how the cluster is set up. Nothing has failed, but a leader change or a restart would show them.
+import { finding } from "@quorate/core/condition";
+import { reportedWitness } from "@quorate/core/contract";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
-import { finding } from "../../core/condition/finding.js";
-import { reportedWitness } from "../../core/contract/reported-witness.js";
 import { formatMemberList } from "./find-absent.js";
 
 type Members = readonly MemberCondition[];

@@ -1,7 +1,7 @@
+import { lagMaxMs } from "@quorate/core/condition";
+import { isMajorityOfCopies } from "@quorate/core/contract";
 import type { ChangesResponse } from "@quorate/proto";
 import type { ChangeNote } from "@quorate/proto/internal";
-import { lagMaxMs } from "../../core/condition/apply-monitor.js";
-import { isMajorityOfCopies } from "../../core/contract/quorum.js";
 import { endOfRunMs } from "./revision-metadata.js";
 
 /** Members with correct clocks record times that differ by at most their apply lag plus the resolution of a second. */

@@ -1,7 +1,7 @@
 // Each member reports only its own view of the cluster. These functions merge the views into one state for each link
 // and one list of leader changes.
+import { type LinkState, linkFaults } from "@quorate/core/contract";
 import { ClusterLink, type LeaderChange, type MemberCondition, type PeerCondition } from "@quorate/proto/internal";
-import { type LinkState, linkFaults } from "../../core/contract/link-state.js";
 import { isDown, peerConditionOf } from "./find-absent.js";
 import { isRoundTripCpuBound, mayBeDueToLoad, mayBeGradedByLoad } from "./find-cpu-shortage.js";
 

@@ -1,5 +1,16 @@
 import type { Clock, Logger, LogIndex, MemberId, Timer } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
+import { currentVoters, type Limits } from "@quorate/core/contract";
+import { type OtherMembers, PeerRequestKind, type PeerRequests } from "@quorate/core/peers";
+import {
+  type Interruption,
+  interruptionKinds,
+  type KnownLeader,
+  microseconds,
+  type StageRecorder,
+  traceField,
+} from "@quorate/core/tracing";
+import type { RequestIds } from "@quorate/core/wire";
 import {
   EntryPartsRequest,
   EntryPartsResponse,
@@ -9,15 +20,6 @@ import {
 } from "@quorate/proto/internal";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { type MemberState, viewEntry } from "@quorate/state-machine";
-import type { Limits } from "../../core/contract/core-options.js";
-import { currentVoters } from "../../core/contract/quorum.js";
-import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
-import { type Interruption, interruptionKinds, type KnownLeader } from "../../core/tracing/interruptions.js";
-import { traceField } from "../../core/tracing/sampled.js";
-import type { StageRecorder } from "../../core/tracing/stages.js";
-import type { RequestIds } from "../../core/wire/request-ids.js";
-import { microseconds } from "../../core/tracing/microseconds.js";
 import type { EndedCall } from "../../api/grpc/call-recorder.js";
 import type { CallStep, RequestSummary } from "../../api/grpc/call-steps.js";
 import {

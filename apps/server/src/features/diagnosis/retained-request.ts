@@ -1,6 +1,5 @@
 import type { LogIndex, MemberId } from "@quorate/common";
-import type { Interruption, KnownLeader } from "../../core/tracing/interruptions.js";
-import type { QueueTime } from "../../core/tracing/stages.js";
+import type { Interruption, KnownLeader, QueueTime } from "@quorate/core/tracing";
 import type { MemberSpans } from "./entry-spans.js";
 
 /** A finished request that is retained for diagnosis, with its stages. Times are monotonic milliseconds. */

@@ -1,7 +1,7 @@
 import type { Clock } from "@quorate/common";
+import type { ApplyMonitor } from "@quorate/core/condition";
+import type { ChangeRecorder } from "@quorate/core/contract";
 import { type ApplyContext, EntryField, type EntryView } from "@quorate/state-machine";
-import type { ApplyMonitor } from "../../core/condition/apply-monitor.js";
-import type { ChangeRecorder } from "../../core/contract/feature.js";
 import { type RevisionMetadataTable, leaseExpiryClient } from "./revision-metadata.js";
 
 /** Records the time and author of each revision that this member applies promptly after its commit. */

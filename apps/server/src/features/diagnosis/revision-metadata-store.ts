@@ -1,5 +1,5 @@
 import type { Clock, Logger, Timer } from "@quorate/common";
-import type { RotatingFile } from "../../core/contract/process-ports.js";
+import type { RotatingFile } from "@quorate/core/contract";
 import { RevisionMetadataTable } from "./revision-metadata.js";
 import { decodeBlocks } from "./revision-metadata-blocks.js";
 

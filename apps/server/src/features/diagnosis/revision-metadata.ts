@@ -1,5 +1,5 @@
 import type { Revision } from "@quorate/common";
-import { encodeClientLabel } from "../../core/contract/client-text.js";
+import { encodeClientLabel } from "@quorate/core/contract";
 import { encodeBlock, type MetadataBlock, type Run } from "./revision-metadata-blocks.js";
 
 /** When a revision was created, and by whom. An empty string means unknown. */

@@ -1,5 +1,5 @@
+import type { Rpcs } from "@quorate/core/contract";
 import { ChangesRequest, DiagnoseRequest, TraceRequest, TracesRequest } from "@quorate/proto";
-import type { Rpcs } from "../../core/contract/rpc.js";
 
 export const diagnosisRpcs = {
   traces: { path: "/quoratepb.Insight/Traces", request: TracesRequest, permission: "admin" },

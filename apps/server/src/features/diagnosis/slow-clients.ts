@@ -1,8 +1,8 @@
+import { finding } from "@quorate/core/condition";
+import { microseconds } from "@quorate/core/tracing";
 import type { MemberStore } from "@quorate/mvcc/internal";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
-import { finding } from "../../core/condition/finding.js";
-import { microseconds } from "../../core/tracing/microseconds.js";
 import { formatDuration } from "./explain-request.js";
 
 const reportWindowMs = 600_000;

@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
+import { microseconds } from "@quorate/core/tracing";
 import { TraceSpan } from "@quorate/proto/internal";
-import { microseconds } from "../../core/tracing/microseconds.js";
 import { type MemberSpans, type SpanRecord, findSpan } from "./entry-spans.js";
 import type { RetainedRequest } from "./retained-request.js";
 

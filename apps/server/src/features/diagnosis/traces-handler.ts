@@ -1,4 +1,6 @@
 import type { MemberId, SpanContext } from "@quorate/common";
+import type { RpcResult } from "@quorate/core/contract";
+import { type OtherMembers, PeerRequestKind, type PeerRequests } from "@quorate/core/peers";
 import {
   TraceRequest,
   TraceResponse,
@@ -7,9 +9,6 @@ import {
   TracesResponse,
 } from "@quorate/proto";
 import type { TraceSummary } from "@quorate/proto/internal";
-import type { RpcResult } from "../../core/contract/rpc.js";
-import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 import type { RequestTraces } from "./request-traces.js";
 
 const limitDefault = 100;

@@ -2,8 +2,8 @@
 // was stalled or starved of CPU time, had no leader, had a slow disk, or found a peer silent or late. A wait is blamed
 // on an interruption of a member that the request needed, or else on the stage's normal cause.
 import type { MemberId } from "@quorate/common";
-import { isQuorumWithout, type Voters } from "../../core/contract/quorum.js";
-import type { Interruption, InterruptionKind, KnownLeader } from "../../core/tracing/interruptions.js";
+import { isQuorumWithout, type Voters } from "@quorate/core/contract";
+import type { Interruption, InterruptionKind, KnownLeader } from "@quorate/core/tracing";
 import { leaderChangeReasons } from "./leader-change-reasons.js";
 import type { NameOf } from "./span-tree.js";
 

@@ -1,6 +1,6 @@
 import type { Timer } from "@quorate/common";
-import { electionTimeoutMs } from "../../core/contract/core-options.js";
-import type { KernelView } from "../../core/kernel.js";
+import type { KernelView } from "@quorate/core";
+import { electionTimeoutMs } from "@quorate/core/contract";
 import { hasApplyingVoter } from "./repair-preconditions.js";
 
 type Kernel = KernelView<"state" | "otherMembers" | "progress">;

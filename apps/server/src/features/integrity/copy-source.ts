@@ -1,11 +1,11 @@
 import { assert, type MemberId } from "@quorate/common";
 import { formatGoBytes } from "@quorate/common/internal";
+import type { KernelView } from "@quorate/core";
+import { PeerRequestKind } from "@quorate/core/peers";
 import type { Backup } from "@quorate/mvcc";
 import { isCorruptionError } from "@quorate/mvcc/internal";
 import { AlarmType } from "@quorate/proto";
 import { loadConfState } from "@quorate/state-machine";
-import type { KernelView } from "../../core/kernel.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import type { CorruptionHandler } from "./corruption-handler.js";
 import { decodeCopyRequest, encodeCopyHeader, describeObstacle } from "./repair-protocol.js";
 

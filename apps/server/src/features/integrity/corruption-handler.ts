@@ -1,12 +1,11 @@
 import type { Timer } from "@quorate/common";
 import { productVersion } from "@quorate/common/internal";
+import type { KernelView } from "@quorate/core";
+import { electionTimeoutMs, listedVoters, toleratesFailure } from "@quorate/core/contract";
 import { isInconsistent, isProbableBug, MvccError } from "@quorate/mvcc";
 import { isCorruptionError, isMountPoint } from "@quorate/mvcc/internal";
 import { AlarmType } from "@quorate/proto";
 import type { IntegrityCondition } from "@quorate/proto/internal";
-import { electionTimeoutMs } from "../../core/contract/core-options.js";
-import { listedVoters, toleratesFailure } from "../../core/contract/quorum.js";
-import type { KernelView } from "../../core/kernel.js";
 import { ClientDiversion, type DivertClients } from "./client-diversion.js";
 import { readCorruptionMarker, writeCorruptionMarker } from "./corruption-marker.js";
 import type { IntegrityFile } from "./integrity-file.js";

@@ -1,10 +1,9 @@
 import type { MemberId } from "@quorate/common";
+import type { KernelView } from "@quorate/core";
+import { type Feature, routesOf, type RpcResult, unaryHandler } from "@quorate/core/contract";
+import { encodePeerRequest, PeerRequestKind } from "@quorate/core/peers";
 import { IntegrityResponse } from "@quorate/proto";
 import { IntegrityCondition } from "@quorate/proto/internal";
-import type { Feature } from "../../core/contract/feature.js";
-import { unaryHandler, routesOf, type RpcResult } from "../../core/contract/rpc.js";
-import type { KernelView } from "../../core/kernel.js";
-import { encodePeerRequest, PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { CopySource } from "./copy-source.js";
 import { type CorruptionHandlerPorts, CorruptionHandler } from "./corruption-handler.js";
 import { IntegrityFile } from "./integrity-file.js";

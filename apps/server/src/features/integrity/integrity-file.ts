@@ -1,8 +1,8 @@
 import type { Clock, Logger } from "@quorate/common";
 import { productVersion } from "@quorate/common/internal";
+import { microseconds } from "@quorate/core/tracing";
 import type { MemberFiles } from "@quorate/datadir";
 import type { IntegrityCondition } from "@quorate/proto/internal";
-import { microseconds } from "../../core/tracing/microseconds.js";
 
 /** One completed repair. */
 export type Repair = Readonly<{

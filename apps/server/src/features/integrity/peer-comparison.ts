@@ -1,13 +1,12 @@
 import { crc32 } from "node:zlib";
 import type { MemberId, Revision } from "@quorate/common";
+import type { KernelView } from "@quorate/core";
+import { isMajorityOfCopies } from "@quorate/core/contract";
+import { compareHashes, ownHash, peerHashes, PeerRequestKind } from "@quorate/core/peers";
 import { type ComparedPart, sideTablesWhere } from "@quorate/datadir/internal";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType } from "@quorate/proto";
 import { loadAuth, loadLeases, type MemberState } from "@quorate/state-machine";
-import { isMajorityOfCopies } from "../../core/contract/quorum.js";
-import type { KernelView } from "../../core/kernel.js";
-import { compareHashes, ownHash, peerHashes } from "../../core/peers/history-hash.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 
 type Kernel = KernelView<"state" | "peerRequests" | "otherMembers">;
 

@@ -1,11 +1,10 @@
 // The checks that a running member makes before it restarts for a repair: whether a peer can provide a copy of the
 // database, and whether the cluster can do without the member meanwhile.
 import type { MemberId } from "@quorate/common";
+import type { KernelView } from "@quorate/core";
+import { isLeaving, isQuorum, listedVoters } from "@quorate/core/contract";
+import { PeerRequestKind } from "@quorate/core/peers";
 import { type IntegrityCondition, MemberCondition } from "@quorate/proto/internal";
-import { isLeaving } from "../../core/contract/is-leaving.js";
-import { isQuorum, listedVoters } from "../../core/contract/quorum.js";
-import type { KernelView } from "../../core/kernel.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { describeObstacle } from "./repair-protocol.js";
 
 type Kernel = KernelView<"state" | "otherMembers" | "progress">;

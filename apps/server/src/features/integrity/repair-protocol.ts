@@ -2,12 +2,8 @@
 // repeats `PeerRequestKind.repairCopy` until the copy has arrived on a snapshot stream, or the source refuses.
 import { PeerError } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
+import { decodeSnapshotHeader, encodeSnapshotHeader, type SnapshotHeader } from "@quorate/core/snapshot";
 import { MvccError } from "@quorate/mvcc";
-import {
-  decodeSnapshotHeader,
-  encodeSnapshotHeader,
-  type SnapshotHeader,
-} from "../../core/snapshot/snapshot-header.js";
 
 /** Distinguishes a copy from a Raft snapshot, so that a running member never takes its sender for the leader. */
 const copyHeaderTag = 0x80;

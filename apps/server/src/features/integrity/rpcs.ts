@@ -1,5 +1,5 @@
+import type { Rpcs } from "@quorate/core/contract";
 import { IntegrityRequest, RepairRequest } from "@quorate/proto";
-import type { Rpcs } from "../../core/contract/rpc.js";
 
 export const integrityRpcs = {
   status: { path: "/quoratepb.Insight/IntegrityStatus", request: IntegrityRequest, permission: "admin" },

@@ -1,15 +1,15 @@
 import type { SpanContext, Timer } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
+import type { KernelView } from "@quorate/core";
+import { startChildSpan } from "@quorate/core/tracing";
 import type { ScrubResult } from "@quorate/mvcc";
 import { isCorruptionError } from "@quorate/mvcc/internal";
 import type { IntegrityCondition } from "@quorate/proto/internal";
 import { WalError } from "@quorate/wal";
-import type { KernelView } from "../../core/kernel.js";
 import { type CorruptionHandler, describeCorruption } from "./corruption-handler.js";
 import type { IntegrityFile } from "./integrity-file.js";
 import type { PeerComparison } from "./peer-comparison.js";
 import { checkWal } from "./wal-scrub.js";
-import { startChildSpan } from "../../core/tracing/child-span.js";
 
 type Kernel = KernelView<"state" | "wal" | "walDirectory" | "disk" | "pacing">;
 type Dependencies = Readonly<{

@@ -1,5 +1,5 @@
+import type { KernelView } from "@quorate/core";
 import { checkSegments } from "@quorate/wal";
-import type { KernelView } from "../../core/kernel.js";
 
 /** Bytes that are verified without a pause. */
 const sliceBytes = 1_048_576;

@@ -1,9 +1,9 @@
 import type { Clock, Logger, Revision, Timer } from "@quorate/common";
+import type { AutoCompactionOptions, MaintenanceOptions } from "@quorate/core/contract";
+import type { Leadership } from "@quorate/core/lead";
+import type { Proposals } from "@quorate/core/propose";
 import { CompactionRequest } from "@quorate/proto";
 import { EntryField, type MemberState } from "@quorate/state-machine";
-import type { AutoCompactionOptions, MaintenanceOptions } from "../../core/contract/core-options.js";
-import type { Leadership } from "../../core/lead/leadership.js";
-import type { Proposals } from "../../core/propose/proposals.js";
 
 type AutoCompactionDependencies = Readonly<{
   state: { mvcc: Pick<MemberState["mvcc"], "revision" | "compactedRevision"> };

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { assert, type Clock, giveAway, type Logger } from "@quorate/common";
+import type { Turn } from "@quorate/core/contract";
 import type { StoreCopy } from "@quorate/mvcc";
 import { SnapshotResponse } from "@quorate/proto";
 import { MessageBuilder } from "@quorate/state-machine";
-import type { Turn } from "../../core/contract/process-ports.js";
 
 /** The protobuf field numbers of `SnapshotResponse`. */
 const field = { remainingBytes: 2, blob: 3 } as const;

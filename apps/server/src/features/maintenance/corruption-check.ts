@@ -1,4 +1,16 @@
 import type { Clock, Logger, MemberId, Revision, Timer } from "@quorate/common";
+import { isMajorityOfCopies, type MaintenanceOptions } from "@quorate/core/contract";
+import type { Leadership } from "@quorate/core/lead";
+import {
+  compareHashes,
+  type HistoryHash,
+  type OtherMembers,
+  ownHash,
+  peerHashes,
+  PeerRequestKind,
+  type PeerRequests,
+} from "@quorate/core/peers";
+import type { Proposals } from "@quorate/core/propose";
 import { MvccError } from "@quorate/mvcc";
 import {
   AlarmRequest,
@@ -9,13 +21,6 @@ import {
   ResponseHeader,
 } from "@quorate/proto";
 import { EntryField, type MemberState } from "@quorate/state-machine";
-import type { MaintenanceOptions } from "../../core/contract/core-options.js";
-import { isMajorityOfCopies } from "../../core/contract/quorum.js";
-import type { Leadership } from "../../core/lead/leadership.js";
-import { compareHashes, type HistoryHash, ownHash, peerHashes } from "../../core/peers/history-hash.js";
-import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
-import type { Proposals } from "../../core/propose/proposals.js";
 
 type CheckIntervals = Pick<MaintenanceOptions, "corruptCheckMs" | "compactHashCheckMs">;
 

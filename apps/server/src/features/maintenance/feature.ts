@@ -1,13 +1,12 @@
-import type { Feature } from "../../core/contract/feature.js";
-import { routesOf } from "../../core/contract/rpc.js";
-import type { KernelView } from "../../core/kernel.js";
-import { ifSampled } from "../../core/tracing/sampled.js";
+import type { KernelView } from "@quorate/core";
+import { type Feature, routesOf } from "@quorate/core/contract";
+import { describeClient } from "@quorate/core/respond";
+import { ifSampled } from "@quorate/core/tracing";
 import { AutoCompaction } from "./auto-compaction.js";
 import { CorruptionCheck } from "./corruption-check.js";
 import { FormatUpgrade } from "./format-upgrade.js";
 import { MaintenanceJobs } from "./maintenance-jobs.js";
 import { OriginCheck, type OriginRecord } from "../../origin/driver/origin-check.js";
-import { describeClient } from "../../core/respond/describe-client.js";
 import { OrphanedAlarms } from "./orphaned-alarms.js";
 import { maintenanceRpcs } from "./rpcs.js";
 

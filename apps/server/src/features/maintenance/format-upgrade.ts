@@ -1,8 +1,8 @@
 import type { Logger } from "@quorate/common";
+import type { StoreOptions } from "@quorate/core/contract";
+import { PeerRequestKind, type PeerRequests } from "@quorate/core/peers";
 import type { MemberFiles } from "@quorate/datadir";
 import type { MemberState } from "@quorate/state-machine";
-import type { StoreOptions } from "../../core/contract/core-options.js";
-import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
 
 type Dependencies = Readonly<{ state: MemberState; files: MemberFiles; peerRequests: PeerRequests }>;
 

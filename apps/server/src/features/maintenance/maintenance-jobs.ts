@@ -1,20 +1,21 @@
 import type { Clock, Logger, Revision, SpanContext, Tracer } from "@quorate/common";
 import { formatGoDuration, messageOf, toError } from "@quorate/common/internal";
+import type {
+  ApplyProgress,
+  CoreObserver,
+  PendingRequests,
+  RequestOwner,
+  ResponseHeaders,
+  Turn,
+} from "@quorate/core/contract";
+import type { ApiStateReporter, Leadership, ReadIndexQueue, WaitingRead } from "@quorate/core/lead";
+import { startChildSpan } from "@quorate/core/tracing";
 import { MvccError } from "@quorate/mvcc";
 import { AlarmType, HashKVResponse } from "@quorate/proto";
 import { type MemberState, MessageBuilder, requestedRevision } from "@quorate/state-machine";
-import type { ResponseHeaders } from "../../core/contract/response-headers.js";
-import type { CoreObserver } from "../../core/contract/core-options.js";
-import type { ApplyProgress } from "../../core/contract/apply-progress.js";
-import type { PendingRequests, RequestOwner } from "../../core/contract/pending-requests.js";
-import type { ApiStateReporter } from "../../core/lead/api-state-reporter.js";
-import type { Leadership } from "../../core/lead/leadership.js";
-import type { ReadIndexQueue, WaitingRead } from "../../core/lead/read-index-queue.js";
-import type { Turn } from "../../core/contract/process-ports.js";
 import { encodeStatus } from "./status.js";
 import { ClientSnapshot } from "./client-snapshot.js";
 import { SnapshotCopies, type SnapshotFormat } from "./snapshot-copies.js";
-import { startChildSpan } from "../../core/tracing/child-span.js";
 
 /** The HashKV of an empty history: the CRC-32C of etcd's bucket name, "key". */
 const emptyHash = 1_084_519_789;

@@ -1,10 +1,10 @@
 import type { Clock, Logger, MemberId } from "@quorate/common";
+import type { Leadership } from "@quorate/core/lead";
+import { isVerified } from "@quorate/core/origin";
+import type { Proposals } from "@quorate/core/propose";
 import type { DataOrigin } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import { EntryField, type MemberState } from "@quorate/state-machine";
-import type { Leadership } from "../../core/lead/leadership.js";
-import type { Proposals } from "../../core/propose/proposals.js";
-import { isVerified } from "../../origin/machine.js";
 
 /** A proposal can be dropped, for example during a leadership transfer. */
 const retryMs = 1000;

@@ -1,5 +1,5 @@
+import type { Rpcs } from "@quorate/core/contract";
 import { DefragmentRequest, HashKVRequest, HashRequest, SnapshotRequest, StatusRequest } from "@quorate/proto";
-import type { Rpcs } from "../../core/contract/rpc.js";
 
 const service = "/etcdserverpb.Maintenance/";
 

@@ -1,6 +1,16 @@
 import type { MemberId, Revision, SpanContext, Timer, Wait } from "@quorate/common";
 import { quotaForConverted } from "@quorate/common/internal";
 import {
+  type CoreOptions,
+  type CorePorts,
+  isQuorum,
+  listedVoters,
+  type ToCore,
+  toleratesFailure,
+} from "@quorate/core/contract";
+import type { WaitingRead } from "@quorate/core/lead";
+import { PeerRequestKind } from "@quorate/core/peers";
+import {
   AlarmRequest,
   AlarmRequest_AlarmAction as AlarmAction,
   AuthStatusResponse,
@@ -17,12 +27,7 @@ import {
   fieldOf,
   MigrationStop,
 } from "@quorate/state-machine";
-import type { ToCore } from "../../core/contract/core-link.js";
-import type { CoreOptions, CorePorts } from "../../core/contract/core-options.js";
-import { isQuorum, listedVoters, toleratesFailure } from "../../core/contract/quorum.js";
-import type { WaitingRead } from "../../core/lead/read-index-queue.js";
 import type { MigrationDependencies, MigrationWork } from "./feature.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { DivergenceCheck } from "./divergence-check.js";
 import type { Comparison } from "./latest-comparisons.js";
 import { EntryExaminer } from "./entry-examiner.js";

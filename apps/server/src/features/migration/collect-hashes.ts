@@ -2,11 +2,16 @@
 // applies no entries while it scans its store for a hash, so automatic checks use only the hashes that compactions have
 // recorded.
 import type { MemberId, Revision } from "@quorate/common";
+import {
+  type HistoryHash,
+  type OtherMembers,
+  ownHash,
+  type PeerHash,
+  peerHashes,
+  PeerRequestKind,
+} from "@quorate/core/peers";
 import { MvccError } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
-import { type HistoryHash, ownHash, type PeerHash, peerHashes } from "../../core/peers/history-hash.js";
-import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 
 /** This member's and its peers' hashes of the history up to `revision`. */
 export type Hashes = Readonly<{

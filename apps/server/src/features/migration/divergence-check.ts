@@ -1,7 +1,12 @@
 import type { Clock, Logger, MemberId, Revision } from "@quorate/common";
-import { isMajorityOfCopies } from "../../core/contract/quorum.js";
-import { compareHashes, type HistoryHash, type PeerHash } from "../../core/peers/history-hash.js";
-import { PeerRequestKind, type PeerRequests } from "../../core/peers/peer-requests.js";
+import { isMajorityOfCopies } from "@quorate/core/contract";
+import {
+  compareHashes,
+  type HistoryHash,
+  type PeerHash,
+  PeerRequestKind,
+  type PeerRequests,
+} from "@quorate/core/peers";
 import { type Hashes, type HashSources, hashesOfLeader, recordedHashes, scannedHashes } from "./collect-hashes.js";
 import { type Comparison, LatestComparisons, emptyComparison } from "./latest-comparisons.js";
 

@@ -1,5 +1,6 @@
 import type { Logger } from "@quorate/common";
 import { type EtcdDifference, etcdDifference } from "@quorate/common/internal";
+import { readConfChange } from "@quorate/core/wire";
 import { translateV2Request, V2Keyspace } from "@quorate/datadir/internal";
 import type { InternalRaftRequest } from "@quorate/proto";
 import { decodeConfChange, type Entry } from "@quorate/raft";
@@ -11,7 +12,6 @@ import {
   type MemberState,
   viewEntry,
 } from "@quorate/state-machine";
-import { readConfChange } from "../../core/wire/conf-change-id.js";
 import { AlarmHistory, type AlarmOrder } from "./alarm-history.js";
 import { findDifference, findWaivedChecks } from "./find-difference.js";
 import { readEntry } from "./read-entry.js";

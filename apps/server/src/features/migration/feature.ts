@@ -1,4 +1,14 @@
 import type { LogIndex, MemberId, Wait, SpanContext } from "@quorate/common";
+import type { KernelView } from "@quorate/core";
+import {
+  type CoreOptions,
+  type CorePorts,
+  type Feature,
+  type LogGuard,
+  routesOf,
+  type ToCore,
+} from "@quorate/core/contract";
+import { PeerRequestKind } from "@quorate/core/peers";
 import {
   MigrationFinishResponse,
   MigrationMember_Kind as Kind,
@@ -8,12 +18,6 @@ import {
 import { MigrationMember } from "@quorate/proto/internal";
 import type { Entry } from "@quorate/raft";
 import { EtcdDeviationLog, type EtcdApplyOverrides } from "@quorate/state-machine";
-import type { ToCore } from "../../core/contract/core-link.js";
-import type { CoreOptions, CorePorts } from "../../core/contract/core-options.js";
-import type { Feature, LogGuard } from "../../core/contract/feature.js";
-import { routesOf } from "../../core/contract/rpc.js";
-import type { KernelView } from "../../core/kernel.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { migrationRpcs } from "./rpcs.js";
 
 type Dependencies = KernelView<

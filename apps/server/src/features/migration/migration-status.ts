@@ -1,9 +1,8 @@
 import type { MemberId } from "@quorate/common";
+import { type OtherMembers, PeerRequestKind } from "@quorate/core/peers";
 import { MigrationMember_Hash as Hash, MigrationMember_Kind as Kind } from "@quorate/proto";
 import type { MigrationMember } from "@quorate/proto/internal";
 import type { MemberState } from "@quorate/state-machine";
-import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import type { Comparison } from "./latest-comparisons.js";
 
 type Dependencies = Readonly<{

@@ -1,5 +1,5 @@
+import type { Rpcs } from "@quorate/core/contract";
 import { MigrationFinishRequest, MigrationStatusRequest } from "@quorate/proto";
-import type { Rpcs } from "../../core/contract/rpc.js";
 
 const service = "/quoratepb.Migration/";
 

@@ -1,10 +1,10 @@
 import type { SpanContext } from "@quorate/common";
+import type { KernelView } from "@quorate/core";
+import type { RequestOwner } from "@quorate/core/contract";
+import { startChildSpan } from "@quorate/core/tracing";
 import { usageMessageOf } from "@quorate/datadir/internal";
 import { MvccError, type UsageQuery } from "@quorate/mvcc";
 import { type DiskUsageRequest, DiskUsageResponse } from "@quorate/proto";
-import type { RequestOwner } from "../../core/contract/pending-requests.js";
-import type { KernelView } from "../../core/kernel.js";
-import { startChildSpan } from "../../core/tracing/child-span.js";
 
 type Kernel = KernelView<"state" | "requests" | "headers">;
 

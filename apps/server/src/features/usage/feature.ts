@@ -1,8 +1,7 @@
+import type { KernelView } from "@quorate/core";
+import { type Feature, routesOf, unaryHandler } from "@quorate/core/contract";
 import { TopResponse } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
-import type { Feature } from "../../core/contract/feature.js";
-import { unaryHandler, routesOf } from "../../core/contract/rpc.js";
-import type { KernelView } from "../../core/kernel.js";
 import { DiskUsageCalls } from "./disk-usage-calls.js";
 import { LoadFindings } from "./load-findings.js";
 import { LoadHistory } from "./load-history.js";

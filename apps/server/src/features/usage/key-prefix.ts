@@ -1,9 +1,9 @@
 // Derives the key prefix to which a request's load is attributed. Prefixes are Latin-1 strings: one character for each
 // byte.
 import { VarintReader } from "@quorate/common/internal";
+import type { ToCore } from "@quorate/core/contract";
 import type { KeyRange } from "@quorate/mvcc";
 import { EntryField, fieldOf } from "@quorate/state-machine";
-import type { ToCore } from "../../core/contract/core-link.js";
 
 const prefixBytesMax = 128;
 const levelsMax = 2;

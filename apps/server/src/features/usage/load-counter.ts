@@ -1,5 +1,5 @@
-import type { ToCore } from "../../core/contract/core-link.js";
-import type { Flow } from "../../core/schedule/flows.js";
+import type { ToCore } from "@quorate/core/contract";
+import type { Flow } from "@quorate/core/schedule";
 import { clientKey } from "./client-identity.js";
 import { firstKeyOf, parentOfPrefix, prefixOf } from "./key-prefix.js";
 import { type LoadPeriod, pairKey, parentOfPair } from "./load-period.js";

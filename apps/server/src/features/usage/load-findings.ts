@@ -1,11 +1,11 @@
 import type { MemberId } from "@quorate/common";
 import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
+import type { KernelView } from "@quorate/core";
+import { finding } from "@quorate/core/condition";
+import { PeerRequestKind } from "@quorate/core/peers";
 import { DiagnoseResponse, Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { commandList } from "@quorate/proto/internal/advice";
-import { finding } from "../../core/condition/finding.js";
-import type { KernelView } from "../../core/kernel.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 import { identityOf } from "./client-identity.js";
 import { type DominantClient, findDominantClients } from "./dominant-clients.js";
 import type { LoadHistory } from "./load-history.js";

@@ -1,9 +1,8 @@
 import { IdMap } from "@quorate/common";
+import type { Caller, FromCore, ToCore } from "@quorate/core/contract";
+import type { Flow, FlowObserver, Flows, WatcherObserver, WorkAccount } from "@quorate/core/schedule";
 import type { KeyRange } from "@quorate/mvcc";
 import { lengthOf } from "@quorate/state-machine";
-import type { Caller, FromCore, ToCore } from "../../core/contract/core-link.js";
-import type { Flow, FlowObserver, Flows, WatcherObserver } from "../../core/schedule/flows.js";
-import type { WorkAccount } from "../../core/schedule/scheduler.js";
 import { parentOfPrefix, prefixOf, startOf } from "./key-prefix.js";
 import { bytesOf, LoadCounter, rowsMax } from "./load-counter.js";
 import type { LoadPeriod } from "./load-period.js";

@@ -1,10 +1,10 @@
 import { formatGoBytes, quoteGoBytes } from "@quorate/common/internal";
+import type { KernelView } from "@quorate/core";
+import { finding, isNearQuota } from "@quorate/core/condition";
 import type { UsageReport } from "@quorate/mvcc";
 import { AlarmType, Finding_Severity as Severity } from "@quorate/proto";
 import type { Finding, MemberCondition } from "@quorate/proto/internal";
 import { commandList } from "@quorate/proto/internal/advice";
-import { finding, isNearQuota } from "../../core/condition/finding.js";
-import type { KernelView } from "../../core/kernel.js";
 import { prefixOf } from "./key-prefix.js";
 
 type Kernel = KernelView<"state">;

@@ -1,5 +1,5 @@
+import type { Rpcs } from "@quorate/core/contract";
 import { DiskUsageRequest, TopRequest } from "@quorate/proto";
-import type { Rpcs } from "../../core/contract/rpc.js";
 
 export const usageRpcs = {
   diskUsage: {

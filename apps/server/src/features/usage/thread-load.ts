@@ -1,7 +1,6 @@
 import type { Clock } from "@quorate/common";
-import { decodeConnection } from "../../core/contract/client-connection.js";
-import type { ToCore } from "../../core/contract/core-link.js";
-import { createFlow, type Flow } from "../../core/schedule/flows.js";
+import { decodeConnection, type ToCore } from "@quorate/core/contract";
+import { createFlow, type Flow } from "@quorate/core/schedule";
 import { bytesOf, LoadCounter } from "./load-counter.js";
 import { type LoadPeriod, keepHeaviestRows } from "./load-period.js";
 

@@ -1,10 +1,10 @@
 import type { MemberId } from "@quorate/common";
+import type { KernelView } from "@quorate/core";
+import type { RpcResult } from "@quorate/core/contract";
+import { PeerRequestKind } from "@quorate/core/peers";
+import { microseconds } from "@quorate/core/tracing";
 import { TopRequest, TopResponse } from "@quorate/proto";
 import { Load, MemberLoad } from "@quorate/proto/internal";
-import type { RpcResult } from "../../core/contract/rpc.js";
-import type { KernelView } from "../../core/kernel.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
-import { microseconds } from "../../core/tracing/microseconds.js";
 import { mergeByResolvedIdentity, clientKey, resolvePartialIdentities, identityOf } from "./client-identity.js";
 import { historySeconds, type LoadHistory } from "./load-history.js";
 import { mainPrefixes } from "./load-period.js";

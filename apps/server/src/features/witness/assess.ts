@@ -2,11 +2,11 @@
 // failed may serve alone after a claim: a new record that names only itself. This file explains what would prevent such
 // a claim.
 import { formatGoDuration } from "@quorate/common/internal";
+import { type FindingKind, finding } from "@quorate/core/condition";
+import { canClaim, newestRecord, reportedWitness, supportsWitness } from "@quorate/core/contract";
 import { Finding_Severity as Severity, WitnessStatusResponse } from "@quorate/proto";
 import type { Finding, MemberCondition, WitnessRecord } from "@quorate/proto/internal";
 import { commandList } from "@quorate/proto/internal/advice";
-import { type FindingKind, finding } from "../../core/condition/finding.js";
-import { canClaim, newestRecord, reportedWitness, supportsWitness } from "../../core/contract/reported-witness.js";
 
 type Members = readonly MemberCondition[];
 

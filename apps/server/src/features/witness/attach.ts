@@ -1,13 +1,12 @@
 import type { MemberId } from "@quorate/common";
 import { formatGoDuration, messageOf } from "@quorate/common/internal";
+import type { KernelView } from "@quorate/core";
+import type { RpcCall } from "@quorate/core/contract";
+import { PeerRequestKind } from "@quorate/core/peers";
+import { fromJson, toJson, WitnessClient } from "@quorate/core/witness";
 import { WitnessAddResponse, WitnessRemoveResponse } from "@quorate/proto";
 import { MemberCondition } from "@quorate/proto/internal";
 import { type ErrorDetail, findWitnessError, type WitnessAddress } from "@quorate/state-machine";
-import type { RpcCall } from "../../core/contract/rpc.js";
-import type { KernelView } from "../../core/kernel.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
-import { fromJson, toJson } from "../../core/witness/read-back.js";
-import { WitnessClient } from "../../core/witness/witness-client.js";
 import { evaluateProbes, type ProbeResult, probe } from "./probe.js";
 import type { WitnessStatus } from "./status.js";
 

@@ -1,6 +1,5 @@
+import { type Feature, routesOf, unaryHandler } from "@quorate/core/contract";
 import { WitnessStatusResponse } from "@quorate/proto";
-import type { Feature } from "../../core/contract/feature.js";
-import { unaryHandler, routesOf } from "../../core/contract/rpc.js";
 import { type AttachKernel, WitnessMembership } from "./attach.js";
 import { witnessRpcs } from "./rpcs.js";
 import { type StatusKernel, WitnessStatus } from "./status.js";

@@ -1,10 +1,10 @@
+import type { KernelView } from "@quorate/core";
+import { canClaim } from "@quorate/core/contract";
+import { PeerRequestKind } from "@quorate/core/peers";
+import { microseconds } from "@quorate/core/tracing";
+import type { WitnessReport } from "@quorate/core/witness";
 import type { WitnessStatusResponse } from "@quorate/proto";
 import { type Finding, MemberCondition, WitnessCondition } from "@quorate/proto/internal";
-import { canClaim } from "../../core/contract/reported-witness.js";
-import type { KernelView } from "../../core/kernel.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
-import { microseconds } from "../../core/tracing/microseconds.js";
-import type { WitnessReport } from "../../core/witness/claim-keeper.js";
 import { assessWitness } from "./assess.js";
 
 /** A peer that takes longer to read the witness is judged by its previous read. */

@@ -1,5 +1,5 @@
-import type { FromCore } from "../../core/contract/core-link.js";
-import type { RequestIds } from "../../core/wire/request-ids.js";
+import type { FromCore } from "@quorate/core/contract";
+import type { RequestIds } from "@quorate/core/wire";
 
 type Receive = (message: FromCore) => void;
 

@@ -1,4 +1,6 @@
 import type { ClusterId, LogIndex, MemberId, Term } from "@quorate/common";
+import { markRecovered } from "@quorate/core/origin";
+import { readConfChange } from "@quorate/core/wire";
 import type { LogMark, MemberFiles, MemberRecord } from "@quorate/datadir";
 import type { Mvcc } from "@quorate/mvcc";
 import {
@@ -20,8 +22,6 @@ import {
   Membership,
 } from "@quorate/state-machine";
 import type { Recovered, Wal } from "@quorate/wal";
-import { readConfChange } from "../../core/wire/conf-change-id.js";
-import { markRecovered } from "../../origin/machine.js";
 import { writeMarkers } from "./load-origin.js";
 import { readOutdatedLogMarker } from "./outdated-log.js";
 import type { MemberPorts } from "./member-options.js";

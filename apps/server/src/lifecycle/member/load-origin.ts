@@ -1,13 +1,13 @@
 // A member's *origin* identifies the bootstrap, restore or import that its data descends from. This file reads the data
-// directory for the state machine in `origin/machine.ts`, which decides the origin, and writes the marker files (small
+// directory for the state machine in `core/origin/machine.ts`, which decides the origin, and writes the marker files (small
 // state files in the data directory) that it asks for.
 import { existsSync } from "node:fs";
 import type { Logger } from "@quorate/common";
+import { type DataDirectoryView, openDirectory, staleMarkers, type MarkerWrite } from "@quorate/core/origin";
 import { DatadirError, type Fingerprint, fingerprintOf, type LogMark, type MemberFiles } from "@quorate/datadir";
 import { QuorateDatabase, readMeta } from "@quorate/datadir/internal";
 import type { Recovered } from "@quorate/wal";
 import type { OriginRecord } from "../../origin/driver/origin-check.js";
-import { type DataDirectoryView, openDirectory, staleMarkers, type MarkerWrite } from "../../origin/machine.js";
 import { RecoverError } from "./recover-error.js";
 
 type Ports = Readonly<{ files: MemberFiles; logger: Logger }>;

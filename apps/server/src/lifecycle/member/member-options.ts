@@ -1,22 +1,26 @@
 import type { TokenProvider } from "@quorate/auth";
 import type { Clock, ClusterId, Disk, Logger, MemberId, Meter, PeerNetwork, Random, Tracer } from "@quorate/common";
 import type { Pacing } from "@quorate/common/internal";
-import type { MemberRecord } from "@quorate/datadir";
-import type { MvccPorts } from "@quorate/mvcc";
-import type { MemberState } from "@quorate/state-machine";
-import type { CertificateExpiry } from "../../core/contract/certificate-expiry.js";
-import type { CreateBackup } from "../../features/backup/backup-port.js";
-import type { DivertClients } from "../../features/integrity/client-diversion.js";
-import type { Restart } from "../../features/integrity/corruption-handler.js";
 import type {
   CallerOptions,
+  CertificateExpiry,
   CoreObserver,
   CoreOptions,
   CorePorts,
+  CpuLimit,
   MemoryGauge,
   PasswordHasher,
-} from "../../core/contract/core-options.js";
-import type { CpuLimit, RotatingFile, ThreadUsage, Turn, WorkTime } from "../../core/contract/process-ports.js";
+  RotatingFile,
+  ThreadUsage,
+  Turn,
+  WorkTime,
+} from "@quorate/core/contract";
+import type { MemberRecord } from "@quorate/datadir";
+import type { MvccPorts } from "@quorate/mvcc";
+import type { MemberState } from "@quorate/state-machine";
+import type { CreateBackup } from "../../features/backup/backup-port.js";
+import type { DivertClients } from "../../features/integrity/client-diversion.js";
+import type { Restart } from "../../features/integrity/corruption-handler.js";
 
 /** A member of the initial configuration, with which a cluster is bootstrapped. */
 export type InitialMember = Readonly<{ id: MemberId; name: string; peerURLs: readonly string[] }>;

@@ -1,6 +1,6 @@
+import { packageTracer } from "@quorate/core/tracing";
 import { Metadata } from "@quorate/proto";
 import { openWal } from "@quorate/wal";
-import { packageTracer } from "../../core/tracing/package-tracer.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 
 type LogPorts = Pick<MemberPorts, "clock" | "random" | "logger" | "meter" | "disk" | "fatal" | "tracer">;

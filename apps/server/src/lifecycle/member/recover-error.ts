@@ -1,5 +1,5 @@
 import { CodedError, type LogIndex, type MemberId } from "@quorate/common";
-import { receivedPath } from "../../core/snapshot/received-file.js";
+import { receivedPath } from "@quorate/core/snapshot";
 
 /** Why a data directory cannot be used. */
 export type RecoverErrorDetail =

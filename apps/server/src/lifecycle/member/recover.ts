@@ -2,6 +2,9 @@
 // the applied index must lie between the WAL's snapshot record (`snapshotRecord`) and its last entry, with a matching term. Raft
 // then delivers the committed entries after that index again, and they are applied as usual.
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
+import { isRecovered } from "@quorate/core/origin";
+import { purgeReceived } from "@quorate/core/snapshot";
+import { packageTracer } from "@quorate/core/tracing";
 import { type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";
 import { decodeSnapshotRecord, migrationOf } from "@quorate/datadir/internal";
 import type { Mvcc, MvccPorts } from "@quorate/mvcc";
@@ -21,10 +24,7 @@ import {
 import { loadConfState } from "@quorate/state-machine";
 import type { Recovered, Wal } from "@quorate/wal";
 import type { OriginRecord } from "../../origin/driver/origin-check.js";
-import { purgeReceived } from "../../core/snapshot/received-file.js";
-import { isRecovered } from "../../origin/machine.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
-import { packageTracer } from "../../core/tracing/package-tracer.js";
 import { openLog, uncommittedBytesMax } from "./open-log.js";
 import { findForceRemoved, forceNewCluster } from "./force-new-cluster.js";
 import { loadOrigin } from "./load-origin.js";

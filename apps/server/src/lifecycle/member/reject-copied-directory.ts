@@ -1,6 +1,6 @@
 import type { LogIndex } from "@quorate/common";
+import { isCopy } from "@quorate/core/origin";
 import type { Entry, MemoryLog } from "@quorate/raft";
-import { isCopy } from "../../origin/copy.js";
 import { type AppliedState, membershipAfter } from "./force-new-cluster.js";
 import type { MemberPorts, MemberSettings } from "./member-options.js";
 import { RecoverError } from "./recover-error.js";

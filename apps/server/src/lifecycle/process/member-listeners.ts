@@ -1,4 +1,6 @@
 import { type Clock, type MemberId, type Random, silentLogger, silentMeter } from "@quorate/common";
+import type { Turn } from "@quorate/core/contract";
+import { historyPath, type PeerHistory } from "@quorate/core/origin";
 import { createMeter } from "@quorate/telemetry";
 import {
   type GrpcPeerNetwork,
@@ -16,7 +18,6 @@ import { serverVersion } from "../../config/usage.js";
 import { pathErrorAdvice } from "../../failure/advice.js";
 import { discoveryFailed, StartFailureError, type StartFailure, withAdvice } from "../../failure/start-failure.js";
 import { reasonOf } from "../../failure/system-error.js";
-import { historyPath, type PeerHistory } from "../../origin/statement.js";
 import { unroutedResponse } from "../../api/gateway/gateway.js";
 import type { ProcessInfo } from "../../api/http/debug-pages.js";
 import { etcdPeerRejectionLogger } from "../../api/http/etcd-rejection.js";
@@ -35,7 +36,6 @@ import { listenerOptions, type OpenListener, openListeners } from "../../api/lis
 import type { Member } from "../member/member.js";
 import { collectCertificates } from "../../metrics/collect-certificates.js";
 import { realConsoleFiles } from "../../ports/console-files.js";
-import type { Turn } from "../../core/contract/process-ports.js";
 import type { PeerRepair } from "../start/peer-repair.js";
 import type { RepairResult } from "../start/host.js";
 import { ApiThreads } from "../../api/threads/api-threads.js";

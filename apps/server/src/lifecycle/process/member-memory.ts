@@ -1,7 +1,7 @@
 import { accessSync, constants, statfsSync, statSync } from "node:fs";
+import type { MemoryOptions } from "@quorate/core/contract";
 import type { Config } from "../../config/config.js";
 import { resizable } from "../../config/memory-budget.js";
-import type { MemoryOptions } from "../../core/contract/core-options.js";
 import { bootstrapFailed, type StartFailure } from "../../failure/start-failure.js";
 import { reasonOf } from "../../failure/system-error.js";
 

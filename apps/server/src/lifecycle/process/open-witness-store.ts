@@ -1,7 +1,7 @@
 import { openObjectStore } from "@quorate/backup";
+import type { WitnessStore } from "@quorate/core/contract";
+import { witnessStoreIn } from "@quorate/core/witness";
 import type { S3Settings } from "../../features/backup/backup-settings.js";
-import type { WitnessStore } from "../../core/contract/witness-store.js";
-import { witnessStoreIn } from "../../core/witness/object-store.js";
 
 /** @throws StoreError "store/bad-url". */
 export function openWitnessStore(url: string, s3: S3Settings): WitnessStore {

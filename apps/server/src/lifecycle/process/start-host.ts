@@ -1,7 +1,7 @@
+import { decodeHistory, historyPath, type PeerHistory } from "@quorate/core/origin";
 import { findEtcdFiles, type MemberFiles } from "@quorate/datadir";
 import type { PeerTls } from "@quorate/transport";
 import { bootstrapFailed, StartFailureError, withAdvice } from "../../failure/start-failure.js";
-import { decodeHistory, historyPath, type PeerHistory } from "../../origin/statement.js";
 import { peerTlsOf } from "../../api/listen/peer-tls.js";
 import type { ConfirmForce } from "../member/member-options.js";
 import type { MemberIdentity, StartHost } from "../start/host.js";

@@ -3,13 +3,18 @@
 // of its ID that its WAL lacks. "yes" means that it must not keep the ID. Each peer responds with its *history*: the
 // extent of its log, and a statement (`claim`) of where its data came from and which members have run.
 import type { MemberId } from "@quorate/common";
+import {
+  isBeforeElection,
+  isConflict,
+  type OriginStatement,
+  type PeerHistory,
+  statementBeforeStart,
+} from "@quorate/core/origin";
 import type { MemberRecord } from "@quorate/datadir";
 import { decodeSnapshotRecord } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
 import { type LogReadResult, readLog } from "@quorate/wal/internal";
-import { isConflict, type OriginStatement, type PeerHistory } from "../../origin/statement.js";
-import { statementBeforeStart, isBeforeElection } from "../../origin/machine.js";
 import { sleep } from "../join/retry-endpoints.js";
 import { directoryOf } from "../member/load-origin.js";
 import type { MemberSettings } from "../member/member-options.js";

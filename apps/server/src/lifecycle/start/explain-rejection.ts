@@ -1,3 +1,4 @@
+import { DivergedDataError } from "@quorate/core/origin";
 import { memberPaths } from "@quorate/datadir/internal";
 import type { Config } from "../../config/config.js";
 import {
@@ -13,7 +14,6 @@ import {
   type StartFailure,
   withAdvice,
 } from "../../failure/start-failure.js";
-import { DivergedDataError } from "../../origin/diverged-data-error.js";
 import { JoinRefused } from "../join/join-ports.js";
 import { StartRefused } from "./host.js";
 import { migrationSetting, type ExplainedError } from "./cluster/etcd-cluster.js";

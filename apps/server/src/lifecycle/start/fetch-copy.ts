@@ -1,11 +1,9 @@
 import { dirname, join } from "node:path";
 import { type Clock, type MemberId, PeerError, type PeerNetwork } from "@quorate/common";
 import type { SnapshotSink } from "@quorate/common/internal";
+import { encodePeerRequest, PeerRequestKind } from "@quorate/core/peers";
+import { CopyReceiver, type FileOperationQueue, type SnapshotMessage } from "@quorate/core/snapshot";
 import type { MemberFiles } from "@quorate/datadir";
-import { encodePeerRequest, PeerRequestKind } from "../../core/peers/peer-requests.js";
-import { CopyReceiver } from "../../core/snapshot/copy-receiver.js";
-import type { FileOperationQueue } from "../../core/snapshot/file-operation-queue.js";
-import type { SnapshotMessage } from "../../core/snapshot/snapshot-header.js";
 import { decodeCopyHeader, encodeCopyRequest, describeObstacle } from "../../features/integrity/repair-protocol.js";
 import type { RepairLog } from "./repair-log.js";
 

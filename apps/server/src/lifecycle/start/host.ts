@@ -1,5 +1,5 @@
+import type { PeerHistory } from "@quorate/core/origin";
 import type { MigrationRecord } from "@quorate/datadir";
-import type { PeerHistory } from "../../origin/statement.js";
 import type { JoinAccess } from "../join/join-ports.js";
 import type { ConfirmMove, MemberSettings } from "../member/member-options.js";
 import type { PeerRepair } from "./peer-repair.js";

@@ -4,6 +4,8 @@ import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock, ClusterId, Disk, Logger, MemberId } from "@quorate/common";
 import { productVersion, systemCodeOf } from "@quorate/common/internal";
+import { isRecovered, isUnusedRestore } from "@quorate/core/origin";
+import { isReceived } from "@quorate/core/snapshot";
 import type { LogMark, MemberFiles, MemberRecord } from "@quorate/datadir";
 import { decodeSnapshotRecord, memberFromJson, migrationOf } from "@quorate/datadir/internal";
 import { inspectDatabase } from "@quorate/mvcc";
@@ -11,7 +13,6 @@ import { Metadata } from "@quorate/proto";
 import { decodeEntry, decodeHardState } from "@quorate/raft";
 import { WalError } from "@quorate/wal";
 import { type LogReadResult, readLog, readMetadata } from "@quorate/wal/internal";
-import { isReceived } from "../../core/snapshot/received-file.js";
 import { restartingMark } from "../../features/integrity/corruption-handler.js";
 import { readCorruptionMarker } from "../../features/integrity/corruption-marker.js";
 import { IntegrityFile } from "../../features/integrity/integrity-file.js";
@@ -19,7 +20,6 @@ import type { FormerCluster } from "../join/enroll.js";
 import { possibleMembers, staleFlagMarker } from "../member/force-new-cluster.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { readOutdatedLogMarker } from "../member/outdated-log.js";
-import { isRecovered, isUnusedRestore } from "../../origin/machine.js";
 import type { DirectoryState, LogContents } from "./plan.js";
 
 /** `logDisk` is the disk of the log. */

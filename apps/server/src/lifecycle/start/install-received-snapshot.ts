@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import type { Logger } from "@quorate/common";
+import { beforeInstall } from "@quorate/core/origin";
+import { purgeReceived, receivedPath } from "@quorate/core/snapshot";
 import type { LogMark, MemberFiles } from "@quorate/datadir";
 import { inspectDatabase, MvccError, replaceDatabase } from "@quorate/mvcc";
-import { purgeReceived, receivedPath } from "../../core/snapshot/received-file.js";
 import { directoryOf, writeMarkers } from "../member/load-origin.js";
-import { beforeInstall } from "../../origin/machine.js";
 
 /**
  * Completes a snapshot installation that a crash has interrupted, before the database is opened. In that state the WAL

@@ -1,15 +1,9 @@
 import { dirname } from "node:path";
 import type { Client } from "@quorate/client";
 import type { ClusterId, Disk, MemberId, PeerNetwork } from "@quorate/common";
+import type { CoreOptions, Limits, RaftOptions, ReconfigOptions, StoreOptions } from "@quorate/core/contract";
 import { MemberFiles } from "@quorate/datadir";
 import { RealDisk } from "@quorate/wal/internal";
-import type {
-  CoreOptions,
-  Limits,
-  RaftOptions,
-  ReconfigOptions,
-  StoreOptions,
-} from "../../core/contract/core-options.js";
 import { clientEndpoint } from "../join/client-endpoint.js";
 import type { JoinAccess } from "../join/join-ports.js";
 import type { MemberPorts, MemberSettings } from "../member/member-options.js";

@@ -1,11 +1,11 @@
 import { assert, type ClusterId, type LogIndex, type MemberId } from "@quorate/common";
+import type { SnapshotMessage } from "@quorate/core/snapshot";
 import { encodeMark, type LogMark } from "@quorate/datadir";
 import { decodeSnapshotRecord } from "@quorate/datadir/internal";
 import { Metadata } from "@quorate/proto";
 import { decodeEntry, decodeHardState, encodeHardState, type HardState } from "@quorate/raft";
 import { WalError } from "@quorate/wal";
 import { type LogReadResult, readLog } from "@quorate/wal/internal";
-import type { SnapshotMessage } from "../../core/snapshot/snapshot-header.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { openLog } from "../member/open-log.js";
 import type { StartPorts } from "./start-ports.js";

@@ -1,6 +1,7 @@
 // Follows the start plan (`start/plan.ts`) as `start/run.ts` does, but with steps that only read. No peer is asked, so
 // each verdict is "unknown", as in a start while the peers are down.
 import { assert, type Clock, CodedError, silentLogger } from "@quorate/common";
+import { isReceived, receivedPath } from "@quorate/core/snapshot";
 import { DatadirError, findEtcdFiles, MemberFiles } from "@quorate/datadir";
 import { checkConversion, decodeSnapshotRecord, directoriesOf, isOpenInSqlite } from "@quorate/datadir/internal";
 import { type DatabaseFacts, inspectDatabase } from "@quorate/mvcc";
@@ -9,7 +10,6 @@ import { type LogReadResult, RealDisk, readLog } from "@quorate/wal/internal";
 import { checkGeneratedCertificate } from "../../api/listen/generated-peer-certificate.js";
 import type { Config } from "../../config/config.js";
 import type { LogLine } from "../../config/log-line.js";
-import { isReceived, receivedPath } from "../../core/snapshot/received-file.js";
 import { bootstrapFailed, type StartFailure, StartFailureError, withAdvice } from "../../failure/start-failure.js";
 import { type AppliedState, findSurvivor, membershipAfter } from "../member/force-new-cluster.js";
 import type { MemberSettings } from "../member/member-options.js";

@@ -1,10 +1,15 @@
 import { type Clock, type LogIndex, type MemberId, PeerError, type Revision } from "@quorate/common";
+import type { ApplyProgress } from "@quorate/core/contract";
+import {
+  compareHashes,
+  type HistoryHash,
+  type OtherMembers,
+  ownHash,
+  peerHashes,
+  PeerRequestKind,
+} from "@quorate/core/peers";
 import { type Mvcc, MvccError } from "@quorate/mvcc";
 import { MemberCondition } from "@quorate/proto/internal";
-import type { ApplyProgress } from "../../core/contract/apply-progress.js";
-import { compareHashes, type HistoryHash, ownHash, peerHashes } from "../../core/peers/history-hash.js";
-import type { OtherMembers } from "../../core/peers/other-members.js";
-import { PeerRequestKind } from "../../core/peers/peer-requests.js";
 
 /** "unknown": the peer is unreachable or lags, or a compaction intervened. Try again later. */
 export type DataComparison = "equal" | "different" | "unknown";

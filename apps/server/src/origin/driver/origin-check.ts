@@ -1,34 +1,33 @@
 import type { Clock, Logger, MemberId, Timer } from "@quorate/common";
 import type { OriginChecker } from "@quorate/common/internal";
+import { type ApplyProgress, isQuorum, isQuorumWithout, listedVoters, type Voters } from "@quorate/core/contract";
+import {
+  believesRemoval,
+  type Call,
+  decideCall,
+  decodeStatement,
+  describeStatement,
+  DivergedDataError,
+  encodeStatement,
+  initialState,
+  isVerified,
+  type LogPosition,
+  type MarkerWrite,
+  mayRecordSnapshot,
+  type OriginEvent,
+  type OriginState,
+  type OriginStatement,
+  type PeerHistory,
+  statementOf,
+  step,
+} from "@quorate/core/origin";
+import type { OtherMembers } from "@quorate/core/peers";
+import type { Proposals } from "@quorate/core/propose";
 import type { DataOrigin, MemberFiles, MemberRecord } from "@quorate/datadir";
 import { AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, type MemberState } from "@quorate/state-machine";
-import type { ApplyProgress } from "../../core/contract/apply-progress.js";
-import { isQuorum, isQuorumWithout, listedVoters, type Voters } from "../../core/contract/quorum.js";
-import type { OtherMembers } from "../../core/peers/other-members.js";
-import type { Proposals } from "../../core/propose/proposals.js";
-import { DivergedDataError } from "../diverged-data-error.js";
 import { compareData } from "./compare-data.js";
-import {
-  decodeStatement,
-  describeStatement,
-  encodeStatement,
-  type OriginStatement,
-  type PeerHistory,
-} from "../statement.js";
-import {
-  statementOf,
-  initialState,
-  isVerified,
-  mayRecordSnapshot,
-  type OriginEvent,
-  type OriginState,
-  type LogPosition,
-  step,
-  type MarkerWrite,
-} from "../machine.js";
-import { believesRemoval, type Call, decideCall } from "../verdict.js";
 import { additionsOfSoleVoter } from "./sole-voter.js";
 
 /** Where this member's data came from (a restored snapshot or an import from etcd), as read at startup. */
@@ -80,8 +79,8 @@ const idsOf = (members: readonly MemberRecord[]): string[] => members.map(({ id 
  * Keeps members that began with different data from forming one cluster. Raft cannot notice that:
  * their ids and logs match. There are two checks.
  *
- * 1. Members state the origin of their data in the peer handshake. `origin/machine.ts` decides what they state and
- * record, and `origin/verdict.ts` whether a call is admitted. This class performs their effects.
+ * 1. Members state the origin of their data in the peer handshake. `core/origin/machine.ts` decides what they state and
+ * record, and `core/origin/verdict.ts` whether a call is admitted. This class performs their effects.
  * 2. Where origins prove nothing (imports, older releases), a restored or imported member compares
  *    its data with each peer once. It serves when a quorum has the same data, and raises the
  *    CORRUPT alarm for a peer that differs.

@@ -1,7 +1,7 @@
 import type { LogIndex, MemberId } from "@quorate/common";
+import { readConfChange } from "@quorate/core/wire";
 import { decodeConfChange, type MemoryLog } from "@quorate/raft";
 import { decodeMemberChanges, type MemberState } from "@quorate/state-machine";
-import { readConfChange } from "../../core/wire/conf-change-id.js";
 
 /**
  * The members that a sole voter's next unapplied membership change adds or promotes. It needs no other member to commit

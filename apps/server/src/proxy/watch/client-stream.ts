@@ -1,6 +1,6 @@
+import { expectsProgress } from "@quorate/core/contract";
 import { ResponseHeader, type WatchCreateRequest, type WatchRequest, WatchResponse } from "@quorate/proto";
 import type { StreamCall } from "@quorate/transport";
-import { expectsProgress } from "../../core/contract/expects-progress.js";
 import type { LatestHeader } from "../members/latest-header.js";
 import type { ClientWatcher, WatchClient } from "./client-watcher.js";
 import type { ClientBehavior } from "./client-behavior.js";

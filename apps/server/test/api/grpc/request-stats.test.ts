@@ -1,4 +1,5 @@
 import type { LogFields } from "@quorate/common";
+import type { ToCore } from "@quorate/core/contract";
 import {
   DeleteRangeRequest,
   DeleteRangeResponse,
@@ -11,7 +12,6 @@ import {
 } from "@quorate/proto";
 import { encodeEntry, EntryField, rangeQueryFromWire } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
-import type { ToCore } from "../../../src/core/contract/core-link.js";
 import { logRequestStats, recordResponseChunk } from "../../../src/api/grpc/request-stats.js";
 import { FakeUnary } from "../../support/fake-call.js";
 

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LogIndex, RealClock, type Revision, silentLogger, silentMeter, type Term } from "@quorate/common";
+import { anonymousCaller, type FromCore, type ToCore } from "@quorate/core/contract";
 import { type Mvcc, openMvcc, type RangeQuery } from "@quorate/mvcc";
 import { RangeResponse } from "@quorate/proto";
 import { SimulatedClock } from "@quorate/testkit";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { anonymousCaller, type FromCore, type ToCore } from "../../../src/core/contract/core-link.js";
 import { LocalReads } from "../../../src/api/threads/local-reads.js";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);

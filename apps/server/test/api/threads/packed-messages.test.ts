@@ -1,8 +1,7 @@
 import type { LeaseId, MemberId, Revision } from "@quorate/common";
+import { type FromCore, serviceCauses, ServiceLevel, type ToCore } from "@quorate/core/contract";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { FromCore, ToCore } from "../../../src/core/contract/core-link.js";
-import { serviceCauses, ServiceLevel } from "../../../src/core/contract/service-level.js";
 import { ResponsePacker, readResponses } from "../../../src/api/threads/packed-responses.js";
 import { RequestPacker, RequestUnpacker } from "../../../src/api/threads/packed-requests.js";
 

@@ -1,9 +1,8 @@
+import { schedulingOf } from "@quorate/core/contract";
+import { Flows, Scheduler } from "@quorate/core/schedule";
 import { SimulatedClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { ConnectionScheduler } from "../../../src/api/connections/connection-scheduler.js";
-import { schedulingOf } from "../../../src/core/contract/core-options.js";
-import { Flows } from "../../../src/core/schedule/flows.js";
-import { Scheduler } from "../../../src/core/schedule/scheduler.js";
 import { connectionOf } from "../../../src/api/grpc/caller.js";
 import { PendingCalls } from "../../../src/api/threads/pending-calls.js";
 

@@ -1,7 +1,7 @@
 import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
+import { anonymousCaller, type FromCore, type ToCore } from "@quorate/core/contract";
 import { expect, it } from "vitest";
 import { ThreadWaits } from "../../../src/api/threads/thread-waits.js";
-import { anonymousCaller, type FromCore, type ToCore } from "../../../src/core/contract/core-link.js";
 
 const trace = { traceId: "0123456789abcdef".repeat(2), spanId: "fedcba9876543210", traceFlags: 1 };
 const list = (serial: number, traceFlags = 1): ToCore => ({

@@ -1,13 +1,13 @@
 import type { MemberId } from "@quorate/common";
-import { expect, it } from "vitest";
-import { ApplyLag } from "../../../src/core/availability/apply-lag.js";
-import { LinkMeter } from "../../../src/core/availability/link-meter.js";
 import {
+  ApplyLag,
   decodeBypassReport,
   decodeReport,
   encodeBypassReport,
   encodeReport,
-} from "../../../src/core/availability/link-report.js";
+  LinkMeter,
+} from "@quorate/core/availability";
+import { expect, it } from "vitest";
 import { RejectedRequests } from "../../../src/api/grpc/failover/rejected-requests.js";
 
 const timing = { heartbeatMs: 100, electionTicks: 10, electionMs: 1000, periodMs: 1000, requestTimeoutMs: 7000 };

@@ -1,8 +1,6 @@
 import type { MemberId, PeerStatus } from "@quorate/common";
+import { Capabilities, OtherMembers, PeerRequestKind, PeerRequests } from "@quorate/core/peers";
 import { expect, it } from "vitest";
-import { Capabilities } from "../../../src/core/peers/capabilities.js";
-import { OtherMembers } from "../../../src/core/peers/other-members.js";
-import { PeerRequestKind, PeerRequests } from "../../../src/core/peers/peer-requests.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
 
 const [self, peer] = [1n, 2n] as [MemberId, MemberId];

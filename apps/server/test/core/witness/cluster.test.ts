@@ -1,10 +1,10 @@
 import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
 import type { MemberId } from "@quorate/common";
+import { PeerMessenger } from "@quorate/core/peers";
+import { MemoryWitness } from "@quorate/core/test/memory-witness";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerMessenger } from "../../../src/core/peers/peer-messenger.js";
 import type { MemberOptions } from "../../../src/lifecycle/start/open-member.js";
 import { clusters } from "../../support/clusters.js";
-import { MemoryWitness } from "../../support/memory-witness.js";
 import { first, migratingCluster } from "../../support/migrating-cluster.js";
 
 const mustStart = clusters();

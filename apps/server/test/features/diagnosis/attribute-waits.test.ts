@@ -1,6 +1,6 @@
 import type { MemberId } from "@quorate/common";
+import type { InterruptionKind } from "@quorate/core/tracing";
 import { describe, expect, it } from "vitest";
-import type { InterruptionKind } from "../../../src/core/tracing/interruptions.js";
 import { attributeWaits, longestCause } from "../../../src/features/diagnosis/attribute-waits.js";
 
 type Recorded = readonly [kind: InterruptionKind, startMs: number, endMs: number, peer?: number];

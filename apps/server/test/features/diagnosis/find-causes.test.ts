@@ -1,3 +1,4 @@
+import { finding } from "@quorate/core/condition";
 import { AlarmType } from "@quorate/proto";
 import {
   ExpiringCertificate,
@@ -10,7 +11,6 @@ import {
   TraceSummary,
 } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
-import { finding } from "../../../src/core/condition/finding.js";
 import { analyzeCluster } from "../../../src/features/diagnosis/diagnose.js";
 import type { Evidence } from "../../../src/features/diagnosis/find-problems.js";
 

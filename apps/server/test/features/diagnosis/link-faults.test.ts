@@ -1,7 +1,7 @@
 import type { MemberId } from "@quorate/common";
+import { isLinkFault } from "@quorate/core/contract";
 import { DiagnoseRequest, DiagnoseResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { isLinkFault } from "../../../src/core/contract/link-state.js";
 import { clusters } from "../../support/clusters.js";
 import { faulty } from "../../support/faulty-cluster.js";
 

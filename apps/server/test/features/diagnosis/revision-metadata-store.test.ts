@@ -1,8 +1,8 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { encodeClientLabel } from "@quorate/core/contract";
 import { afterAll, describe, expect, it } from "vitest";
-import { encodeClientLabel } from "../../../src/core/contract/client-text.js";
 import { RevisionMetadataTable } from "../../../src/features/diagnosis/revision-metadata.js";
 import { RevisionMetadataStore } from "../../../src/features/diagnosis/revision-metadata-store.js";
 import { decodeBlocks } from "../../../src/features/diagnosis/revision-metadata-blocks.js";

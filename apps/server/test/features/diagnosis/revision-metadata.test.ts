@@ -1,5 +1,5 @@
+import { encodeClientLabel } from "@quorate/core/contract";
 import { describe, expect, it } from "vitest";
-import { encodeClientLabel } from "../../../src/core/contract/client-text.js";
 import { RevisionMetadataTable } from "../../../src/features/diagnosis/revision-metadata.js";
 import { decodeBlocks } from "../../../src/features/diagnosis/revision-metadata-blocks.js";
 

@@ -1,6 +1,6 @@
 import { type SnapshotSource, silentLogger } from "@quorate/common";
+import { PeerRequestKind } from "@quorate/core/peers";
 import { expect, it, vi } from "vitest";
-import { PeerRequestKind } from "../../../src/core/peers/peer-requests.js";
 import { CopySource } from "../../../src/features/integrity/copy-source.js";
 import { encodeCopyRequest } from "../../../src/features/integrity/repair-protocol.js";
 

@@ -1,8 +1,8 @@
 import type { Revision } from "@quorate/common";
+import type { AutoCompactionOptions } from "@quorate/core/contract";
 import { CompactionRequest } from "@quorate/proto";
 import { SimulatedClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import type { AutoCompactionOptions } from "../../../src/core/contract/core-options.js";
 import { AutoCompaction } from "../../../src/features/maintenance/auto-compaction.js";
 
 const minuteMs = 60_000;

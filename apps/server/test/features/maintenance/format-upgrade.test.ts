@@ -1,6 +1,6 @@
 import { type MemberId, silentLogger } from "@quorate/common";
+import { PeerRequestKind } from "@quorate/core/peers";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerRequestKind } from "../../../src/core/peers/peer-requests.js";
 import { FormatUpgrade } from "../../../src/features/maintenance/format-upgrade.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
 

@@ -1,7 +1,7 @@
 // What a member states about its data during the first moments of its cluster.
 import type { MemberId, PeerReceiver } from "@quorate/common";
+import { encodeStatement } from "@quorate/core/origin";
 import { expect, it, onTestFinished } from "vitest";
-import { encodeStatement } from "../../../src/origin/statement.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
 
 it("refuses a restored peer that calls before the initial members are in the log", async () => {

@@ -1,11 +1,10 @@
 import { type MemberId, PeerError } from "@quorate/common";
+import { decodeStatement, encodeStatement, isConflict, type OriginStatement } from "@quorate/core/origin";
+import { OtherMembers, PeerRequestKind } from "@quorate/core/peers";
 import { HashKVRequest, HashKVResponse } from "@quorate/proto";
 import { MemberCondition } from "@quorate/proto/internal";
 import { describe, expect, it } from "vitest";
 import { compareData } from "../../../src/origin/driver/compare-data.js";
-import { decodeStatement, encodeStatement, isConflict, type OriginStatement } from "../../../src/origin/statement.js";
-import { OtherMembers } from "../../../src/core/peers/other-members.js";
-import { PeerRequestKind } from "../../../src/core/peers/peer-requests.js";
 
 const restored = (digest: string, isMixed = false): OriginStatement => ({
   kind: "restored",

@@ -1,7 +1,7 @@
+import { anonymousCaller } from "@quorate/core/contract";
+import { createFlow, type Flow } from "@quorate/core/schedule";
 import { PutRequest, TxnRequest } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
-import { anonymousCaller } from "../../../src/core/contract/core-link.js";
-import { createFlow, type Flow } from "../../../src/core/schedule/flows.js";
 import { identityOf } from "../../../src/features/usage/client-identity.js";
 import { findDominantClients } from "../../../src/features/usage/dominant-clients.js";
 import { firstKeyOf, prefixOf } from "../../../src/features/usage/key-prefix.js";

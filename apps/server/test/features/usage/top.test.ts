@@ -1,10 +1,9 @@
 import type { MemberId } from "@quorate/common";
+import { PeerMessenger, PeerRequestKind, PeerRequests } from "@quorate/core/peers";
+import { createFlow } from "@quorate/core/schedule";
 import { DiagnoseResponse, TopResponse, WatchCreateRequest, WatchRequest } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { PeerMessenger } from "../../../src/core/peers/peer-messenger.js";
-import { PeerRequestKind, PeerRequests } from "../../../src/core/peers/peer-requests.js";
-import { createFlow } from "../../../src/core/schedule/flows.js";
 import { LoadCounter } from "../../../src/features/usage/load-counter.js";
 import { clusters } from "../../support/clusters.js";
 import { type CallOptions, newConnection } from "../../support/fake-call.js";

@@ -1,8 +1,8 @@
 import { type Logger, type MemberId, silentLogger } from "@quorate/common";
+import { MemoryWitness } from "@quorate/core/test/memory-witness";
 import { DiagnoseResponse, WitnessStatusResponse } from "@quorate/proto";
 import { expect, onTestFinished } from "vitest";
 import { ClusterHarness } from "../../support/cluster-harness.js";
-import { MemoryWitness } from "../../support/memory-witness.js";
 import { m1, makeLeader } from "../integrity/support.js";
 
 /** Two members, led by m1, with a witness in memory. */

@@ -1,9 +1,9 @@
 import { inspect } from "node:util";
 import { JwtTokens } from "@quorate/auth";
 import { type Logger, silentLogger } from "@quorate/common";
+import type { PasswordHasher } from "@quorate/core/contract";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
-import type { PasswordHasher } from "../../../src/core/contract/core-options.js";
 import type { CallOptions, FakeStream } from "../../support/fake-call.js";
 import { guard, logIn, READ, READWRITE, withToken, WRITE } from "../../support/guarded.js";
 import type { Harness, HarnessOptions } from "../../support/harness.js";

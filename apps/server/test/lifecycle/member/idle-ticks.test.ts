@@ -1,5 +1,5 @@
+import { RaftHooks } from "@quorate/core";
 import { afterEach, expect, it, vi } from "vitest";
-import { RaftHooks } from "../../../src/core/raft-hooks.js";
 import { harnesses } from "../../support/harnesses.js";
 
 const mustStart = harnesses();

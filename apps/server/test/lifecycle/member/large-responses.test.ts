@@ -1,7 +1,6 @@
+import type { MemoryOptions, MemoryPressure } from "@quorate/core/contract";
 import { RetainedTxn, ResponseWriter } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
-import type { MemoryOptions } from "../../../src/core/contract/core-options.js";
-import type { MemoryPressure } from "../../../src/core/contract/process-ports.js";
 import { memoryWith } from "../../support/drawn-limits.js";
 import { type FakeStream, type FakeUnary, newConnection } from "../../support/fake-call.js";
 import { harnesses } from "../../support/harnesses.js";

@@ -1,5 +1,5 @@
+import type { MemoryPressure } from "@quorate/core/contract";
 import { expect, it } from "vitest";
-import type { MemoryPressure } from "../../../src/core/contract/process-ports.js";
 import { harnesses } from "../../support/harnesses.js";
 
 const mustStart = harnesses();

@@ -1,8 +1,8 @@
 import { createHmac } from "node:crypto";
 import { JwtTokens } from "@quorate/auth";
+import { Access } from "@quorate/core/access";
 import { InternalRaftRequest } from "@quorate/proto";
 import { describe, expect, it, vi } from "vitest";
-import { Access } from "../../../src/core/access/access.js";
 import { guard, withToken } from "../../support/guarded.js";
 import { harnesses } from "../../support/harnesses.js";
 import type { PlainMessage } from "../../support/plain.js";

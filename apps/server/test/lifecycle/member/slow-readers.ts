@@ -1,6 +1,6 @@
+import type { MemoryGauge } from "@quorate/core/contract";
 import type { SimulatedRandom } from "@quorate/testkit";
 import { expect } from "vitest";
-import type { MemoryGauge } from "../../../src/core/contract/core-options.js";
 import type { FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { type MethodResponse, responseOf } from "../../support/method-codec.js";

@@ -1,5 +1,5 @@
+import { type OriginStatement, type PeerHistory, predatesPeerCluster } from "@quorate/core/origin";
 import { expect, it } from "vitest";
-import { type OriginStatement, type PeerHistory, predatesPeerCluster } from "../../../src/origin/statement.js";
 import { verdictOf, type LocalEvidence } from "../../../src/lifecycle/start/ask-peers.js";
 
 const claim = { kind: "log", isFresh: false, started: ["1", "2"] } as const;

@@ -2,6 +2,8 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LogIndex, type MemberId, silentLogger, silentMeter, type Term } from "@quorate/common";
+import { noopObserver } from "@quorate/core/contract";
+import { receivedPath } from "@quorate/core/snapshot";
 import { encodeMark } from "@quorate/datadir";
 import { openMvcc } from "@quorate/mvcc";
 import { Metadata } from "@quorate/proto";
@@ -9,8 +11,6 @@ import { emptyConfState, encodeHardState } from "@quorate/raft";
 import { SimulatedClock, SimulatedDisk, SimulatedRandom } from "@quorate/testkit";
 import { openWal } from "@quorate/wal";
 import { afterEach, describe, expect, it } from "vitest";
-import { noopObserver } from "../../../src/core/contract/core-options.js";
-import { receivedPath } from "../../../src/core/snapshot/received-file.js";
 import { openMember } from "../../../src/lifecycle/start/open-member.js";
 import { clusterId, defaultOptions, memberId } from "../../support/harness.js";
 

@@ -1,7 +1,7 @@
 import type { Clock, Logger } from "@quorate/common";
+import { FairShare } from "@quorate/core/contract";
 import type { ErrorDetail } from "@quorate/state-machine";
 import { Code, GrpcServices, LocalCaller, type StreamCall, type UnaryCall } from "@quorate/transport";
-import { FairShare } from "../../../core/contract/fair-share.js";
 import type { ApiLayer } from "../api-layer.js";
 import { registerKv } from "../kv-service.js";
 import { registerLease } from "../lease-service.js";

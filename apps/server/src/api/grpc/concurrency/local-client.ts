@@ -1,5 +1,6 @@
 import type { Timer } from "@quorate/common";
 import { joinBytes } from "@quorate/common/internal";
+import { ifSampled } from "@quorate/core/tracing";
 import {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -14,7 +15,6 @@ import {
 } from "@quorate/proto";
 import { Code, type LocalCall, type LocalCaller, Metadata, type Status } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
-import { ifSampled } from "../../../core/tracing/sampled.js";
 import type { ApiLayer } from "../api-layer.js";
 import type { CallSteps, RequestSummary } from "../call-steps.js";
 import { failoverHeader } from "../failover/retry-behavior.js";

@@ -1,6 +1,5 @@
 import { crc32 } from "node:zlib";
-import type { ApiState, ToCore } from "../../../core/contract/core-link.js";
-import { ServiceLevel } from "../../../core/contract/service-level.js";
+import { type ApiState, ServiceLevel, type ToCore } from "@quorate/core/contract";
 import { type FailoverPorts, type RejectableCall, FailoverRejections } from "./rejections.js";
 import { RejectedRequests } from "./rejected-requests.js";
 import { requiresLeader, retryBehaviorOf } from "./retry-behavior.js";

@@ -1,4 +1,4 @@
-import { thresholds } from "../../../core/contract/thresholds.js";
+import { thresholds } from "@quorate/core/contract";
 
 // A request counts as returned once it has been retried here for `returnMs`, or `degradedReturnMs` on a degraded
 // member. Deadlines are compared in units of `deadlineStepMs`. Attempts more than `retryGapMs` apart are no retries,

@@ -1,4 +1,4 @@
-import { thresholds } from "../../../core/contract/thresholds.js";
+import { thresholds } from "@quorate/core/contract";
 import type { Verdict } from "./rejected-requests.js";
 
 // Rejections are remembered for about `memoryMs`, and at most `streamRejections` new streams are rejected in a row.

@@ -1,10 +1,14 @@
 import type { Clock } from "@quorate/common";
+import {
+  type ApiState,
+  type CoreObserver,
+  type ServiceCause,
+  ServiceLevel,
+  type ServiceStatus,
+} from "@quorate/core/contract";
 import { type ErrorDetail, publicError } from "@quorate/state-machine";
 import type { PeerInfo, StreamCall } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
-import type { ApiState } from "../../../core/contract/core-link.js";
-import type { CoreObserver } from "../../../core/contract/core-options.js";
-import { type ServiceStatus, type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";
 import { RejectionHistory } from "./rejection-history.js";
 import type { Outlook } from "./rejected-requests.js";
 import { retryBehaviorOf } from "./retry-behavior.js";

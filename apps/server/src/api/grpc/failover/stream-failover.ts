@@ -1,9 +1,8 @@
 import type { Clock, Timer } from "@quorate/common";
+import { type ServiceCause, ServiceLevel, thresholds } from "@quorate/core/contract";
 import type { ErrorDetail } from "@quorate/state-machine";
 import type { PeerInfo } from "@quorate/transport";
 import type { CallInfo } from "@quorate/transport/internal";
-import { type ServiceCause, ServiceLevel } from "../../../core/contract/service-level.js";
-import { thresholds } from "../../../core/contract/thresholds.js";
 import { type RejectableCall, type FailoverRejections, tryAnotherMember } from "./rejections.js";
 import { RejectionHistory } from "./rejection-history.js";
 import { hasToken, mayBeRejected, requiresLeader, retryBehaviorOf } from "./retry-behavior.js";

@@ -1,8 +1,8 @@
 // Fails when a refusal or a finding is added without a test that follows its advice.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { findingKinds } from "@quorate/core/condition";
 import { expect, it } from "vitest";
-import { findingKinds } from "../../../../src/core/condition/finding.js";
 import { dataRows, losses } from "./data-rows.js";
 import { conversionRows, etcdJoinRows, fullConversionRow } from "./etcd-rows.js";
 import { confinedRows, hostRows } from "./host-rows.js";

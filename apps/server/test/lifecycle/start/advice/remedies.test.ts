@@ -1,6 +1,6 @@
+import type { FindingKind } from "@quorate/core/condition";
 import { IntegrityCondition, MemberCondition, PeerCondition } from "@quorate/proto/internal";
 import { expect, it } from "vitest";
-import type { FindingKind } from "../../../../src/core/condition/finding.js";
 import { findProblems } from "../../../../src/features/diagnosis/find-problems.js";
 import { launchHosts } from "../site.js";
 import { runCommands } from "./follow.js";

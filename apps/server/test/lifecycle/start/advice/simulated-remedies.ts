@@ -1,12 +1,12 @@
 // The remedies of `diagnose` for disks, networks, CPUs, backups and clients, in simulated time: most findings last a minute.
 import type { MemberId, PeerNetwork, PeerStatus } from "@quorate/common";
+import type { FindingKind } from "@quorate/core/condition";
+import { createFlow } from "@quorate/core/schedule";
 import { DiagnoseResponse } from "@quorate/proto";
 import { reliableNetwork } from "@quorate/testkit/internal";
 import { DataGenerator, makeUndecodable } from "@quorate/tests-data";
 import { isModelWrite } from "@quorate/tests-harness";
 import { expect, onTestFinished, vi } from "vitest";
-import type { FindingKind } from "../../../../src/core/condition/finding.js";
-import { createFlow } from "../../../../src/core/schedule/flows.js";
 import { LoadCounter } from "../../../../src/features/usage/load-counter.js";
 import { watchCpuLimit } from "../../../../src/ports/cpu-limit.js";
 import { backedUpCluster, FakeTarget } from "../../../features/backup/backed-up-cluster.js";

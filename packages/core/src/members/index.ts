@@ -1,0 +1,1 @@
+export { promotionRejectedPrefix } from "./promote-learner.js";

@@ -1,0 +1,2 @@
+export { ForwardedProposals } from "./forwarded-proposals.js";
+export { Proposals } from "./proposals.js";

@@ -1,0 +1,2 @@
+export { describeClient } from "./describe-client.js";
+export { ResponseMemory } from "./response-memory.js";

@@ -1,0 +1,1 @@
+export type { Watch } from "./watch-streams.js";

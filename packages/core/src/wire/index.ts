@@ -1,0 +1,2 @@
+export { readConfChange, stampConfChange } from "./conf-change-id.js";
+export { type ApiThreadSlot, RequestIds } from "./request-ids.js";

@@ -1,0 +1,98 @@
+import type { RaftInput } from "@quorate/raft";
+import { describe, expect, it } from "vitest";
+import { InputQueue } from "../../src/contract/input-queue.js";
+
+const tick: RaftInput = { kind: "tick" };
+const campaign: RaftInput = { kind: "campaign" };
+const proposal: RaftInput = { kind: "propose", data: new Uint8Array(1), proposalId: 1 };
+
+/** An inbox, the turns it has asked for, and the inputs of each round. */
+function buildInputQueue() {
+  const turns: (() => void)[] = [];
+  const rounds: string[][] = [];
+  const inputQueue = new InputQueue({ turn: (run) => void turns.push(run) });
+  const take = (inputs: readonly RaftInput[]): boolean => {
+    rounds.push(inputs.map(({ kind }) => kind));
+    return false;
+  };
+  return { inbox: inputQueue, turns, rounds, take };
+}
+
+describe("InputQueue", () => {
+  it("hands over at the end of a turn what came in it, in order", () => {
+    const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
+    inputQueue.open(take);
+    inputQueue.push(tick);
+    inputQueue.pushAll([campaign, tick]);
+    expect([turns.length, rounds]).toEqual([1, []]);
+    turns[0]?.();
+    expect(rounds).toEqual([["tick", "campaign", "tick"]]);
+  });
+
+  it("keeps what comes before somebody takes it", () => {
+    const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
+    inputQueue.push(tick);
+    for (const turn of turns.splice(0)) turn();
+    inputQueue.push(campaign);
+    inputQueue.open(take);
+    for (const turn of turns.splice(0)) turn();
+    expect(rounds.flat()).toEqual(["tick", "campaign"]);
+  });
+
+  it("steps at once when it is told to, what arrived before included", () => {
+    const { inbox: inputQueue, rounds, take } = buildInputQueue();
+    inputQueue.open(take);
+    inputQueue.push(tick);
+    inputQueue.stepNow(campaign);
+    expect(rounds).toEqual([["tick", "campaign"]]);
+  });
+
+  it("gives the thread back when the work never ends, and goes on in the next turn", () => {
+    const { inbox: inputQueue, turns } = buildInputQueue();
+    let rounds = 0;
+    inputQueue.open(() => {
+      rounds += 1;
+      inputQueue.push(tick);
+      return true;
+    });
+    inputQueue.stepNow(tick);
+    const first = rounds;
+    expect(turns).toHaveLength(1);
+    turns[0]?.();
+    expect(rounds).toBe(2 * first);
+  });
+
+  it("takes a hundred before the end of the turn where it may", () => {
+    for (const isEarly of [true, false]) {
+      const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
+      inputQueue.open(take, () => isEarly);
+      inputQueue.pushAll(new Array(250).fill(tick));
+      turns[0]?.();
+      expect(rounds.map((inputs) => inputs.length).filter((length) => length > 0)).toEqual(
+        isEarly ? [100, 100, 50] : [250],
+      );
+    }
+  });
+
+  it("takes nothing after it has stopped", () => {
+    const { inbox: inputQueue, turns, rounds, take } = buildInputQueue();
+    inputQueue.open(take);
+    inputQueue.push(tick);
+    inputQueue.stop();
+    inputQueue.push(tick);
+    inputQueue.stepNow(tick);
+    turns[0]?.();
+    expect(rounds).toEqual([]);
+  });
+
+  it("steps another member's batch after its read, unless proposals wait for the end of the turn", () => {
+    const turns: { run: () => void; after: string | undefined }[] = [];
+    const inputQueue = new InputQueue({ turn: (run, after) => void turns.push({ run, after }) });
+    inputQueue.open(() => false);
+    inputQueue.pushAll([tick], "read");
+    turns[0]?.run();
+    inputQueue.push(proposal);
+    inputQueue.pushAll([tick], "read");
+    expect(turns.map(({ after }) => after)).toEqual(["read", undefined]);
+  });
+});

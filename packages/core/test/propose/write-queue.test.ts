@@ -1,0 +1,100 @@
+import { expect, it } from "vitest";
+import { WriteBufferThrottle } from "../../src/propose/write-buffer-throttle.js";
+import { type QueuedWrite, WriteQueue, type WriteRequest } from "../../src/propose/write-queue.js";
+import { createFlow } from "../../src/schedule/flows.js";
+
+const requestTimeoutMs = 7000;
+
+/** A queue whose time and apply the test controls. A simulated cluster's apply takes no time. */
+function openQueue() {
+  const [scheduler, applied] = [{ recentMs: 0, workTime: (ms: number) => ms, writesDequeued() {} }, { index: 0 }];
+  const proposed: number[] = [];
+  const parts = {
+    scheduler,
+    waits: { record() {} },
+    requests: { register() {}, unregister() {} },
+    mvcc: { writeBufferBytes: () => 0 },
+    log: { lastIndex: 0 },
+    progress: { backlog: 0, applied },
+    propose: ({ serial }: WriteRequest) => proposed.push(serial) > 0,
+  };
+  const options = { raft: { heartbeatMs: 100 }, limits: { requestTimeoutMs }, store: {} };
+  const clock = { monotonicMs: () => scheduler.recentMs };
+  const queue = new WriteQueue(parts as never, options as never, { clock } as never);
+  let serial = 0;
+  const writer = (id: number, entry: Uint8Array) => {
+    const flow = createFlow({ id, address: "a", certificateName: "", userAgent: "" });
+    return () => queue.add(flow, { kind: "propose", serial: ++serial, entry } as WriteRequest);
+  };
+  return { queue, scheduler, applied, proposed, writer };
+}
+
+/** A burst beside a light writer, in rounds of a sync and an apply. */
+function runBurst(given: { writes: number; bytes: number; applyMs: number; syncMs: (writes: number) => number }) {
+  const { queue, scheduler, applied, proposed, writer } = openQueue();
+  const [heavy, light] = [writer(1, new Uint8Array(given.bytes)), writer(2, new Uint8Array(1))];
+  for (let i = 0; i < given.writes; i++) heavy();
+  let largestBatch = 0;
+  while (proposed.length > 0) {
+    light();
+    const batch = proposed.splice(0).map((one) => queue.find(one) as QueuedWrite);
+    const writes = batch.filter(({ flow }) => flow.connection.id === 1).length;
+    largestBatch = Math.max(largestBatch, writes);
+    scheduler.recentMs += given.syncMs(writes);
+    const syncedMs = scheduler.recentMs;
+    for (const write of batch) {
+      const applyMs = write.flow.connection.id === 1 ? given.applyMs : 0;
+      scheduler.recentMs += applyMs;
+      applied.index++;
+      queue.applied(write, applyMs, scheduler.recentMs, scheduler.recentMs - syncedMs);
+    }
+    queue.advance();
+  }
+  expect(queue.size).toBe(0);
+  return { tookMs: scheduler.recentMs, largestBatch };
+}
+
+it("does not idle behind a slow disk until queued writes time out", () => {
+  const { tookMs } = runBurst({ writes: 2000, bytes: 100, applyMs: 0.5, syncMs: () => 100 });
+  expect(tookMs).toBeLessThan(requestTimeoutMs);
+});
+
+it("keeps the pipeline short when overdue writes wait for bandwidth", () => {
+  const { largestBatch } = runBurst({ writes: 150, bytes: 1e6, applyMs: 0.5, syncMs: (writes) => 1 + 40 * writes });
+  expect(largestBatch).toBeLessThanOrEqual(4);
+});
+
+it("learns from a few expensive writes in a row, and not from a single one", () => {
+  const proposedAfter = (applyTimes: number[]): number => {
+    const { queue, proposed, writer } = openQueue();
+    const write = writer(1, new Uint8Array(1));
+    for (const applyMs of applyTimes) {
+      write();
+      queue.applied(queue.find(proposed.pop() as number) as QueuedWrite, applyMs, 0, 0);
+    }
+    for (let i = 0; i < 100; i++) write();
+    return proposed.length;
+  };
+  expect(proposedAfter([0, 0, 0, 5])).toBeGreaterThan(30);
+  expect(proposedAfter([5, 5, 5, 5])).toBe(1);
+});
+
+it("gives up the writes in flight when the leader changes", () => {
+  const { queue, proposed, writer } = openQueue();
+  const write = writer(1, new Uint8Array(1_000_000));
+  for (let i = 0; i < 3; i++) write();
+  expect(proposed).toEqual([1]);
+  queue.leaderChanged();
+  expect(proposed).toEqual([1, 2]);
+});
+
+it("holds writes back again each time that the write buffer has drained", () => {
+  let drained = (): void => {};
+  const onHeadDrained = (run: () => void): void => {
+    drained = run;
+  };
+  const hold = new WriteBufferThrottle({ writeBufferBytes: () => 90, onHeadDrained }, 100, () => {});
+  expect([0, 1999, 2000].map((nowMs) => hold.isThrottling(0, nowMs))).toEqual([true, true, false]);
+  drained();
+  expect(hold.isThrottling(0, 5000)).toBe(true);
+});

@@ -145,6 +145,9 @@ importers:
       '@peculiar/x509':
         specifier: 3.1.1
         version: 3.1.1(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../../packages/api
       '@quorate/auth':
         specifier: workspace:*
         version: link:../../packages/auth
@@ -275,6 +278,46 @@ importers:
       ws:
         specifier: 8.23.4
         version: 8.23.4
+
+  packages/api:
+    dependencies:
+      '@opentelemetry/api':
+        specifier: 1.10.0
+        version: 1.10.0
+      '@quorate/auth':
+        specifier: workspace:*
+        version: link:../auth
+      '@quorate/common':
+        specifier: workspace:*
+        version: link:../common
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/datadir':
+        specifier: workspace:*
+        version: link:../datadir
+      '@quorate/mvcc':
+        specifier: workspace:*
+        version: link:../mvcc
+      '@quorate/proto':
+        specifier: workspace:*
+        version: link:../proto
+      '@quorate/state-machine':
+        specifier: workspace:*
+        version: link:../state-machine
+      '@quorate/telemetry':
+        specifier: workspace:*
+        version: link:../telemetry
+      '@quorate/transport':
+        specifier: workspace:*
+        version: link:../transport
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+      '@quorate/tests-data':
+        specifier: workspace:*
+        version: link:../../tests/data
 
   packages/auth:
     dependencies:

@@ -1,4 +1,4 @@
-import { errorResponseOf } from "../../../apps/server/dist/api/gateway/error-responses.js";
+import { errorResponseOf } from "../../../packages/api/dist/gateway/error-responses.js";
 import { publicErrors } from "../../../packages/state-machine/dist/index.js";
 import { type MethodDescriptor, services } from "../../../packages/proto/dist/index.js";
 import { Code } from "../../../packages/transport/dist/index.js";

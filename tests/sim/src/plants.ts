@@ -148,14 +148,14 @@ export const plants: Readonly<Record<string, Plant>> = {
     why: "a sorted range ends where its memory does, and is sent as if it were whole",
   },
   "never-refuse": {
-    file: "/apps/server/dist/api/grpc/failover/client-failover.js",
+    file: "/packages/api/dist/grpc/failover/client-failover.js",
     from: "this.#shouldReject(call, encodedRequest, addsData) &&",
     to: "false &&",
     why: "a member that cannot serve keeps the requests of clients that know other members",
     needsLiveness: true,
   },
   "retries-per-connection": {
-    file: "/apps/server/dist/api/grpc/failover/client-failover.js",
+    file: "/packages/api/dist/grpc/failover/client-failover.js",
     from: "crc32(call.path))",
     to: "(connection.salt ??= crc32(String(nowMs))))",
     why: "a request is not recognized when a proxy repeats it on a new connection",
@@ -163,7 +163,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     needsComparison: true,
   },
   "refuse-unknown-client": {
-    file: "/apps/server/dist/api/grpc/failover/client-failover.js",
+    file: "/packages/api/dist/grpc/failover/client-failover.js",
     from: 'return retryBehavior === "moves";',
     to: 'return retryBehavior === "moves" || this.#rejections.service.level === ServiceLevel.refusingAll;',
     why: "a member that could serve refuses a client that does not retry",
@@ -179,7 +179,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     needsComparison: true,
   },
   "move-watch-with-token": {
-    file: "/apps/server/dist/api/grpc/failover/stream-failover.js",
+    file: "/packages/api/dist/grpc/failover/stream-failover.js",
     from: "hasToken(call) ||",
     to: "",
     why: "a watch is moved although its client has to log in before it can resume",

@@ -1,3 +1,4 @@
+import { plainTextResponse, notFound } from "@quorate/api/http";
 import { messageOf } from "@quorate/common/internal";
 import { encodeLeasePayload, readSeconds } from "@quorate/core/lease";
 import { encodePeerRequest, PeerRequestKind } from "@quorate/core/peers";
@@ -12,7 +13,6 @@ import {
   MemberListResponse,
   ResponseHeader,
 } from "@quorate/proto";
-import { plainTextResponse, notFound } from "../api/http/responses.js";
 import {
   type EtcdRejection,
   hashRejections,

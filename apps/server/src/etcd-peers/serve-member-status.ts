@@ -1,7 +1,7 @@
+import { methodNotAllowed, textResponse } from "@quorate/api/http";
 import type { MemberId } from "@quorate/common";
 import { PeerRequestKind } from "@quorate/core/peers";
 import { MemberCondition } from "@quorate/proto/internal";
-import { methodNotAllowed, textResponse } from "../api/http/responses.js";
 import type { EtcdPeers } from "./etcd-peers.js";
 
 /**

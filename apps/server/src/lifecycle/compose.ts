@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
+import type { Readiness } from "@quorate/api/grpc";
 import { Passwords } from "@quorate/auth";
 import { type ClusterId, type MemberId, silentMeter, type Timer } from "@quorate/common";
 import { type Directories, MemberFiles } from "@quorate/datadir";
@@ -16,7 +17,6 @@ import type { loadMixedNetwork, MixedNetwork } from "../etcd-peers/mixed-network
 import { addMemberAdvice, emptyDirectoriesAdvice, replaceOrRestoreAdvice } from "../failure/advice.js";
 import { StartFailureError, fatal, panic, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
-import type { Readiness } from "../api/grpc/health-service.js";
 import { etcdPeerRejectionLogger } from "../api/http/etcd-rejection.js";
 import { createMemberView } from "../api/http/running-member-view.js";
 import { checkGeneratedCertificate } from "../api/listen/generated-peer-certificate.js";

@@ -1,9 +1,9 @@
+import { newConnection } from "@quorate/api/test/fake-call";
 import { type LogFields, type MemberId, silentLogger } from "@quorate/common";
 import { Requesters } from "@quorate/core/contract";
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import { expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
-import { newConnection } from "../support/fake-call.js";
 import { type Ask, guard, logIn } from "../support/guarded.js";
 
 const start = clusters();

@@ -1,8 +1,8 @@
+import type { CallOptions, FakeStream } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { describe, expect, it } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
-import type { CallOptions, FakeStream } from "../support/fake-call.js";
 import { type Ask, guard, logIn, READWRITE, withToken } from "../support/guarded.js";
 import { responseOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 

@@ -1,4 +1,5 @@
 import { INVALID_SPAN_CONTEXT, trace } from "@opentelemetry/api";
+import { newConnection } from "@quorate/api/test/fake-call";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it, vi } from "vitest";
@@ -7,7 +8,6 @@ import { createMemberView } from "../../src/api/http/running-member-view.js";
 import { buildPorts } from "../api/http/fake-member.js";
 import { clusters } from "../support/clusters.js";
 import { memoryWith } from "../support/drawn-limits.js";
-import { newConnection } from "../support/fake-call.js";
 import { faulty, goMetadata, rejection } from "../support/faulty-cluster.js";
 import { watchHealth } from "../support/health.js";
 import { pathOf } from "../support/method-codec.js";

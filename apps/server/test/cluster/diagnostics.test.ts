@@ -1,5 +1,6 @@
 import { ROOT_CONTEXT, SpanKind } from "@opentelemetry/api";
 import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace";
+import type { CallOptions } from "@quorate/api/test/fake-call";
 import { type MemberId, silentLogger } from "@quorate/common";
 import { DiagnoseResponse, TraceResponse, TracesResponse } from "@quorate/proto";
 import type { Finding, TraceSpan } from "@quorate/proto/internal";
@@ -7,7 +8,6 @@ import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
-import type { CallOptions } from "../support/fake-call.js";
 import { faulty } from "../support/faulty-cluster.js";
 import { type Ask, guard, logIn } from "../support/guarded.js";
 import type { PlainMessage } from "../support/plain.js";

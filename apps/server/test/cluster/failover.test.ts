@@ -1,9 +1,9 @@
+import type { FakeStream } from "@quorate/api/test/fake-call";
 import type { MemberId, PeerNetwork } from "@quorate/common";
 import { PeerRequestKind } from "@quorate/core/peers";
 import { describe, expect, it, vi } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { asEtcd, clusters } from "../support/clusters.js";
-import type { FakeStream } from "../support/fake-call.js";
 import { decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 
 // All durations are simulated. The heartbeat interval is 100 ms and the election timeout 1 s.

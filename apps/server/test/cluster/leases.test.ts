@@ -1,9 +1,9 @@
+import type { FakeStream } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { PeerRequests } from "@quorate/core/peers";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { asEtcd, clusters } from "../support/clusters.js";
-import type { FakeStream } from "../support/fake-call.js";
 import { decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
 

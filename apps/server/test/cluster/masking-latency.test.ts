@@ -1,7 +1,7 @@
+import { newConnection } from "@quorate/api/test/fake-call";
 import type { LinkFault } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
-import { newConnection } from "../support/fake-call.js";
 import { faulty, goMetadata, rejection } from "../support/faulty-cluster.js";
 
 const mustStart = clusters();

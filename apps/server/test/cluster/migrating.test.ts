@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { FakeUnary } from "@quorate/api/test/fake-call";
 import type { LeaseId, MemberId } from "@quorate/common";
 import { anonymousCaller } from "@quorate/core/contract";
 import { entryFromEtcd, entryToEtcd, readMigration, writeMigration } from "@quorate/datadir";
@@ -14,7 +15,6 @@ import { encodeMigrationFinish, EntryField, viewEntry } from "@quorate/state-mac
 import { describe, expect, it, vi } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
-import { FakeUnary } from "../support/fake-call.js";
 import { pathOf } from "../support/method-codec.js";
 import { type Ask, guard, logIn, READ, READWRITE, WRITE, withToken } from "../support/guarded.js";
 import { entryOf, first, migratingCluster, putWith, second, third } from "../support/migrating-cluster.js";

@@ -1,10 +1,10 @@
+import type { CallOptions, FakeUnary } from "@quorate/api/test/fake-call";
 import type { MemberId, PeerNetwork } from "@quorate/common";
 import { ForwardedProposals } from "@quorate/core/propose";
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from "@quorate/proto";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
-import type { CallOptions, FakeUnary } from "../support/fake-call.js";
 import { type Ask, guard, logIn } from "../support/guarded.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";

@@ -1,5 +1,6 @@
 // Every request over 100 ms must be explained by its spans, under the faults of `pnpm bench gray-failures` and with bad
 // disks. Work takes no virtual time, so tests/chaos/test/noisy-traces.test.ts has the noisy clients.
+import { newConnection } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { LeaderRequest, LockRequest } from "@quorate/proto";
 import { SimulatedRandom } from "@quorate/testkit";
@@ -7,7 +8,6 @@ import { coverageGoal, coverageOf } from "@quorate/tests-harness";
 import { Metadata } from "@quorate/transport";
 import { expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
-import { newConnection } from "../support/fake-call.js";
 import { faulty } from "../support/faulty-cluster.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";

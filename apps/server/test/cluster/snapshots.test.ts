@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
+import type { FakeStream } from "@quorate/api/test/fake-call";
 import { type LogFields, type Logger, type MemberId, silentLogger } from "@quorate/common";
 import type { CoreObserver } from "@quorate/core/contract";
 import { describe, expect, it } from "vitest";
 import type { ClusterHarness, ClusterHarnessOptions } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
-import type { FakeStream } from "../support/fake-call.js";
 import { decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
 

@@ -1,3 +1,4 @@
+import type { FakeStream } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
@@ -5,7 +6,6 @@ import { createMemberView } from "../../src/api/http/running-member-view.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { memoryWith } from "../support/drawn-limits.js";
-import type { FakeStream } from "../support/fake-call.js";
 import { decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 
 const mustStart = clusters();

@@ -1,8 +1,8 @@
+import { newConnection } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
-import { newConnection } from "../support/fake-call.js";
 import { faulty, goMetadata, rejection } from "../support/faulty-cluster.js";
 import { pathOf } from "../support/method-codec.js";
 

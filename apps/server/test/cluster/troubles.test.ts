@@ -1,9 +1,9 @@
+import type { FakeStream, FakeUnary } from "@quorate/api/test/fake-call";
 import type { LeaseId, MemberId } from "@quorate/common";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
-import type { FakeStream, FakeUnary } from "../support/fake-call.js";
 import { responseOf, decodeResponse, encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
 import { Troubles } from "../support/troubles.js";

@@ -1,7 +1,7 @@
+import { newConnection } from "@quorate/api/test/fake-call";
 import { WatchResponse } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
-import { newConnection } from "../support/fake-call.js";
 import { faulty, goMetadata, rejection } from "../support/faulty-cluster.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";

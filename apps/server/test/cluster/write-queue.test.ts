@@ -1,8 +1,8 @@
+import { newConnection } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { reliableNetwork } from "@quorate/testkit/internal";
 import { expect, it } from "vitest";
 import { clusters } from "../support/clusters.js";
-import { newConnection } from "../support/fake-call.js";
 import type { PlainMessage } from "../support/plain.js";
 
 const mustStart = clusters();

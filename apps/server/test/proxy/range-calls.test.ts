@@ -1,10 +1,10 @@
+import { FakeUnary } from "@quorate/api/test/fake-call";
 import { PutRequest, PutResponse, RangeRequest, RangeResponse, ResponseHeader } from "@quorate/proto";
 import { describe, expect, it } from "vitest";
 import type { CallForwarder } from "../../src/proxy/calls/call-forwarder.js";
 import { RangeCalls } from "../../src/proxy/calls/range-calls.js";
 import type { MemberPool } from "../../src/proxy/members/member-pool.js";
 import { LatestHeader } from "../../src/proxy/members/latest-header.js";
-import { FakeUnary } from "../support/fake-call.js";
 
 const header = (revision: bigint) => ResponseHeader.create({ revision });
 

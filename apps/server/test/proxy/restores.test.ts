@@ -1,5 +1,6 @@
 // The proxy stays up while its cluster is restored. The client library and the proxy's watch service are the real ones.
 import { setImmediate } from "node:timers/promises";
+import { FakeStream } from "@quorate/api/test/fake-call";
 import { createClient, type PersistentStreamHooks } from "@quorate/client";
 import type { Transport } from "@quorate/client/internal";
 import { RangeResponse, WatchResponse } from "@quorate/proto";
@@ -9,7 +10,6 @@ import { expect, it, onTestFinished } from "vitest";
 import { LatestHeader } from "../../src/proxy/members/latest-header.js";
 import type { MemberPool } from "../../src/proxy/members/member-pool.js";
 import { WatchService } from "../../src/proxy/watch/watch-service.js";
-import { FakeStream } from "../support/fake-call.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";
 import { WatchingMember } from "./watching-member.js";
 

@@ -1,3 +1,4 @@
+import { FakeStream } from "@quorate/api/test/fake-call";
 import type { PersistentStreamHooks } from "@quorate/client";
 import { WatchResponse } from "@quorate/proto";
 import { SimulatedClock } from "@quorate/testkit";
@@ -6,7 +7,6 @@ import { expect, it } from "vitest";
 import type { MemberPool } from "../../src/proxy/members/member-pool.js";
 import { LatestHeader } from "../../src/proxy/members/latest-header.js";
 import { WatchService } from "../../src/proxy/watch/watch-service.js";
-import { FakeStream } from "../support/fake-call.js";
 import { encodeRequest, pathOf } from "../support/method-codec.js";
 import type { PlainMessage } from "../support/plain.js";
 import { WatchingMember } from "./watching-member.js";

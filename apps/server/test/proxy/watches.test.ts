@@ -1,3 +1,4 @@
+import { FakeStream } from "@quorate/api/test/fake-call";
 import { type Event, type WatchCreateRequest, WatchRequest, WatchResponse } from "@quorate/proto";
 import { SimulatedClock, SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
@@ -8,7 +9,6 @@ import type { ClientBehavior } from "../../src/proxy/watch/client-behavior.js";
 import { ClientStream } from "../../src/proxy/watch/client-stream.js";
 import { CatchUpPool } from "../../src/proxy/watch/catch-up-pool.js";
 import { SharedWatches } from "../../src/proxy/watch/shared-watches.js";
-import { FakeStream } from "../support/fake-call.js";
 import { WatchingMember } from "./watching-member.js";
 
 /** A member, and clients that watch it through shared watches. */

@@ -1,4 +1,6 @@
 import { join } from "node:path";
+import { registerInterceptors } from "@quorate/api/grpc";
+import { type CallOptions, FakeStream, FakeUnary, lend } from "@quorate/api/test/fake-call";
 import {
   type Clock,
   type MemberId,
@@ -12,12 +14,10 @@ import { type CoreObserver, noopObserver } from "@quorate/core/contract";
 import type { MemberRecord } from "@quorate/datadir";
 import { type MemberWorld, type NetworkFaults, SimulatedCluster, type SimulatedProcess } from "@quorate/testkit";
 import { GrpcServices, type ServerStreamHandler, type StreamHandler, type UnaryHandler } from "@quorate/transport";
-import { registerInterceptors } from "../../src/api/grpc/interceptors.js";
 import type { Member } from "../../src/lifecycle/member/member.js";
 import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import type { CreateBackup } from "../../src/features/backup/backup-port.js";
 import type { InitialMember } from "../../src/lifecycle/member/member-options.js";
-import { type CallOptions, FakeStream, FakeUnary, lend } from "./fake-call.js";
 import { clusterId, defaultOptions } from "./harness.js";
 import { type MethodResponse, responseOf, encodeRequest, pathOf } from "./method-codec.js";
 import type { PlainMessage } from "./plain.js";

@@ -1,8 +1,8 @@
+import { newConnection } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { type LinkFault, SimulatedRandom } from "@quorate/testkit";
 import { Metadata } from "@quorate/transport";
 import type { ClusterHarness } from "./cluster-harness.js";
-import { newConnection } from "./fake-call.js";
 import type { PlainMessage } from "./plain.js";
 
 export const rejection = { code: 14, message: "there is no connection available" };

@@ -1,6 +1,6 @@
+import type { CallOptions } from "@quorate/api/test/fake-call";
 import { Permission_Type } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
-import type { CallOptions } from "./fake-call.js";
 import type { PlainMessage } from "./plain.js";
 
 /** How a test asks a member. */

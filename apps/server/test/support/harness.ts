@@ -1,6 +1,8 @@
 import { copyFileSync, existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { registerInterceptors } from "@quorate/api/grpc";
+import { type CallOptions, FakeStream, FakeUnary, lend } from "@quorate/api/test/fake-call";
 import type { TokenProvider } from "@quorate/auth";
 import {
   type Clock,
@@ -24,10 +26,8 @@ import {
   type UnaryHandler,
 } from "@quorate/transport";
 import { simulatedOptions } from "../../src/lifecycle/start/simulated-options.js";
-import { registerInterceptors } from "../../src/api/grpc/interceptors.js";
 import type { Member } from "../../src/lifecycle/member/member.js";
 import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";
-import { type CallOptions, FakeStream, FakeUnary, lend } from "./fake-call.js";
 import { type MethodResponse, responseOf, encodeRequest, pathOf } from "./method-codec.js";
 import type { PlainMessage } from "./plain.js";
 import { plainPasswords } from "./plain-passwords.js";

@@ -1,5 +1,5 @@
+import type { FakeUnary } from "@quorate/api/test/fake-call";
 import { type MethodResponse, decodeResponse } from "@quorate/state-machine/model/method-codec";
-import type { FakeUnary } from "./fake-call.js";
 
 export { type MethodResponse, decodeResponse, encodeRequest, pathOf } from "@quorate/state-machine/model/method-codec";
 

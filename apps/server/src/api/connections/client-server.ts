@@ -1,3 +1,5 @@
+import { Gateway } from "@quorate/api/gateway";
+import { type ApiLayer, logRequestStats, registerInterceptors } from "@quorate/api/grpc";
 import type { Clock, Random, Tracer } from "@quorate/common";
 import type { CpuLimit, Turn } from "@quorate/core/contract";
 import { type AppLogger, createMeter, type Metrics } from "@quorate/telemetry";
@@ -12,10 +14,6 @@ import {
 import type { Config, ListenerPlan } from "../../config/config.js";
 import { clientMemoryLimits, httpPolicy } from "../../config/listener-policy.js";
 import type { StartFailure } from "../../failure/start-failure.js";
-import type { ApiLayer } from "../grpc/api-layer.js";
-import { registerInterceptors } from "../grpc/interceptors.js";
-import { logRequestStats } from "../grpc/request-stats.js";
-import { Gateway } from "../gateway/gateway.js";
 import type { ClientObserver } from "../listen/observe-clients.js";
 import { listenerOptions, type OpenListener, openListeners } from "../listen/open-listeners.js";
 import { CallMetrics } from "../../metrics/call-metrics.js";

@@ -1,8 +1,8 @@
+import { connectionOf } from "@quorate/api/grpc";
 import type { Turn } from "@quorate/core/contract";
 import type { Flow, Flows, Scheduler } from "@quorate/core/schedule";
 import type { PeerInfo } from "@quorate/transport";
 import type { ListenerScheduler } from "@quorate/transport/internal";
-import { connectionOf } from "../grpc/caller.js";
 
 /** A thread's fair scheduler, and its table of flows. A flow has the requests of one user on one connection. */
 export type Scheduling = Readonly<{ scheduler: Scheduler; flows: Flows }>;

@@ -1,6 +1,6 @@
+import { HealthService } from "@quorate/api/grpc";
 import { publicError } from "@quorate/state-machine";
 import { GrpcServices, type ListenerOptions, type Metadata, type Status } from "@quorate/transport";
-import { HealthService } from "../grpc/health-service.js";
 
 /**
  * etcd's Go client does not retry these streams after an error status, but grpc-go retries them after REFUSED_STREAM.

@@ -1,7 +1,7 @@
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import { plainTextResponse, methodNotAllowed, notFound } from "@quorate/api/http";
 import type { ConsoleFiles } from "../../ports/console-files.js";
-import { plainTextResponse, methodNotAllowed, notFound } from "./responses.js";
 
 /** Whether the web console is served, and whether it offers to change anything. */
 export type ConsoleMode = "on" | "read-only" | "off";

@@ -1,4 +1,4 @@
-import { plainTextResponse, methodNotAllowed, withoutBody } from "./responses.js";
+import { plainTextResponse, methodNotAllowed, withoutBody } from "@quorate/api/http";
 import type { MemberView } from "./member-view.js";
 import { type ProfileName, type Profiler, profileNames } from "./profiles.js";
 

@@ -1,6 +1,6 @@
+import { plainTextResponse, textResponse } from "@quorate/api/http";
 import type { Logger } from "@quorate/common";
 import type { Metrics } from "@quorate/telemetry";
-import { plainTextResponse, textResponse } from "./responses.js";
 import type { MemberView } from "./member-view.js";
 
 /** The dependencies of the health endpoints. */

@@ -1,14 +1,28 @@
+import {
+  type AccessPolicy,
+  addCorsHeaders,
+  allowedOrigin,
+  checkAccess,
+  cleanPath,
+  isCallPath,
+  methodNotAllowed,
+  notFound,
+  parseTarget,
+  plainTextResponse,
+  redirect,
+  responseOf,
+  rewriteLegacyPath,
+  textResponse,
+  withoutBody,
+} from "@quorate/api/http";
 import type { HttpHandler } from "@quorate/transport";
 import type { HttpInfo } from "@quorate/transport/internal";
-import { plainTextResponse, methodNotAllowed, notFound, responseOf, textResponse, withoutBody } from "./responses.js";
 import { type ConsoleMode, ConsolePages, type ConsolePorts, consoleRoot } from "./console-pages.js";
 import { type ProcessInfo, profilePage, varsPage } from "./debug-pages.js";
-import { type AccessPolicy, checkAccess, addCorsHeaders, allowedOrigin, isCallPath } from "./access-checks.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import { metricsPage } from "./metrics-page.js";
 import { isProbePath, type Probe, probePage } from "./probe-pages.js";
 import { Profiler, type Wait } from "./profiles.js";
-import { cleanPath, rewriteLegacyPath, parseTarget, redirect } from "./request-path.js";
 
 /** Which HTTP endpoints are enabled, and who may use them. */
 export type HttpOptions = AccessPolicy &

@@ -1,8 +1,8 @@
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import type { Page } from "@quorate/api/http";
 import type { Metrics } from "@quorate/telemetry";
 import { openMetricsContentType } from "@quorate/telemetry/internal";
-import type { Page } from "./responses.js";
 
 /**
  * `/metrics`: exactly etcd's metric families, so that dashboards for etcd work unchanged. With `?quorate` it adds

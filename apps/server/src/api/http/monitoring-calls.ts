@@ -1,6 +1,6 @@
+import { plainTextPage, type Page } from "@quorate/api/http";
 import { AssertionError } from "@quorate/common";
 import type { HttpCall, HttpCalls } from "@quorate/transport/internal";
-import { plainTextPage, type Page } from "./responses.js";
 import type { HealthPorts } from "./health-page.js";
 import { metricsPage } from "./metrics-page.js";
 import { type Probe, probePage } from "./probe-pages.js";

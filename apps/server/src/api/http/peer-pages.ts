@@ -1,6 +1,3 @@
-import type { MemberId } from "@quorate/common";
-import type { HttpHandler } from "@quorate/transport";
-import type { HttpCall, HttpCalls } from "@quorate/transport/internal";
 import {
   methodNotAllowed,
   notFound,
@@ -9,7 +6,10 @@ import {
   plainTextPage,
   plainTextResponse,
   responseOf,
-} from "./responses.js";
+} from "@quorate/api/http";
+import type { MemberId } from "@quorate/common";
+import type { HttpHandler } from "@quorate/transport";
+import type { HttpCall, HttpCalls } from "@quorate/transport/internal";
 import { etcdPeerRejectionMessage } from "./etcd-rejection.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import type { Member } from "../../lifecycle/member/member.js";

@@ -1,4 +1,4 @@
-import { plainTextPage, type Page } from "./responses.js";
+import { plainTextPage, type Page } from "@quorate/api/http";
 import type { HealthPorts } from "./health-page.js";
 import type { MemberView } from "./member-view.js";
 

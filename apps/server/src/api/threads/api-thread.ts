@@ -1,4 +1,5 @@
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
+import { ApiLayer } from "@quorate/api/grpc";
 import { assert, collectGarbage, RealRandom } from "@quorate/common";
 import { bufferBound } from "@quorate/common/internal";
 import { schedulingOf, type ToCore } from "@quorate/core/contract";
@@ -16,7 +17,6 @@ import {
 import { ConnectionRoom } from "@quorate/transport";
 import { ClientServer } from "../connections/client-server.js";
 import { ThreadLoad } from "../../features/usage/thread-load.js";
-import { ApiLayer } from "../grpc/api-layer.js";
 import { observeClients } from "../listen/observe-clients.js";
 import { observeCore } from "../../metrics/observe-core.js";
 import { ApiServices } from "../../lifecycle/member/api-services.js";

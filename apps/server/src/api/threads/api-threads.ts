@@ -1,13 +1,12 @@
+import type { EndedCall, Readiness } from "@quorate/api/grpc";
 import type { Tracer, Clock } from "@quorate/common";
 import type { AppLogger, Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family } from "@quorate/telemetry/internal";
 import type { ConnectionRoom, HttpHandler } from "@quorate/transport";
 import type { ClientObservation } from "../../certificates/recent-clients.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
-import type { EndedCall } from "../grpc/call-recorder.js";
 import { listenFailed } from "../../failure/listen-failure.js";
 import type { StartFailure } from "../../failure/start-failure.js";
-import type { Readiness } from "../grpc/health-service.js";
 import type { Member } from "../../lifecycle/member/member.js";
 import { type ClientLoad, sumOfLoads } from "../../metrics/collect-traffic.js";
 import { clockOriginMs } from "../../ports/thread-clock.js";

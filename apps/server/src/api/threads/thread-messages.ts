@@ -1,3 +1,4 @@
+import type { EndedCall, Readiness, RequestStages } from "@quorate/api/grpc";
 import type { MemberId } from "@quorate/common";
 import type { ApiThreadSlot } from "@quorate/core/wire";
 import type { MirrorPlace } from "@quorate/mvcc";
@@ -7,10 +8,8 @@ import type { RoomSize } from "@quorate/transport";
 import type { HttpInfo } from "@quorate/transport/internal";
 import type { ClientObservation } from "../../certificates/recent-clients.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
-import type { EndedCall, RequestStages } from "../grpc/call-recorder.js";
 import type { StartFailure } from "../../failure/start-failure.js";
 import type { LoadPeriod } from "../../features/usage/load-period.js";
-import type { Readiness } from "../grpc/health-service.js";
 import type { ClientLoad } from "../../metrics/collect-traffic.js";
 import type { ThreadWaitsMessage } from "./thread-waits.js";
 

@@ -1,3 +1,4 @@
+import type { CallStep, EndedCall, RequestSummary } from "@quorate/api/grpc";
 import type { Clock, Logger, LogIndex, MemberId, Timer } from "@quorate/common";
 import { formatGoDuration } from "@quorate/common/internal";
 import { currentVoters, type Limits } from "@quorate/core/contract";
@@ -20,8 +21,6 @@ import {
 } from "@quorate/proto/internal";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { type MemberState, viewEntry } from "@quorate/state-machine";
-import type { EndedCall } from "../../api/grpc/call-recorder.js";
-import type { CallStep, RequestSummary } from "../../api/grpc/call-steps.js";
 import {
   toWireMemberSpans,
   toWireSpan,

@@ -1,20 +1,23 @@
+import {
+  type ApiLayer,
+  ConcurrencyCalls,
+  HealthService,
+  type Readiness,
+  registerAuth,
+  registerCluster,
+  registerElection,
+  registerKv,
+  registerLease,
+  registerLock,
+  registerMaintenance,
+  registerRpcs,
+  registerUnimplemented,
+  registerWatch,
+  rejectableRoutes,
+} from "@quorate/api/grpc";
 import type { Clock, Logger } from "@quorate/common";
 import type { GrpcServices } from "@quorate/transport";
 import { featureRpcs } from "../../features/feature-rpcs.js";
-import { registerUnimplemented } from "../../api/grpc/unimplemented-methods.js";
-import { registerAuth } from "../../api/grpc/auth-service.js";
-import { registerCluster } from "../../api/grpc/cluster-service.js";
-import { registerElection } from "../../api/grpc/concurrency/election-service.js";
-import { registerLock } from "../../api/grpc/concurrency/lock-service.js";
-import { ConcurrencyCalls } from "../../api/grpc/concurrency/concurrency-calls.js";
-import { rejectableRoutes } from "../../api/grpc/failover/rejectable-routes.js";
-import type { ApiLayer } from "../../api/grpc/api-layer.js";
-import { HealthService, type Readiness } from "../../api/grpc/health-service.js";
-import { registerKv } from "../../api/grpc/kv-service.js";
-import { registerLease } from "../../api/grpc/lease-service.js";
-import { registerMaintenance } from "../../api/grpc/maintenance-service.js";
-import { registerRpcs } from "../../api/grpc/register-rpcs.js";
-import { registerWatch } from "../../api/grpc/watch-service.js";
 
 /** Registers all gRPC services for clients on one API layer. */
 export class ApiServices {

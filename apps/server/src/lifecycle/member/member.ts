@@ -1,6 +1,7 @@
 // Assembles a member: it recovers the WAL and the database, builds the state machine, the kernel (Raft, apply and
 // reads) and the features (such as backups) on them, and connects an API layer. The kernel and the features together
 // are the core. It opens no sockets, so the daemon, embedding and the simulation all share it.
+import { ApiLayer, type Readiness } from "@quorate/api/grpc";
 import { AuthSpans, AuthStore, Passwords, SimpleTokens } from "@quorate/auth";
 import type { ClusterId, Disk, MemberId } from "@quorate/common";
 import { Pacing } from "@quorate/common/internal";
@@ -20,8 +21,6 @@ import type { BackupSource } from "../../features/backup/backup-port.js";
 import { writeCorruptionMarkerSync } from "../../features/integrity/corruption-marker.js";
 import { type CorruptionHandler, describeCorruption } from "../../features/integrity/corruption-handler.js";
 import { type FeatureAccess, openFeatures } from "../../features/open-features.js";
-import { ApiLayer } from "../../api/grpc/api-layer.js";
-import type { Readiness } from "../../api/grpc/health-service.js";
 import { ApiRouter } from "./api-router.js";
 import { ApiServices } from "./api-services.js";
 import { importMigration, loadMigration } from "../../features/migration/load-migration.js";

@@ -1,3 +1,4 @@
+import { errorResponseOf } from "@quorate/api/gateway";
 import { type Clock, type MemberId, type Random, silentMeter } from "@quorate/common";
 import {
   Code,
@@ -12,7 +13,6 @@ import type { ListenerPlan } from "../../config/config.js";
 import { httpPolicy } from "../../config/listener-policy.js";
 import { serverVersion } from "../../config/usage.js";
 import type { StartFailure } from "../../failure/start-failure.js";
-import { errorResponseOf } from "../../api/gateway/error-responses.js";
 import type { ProcessInfo } from "../../api/http/debug-pages.js";
 import { createClientHandler, createMetricsHandler } from "../../api/http/http-handler.js";
 import type { MemberView } from "../../api/http/member-view.js";

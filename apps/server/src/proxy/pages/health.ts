@@ -1,5 +1,5 @@
+import { plainTextResponse, textResponse } from "@quorate/api/http";
 import { ClientError, rpcs } from "@quorate/client";
-import { plainTextResponse, textResponse } from "../../api/http/responses.js";
 import type { MemberPool } from "../members/member-pool.js";
 
 /** The key that health checks read and watch. It need not exist. */

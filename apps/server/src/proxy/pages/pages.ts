@@ -1,9 +1,9 @@
+import { plainTextResponse, methodNotAllowed, notFound, withoutBody, responseOf } from "@quorate/api/http";
 import { parseEndpoint } from "@quorate/client/internal";
 import type { Logger } from "@quorate/common";
 import { joinHostPort } from "@quorate/common/internal";
 import type { Metrics } from "@quorate/telemetry";
 import type { HttpHandler, PeerTls } from "@quorate/transport";
-import { plainTextResponse, methodNotAllowed, notFound, withoutBody, responseOf } from "../../api/http/responses.js";
 import { type ProcessInfo, profilePage } from "../../api/http/debug-pages.js";
 import { metricsPage } from "../../api/http/metrics-page.js";
 import { Profiler, type Wait } from "../../api/http/profiles.js";

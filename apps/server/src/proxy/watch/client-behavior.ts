@@ -1,6 +1,5 @@
+import { hasToken, reauthenticatesPerStream, retryBehaviorOf } from "@quorate/api/grpc";
 import type { CallInfo } from "@quorate/transport/internal";
-import { reauthenticatesPerStream } from "../../api/grpc/caller.js";
-import { hasToken, retryBehaviorOf } from "../../api/grpc/failover/retry-behavior.js";
 
 /** How a client behaves when its watch stream fails, as inferred from the stream's metadata. */
 export type ClientBehavior = Readonly<{

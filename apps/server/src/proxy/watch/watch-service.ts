@@ -1,9 +1,9 @@
+import { failoverHeader } from "@quorate/api/grpc";
 import type { PersistentStreamHooks } from "@quorate/client";
 import { type Namespace, resumeHeader } from "@quorate/client/internal";
 import type { Clock } from "@quorate/common";
 import { WatchRequest, WatchResponse } from "@quorate/proto";
 import type { GrpcServices, StreamCall } from "@quorate/transport";
-import { failoverHeader } from "../../api/grpc/failover/retry-behavior.js";
 import { identityOf } from "../members/caller-identity.js";
 import type { MemberPool } from "../members/member-pool.js";
 import { decodeOrReject } from "../members/decode.js";

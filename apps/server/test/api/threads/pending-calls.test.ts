@@ -1,9 +1,9 @@
+import { connectionOf } from "@quorate/api/grpc";
 import { schedulingOf } from "@quorate/core/contract";
 import { Flows, Scheduler } from "@quorate/core/schedule";
 import { SimulatedClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { ConnectionScheduler } from "../../../src/api/connections/connection-scheduler.js";
-import { connectionOf } from "../../../src/api/grpc/caller.js";
 import { PendingCalls } from "../../../src/api/threads/pending-calls.js";
 
 const peerAt = (remotePort: number) => ({ remoteAddress: "10.0.0.7", remotePort }) as never;

@@ -1,8 +1,8 @@
+import type { CallOptions } from "@quorate/api/test/fake-call";
 import { DiagnoseResponse, DiskUsageRequest, DiskUsageResponse } from "@quorate/proto";
 import { DataGenerator } from "@quorate/tests-data";
 import { describe, expect, it, vi } from "vitest";
 import { clusters } from "../../support/clusters.js";
-import type { CallOptions } from "../../support/fake-call.js";
 import { type Ask, guard, logIn } from "../../support/guarded.js";
 
 const mustStart = clusters();

@@ -1,3 +1,4 @@
+import { type CallOptions, newConnection } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { PeerMessenger, PeerRequestKind, PeerRequests } from "@quorate/core/peers";
 import { createFlow } from "@quorate/core/schedule";
@@ -6,7 +7,6 @@ import { Metadata } from "@quorate/transport";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { LoadCounter } from "../../../src/features/usage/load-counter.js";
 import { clusters } from "../../support/clusters.js";
-import { type CallOptions, newConnection } from "../../support/fake-call.js";
 import { type Ask, guard, logIn } from "../../support/guarded.js";
 import type { PlainMessage } from "../../support/plain.js";
 

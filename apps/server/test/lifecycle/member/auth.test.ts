@@ -1,10 +1,10 @@
 import { inspect } from "node:util";
+import type { CallOptions, FakeStream } from "@quorate/api/test/fake-call";
 import { JwtTokens } from "@quorate/auth";
 import { type Logger, silentLogger } from "@quorate/common";
 import type { PasswordHasher } from "@quorate/core/contract";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
-import type { CallOptions, FakeStream } from "../../support/fake-call.js";
 import { guard, logIn, READ, READWRITE, withToken, WRITE } from "../../support/guarded.js";
 import type { Harness, HarnessOptions } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";

@@ -1,8 +1,8 @@
+import type { FakeStream, FakeUnary } from "@quorate/api/test/fake-call";
 import * as fc from "fast-check";
 import { codecOf, DeleteRangeRequest, ProtoError, type RequestOp, services, TxnRequest } from "@quorate/proto";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
-import type { FakeStream, FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 

@@ -1,6 +1,6 @@
+import type { FakeUnary } from "@quorate/api/test/fake-call";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import type { FakeUnary } from "../../support/fake-call.js";
 import { harnesses } from "../../support/harnesses.js";
 import { decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";

@@ -1,6 +1,6 @@
+import type { FakeUnary } from "@quorate/api/test/fake-call";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import type { FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 import { decodeResponse } from "../../support/method-codec.js";

@@ -1,9 +1,9 @@
+import type { FakeUnary } from "@quorate/api/test/fake-call";
 import { DiskUsageRequest } from "@quorate/proto";
 import { Metadata, type PeerInfo } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import { ConnectionScheduler } from "../../../src/api/connections/connection-scheduler.js";
 import { memoryWith } from "../../support/drawn-limits.js";
-import type { FakeUnary } from "../../support/fake-call.js";
 import type { Harness, HarnessOptions } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 import { responseOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";

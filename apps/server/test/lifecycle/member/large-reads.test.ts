@@ -1,5 +1,5 @@
+import type { FakeStream } from "@quorate/api/test/fake-call";
 import { describe, expect, it } from "vitest";
-import type { FakeStream } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 import { responseOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";

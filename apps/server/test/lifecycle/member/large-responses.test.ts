@@ -1,8 +1,8 @@
+import { type FakeStream, type FakeUnary, newConnection } from "@quorate/api/test/fake-call";
 import type { MemoryOptions, MemoryPressure } from "@quorate/core/contract";
 import { RetainedTxn, ResponseWriter } from "@quorate/state-machine";
 import { describe, expect, it, vi } from "vitest";
 import { memoryWith } from "../../support/drawn-limits.js";
-import { type FakeStream, type FakeUnary, newConnection } from "../../support/fake-call.js";
 import { harnesses } from "../../support/harnesses.js";
 import { responseOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";

@@ -1,7 +1,7 @@
+import type { FakeStream } from "@quorate/api/test/fake-call";
 import { EntryField } from "@quorate/state-machine";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import type { FakeStream } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 import { decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";

@@ -1,4 +1,6 @@
 import { randomBytes } from "node:crypto";
+import { ConcurrencyCalls, LocalClient } from "@quorate/api/grpc";
+import { FakeStream, FakeUnary } from "@quorate/api/test/fake-call";
 import { collectGarbage, silentLogger } from "@quorate/common";
 import {
   CampaignRequest,
@@ -11,9 +13,6 @@ import {
 } from "@quorate/proto";
 import { Code } from "@quorate/transport";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { LocalClient } from "../../../src/api/grpc/concurrency/local-client.js";
-import { ConcurrencyCalls } from "../../../src/api/grpc/concurrency/concurrency-calls.js";
-import { FakeStream, FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 

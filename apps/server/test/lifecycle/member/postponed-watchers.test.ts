@@ -1,6 +1,6 @@
+import type { FakeStream } from "@quorate/api/test/fake-call";
 import { describe, expect, it } from "vitest";
 import { memoryWith } from "../../support/drawn-limits.js";
-import type { FakeStream } from "../../support/fake-call.js";
 import type { Harness, HarnessOptions } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 import { decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";

@@ -1,7 +1,7 @@
+import type { FakeUnary } from "@quorate/api/test/fake-call";
 import Database from "better-sqlite3";
 import { Code } from "@quorate/transport";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 

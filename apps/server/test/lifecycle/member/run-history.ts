@@ -1,5 +1,5 @@
+import type { FakeStream } from "@quorate/api/test/fake-call";
 import { expect } from "vitest";
-import type { FakeStream } from "../../support/fake-call.js";
 import { clusterId, type Harness, memberId } from "../../support/harness.js";
 import { type MethodResponse, responseOf, decodeResponse, encodeRequest, pathOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";

@@ -1,7 +1,7 @@
+import type { FakeUnary } from "@quorate/api/test/fake-call";
 import type { MemoryGauge } from "@quorate/core/contract";
 import type { SimulatedRandom } from "@quorate/testkit";
 import { expect } from "vitest";
-import type { FakeUnary } from "../../support/fake-call.js";
 import type { Harness } from "../../support/harness.js";
 import { type MethodResponse, responseOf } from "../../support/method-codec.js";
 import type { PlainMessage } from "../../support/plain.js";

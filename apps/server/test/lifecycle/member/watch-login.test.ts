@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from "node:crypto";
+import type { CallOptions } from "@quorate/api/test/fake-call";
 import { JwtTokens } from "@quorate/auth";
 import { Code, Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
-import type { CallOptions } from "../../support/fake-call.js";
 import { guard, logIn, READ, withToken } from "../../support/guarded.js";
 import type { HarnessOptions } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";

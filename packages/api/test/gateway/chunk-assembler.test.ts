@@ -1,6 +1,6 @@
 import type { HttpInfo } from "@quorate/transport/internal";
 import { expect, it, vi } from "vitest";
-import { ChunkAssembler } from "../../../src/api/gateway/chunk-assembler.js";
+import { ChunkAssembler } from "../../src/gateway/chunk-assembler.js";
 import { FakeHttpCall } from "./fake-http-call.js";
 
 it.each<[string, number, Partial<HttpInfo>, string[]]>([

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { JsonSplitter } from "../../../src/api/gateway/json-splitter.js";
+import { JsonSplitter } from "../../src/gateway/json-splitter.js";
 
 const numRuns = Number(process.env.RUNS ?? 300);
 const text = (messages: readonly Uint8Array[]): string[] => messages.map((one) => Buffer.from(one).toString());

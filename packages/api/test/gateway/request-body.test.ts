@@ -1,6 +1,6 @@
 import type { HttpCall } from "@quorate/transport/internal";
 import { describe, expect, it } from "vitest";
-import { BodyBudget, UnaryBodyReader } from "../../../src/api/gateway/request-body.js";
+import { BodyBudget, UnaryBodyReader } from "../../src/gateway/request-body.js";
 
 describe("UnaryBodyReader", () => {
   it("pauses interleaved HTTP/1.1 bodies instead of refusing them when they exceed the budget together", () => {

@@ -1,10 +1,10 @@
 import { LeaseTimeToLiveResponse, MemberListResponse, RangeResponse, TxnResponse, WatchResponse } from "@quorate/proto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { JsonStream } from "../../../src/api/gateway/json-stream.js";
-import { jsonSlices, sendSlices } from "../../../src/api/gateway/large-response.js";
-import { type Route, routes } from "../../../src/api/gateway/routes.js";
-import { ChunkAssembler } from "../../../src/api/gateway/chunk-assembler.js";
+import { JsonStream } from "../../src/gateway/json-stream.js";
+import { jsonSlices, sendSlices } from "../../src/gateway/large-response.js";
+import { type Route, routes } from "../../src/gateway/routes.js";
+import { ChunkAssembler } from "../../src/gateway/chunk-assembler.js";
 import { FakeHttpCall } from "./fake-http-call.js";
 
 const bytes = fc.uint8Array({ maxLength: 30 });

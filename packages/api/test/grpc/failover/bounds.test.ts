@@ -8,7 +8,7 @@ import {
   LinkMeter,
 } from "@quorate/core/availability";
 import { expect, it } from "vitest";
-import { RejectedRequests } from "../../../src/api/grpc/failover/rejected-requests.js";
+import { RejectedRequests } from "../../../src/grpc/failover/rejected-requests.js";
 
 const timing = { heartbeatMs: 100, electionTicks: 10, electionMs: 1000, periodMs: 1000, requestTimeoutMs: 7000 };
 

@@ -12,8 +12,8 @@ import {
 } from "@quorate/proto";
 import { encodeEntry, EntryField, rangeQueryFromWire } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
-import { logRequestStats, recordResponseChunk } from "../../../src/api/grpc/request-stats.js";
-import { FakeUnary } from "../../support/fake-call.js";
+import { logRequestStats, recordResponseChunk } from "../../src/grpc/request-stats.js";
+import { FakeUnary } from "../support/fake-call.js";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const caller = { token: undefined, certificateName: undefined };

@@ -1,6 +1,6 @@
 import { SimulatedClock } from "@quorate/testkit";
 import { expect, it, vi } from "vitest";
-import { CallDeadlines } from "../../../src/api/grpc/call-deadlines.js";
+import { CallDeadlines } from "../../src/grpc/call-deadlines.js";
 
 function build(isOpen: (serial: number) => boolean) {
   const clock = new SimulatedClock();

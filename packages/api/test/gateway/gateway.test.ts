@@ -4,7 +4,7 @@ import { Code, GrpcServices, LocalCaller, type StreamCall } from "@quorate/trans
 import type { CallInfo } from "@quorate/transport/internal";
 import { DataGenerator } from "@quorate/tests-data";
 import { describe, expect, it, vi } from "vitest";
-import { Gateway, type GatewayOptions } from "../../../src/api/gateway/gateway.js";
+import { Gateway, type GatewayOptions } from "../../src/gateway/gateway.js";
 import { RealClock } from "@quorate/common";
 import { FakeHttpCall } from "./fake-http-call.js";
 

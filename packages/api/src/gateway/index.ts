@@ -1,0 +1,2 @@
+export { errorResponseOf } from "./error-responses.js";
+export { Gateway, unroutedResponse } from "./gateway.js";

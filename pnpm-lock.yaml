@@ -166,6 +166,9 @@ importers:
       '@quorate/datadir':
         specifier: workspace:*
         version: link:../../packages/datadir
+      '@quorate/features':
+        specifier: workspace:*
+        version: link:../../packages/features
       '@quorate/lease':
         specifier: workspace:*
         version: link:../../packages/lease
@@ -477,6 +480,52 @@ importers:
       '@quorate/raft':
         specifier: workspace:*
         version: link:../raft
+      '@quorate/wal':
+        specifier: workspace:*
+        version: link:../wal
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
+  packages/features:
+    dependencies:
+      '@opentelemetry/api':
+        specifier: 1.10.0
+        version: 1.10.0
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../api
+      '@quorate/auth':
+        specifier: workspace:*
+        version: link:../auth
+      '@quorate/backup':
+        specifier: workspace:*
+        version: link:../backup
+      '@quorate/common':
+        specifier: workspace:*
+        version: link:../common
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/datadir':
+        specifier: workspace:*
+        version: link:../datadir
+      '@quorate/mvcc':
+        specifier: workspace:*
+        version: link:../mvcc
+      '@quorate/proto':
+        specifier: workspace:*
+        version: link:../proto
+      '@quorate/raft':
+        specifier: workspace:*
+        version: link:../raft
+      '@quorate/state-machine':
+        specifier: workspace:*
+        version: link:../state-machine
+      '@quorate/transport':
+        specifier: workspace:*
+        version: link:../transport
       '@quorate/wal':
         specifier: workspace:*
         version: link:../wal

@@ -174,7 +174,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "client-restore", 20, node("client-restore.ts"), ["@client", "tests/system/client-restore.ts"], { needs: ["etcd"] }],
   ["slow", "safety-rules", 240, "nice node scripts/testing/measure/main.ts rules", ["scripts/testing/measure/**"]],
   ["slow", "mutants", 600, "nice node scripts/testing/measure/main.ts mutants --package lease --package auth --package wal", ["scripts/testing/measure/**"], { needs: ["ip", "user-namespaces"] }],
-  ["slow", "backup-search", 600, `ARCHIVE_SEEDS=\${ARCHIVE_SEEDS:-200} nice ${vitest("server", "features/backup/search")}`, ["apps/server/test/features/backup/search/**"]],
+  ["slow", "backup-search", 600, `ARCHIVE_SEEDS=\${ARCHIVE_SEEDS:-200} nice ${vitest("server", "features/backup/search")}`, ["packages/features/test/backup/search/**"]],
   ["slow", "bit-flips", 240, script("chaos", "bit-flips"), chaos],
   ["slow", "exchange", 200, script("compat", "exchange"), compat, { needs: ["etcd"] }],
   ["slow", "installed", 130, node("installed.mjs"), system],

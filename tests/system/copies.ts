@@ -9,7 +9,7 @@ for (const [original, copy] of Object.entries({
   "conformance/api": "tests/compat/testdata/api",
   "conformance/http": "tests/compat/testdata/http",
   "conformance/ctl": "tests/compat/testdata/ctl",
-  "conformance/peer": "apps/server/test/etcd-peers/testdata",
+  "conformance/peer": "packages/features/test/testdata",
   "conformance/storage": "packages/bbolt/test/testdata",
 })) {
   const words = ["-r", "--exclude=README.md", `../shared/${original}`, copy];

@@ -94,7 +94,7 @@ export function snapshotLimitsTable(repository: Repository): string {
   const constant = constantsOf(repository);
   const rule = (name: string): number => constant("packages/mvcc/src/owner/rules.ts", name);
   const seconds = (name: string): string => `${rule(name) / 1000} s`;
-  const waiting = constant("apps/server/src/features/maintenance/snapshot-copies.ts", "waitingMax");
+  const waiting = constant("packages/features/src/maintenance/snapshot-copies.ts", "waitingMax");
   return table(
     ["Condition", "Result"],
     [

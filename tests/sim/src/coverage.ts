@@ -3,7 +3,7 @@ import { type Profiler, Session } from "node:inspector/promises";
 
 const repository = new URL("../../../", import.meta.url);
 /** The percentage of the lines of each folder that the simulation has to reach. */
-const goals = { "packages/mvcc/src": 85, "apps/server/src/features": 60 };
+const goals = { "packages/mvcc/src": 85, "packages/features/src": 60 };
 
 /**
  * Starts V8's block coverage. Call it before the product is loaded.

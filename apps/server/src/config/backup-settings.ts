@@ -1,5 +1,5 @@
+import type { BackupSettings, S3Settings } from "@quorate/features/backup";
 import type { SettingName, Settings } from "./settings.js";
-import type { BackupSettings, S3Settings } from "../features/backup/backup-settings.js";
 
 export function backupSettings(
   settings: Settings,

@@ -6,13 +6,13 @@ import type {
   ReconfigOptions,
   StoreOptions,
 } from "@quorate/core/contract";
+import type { BackupSettings, S3Settings } from "@quorate/features/backup";
 import type { TracingOptions } from "@quorate/telemetry";
 import type { MetricsExportOptions } from "@quorate/telemetry/internal";
 import type { MemberUrl } from "@quorate/datadir/internal";
 import type { SelfSignedCertificate } from "../certificates/self-signed.js";
 import type { LogFields } from "@quorate/common";
 import type { LogSettings } from "./log-settings.js";
-import type { BackupSettings, S3Settings } from "../features/backup/backup-settings.js";
 import type { JoinSettings } from "./join-settings.js";
 import type { GateState } from "./feature-gates.js";
 import type { TlsVersion } from "./tls-settings.js";

@@ -8,12 +8,12 @@ import { Passwords } from "@quorate/auth";
 import { type ClusterId, type MemberId, silentMeter, type Timer } from "@quorate/common";
 import { type Directories, MemberFiles } from "@quorate/datadir";
 import { directoriesOf } from "@quorate/datadir/internal";
+import type { loadMixedNetwork, MixedNetwork } from "@quorate/features/etcd-peers";
 import type { MemberState } from "@quorate/state-machine";
 import { createMeter } from "@quorate/telemetry";
 import { createPeerNetwork, type GrpcPeerNetwork, peerLimitsFor } from "@quorate/transport";
 import { RealDisk } from "@quorate/wal/internal";
 import { serverVersion } from "../config/usage.js";
-import type { loadMixedNetwork, MixedNetwork } from "../etcd-peers/mixed-network.js";
 import { addMemberAdvice, emptyDirectoriesAdvice, replaceOrRestoreAdvice } from "../failure/advice.js";
 import { StartFailureError, fatal, panic, type StartFailure, withAdvice } from "../failure/start-failure.js";
 import { codeOf, reasonOf } from "../failure/system-error.js";
@@ -255,7 +255,7 @@ class ServingMember implements RunningMember {
     postponeLogDirectory(preparedDirectory);
     lifecycleLog.starting(preparedDirectory.directories, preparedDirectory.isInitialised);
     if (config.migrateFromEtcd)
-      this.#createMixedNetwork = await (await import("../etcd-peers/mixed-network.js")).loadMixedNetwork();
+      this.#createMixedNetwork = await (await import("@quorate/features/etcd-peers")).loadMixedNetwork();
   }
 
   #serveRepair(repair: PeerRepair): Promise<RepairResult> {

@@ -1,7 +1,7 @@
+import type { MemberBackup } from "@quorate/features/backup";
 import type { BackupCondition } from "@quorate/proto/internal";
 import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
-import type { MemberBackup } from "../features/backup/backup-port.js";
 
 /** Reads a metric's value from the member's backup status (condition) or from its counters. */
 type Read = (condition: BackupCondition, totals: MemberBackup["totals"]) => number | bigint | boolean;

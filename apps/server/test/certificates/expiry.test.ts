@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { EventEmitter } from "node:events";
 import { type CertificateExpiry, dayMs, warningTimeMs } from "@quorate/core/contract";
+import { findExpiringCertificates, selectExpiring } from "@quorate/features/diagnosis";
 import { Finding_Severity as Severity } from "@quorate/proto";
 import { MemberCondition } from "@quorate/proto/internal";
 import { SimulatedClock } from "@quorate/testkit";
@@ -8,7 +9,6 @@ import { describe, expect, it } from "vitest";
 import { expiriesIn } from "../../src/certificates/expiry.js";
 import { makeCertificate } from "../../src/certificates/make-certificate.js";
 import { RecentClients, recentClientsMax } from "../../src/certificates/recent-clients.js";
-import { findExpiringCertificates, selectExpiring } from "../../src/features/diagnosis/expiring-certificates.js";
 import { type ClientObserver, observeClients } from "../../src/api/listen/observe-clients.js";
 
 const [minuteMs, hourMs, yearMs] = [60_000, 3_600_000, 365 * dayMs];

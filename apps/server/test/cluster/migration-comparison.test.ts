@@ -1,9 +1,9 @@
 import type { MemberId, Revision } from "@quorate/common";
 import { PeerRequestKind, PeerRequests, unknownRequestMessage } from "@quorate/core/peers";
 import { Proposals } from "@quorate/core/propose";
+import { DivergenceCheck } from "@quorate/features/migration";
 import { MigrationMember_Hash as Hash } from "@quorate/proto";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { DivergenceCheck } from "../../src/features/migration/divergence-check.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { first, migratingCluster, second, third } from "../support/migrating-cluster.js";

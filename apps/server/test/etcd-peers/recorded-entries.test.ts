@@ -3,6 +3,7 @@ import type { MemberId } from "@quorate/common";
 import { readConfChange } from "@quorate/core/wire";
 import { entryFromEtcd, entryToEtcd, whyFatalToEtcd } from "@quorate/datadir";
 import { whyUnsafeProposal } from "@quorate/datadir/internal";
+import { EntryExaminer } from "@quorate/features/migration";
 import { RaftpbEntry } from "@quorate/proto";
 import { decodeConfChange, type Entry, MemoryLog, RaftNode } from "@quorate/raft";
 import {
@@ -16,7 +17,6 @@ import {
 } from "@quorate/state-machine";
 import { SimulatedRandom } from "@quorate/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { EntryExaminer } from "../../src/features/migration/entry-examiner.js";
 import { ClusterHarness } from "../support/cluster-harness.js";
 
 /** These entries are small, so none takes more than one step. */

@@ -2,9 +2,9 @@
 import { type LogIndex, type MemberId, silentLogger, type Term } from "@quorate/common";
 import { LogCompaction } from "@quorate/core/snapshot";
 import { emptyFiles, generation, generationFiles, originFiles, snapshot } from "@quorate/core/test/marker-contents";
+import { OriginCheck } from "@quorate/features/origin";
 import { emptyConfState, type Entry, MemoryLog } from "@quorate/raft";
 import { expect, it } from "vitest";
-import { OriginCheck } from "../../src/origin/driver/origin-check.js";
 import { loadOrigin } from "../../src/lifecycle/member/load-origin.js";
 import { type Case, decisionTables } from "./support/decision-table.js";
 import { brief, recordedFiles } from "./support/recorded-files.js";

@@ -12,11 +12,11 @@ import {
 } from "@quorate/common";
 import { type CoreObserver, noopObserver } from "@quorate/core/contract";
 import type { MemberRecord } from "@quorate/datadir";
+import type { CreateBackup } from "@quorate/features/backup";
 import { type MemberWorld, type NetworkFaults, SimulatedCluster, type SimulatedProcess } from "@quorate/testkit";
 import { GrpcServices, type ServerStreamHandler, type StreamHandler, type UnaryHandler } from "@quorate/transport";
 import type { Member } from "../../src/lifecycle/member/member.js";
 import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";
-import type { CreateBackup } from "../../src/features/backup/backup-port.js";
 import type { InitialMember } from "../../src/lifecycle/member/member-options.js";
 import { clusterId, defaultOptions } from "./harness.js";
 import { type MethodResponse, responseOf, encodeRequest, pathOf } from "./method-codec.js";

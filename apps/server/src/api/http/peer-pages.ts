@@ -8,12 +8,12 @@ import {
   responseOf,
 } from "@quorate/api/http";
 import type { MemberId } from "@quorate/common";
+import type { EtcdPages } from "@quorate/features/etcd-peers";
 import type { HttpHandler } from "@quorate/transport";
 import type { HttpCall, HttpCalls } from "@quorate/transport/internal";
 import { etcdPeerRejectionMessage } from "./etcd-rejection.js";
 import { type HealthPorts, healthPage } from "./health-page.js";
 import type { Member } from "../../lifecycle/member/member.js";
-import type { EtcdPages } from "../../etcd-peers/etcd-pages.js";
 
 /** The paths that the peer port always serves. */
 const paths: readonly string[] = ["/version", "/members", "/health"];

@@ -5,6 +5,7 @@ import { bufferBound } from "@quorate/common/internal";
 import { schedulingOf, type ToCore } from "@quorate/core/contract";
 import { Flows, Scheduler } from "@quorate/core/schedule";
 import { RequestIds } from "@quorate/core/wire";
+import { ThreadLoad } from "@quorate/features/usage";
 import {
   type AppLogger,
   createLogger,
@@ -16,7 +17,6 @@ import {
 } from "@quorate/telemetry";
 import { ConnectionRoom } from "@quorate/transport";
 import { ClientServer } from "../connections/client-server.js";
-import { ThreadLoad } from "../../features/usage/thread-load.js";
 import { observeClients } from "../listen/observe-clients.js";
 import { observeCore } from "../../metrics/observe-core.js";
 import { ApiServices } from "../../lifecycle/member/api-services.js";

@@ -1,6 +1,6 @@
 import type { EndedCall, TraceStore, RequestStages } from "@quorate/api/grpc";
 import type { ToCore } from "@quorate/core/contract";
-import { type EndedRequest, RetainedRequests } from "../../features/diagnosis/retained-requests.js";
+import { type EndedRequest, RetainedRequests } from "@quorate/features/diagnosis";
 
 const noBytes = new Uint8Array(0);
 

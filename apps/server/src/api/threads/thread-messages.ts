@@ -1,6 +1,7 @@
 import type { EndedCall, Readiness, RequestStages } from "@quorate/api/grpc";
 import type { MemberId } from "@quorate/common";
 import type { ApiThreadSlot } from "@quorate/core/wire";
+import type { LoadPeriod } from "@quorate/features/usage";
 import type { MirrorPlace } from "@quorate/mvcc";
 import type { LineFacts } from "@quorate/telemetry";
 import type { MetricIncrements } from "@quorate/telemetry/internal";
@@ -9,7 +10,6 @@ import type { HttpInfo } from "@quorate/transport/internal";
 import type { ClientObservation } from "../../certificates/recent-clients.js";
 import type { Config, ListenerPlan } from "../../config/config.js";
 import type { StartFailure } from "../../failure/start-failure.js";
-import type { LoadPeriod } from "../../features/usage/load-period.js";
 import type { ClientLoad } from "../../metrics/collect-traffic.js";
 import type { ThreadWaitsMessage } from "./thread-waits.js";
 

@@ -16,8 +16,8 @@ import {
   rejectableRoutes,
 } from "@quorate/api/grpc";
 import type { Clock, Logger } from "@quorate/common";
+import { featureRpcs } from "@quorate/features";
 import type { GrpcServices } from "@quorate/transport";
-import { featureRpcs } from "../../features/feature-rpcs.js";
 
 /** Registers all gRPC services for clients on one API layer. */
 export class ApiServices {

@@ -1,9 +1,9 @@
 import type { LogIndex } from "@quorate/common";
 import type { ServiceStatus } from "@quorate/core/contract";
 import { isVerified } from "@quorate/core/origin";
+import type { OriginRecord } from "@quorate/features/origin";
 import type { MemoryLog, RaftNode } from "@quorate/raft";
 import { EntryField, fieldOf, type MemberState } from "@quorate/state-machine";
-import type { OriginRecord } from "../../origin/driver/origin-check.js";
 
 type Parts = Readonly<{ state: MemberState; raft: RaftNode; log: MemoryLog; origin: OriginRecord }>;
 

@@ -6,8 +6,8 @@ import type { Logger } from "@quorate/common";
 import { type DataDirectoryView, openDirectory, staleMarkers, type MarkerWrite } from "@quorate/core/origin";
 import { DatadirError, type Fingerprint, fingerprintOf, type LogMark, type MemberFiles } from "@quorate/datadir";
 import { QuorateDatabase, readMeta } from "@quorate/datadir/internal";
+import type { OriginRecord } from "@quorate/features/origin";
 import type { Recovered } from "@quorate/wal";
-import type { OriginRecord } from "../../origin/driver/origin-check.js";
 import { RecoverError } from "./recover-error.js";
 
 type Ports = Readonly<{ files: MemberFiles; logger: Logger }>;

@@ -16,11 +16,10 @@ import type {
   WorkTime,
 } from "@quorate/core/contract";
 import type { MemberRecord } from "@quorate/datadir";
+import type { CreateBackup } from "@quorate/features/backup";
+import type { DivertClients, Restart } from "@quorate/features/integrity";
 import type { MvccPorts } from "@quorate/mvcc";
 import type { MemberState } from "@quorate/state-machine";
-import type { CreateBackup } from "../../features/backup/backup-port.js";
-import type { DivertClients } from "../../features/integrity/client-diversion.js";
-import type { Restart } from "../../features/integrity/corruption-handler.js";
 
 /** A member of the initial configuration, with which a cluster is bootstrapped. */
 export type InitialMember = Readonly<{ id: MemberId; name: string; peerURLs: readonly string[] }>;

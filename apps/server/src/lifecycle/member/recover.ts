@@ -7,6 +7,7 @@ import { purgeReceived } from "@quorate/core/snapshot";
 import { packageTracer } from "@quorate/core/tracing";
 import { type LogMark, type MemberFiles, memberToJson } from "@quorate/datadir";
 import { decodeSnapshotRecord, migrationOf } from "@quorate/datadir/internal";
+import type { OriginRecord } from "@quorate/features/origin";
 import type { Mvcc, MvccPorts } from "@quorate/mvcc";
 import { type MemberStore, openMemberStore } from "@quorate/mvcc/internal";
 import { Metadata } from "@quorate/proto";
@@ -23,7 +24,6 @@ import {
 } from "@quorate/raft";
 import { loadConfState } from "@quorate/state-machine";
 import type { Recovered, Wal } from "@quorate/wal";
-import type { OriginRecord } from "../../origin/driver/origin-check.js";
 import { defragmentAtStart } from "./defragment-at-start.js";
 import { openLog, uncommittedBytesMax } from "./open-log.js";
 import { findForceRemoved, forceNewCluster } from "./force-new-cluster.js";

@@ -3,6 +3,8 @@
 import { type Clock, CodedError, type Logger } from "@quorate/common";
 import { toError } from "@quorate/common/internal";
 import type { Resolve } from "@quorate/datadir/internal";
+import { backupStopMsMax } from "@quorate/features/backup";
+import type { Restart } from "@quorate/features/integrity";
 import {
   type AppLogger,
   createLogger,
@@ -17,8 +19,6 @@ import { type LogLine, writeLines } from "../../config/log-line.js";
 import type { LogSettings } from "../../config/log-settings.js";
 import { withoutSecrets } from "../../config/secrets.js";
 import { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from "../../config/read-config.js";
-import { backupStopMsMax } from "../../features/backup/backup-port.js";
-import type { Restart } from "../../features/integrity/corruption-handler.js";
 import { checkCertificates } from "../../api/listen/check-certificates.js";
 import { createDaemonMetrics } from "../../metrics/daemon-metrics.js";
 import { identifyDataDirectory } from "../start/data-directory.js";

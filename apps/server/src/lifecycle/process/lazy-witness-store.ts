@@ -1,5 +1,5 @@
 import type { WitnessStore } from "@quorate/core/contract";
-import type { S3Settings } from "../../features/backup/backup-settings.js";
+import type { S3Settings } from "@quorate/features/backup";
 
 /**
  * Opens the witness, the object store that decides which of two voters may continue alone. Its code is loaded and its

@@ -3,6 +3,7 @@ import { rejectClientsAtPeerPort } from "@quorate/api/grpc";
 import { type Clock, type MemberId, type Random, silentLogger, silentMeter } from "@quorate/common";
 import type { Turn } from "@quorate/core/contract";
 import { historyPath, type PeerHistory } from "@quorate/core/origin";
+import type { EtcdPages } from "@quorate/features/etcd-peers";
 import { createMeter } from "@quorate/telemetry";
 import {
   type GrpcPeerNetwork,
@@ -27,7 +28,6 @@ import { createClientHandler, createMetricsHandler } from "../../api/http/http-h
 import { monitoringCalls } from "../../api/http/monitoring-calls.js";
 import { DeferredMemberView } from "../../api/http/deferred-member-view.js";
 import { createPeerHandler, type EtcdPeerHandling, peerCalls } from "../../api/http/peer-pages.js";
-import type { EtcdPages } from "../../etcd-peers/etcd-pages.js";
 import type { Wait } from "../../api/http/profiles.js";
 import { CertificateInventory, certificateFilesOf } from "../../api/listen/certificate-inventory.js";
 import { type ConnectionLimits, connectionLimits } from "../../api/listen/connection-limits.js";

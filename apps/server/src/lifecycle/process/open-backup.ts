@@ -1,13 +1,10 @@
 import { readFileSync } from "node:fs";
 import { openObjectStore, parseKey } from "@quorate/backup";
 import { parseS3Endpoint } from "@quorate/backup/internal";
+import { type BackupSettings, ContinuousBackup, type CreateBackup, readDataLocation } from "@quorate/features/backup";
 import { RealDisk } from "@quorate/wal/internal";
-import type { BackupSettings } from "../../features/backup/backup-settings.js";
 import type { MemoryBudget } from "../../config/memory-budget.js";
 import { reasonOf } from "../../failure/system-error.js";
-import type { CreateBackup } from "../../features/backup/backup-port.js";
-import { ContinuousBackup } from "../../features/backup/continuous-backup.js";
-import { readDataLocation } from "../../features/backup/data-location.js";
 
 /**
  * Checks the backup settings and reads the encryption key, without contacting the backup target.

@@ -3,12 +3,14 @@ import { statSync } from "node:fs";
 import { CodedError } from "@quorate/common";
 import { productVersion } from "@quorate/common/internal";
 import { decodeSnapshotRecord } from "@quorate/datadir/internal";
+import {
+  describeCorruption,
+  IntegrityFile,
+  outvotedReasonPrefix,
+  readCorruptionMarker,
+} from "@quorate/features/integrity";
 import { checkDatabase, isProbableBug } from "@quorate/mvcc";
 import { isCorruptionError, spaceForCopy } from "@quorate/mvcc/internal";
-import { readCorruptionMarker } from "../../features/integrity/corruption-marker.js";
-import { describeCorruption } from "../../features/integrity/corruption-handler.js";
-import { IntegrityFile } from "../../features/integrity/integrity-file.js";
-import { outvotedReasonPrefix } from "../../features/integrity/peer-comparison.js";
 import type { MemberSettings } from "../member/member-options.js";
 import { openLog } from "../member/open-log.js";
 import { installReceivedSnapshot } from "./install-received-snapshot.js";

@@ -4,7 +4,7 @@ import type { SnapshotSink } from "@quorate/common/internal";
 import { encodePeerRequest, PeerRequestKind } from "@quorate/core/peers";
 import { CopyReceiver, type FileOperationQueue, type SnapshotMessage } from "@quorate/core/snapshot";
 import type { MemberFiles } from "@quorate/datadir";
-import { decodeCopyHeader, encodeCopyRequest, describeObstacle } from "../../features/integrity/repair-protocol.js";
+import { decodeCopyHeader, encodeCopyRequest, describeObstacle } from "@quorate/features/integrity";
 import type { RepairLog } from "./repair-log.js";
 
 type Parts = Readonly<{

@@ -5,13 +5,16 @@ import { decodeStatement, encodeStatement, isConflict, statementDuringRepair } f
 import { PeerRequestKind } from "@quorate/core/peers";
 import { FileOperationQueue, receivedPath } from "@quorate/core/snapshot";
 import { databaseFilesOf, latestCorruptPath } from "@quorate/datadir/internal";
+import {
+  type CorruptionMarker,
+  describeObstacle,
+  IntegrityFile,
+  readCorruptionMarker,
+  restoreAdvice,
+} from "@quorate/features/integrity";
 import { isProbableBug, openMvcc } from "@quorate/mvcc";
 import { IntegrityCondition, MemberCondition } from "@quorate/proto/internal";
 import { spaceForCopy } from "@quorate/mvcc/internal";
-import { type CorruptionMarker, readCorruptionMarker } from "../../features/integrity/corruption-marker.js";
-import { restoreAdvice } from "../../features/integrity/corruption-handler.js";
-import { IntegrityFile } from "../../features/integrity/integrity-file.js";
-import { describeObstacle } from "../../features/integrity/repair-protocol.js";
 import { buildVersion } from "../../ports/build-version.js";
 import { directoryOf } from "../member/load-origin.js";
 import { CopyFetch, type FetchedCopy } from "./fetch-copy.js";

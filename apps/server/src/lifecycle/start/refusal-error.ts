@@ -1,7 +1,7 @@
 import type { LogIndex, MemberId } from "@quorate/common";
+import { IntegrityFile, repairWindowDays } from "@quorate/features/integrity";
+import { loadMigration } from "@quorate/features/migration";
 import { inspectDatabase } from "@quorate/mvcc";
-import { IntegrityFile, repairWindowDays } from "../../features/integrity/integrity-file.js";
-import { loadMigration } from "../../features/migration/load-migration.js";
 import { readOutdatedLogMarker } from "../member/outdated-log.js";
 import { databaseBehindLog, RecoverError } from "../member/recover-error.js";
 import { causeOf, type Failure } from "./database-steps.js";

@@ -5,8 +5,8 @@
 // "migration" for a migration from etcd, and "format" for the data format. Writing `undefined` removes a marker.
 import { assert } from "@quorate/common";
 import { encodeMigration } from "@quorate/datadir/internal";
+import { restoreAdvice } from "@quorate/features/integrity";
 import { setForeignLogAside } from "@quorate/mvcc/internal";
-import { restoreAdvice } from "../../features/integrity/corruption-handler.js";
 import { type Member, startMember } from "../member/member.js";
 import type { ConfirmForce, MemberSettings } from "../member/member-options.js";
 import { staleFlagMarker } from "../member/force-new-cluster.js";

@@ -1,12 +1,11 @@
 import { setImmediate } from "node:timers/promises";
 import { ArchiveWriter, type ObjectStore, readCatalog, StoreError } from "@quorate/backup";
 import type { MemberId } from "@quorate/common";
+import { type BackupOptions, ContinuousBackup } from "@quorate/features/backup";
 import { DiagnoseResponse } from "@quorate/proto";
 import type { BackupCondition } from "@quorate/proto/internal";
 import { ModelStore, openModelStore } from "@quorate/tests-harness";
 import { onTestFinished, vi } from "vitest";
-import type { BackupOptions } from "../../../src/features/backup/backup-context.js";
-import { ContinuousBackup } from "../../../src/features/backup/continuous-backup.js";
 import { ClusterHarness, type ClusterHarnessOptions } from "../../support/cluster-harness.js";
 
 /** The model store as a backup target. */

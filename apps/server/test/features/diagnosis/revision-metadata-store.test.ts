@@ -2,10 +2,8 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { encodeClientLabel } from "@quorate/core/contract";
+import { decodeBlocks, RevisionMetadataStore, RevisionMetadataTable } from "@quorate/features/diagnosis";
 import { afterAll, describe, expect, it } from "vitest";
-import { RevisionMetadataTable } from "../../../src/features/diagnosis/revision-metadata.js";
-import { RevisionMetadataStore } from "../../../src/features/diagnosis/revision-metadata-store.js";
-import { decodeBlocks } from "../../../src/features/diagnosis/revision-metadata-blocks.js";
 import { openRotatingFile } from "../../../src/ports/rotating-file.js";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-notes-"));

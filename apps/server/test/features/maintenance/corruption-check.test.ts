@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type MemberId, silentLogger } from "@quorate/common";
+import { findCorrupt } from "@quorate/features/maintenance";
 import { describe, expect, it } from "vitest";
-import { findCorrupt } from "../../../src/features/maintenance/corruption-check.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
 
 const at = (member: number, hash: number) => ({ member: BigInt(member) as MemberId, hash, compacted: -1 });

@@ -1,7 +1,7 @@
 import { type MemberId, silentLogger } from "@quorate/common";
 import { PeerRequestKind } from "@quorate/core/peers";
+import { FormatUpgrade } from "@quorate/features/maintenance";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { FormatUpgrade } from "../../../src/features/maintenance/format-upgrade.js";
 import { ClusterHarness } from "../../support/cluster-harness.js";
 
 const formatsOf = (harness: ClusterHarness, members: readonly MemberId[]) =>

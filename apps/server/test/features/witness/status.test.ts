@@ -1,4 +1,6 @@
 import { type MemberId, silentLogger } from "@quorate/common";
+import { analyzeCluster } from "@quorate/features/diagnosis";
+import { assessWitness } from "@quorate/features/witness";
 import type { DiagnoseResponse } from "@quorate/proto";
 import {
   type Finding,
@@ -10,8 +12,6 @@ import {
 } from "@quorate/proto/internal";
 import { createMetrics } from "@quorate/telemetry";
 import { describe, expect, it } from "vitest";
-import { analyzeCluster } from "../../../src/features/diagnosis/diagnose.js";
-import { assessWitness } from "../../../src/features/witness/assess.js";
 import { collectWitness } from "../../../src/metrics/collect-witness.js";
 import type { ClusterHarness } from "../../support/cluster-harness.js";
 import { m1, m2 } from "../integrity/support.js";

@@ -1,7 +1,7 @@
 import type { FindingKind } from "@quorate/core/condition";
+import { findProblems } from "@quorate/features/diagnosis";
 import { IntegrityCondition, MemberCondition, PeerCondition } from "@quorate/proto/internal";
 import { expect, it } from "vitest";
-import { findProblems } from "../../../../src/features/diagnosis/find-problems.js";
 import { launchHosts } from "../site.js";
 import { runCommands } from "./follow.js";
 import { realRemedies } from "./real-remedies.js";

@@ -2,12 +2,12 @@
 import type { MemberId, PeerNetwork, PeerStatus } from "@quorate/common";
 import type { FindingKind } from "@quorate/core/condition";
 import { createFlow } from "@quorate/core/schedule";
+import { LoadCounter } from "@quorate/features/usage";
 import { DiagnoseResponse } from "@quorate/proto";
 import { reliableNetwork } from "@quorate/testkit/internal";
 import { DataGenerator, makeUndecodable } from "@quorate/tests-data";
 import { isModelWrite } from "@quorate/tests-harness";
 import { expect, onTestFinished, vi } from "vitest";
-import { LoadCounter } from "../../../../src/features/usage/load-counter.js";
 import { watchCpuLimit } from "../../../../src/ports/cpu-limit.js";
 import { backedUpCluster, FakeTarget } from "../../../features/backup/backed-up-cluster.js";
 import * as support from "../../../features/integrity/support.js";

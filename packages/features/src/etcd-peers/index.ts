@@ -1,0 +1,2 @@
+export type { EtcdPages } from "./etcd-pages.js";
+export { loadMixedNetwork, MixedNetwork } from "./mixed-network.js";

@@ -1,0 +1,2 @@
+export { featureRpcs } from "./feature-rpcs.js";
+export { type FeatureAccess, openFeatures } from "./open-features.js";

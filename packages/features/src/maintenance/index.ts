@@ -1,0 +1,2 @@
+export { findCorrupt } from "./corruption-check.js";
+export { FormatUpgrade } from "./format-upgrade.js";

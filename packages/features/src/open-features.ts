@@ -1,0 +1,97 @@
+import type { MemberId } from "@quorate/common";
+import type { OriginChecker } from "@quorate/common/internal";
+import type { Kernel } from "@quorate/core";
+import type { Features } from "@quorate/core/contract";
+import type { PeerHistory } from "@quorate/core/origin";
+import type { MemberBackup } from "./backup/backup-port.js";
+import { type BackupDependencies, openBackupFeature } from "./backup/feature.js";
+import { openDiagnosis } from "./diagnosis/feature.js";
+import type { RequestTraces } from "./diagnosis/request-traces.js";
+import type { OpenedFeatures } from "./feature-rpcs.js";
+import { type Integrity, type IntegrityDependencies, openIntegrity } from "./integrity/feature.js";
+import type { CorruptionCheck } from "./maintenance/corruption-check.js";
+import { openMaintenance } from "./maintenance/feature.js";
+import type { OriginRecord } from "./origin/origin-check.js";
+import { Migration, type OpenMigration } from "./migration/feature.js";
+import { openUsage } from "./usage/feature.js";
+import type { LoadPeriod } from "./usage/load-period.js";
+import { openWitnessFeature } from "./witness/feature.js";
+import type { WitnessStatus } from "./witness/status.js";
+
+/** What the rest of the daemon uses of the features. */
+export type FeatureAccess = Readonly<{
+  /** The description of this member's log history, for a peer that suspects that its own log is stale or foreign. */
+  history(): PeerHistory;
+  /**
+   * Decides what to do when the peer port has rejected a call because the two members' data has different origins, such
+   * as different restored snapshots.
+   */
+  onOriginMismatch: NonNullable<OriginChecker["mismatch"]>;
+  /** Whether this member should exit, now that the given peer reports that it was removed from the cluster. */
+  believesRemoval(by: MemberId): boolean;
+  /** Compares the data of this member with that of the others. */
+  corruptionCheck: CorruptionCheck;
+  /** Keeps the log safe for etcd members while the cluster migrates from etcd. */
+  migration: Migration;
+  /** Retains traces of slow and failed requests. */
+  traces: RequestTraces;
+  /** Undefined without `--backup-url`. */
+  backup: MemberBackup | undefined;
+  /** Scrubs (full verifications of the WAL and the database), and the response to corruption. */
+  integrity: Integrity;
+  /** Whether a cluster of two voters and a witness (an external object store) would survive the loss of either. */
+  witnessStatus: Pick<WitnessStatus, "isRedundant">;
+  /** Counts the reads that an API thread has served itself. */
+  addLoad(period: LoadPeriod): void;
+}>;
+
+type FeatureDependencies = Readonly<{
+  /** The restore or import from etcd that the member's data came from, as read at startup. */
+  origin: OriginRecord;
+  /** Present for a member that is migrating from etcd. */
+  openMigration: OpenMigration | undefined;
+  createBackup: BackupDependencies["create"];
+}> &
+  IntegrityDependencies;
+
+/** Creates the features of a member. They do not import each other: what one needs of another is passed here. */
+export function openFeatures(
+  kernel: Kernel,
+  dependencies: FeatureDependencies,
+): Readonly<{ features: Features; access: FeatureAccess }> {
+  const maintenance = openMaintenance(kernel, dependencies.origin);
+  const migration = new Migration(kernel, dependencies.openMigration);
+  const usage = openUsage(kernel);
+  const witness = openWitnessFeature(kernel);
+  const diagnosis = openDiagnosis(kernel, async (members) => [
+    ...witness.status.findings(members),
+    ...(await usage.findings(members)),
+  ]);
+  const backup = openBackupFeature(kernel, { create: dependencies.createBackup, departures: migration.departures });
+  const integrity = openIntegrity(kernel, dependencies);
+  const opened: OpenedFeatures = { maintenance, diagnosis, backup, migration, integrity, usage, witness };
+  const { originCheck, corruptionCheck } = maintenance;
+  kernel.memberConditions.include(() => {
+    // The generation, a hash of the cluster's first request, tells apart clusters with the same IDs. It is not reported
+    // for a cluster that has had a member which records none, such as etcd (`isMixed`). `claim` is this member's
+    // statement of where its data came from.
+    const { generation = "", isMixed } = originCheck.history().claim;
+    return { store: { generation: isMixed === true ? "" : generation } };
+  });
+  const { changes, traces } = diagnosis;
+  return {
+    features: { all: Object.values(opened), origins: originCheck, logGuard: migration, changes },
+    access: {
+      history: () => originCheck.history(),
+      onOriginMismatch: originCheck.mismatch,
+      believesRemoval: (by) => originCheck.believesRemoval(by),
+      corruptionCheck,
+      migration,
+      traces,
+      backup: backup.backup,
+      integrity,
+      witnessStatus: witness.status,
+      addLoad: usage.addLoad,
+    },
+  };
+}

@@ -1,0 +1,1 @@
+export { OriginCheck, type OriginRecord } from "./origin-check.js";

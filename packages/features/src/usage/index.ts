@@ -1,0 +1,3 @@
+export { LoadCounter } from "./load-counter.js";
+export type { LoadPeriod } from "./load-period.js";
+export { ThreadLoad } from "./thread-load.js";

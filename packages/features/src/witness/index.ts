@@ -1,0 +1,1 @@
+export { assessWitness } from "./assess.js";

@@ -15,7 +15,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const directory = `${root}dist/bundle`;
 // A thread is found beside the file that starts it, so all of them lie in one directory under the names that their packages give them.
 const threads = {
-  "api-thread": `${root}dist/api/threads/api-thread.js`,
+  "api-thread": `${root}dist/serving/threads/api-thread.js`,
   "log-thread": beside("@quorate/wal", "./log-thread.js"),
   worker: beside("@quorate/mvcc", "./backend/threads/worker.js"),
   "read-worker": beside("@quorate/mvcc", "./backend/threads/read-worker.js"),

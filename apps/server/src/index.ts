@@ -3,6 +3,6 @@ export { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from ".
 export { type CoreObserver, noopObserver } from "@quorate/core/contract";
 export { EntryField } from "@quorate/state-machine";
 export type { MemberRecord } from "@quorate/datadir";
-export type { Member } from "./lifecycle/member/member.js";
-export type { InitialMember, MemberPorts } from "./lifecycle/member/member-options.js";
+export type { Member } from "./member/member.js";
+export type { InitialMember, MemberPorts } from "./member/member-options.js";
 export { type MemberOptions, type OpenPorts, openMember } from "./lifecycle/start/open-member.js";

@@ -85,7 +85,7 @@ function registeredMetrics(): Readonly<Record<string, Metric>> {
 
 /** These are registered only once threads run, so they are read from the source. */
 function frontThreadMetrics(repository: Repository): Readonly<Record<string, Metric>> {
-  const source = repository.read("apps/server/src/api/threads/api-threads.ts");
+  const source = repository.read("apps/server/src/serving/threads/api-threads.ts");
   const counters = [...source.matchAll(/counter\(\s*"(quorate_\w+)",\s*"([^"]+)"/g)];
   return Object.fromEntries(counters.map(([, name, help]) => [name, { type: "counter", help, labels: ["thread"] }]));
 }

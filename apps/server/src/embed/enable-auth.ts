@@ -6,7 +6,7 @@ import {
   AuthUserGrantRoleRequest,
 } from "@quorate/proto";
 import { Code, GrpcServices, type LocalCallerPorts, LocalCaller, Metadata, type Status } from "@quorate/transport";
-import type { Member } from "../lifecycle/member/member.js";
+import type { Member } from "../member/member.js";
 
 /** An election during the start can lose a request. */
 const attemptsMax = 3;

@@ -6,7 +6,7 @@ import { withCode } from "@quorate/common/internal";
 import { memberStarter } from "../lifecycle/compose.js";
 import type { LogLine } from "../config/log-line.js";
 import { readConfig } from "../config/read-config.js";
-import type { Member } from "../lifecycle/member/member.js";
+import type { Member } from "../member/member.js";
 import { realTurn } from "../ports/turn.js";
 import { type ProcessContext, runConfigured, type StartMember } from "../lifecycle/process/daemon.js";
 import { realHostServices, realProcessInfo, realWait } from "../lifecycle/process/real-process.js";

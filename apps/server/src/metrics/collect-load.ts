@@ -3,7 +3,7 @@ import { linkFaults, serviceCauses } from "@quorate/core/contract";
 import { databaseBytesOf } from "@quorate/state-machine";
 import type { Metrics } from "@quorate/telemetry";
 import type { Family, FamilySpec, GaugeCell } from "@quorate/telemetry/internal";
-import type { Member } from "../lifecycle/member/member.js";
+import type { Member } from "../member/member.js";
 
 /** `To` is the peer's hexadecimal ID, as in etcd's peer metrics, so that queries can join the two. */
 const peerLabels = ["To", "name"];

@@ -3,7 +3,7 @@ import { AlarmType } from "@quorate/proto";
 import type { MemberState } from "@quorate/state-machine";
 import type { Metrics } from "@quorate/telemetry";
 import type { EtcdMetrics } from "@quorate/telemetry/internal";
-import type { Member } from "../lifecycle/member/member.js";
+import type { Member } from "../member/member.js";
 import { createDeltaTracker } from "./count-calls.js";
 
 /**

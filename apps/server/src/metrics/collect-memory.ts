@@ -1,7 +1,7 @@
 import type { Metrics } from "@quorate/telemetry";
 import { type CounterCell, type Family, type GaugeCell, readMemoryUsage } from "@quorate/telemetry/internal";
 import type { MemoryBudget } from "../config/memory-budget.js";
-import type { Member } from "../lifecycle/member/member.js";
+import type { Member } from "../member/member.js";
 import type { MemoryGuard } from "../ports/memory-guard.js";
 import { anonymousBytes } from "../ports/process-memory.js";
 import { createDeltaTracker } from "./count-calls.js";

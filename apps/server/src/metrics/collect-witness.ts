@@ -1,7 +1,7 @@
 import type { WitnessReport } from "@quorate/core/witness";
 import type { Metrics } from "@quorate/telemetry";
 import type { CounterCell, Family, GaugeCell } from "@quorate/telemetry/internal";
-import type { Member } from "../lifecycle/member/member.js";
+import type { Member } from "../member/member.js";
 
 type Core = Pick<Member["core"], "witness" | "witnessStatus">;
 /** Reads a metric's value from the member's current report on the witness and from its counters. */

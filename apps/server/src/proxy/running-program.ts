@@ -1,7 +1,7 @@
 import type { Clock, Random } from "@quorate/common";
 import type { AppLogger } from "@quorate/telemetry";
-import type { ProcessInfo } from "../api/http/debug-pages.js";
-import type { Wait } from "../api/http/profiles.js";
+import type { ProcessInfo } from "../serving/http/debug-pages.js";
+import type { Wait } from "../serving/http/profiles.js";
 import type { ProcessContext } from "../lifecycle/process/daemon.js";
 
 /** The injected environment of the TCP gateway and the gRPC proxy. */

@@ -9,7 +9,7 @@ import { describe, expect, it } from "vitest";
 import { expiriesIn } from "../../src/certificates/expiry.js";
 import { makeCertificate } from "../../src/certificates/make-certificate.js";
 import { RecentClients, recentClientsMax } from "../../src/certificates/recent-clients.js";
-import { type ClientObserver, observeClients } from "../../src/api/listen/observe-clients.js";
+import { type ClientObserver, observeClients } from "../../src/serving/listen/observe-clients.js";
 
 const [minuteMs, hourMs, yearMs] = [60_000, 3_600_000, 365 * dayMs];
 const startMs = Date.UTC(2031, 2, 9);

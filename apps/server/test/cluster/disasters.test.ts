@@ -3,7 +3,7 @@ import type { Entry } from "@quorate/raft";
 import { encodeConfChange, entryKindOf } from "@quorate/raft/internal";
 import { encodeMemberChange } from "@quorate/state-machine";
 import { describe, expect, it } from "vitest";
-import { findForceRemoved, possibleMembers } from "../../src/lifecycle/member/force-new-cluster.js";
+import { findForceRemoved, possibleMembers } from "../../src/member/force-new-cluster.js";
 import type { MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import type { ClusterHarness } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";

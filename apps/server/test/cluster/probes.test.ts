@@ -1,10 +1,10 @@
 import { MvccError } from "@quorate/mvcc";
 import type { HttpCall } from "@quorate/transport/internal";
 import { expect, it } from "vitest";
-import { createClientHandler, createMetricsHandler } from "../../src/api/http/http-handler.js";
-import { monitoringCalls } from "../../src/api/http/monitoring-calls.js";
-import { createMemberView } from "../../src/api/http/running-member-view.js";
-import { ask, buildPorts } from "../api/http/fake-member.js";
+import { createClientHandler, createMetricsHandler } from "../../src/serving/http/http-handler.js";
+import { monitoringCalls } from "../../src/serving/http/monitoring-calls.js";
+import { createMemberView } from "../../src/serving/http/running-member-view.js";
+import { ask, buildPorts } from "../serving/http/fake-member.js";
 import { clusters } from "../support/clusters.js";
 
 const mustStart = clusters();

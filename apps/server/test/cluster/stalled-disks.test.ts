@@ -2,7 +2,7 @@ import type { FakeStream } from "@quorate/api/test/fake-call";
 import type { MemberId } from "@quorate/common";
 import { Metadata } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
-import { createMemberView } from "../../src/api/http/running-member-view.js";
+import { createMemberView } from "../../src/serving/http/running-member-view.js";
 import type { ClusterHarness, ClusterHarnessOptions } from "../support/cluster-harness.js";
 import { clusters } from "../support/clusters.js";
 import { memoryWith } from "../support/drawn-limits.js";

@@ -4,7 +4,7 @@ import { parseByteSize } from "../../src/config/byte-size.js";
 import type { Config } from "../../src/config/config.js";
 import { resizeBudget, divideMemory } from "../../src/config/memory-budget.js";
 import { readConfig } from "../../src/config/read-config.js";
-import { storeMemoryOf } from "../../src/lifecycle/member/memory-shares.js";
+import { storeMemoryOf } from "../../src/member/memory-shares.js";
 import { memberSettings } from "../../src/lifecycle/process/member-settings.js";
 import { realHostServices } from "../../src/lifecycle/process/real-process.js";
 

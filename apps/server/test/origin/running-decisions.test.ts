@@ -5,7 +5,7 @@ import { emptyFiles, generation, generationFiles, originFiles, snapshot } from "
 import { OriginCheck } from "@quorate/features/origin";
 import { emptyConfState, type Entry, MemoryLog } from "@quorate/raft";
 import { expect, it } from "vitest";
-import { loadOrigin } from "../../src/lifecycle/member/load-origin.js";
+import { loadOrigin } from "../../src/member/load-origin.js";
 import { type Case, decisionTables } from "./support/decision-table.js";
 import { brief, recordedFiles } from "./support/recorded-files.js";
 

@@ -27,7 +27,7 @@ import { encodeEntry, encodeHardState } from "@quorate/raft";
 import { openWal } from "@quorate/wal";
 import { RealDisk } from "@quorate/wal/internal";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { loadOrigin } from "../../src/lifecycle/member/load-origin.js";
+import { loadOrigin } from "../../src/member/load-origin.js";
 import { askPeers } from "../../src/lifecycle/start/ask-peers.js";
 import { inspectLog, isRestored } from "../../src/lifecycle/start/inspect.js";
 import { PeerRepair } from "../../src/lifecycle/start/peer-repair.js";

@@ -26,7 +26,7 @@ import {
   type UnaryHandler,
 } from "@quorate/transport";
 import { simulatedOptions } from "../../src/lifecycle/start/simulated-options.js";
-import type { Member } from "../../src/lifecycle/member/member.js";
+import type { Member } from "../../src/member/member.js";
 import { openMember, type MemberOptions } from "../../src/lifecycle/start/open-member.js";
 import { type MethodResponse, responseOf, encodeRequest, pathOf } from "./method-codec.js";
 import type { PlainMessage } from "./plain.js";

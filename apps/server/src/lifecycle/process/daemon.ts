@@ -19,7 +19,7 @@ import { type LogLine, writeLines } from "../../config/log-line.js";
 import type { LogSettings } from "../../config/log-settings.js";
 import { withoutSecrets } from "../../config/secrets.js";
 import { type ConfigExit, type ConfigInput, type ConfigRun, readConfig } from "../../config/read-config.js";
-import { checkCertificates } from "../../api/listen/check-certificates.js";
+import { checkCertificates } from "../../serving/listen/check-certificates.js";
 import { createDaemonMetrics } from "../../metrics/daemon-metrics.js";
 import { identifyDataDirectory } from "../start/data-directory.js";
 import { explainFailure } from "../start/explain-failure.js";

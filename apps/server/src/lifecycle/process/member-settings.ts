@@ -2,7 +2,7 @@ import type { ClusterId, MemberId } from "@quorate/common";
 import type { Directories } from "@quorate/datadir";
 import type { Config } from "../../config/config.js";
 import { serverVersion } from "../../config/usage.js";
-import type { MemberSettings } from "../member/member-options.js";
+import type { MemberSettings } from "../../member/member-options.js";
 import { memoryOptionsOf } from "./member-memory.js";
 
 export const storageVersion = "3.7.0";

@@ -3,8 +3,8 @@ import { arch, availableParallelism, networkInterfaces, platform } from "node:os
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
 import { withoutSecrets } from "../../config/secrets.js";
-import type { Wait } from "../../api/http/profiles.js";
-import type { ProcessInfo } from "../../api/http/debug-pages.js";
+import type { Wait } from "../../serving/http/profiles.js";
+import type { ProcessInfo } from "../../serving/http/debug-pages.js";
 import { openLogOutputs, readFileDescriptors, readMemoryUsage } from "@quorate/telemetry/internal";
 import { RealClock } from "@quorate/common";
 import { containerMemory, exitDespiteLookups, lookUpAddresses, lookUpService, toError } from "@quorate/common/internal";

@@ -9,7 +9,7 @@ import { resizeBudget } from "../../config/memory-budget.js";
 import { pollText } from "../../ports/poll-text.js";
 import { anonymousBytes, reportedAnonymousBytes, trimAllocator } from "../../ports/process-memory.js";
 import { loadSystemCalls } from "../../ports/system-calls.js";
-import type { ApiThreads } from "../../api/threads/api-threads.js";
+import type { ApiThreads } from "../../serving/threads/api-threads.js";
 import type { RuntimeHost } from "./runtime.js";
 import { flagWriter } from "./v8-flags.js";
 

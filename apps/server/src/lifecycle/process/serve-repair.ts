@@ -8,17 +8,17 @@ import {
   type HttpHandler,
   type ListenerOptions,
 } from "@quorate/transport";
-import { livenessOnly } from "../../api/connections/liveness-only.js";
+import { livenessOnly } from "../../serving/connections/liveness-only.js";
 import type { ListenerPlan } from "../../config/config.js";
 import { httpPolicy } from "../../config/listener-policy.js";
 import { serverVersion } from "../../config/usage.js";
 import type { StartFailure } from "../../failure/start-failure.js";
-import type { ProcessInfo } from "../../api/http/debug-pages.js";
-import { createClientHandler, createMetricsHandler } from "../../api/http/http-handler.js";
-import type { MemberView } from "../../api/http/member-view.js";
-import { createPeerHandler } from "../../api/http/peer-pages.js";
-import type { Wait } from "../../api/http/profiles.js";
-import { listenerOptions, type OpenListener, openListeners } from "../../api/listen/open-listeners.js";
+import type { ProcessInfo } from "../../serving/http/debug-pages.js";
+import { createClientHandler, createMetricsHandler } from "../../serving/http/http-handler.js";
+import type { MemberView } from "../../serving/http/member-view.js";
+import { createPeerHandler } from "../../serving/http/peer-pages.js";
+import type { Wait } from "../../serving/http/profiles.js";
+import { listenerOptions, type OpenListener, openListeners } from "../../serving/listen/open-listeners.js";
 import { realConsoleFiles } from "../../ports/console-files.js";
 import type { PeerRepair } from "../start/peer-repair.js";
 import type { RepairResult } from "../start/host.js";

@@ -2,8 +2,8 @@ import { decodeHistory, historyPath, type PeerHistory } from "@quorate/core/orig
 import { findEtcdFiles, type MemberFiles } from "@quorate/datadir";
 import type { PeerTls } from "@quorate/transport";
 import { bootstrapFailed, StartFailureError, withAdvice } from "../../failure/start-failure.js";
-import { peerTlsOf } from "../../api/listen/peer-tls.js";
-import type { ConfirmForce } from "../member/member-options.js";
+import { peerTlsOf } from "../../serving/listen/peer-tls.js";
+import type { ConfirmForce } from "../../member/member-options.js";
 import type { MemberIdentity, StartHost } from "../start/host.js";
 import type { StartContext } from "./daemon.js";
 import { confirmMoveWith } from "../start/cluster/confirm-move.js";

@@ -16,11 +16,11 @@ import { Metadata } from "@quorate/proto";
 import { decodeEntry } from "@quorate/raft";
 import { type LogReadResult, readLog } from "@quorate/wal/internal";
 import { sleep } from "../join/retry-endpoints.js";
-import { directoryOf } from "../member/load-origin.js";
-import type { MemberSettings } from "../member/member-options.js";
+import { directoryOf } from "../../member/load-origin.js";
+import type { MemberSettings } from "../../member/member-options.js";
 import type { StartHost } from "./host.js";
 import { storedMembers } from "./inspect.js";
-import { type OutdatedLog, readOutdatedLogMarker } from "../member/outdated-log.js";
+import { type OutdatedLog, readOutdatedLogMarker } from "../../member/outdated-log.js";
 import type { PeerVerdict } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 

@@ -3,7 +3,7 @@ import { BoltFileDatabase, directoriesOf, membershipOf } from "@quorate/datadir/
 import type { ListenerPorts } from "@quorate/transport";
 import type { Config } from "../../config/config.js";
 import { bootstrapFailed, type StartFailure, withAdvice } from "../../failure/start-failure.js";
-import { checkGeneratedCertificate } from "../../api/listen/generated-peer-certificate.js";
+import { checkGeneratedCertificate } from "../../serving/listen/generated-peer-certificate.js";
 import { probePeerPaths } from "./cluster/probe-peer-path.js";
 
 /**

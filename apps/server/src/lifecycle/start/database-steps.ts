@@ -11,8 +11,8 @@ import {
 } from "@quorate/features/integrity";
 import { checkDatabase, isProbableBug } from "@quorate/mvcc";
 import { isCorruptionError, spaceForCopy } from "@quorate/mvcc/internal";
-import type { MemberSettings } from "../member/member-options.js";
-import { openLog } from "../member/open-log.js";
+import type { MemberSettings } from "../../member/member-options.js";
+import { openLog } from "../../member/open-log.js";
 import { installReceivedSnapshot } from "./install-received-snapshot.js";
 import { hasCorruptHeader, type InspectPorts } from "./inspect.js";
 import type { Outcome } from "./plan.js";

@@ -23,7 +23,7 @@ import {
   replaceOrSalvageAdvice,
 } from "../../failure/advice.js";
 import { codeOf } from "../../failure/system-error.js";
-import type { RecoverErrorDetail } from "../member/recover-error.js";
+import type { RecoverErrorDetail } from "../../member/recover-error.js";
 import { hasLog } from "./prepare-start.js";
 
 /** The details of every coded error that can end a start or a running member. */

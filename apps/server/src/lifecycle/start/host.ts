@@ -1,7 +1,7 @@
 import type { PeerHistory } from "@quorate/core/origin";
 import type { MigrationRecord } from "@quorate/datadir";
 import type { JoinAccess } from "../join/join-ports.js";
-import type { ConfirmMove, MemberSettings } from "../member/member-options.js";
+import type { ConfirmMove, MemberSettings } from "../../member/member-options.js";
 import type { PeerRepair } from "./peer-repair.js";
 import type { PeerVerdict, DirectoryState, RefusalReason } from "./plan.js";
 

@@ -15,9 +15,9 @@ import { decodeEntry, decodeHardState } from "@quorate/raft";
 import { WalError } from "@quorate/wal";
 import { type LogReadResult, readLog, readMetadata } from "@quorate/wal/internal";
 import type { FormerCluster } from "../join/enroll.js";
-import { possibleMembers, staleFlagMarker } from "../member/force-new-cluster.js";
-import type { MemberSettings } from "../member/member-options.js";
-import { readOutdatedLogMarker } from "../member/outdated-log.js";
+import { possibleMembers, staleFlagMarker } from "../../member/force-new-cluster.js";
+import type { MemberSettings } from "../../member/member-options.js";
+import { readOutdatedLogMarker } from "../../member/outdated-log.js";
 import type { DirectoryState, LogContents } from "./plan.js";
 
 /** `logDisk` is the disk of the log. */

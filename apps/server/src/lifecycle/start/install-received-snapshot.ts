@@ -4,7 +4,7 @@ import { beforeInstall } from "@quorate/core/origin";
 import { purgeReceived, receivedPath } from "@quorate/core/snapshot";
 import type { LogMark, MemberFiles } from "@quorate/datadir";
 import { inspectDatabase, MvccError, replaceDatabase } from "@quorate/mvcc";
-import { directoryOf, writeMarkers } from "../member/load-origin.js";
+import { directoryOf, writeMarkers } from "../../member/load-origin.js";
 
 /**
  * Completes a snapshot installation that a crash has interrupted, before the database is opened. In that state the WAL

@@ -1,13 +1,13 @@
 import { CodedError } from "@quorate/common";
 import { joinAsLearner, hasSuccessor } from "../join/enroll.js";
 import { promoteSelf } from "../join/promote-self.js";
-import type { Member } from "../member/member.js";
-import type { MemberSettings } from "../member/member-options.js";
-import { RecoverError } from "../member/recover-error.js";
+import type { Member } from "../../member/member.js";
+import type { MemberSettings } from "../../member/member-options.js";
+import { RecoverError } from "../../member/recover-error.js";
 import type { Failure } from "./database-steps.js";
 import { formerCluster } from "./inspect.js";
 import { type MemberIdentity, type Join, StartRefused } from "./host.js";
-import { markLogOutdated } from "../member/outdated-log.js";
+import { markLogOutdated } from "../../member/outdated-log.js";
 import { afterRemoval } from "./plan.js";
 import type { StartPorts } from "./start-ports.js";
 

@@ -6,7 +6,7 @@ import { MemberFiles } from "@quorate/datadir";
 import { RealDisk } from "@quorate/wal/internal";
 import { clientEndpoint } from "../join/client-endpoint.js";
 import type { JoinAccess } from "../join/join-ports.js";
-import type { MemberPorts, MemberSettings } from "../member/member-options.js";
+import type { MemberPorts, MemberSettings } from "../../member/member-options.js";
 import type { StartedMember } from "./join-steps.js";
 import { runStart } from "./run.js";
 import type { PeerHistories, StartHost } from "./host.js";

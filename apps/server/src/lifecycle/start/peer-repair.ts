@@ -16,11 +16,11 @@ import { isProbableBug, openMvcc } from "@quorate/mvcc";
 import { IntegrityCondition, MemberCondition } from "@quorate/proto/internal";
 import { spaceForCopy } from "@quorate/mvcc/internal";
 import { buildVersion } from "../../ports/build-version.js";
-import { directoryOf } from "../member/load-origin.js";
+import { directoryOf } from "../../member/load-origin.js";
 import { CopyFetch, type FetchedCopy } from "./fetch-copy.js";
 import type { RepairSources } from "./inspect.js";
-import type { MemberSettings } from "../member/member-options.js";
-import { storeMemoryOf } from "../member/memory-shares.js";
+import type { MemberSettings } from "../../member/member-options.js";
+import { storeMemoryOf } from "../../member/memory-shares.js";
 import { RepairLog } from "./repair-log.js";
 import type { StartPorts } from "./start-ports.js";
 

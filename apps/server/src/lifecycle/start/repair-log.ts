@@ -6,8 +6,8 @@ import { Metadata } from "@quorate/proto";
 import { decodeEntry, decodeHardState, encodeHardState, type HardState } from "@quorate/raft";
 import { WalError } from "@quorate/wal";
 import { type LogReadResult, readLog } from "@quorate/wal/internal";
-import type { MemberSettings } from "../member/member-options.js";
-import { openLog } from "../member/open-log.js";
+import type { MemberSettings } from "../../member/member-options.js";
+import { openLog } from "../../member/open-log.js";
 import type { StartPorts } from "./start-ports.js";
 
 /** The terms of consecutive entries. */

@@ -7,9 +7,9 @@ import { assert } from "@quorate/common";
 import { encodeMigration } from "@quorate/datadir/internal";
 import { restoreAdvice } from "@quorate/features/integrity";
 import { setForeignLogAside } from "@quorate/mvcc/internal";
-import { type Member, startMember } from "../member/member.js";
-import type { ConfirmForce, MemberSettings } from "../member/member-options.js";
-import { staleFlagMarker } from "../member/force-new-cluster.js";
+import { type Member, startMember } from "../../member/member.js";
+import type { ConfirmForce, MemberSettings } from "../../member/member-options.js";
+import { staleFlagMarker } from "../../member/force-new-cluster.js";
 import { askPeers } from "./ask-peers.js";
 import {
   causeOf,

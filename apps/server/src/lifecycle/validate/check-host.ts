@@ -1,7 +1,7 @@
 import { type LogFields, silentLogger } from "@quorate/common";
 import { messageOf } from "@quorate/common/internal";
 import { openLogOutputs } from "@quorate/telemetry/internal";
-import { checkCertificates } from "../../api/listen/check-certificates.js";
+import { checkCertificates } from "../../serving/listen/check-certificates.js";
 import type { Config } from "../../config/config.js";
 import type { LogLine } from "../../config/log-line.js";
 import { fatal, type StartFailure } from "../../failure/start-failure.js";

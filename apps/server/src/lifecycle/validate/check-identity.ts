@@ -1,11 +1,11 @@
 // The checks of the settings from which a member gets its ID, up to the first call of a peer or a discovery service.
 import type { MemberFiles } from "@quorate/datadir";
 import { messageOf } from "@quorate/common/internal";
-import { checkGeneratedCertificate } from "../../api/listen/generated-peer-certificate.js";
+import { checkGeneratedCertificate } from "../../serving/listen/generated-peer-certificate.js";
 import type { Config } from "../../config/config.js";
 import { discoveryFailed, type StartFailure } from "../../failure/start-failure.js";
 import { connectEndpoint } from "../join/connect-endpoint.js";
-import type { MemberSettings } from "../member/member-options.js";
+import type { MemberSettings } from "../../member/member-options.js";
 import type { ProcessContext } from "../process/daemon.js";
 import { checkRegistryState } from "../start/cluster/discover-cluster.js";
 import { readInitialCluster, resolveIdentity } from "../start/cluster/resolve-identity.js";

@@ -7,20 +7,20 @@ import { checkConversion, decodeSnapshotRecord, directoriesOf, isOpenInSqlite } 
 import { type DatabaseFacts, inspectDatabase } from "@quorate/mvcc";
 import { decodeHardState, MemoryLog } from "@quorate/raft";
 import { type LogReadResult, RealDisk, readLog } from "@quorate/wal/internal";
-import { checkGeneratedCertificate } from "../../api/listen/generated-peer-certificate.js";
+import { checkGeneratedCertificate } from "../../serving/listen/generated-peer-certificate.js";
 import type { Config } from "../../config/config.js";
 import type { LogLine } from "../../config/log-line.js";
 import { bootstrapFailed, type StartFailure, StartFailureError, withAdvice } from "../../failure/start-failure.js";
-import { type AppliedState, findSurvivor, membershipAfter } from "../member/force-new-cluster.js";
-import type { MemberSettings } from "../member/member-options.js";
+import { type AppliedState, findSurvivor, membershipAfter } from "../../member/force-new-cluster.js";
+import type { MemberSettings } from "../../member/member-options.js";
 import {
   bootstrapStartOf,
   checkLogMatchesDatabase,
   entriesOf,
   identityOf,
   isUninitialized,
-} from "../member/recover.js";
-import { rejectCopiedDirectory } from "../member/reject-copied-directory.js";
+} from "../../member/recover.js";
+import { rejectCopiedDirectory } from "../../member/reject-copied-directory.js";
 import { memberSettings } from "../process/member-settings.js";
 import { readMembers } from "../start/check-migration.js";
 import { explainConversion } from "../start/convert-directory.js";

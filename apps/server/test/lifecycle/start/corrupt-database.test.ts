@@ -1,7 +1,7 @@
 import { existsSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { closeSync, openSync, writeSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { RecoverError } from "../../../src/lifecycle/member/recover-error.js";
+import { RecoverError } from "../../../src/member/recover-error.js";
 import type { Harness } from "../../support/harness.js";
 import { harnesses } from "../../support/harnesses.js";
 

@@ -1,4 +1,4 @@
-import type { ConfirmMove } from "../../member/member-options.js";
+import type { ConfirmMove } from "../../../member/member-options.js";
 import { type HttpGet, fetchCluster } from "./remote-cluster.js";
 
 /** Asks the other members whether their member list has this member at its new peer URLs. */

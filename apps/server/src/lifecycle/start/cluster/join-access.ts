@@ -2,7 +2,7 @@ import type { MemberRecord } from "@quorate/datadir";
 import type { Config } from "../../../config/config.js";
 import type { JoinSettings } from "../../../config/join-settings.js";
 import type { LogLine } from "../../../config/log-line.js";
-import { instanceHeader } from "../../../api/http/peer-pages.js";
+import { instanceHeader } from "../../../serving/http/peer-pages.js";
 import { connectEndpoint } from "../../join/connect-endpoint.js";
 import { type JoinAccess, TransientJoinError, JoinRefused, type PeerUrlOwner } from "../../join/join-ports.js";
 import { checkMigrationOnJoin } from "./etcd-cluster.js";

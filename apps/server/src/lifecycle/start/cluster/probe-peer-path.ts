@@ -3,8 +3,8 @@ import { authorityOf } from "@quorate/common/internal";
 import { createCallChannel, GrpcServices, type ListenerPorts } from "@quorate/transport";
 import { httpGet, openSocket, peerTarget } from "@quorate/transport/internal";
 import type { Config } from "../../../config/config.js";
-import { listenerOptions, type OpenListener, openListeners } from "../../../api/listen/open-listeners.js";
-import { peerTlsOf } from "../../../api/listen/peer-tls.js";
+import { listenerOptions, type OpenListener, openListeners } from "../../../serving/listen/open-listeners.js";
+import { peerTlsOf } from "../../../serving/listen/peer-tls.js";
 
 /**
  * The protocol that passes through a peer URL. "unknown": the URL does not reach this process from here, but may from

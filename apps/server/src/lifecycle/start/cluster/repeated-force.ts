@@ -1,6 +1,6 @@
 import type { Logger } from "@quorate/common";
 import type { MemberFiles } from "@quorate/datadir";
-import type { ConfirmForce } from "../../member/member-options.js";
+import type { ConfirmForce } from "../../../member/member-options.js";
 import { type HttpGet, fetchCluster } from "./remote-cluster.js";
 
 /**

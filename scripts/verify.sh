@@ -1,5 +1,5 @@
 #!/bin/sh
-# Checks one package, or one folder of the server, by itself, also in a fresh clone. `.ci/run --since` checks what depends on it.
+# Checks one package, or one folder of a package, by itself, also in a fresh clone. `.ci/run --since` checks what depends on it.
 # Usage: npm run verify -- NAME [arguments of Vitest, such as --coverage or part of a file name]
 set -eu
 cd "$(dirname "$0")/.."
@@ -14,15 +14,18 @@ done
 sources=$directory
 folder=
 if [ -z "$directory" ]; then
-  folder=${name#apps/}
-  folder=${folder#server/}
+  path=${name#apps/}
+  path=${path#packages/}
+  folder=${path#*/}
   folder=${folder#src/}
   folder=${folder%/}
-  if [ -n "$folder" ] && [ -d "apps/server/src/$folder" ]; then directory=apps/server sources=apps/server/src/$folder; fi
+  for candidate in "packages/${path%%/*}" "apps/${path%%/*}"; do
+    if [ -n "$folder" ] && [ -d "$candidate/src/$folder" ]; then directory=$candidate sources=$candidate/src/$folder; fi
+  done
 fi
 if [ -z "$directory" ]; then
   echo "usage: npm run verify -- NAME [--coverage], where NAME is one of:" $(ls packages) $(ls apps) >&2
-  echo "or a folder of apps/server/src, such as core/lease" >&2
+  echo "or a folder of one, such as core/lease or server/config" >&2
   exit 2
 fi
 shift
@@ -44,7 +47,7 @@ quick=
 [ $# -gt 0 ] || { export QUORATE_TESTS=quick; quick=yes; set -- --maxWorkers=150%; }
 files=
 if [ -n "$folder" ]; then
-  files=$(node scripts/testing/folder-tests.mjs "$folder")
+  files=$(node scripts/testing/folder-tests.mjs "$directory" "$folder")
   [ -n "$files" ] || { echo "no test file is in, is named after or imports from $folder; verify its parent" >&2; exit 2; }
 fi
 # shellcheck disable=SC2086

@@ -1,37 +1,24 @@
 import { defaultExclude } from "vitest/config";
 import { sharedConfig } from "../../scripts/testing/shared-config.mjs";
 
-/** The folders that test a member without its bundle. */
-const core = "{core,cluster,features,lifecycle/member,api/grpc}";
-/** What each task of turbo.json leaves to the others. The script `test` runs all folders. */
-const otherFolders: Readonly<Record<string, string[]>> = {
-  "test:core": [
-    "test/!(core|cluster|features|lifecycle|api)/**",
-    "test/lifecycle/!(member)/**",
-    "test/api/!(grpc)/**",
-    "test/*.ts",
-  ],
-  "test:proxy": ["test/!(proxy)/**", "test/*.ts"],
-  "test:process": [`test/${core}/**`, "test/proxy/**"],
-};
+/** The task `test:process` runs the folders that `test:member` and `test:proxy` do not. */
+const isProcessTask = process.env.npm_lifecycle_event === "test:process";
 
 export default sharedConfig({
-  exclude: [...defaultExclude, ...(otherFolders[process.env.npm_lifecycle_event ?? ""] ?? [])],
+  exclude: [...defaultExclude, ...(isProcessTask ? ["test/{member,cluster,features,proxy}/**"] : [])],
   // Its tests take half of `npm test`, and would otherwise run last on one core.
   ...(process.env.QUORATE_TESTS === "quick" && { maxWorkers: 2 }),
   long: [
     // Real processes and threads.
-    "test/api/threads/api-threads.test.ts",
+    "test/serving/threads/api-threads.test.ts",
     "test/lifecycle/join/processes.test.ts",
     "test/lifecycle/start/advice/{rejections,remedies}.test.ts",
     "test/lifecycle/start/{beginnings,foreign-files,identity,leftovers,outcomes,ownership,peer-paths,processes,s3-endpoint,signals,start-errors}.test.ts",
     "test/embed/{cluster,host-process}.test.ts",
     "test/lifecycle/process/{debugging,start-cost,without-quorum}.test.ts",
     // Much data, or long histories.
-    "test/lifecycle/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
-    "test/core/snapshot/overlaps.test.ts",
-    "test/core/witness/claims.test.ts",
-    "test/origin/{start-decisions,running-decisions,search}.test.ts",
+    "test/member/{many,crashes,large-entries,large-responses,put-costs}.test.ts",
+    "test/origin/{start-decisions,running-decisions}.test.ts",
     "test/features/backup/faulty-target.test.ts",
     "test/features/diagnosis/link-faults.test.ts",
     "test/cluster/{migrating,catch-up,diagnostics,change-times,masking-latency,slow-request-traces}.test.ts",

@@ -3,6 +3,7 @@ import { guides } from "../guides/guides.ts";
 import type { Suite } from "./suite.ts";
 
 const inServer = (folders: string): string => `apps/server/src/${folders}/**`;
+const inPackage = (name: string, folders: string): string => `packages/${name}/src/${folders}/**`;
 const inPackages = (names: string): string => `packages/${names}/src/**`;
 const script = (name: string, words: string): string => `pnpm --filter @quorate/tests-${name} run ${words}`;
 const vitest = (name: string, files: string): string => `pnpm --filter @quorate/${name} exec vitest run ${files}`;
@@ -29,40 +30,51 @@ export const areas: Readonly<Record<string, readonly [suites: string, ...paths: 
   "responses, errors, watches, leases": [
     "recorded differential clients kubernetes-storage",
     inPackages("{state-machine,lease,proto}"),
-    inServer("{api/grpc,api/gateway,core/read,core/watch,core/lease}"),
+    inPackage("api", "{grpc,gateway}"),
+    inPackage("core", "{read,watch,lease}"),
   ],
   "Raft, failover, forwarding": [
     "sim sim-masking chaos gray-histories",
     inPackages("raft"),
-    inServer("{core/lead,core/peers,core/propose,core/availability,api/grpc/failover}"),
+    inPackage("core", "{lead,peers,propose,availability}"),
+    inPackage("api", "grpc/failover"),
   ],
   "WAL, store, snapshots": [
     "crash chaos sim bit-flips differential",
     inPackages("{wal,mvcc}"),
-    inServer("core/{snapshot,apply}"),
+    inPackage("core", "{snapshot,apply}"),
   ],
   "file formats, peer protocol": [
     "upgrade stored-states exchange",
     inPackages("{datadir,bbolt}"),
-    inServer("core/wire"),
+    inPackage("core", "wire"),
   ],
-  "start, join, repair": ["stored-states hosts-files", inServer("{lifecycle/start,lifecycle/join,features/integrity}")],
+  "start, join, repair": [
+    "stored-states hosts-files",
+    inServer("{lifecycle/start,lifecycle/join}"),
+    inPackage("features", "integrity"),
+  ],
   "TLS, HTTP/2, authentication": [
     "certificates configurations interop secure-clients",
     inPackages("{transport,auth}"),
-    inServer("{api/listen,certificates}"),
+    inServer("{serving/listen,certificates}"),
   ],
   "memory, scheduling": [
     "go-load crash-loop smallest-limit memory-limit resize cpu-limit reconnecting-clients",
-    inServer("{lifecycle/process,ports,core/schedule}"),
+    inServer("{lifecycle/process,ports}"),
+    inPackage("core", "schedule"),
   ],
   "gRPC proxy": [
     "proxy-processes proxied-client proxied-clients proxied-answers go-load hosts-files binary guides",
     proxy,
   ],
-  backup: ["s3 backup-chaos backup-search store-outages", inPackages("backup"), inServer("features/backup")],
-  witness: ["witness-procedures witness-histories two-hosts guides", inServer("{core,features}/witness")],
-  "migration from etcd": ["kubernetes-swap migration etcd-releases", inServer("{etcd-peers,features/migration}")],
+  backup: ["s3 backup-chaos backup-search store-outages", inPackages("backup"), inPackage("features", "backup")],
+  witness: [
+    "witness-procedures witness-histories two-hosts guides",
+    inPackage("core", "witness"),
+    inPackage("features", "witness"),
+  ],
+  "migration from etcd": ["kubernetes-swap migration etcd-releases", inPackage("features", "{etcd-peers,migration}")],
   "client library": ["client packs", inPackages("client")],
   CLI: ["etcdctl command-line guides", cli],
   "CLI code that `quorateutl` shares": [
@@ -114,7 +126,8 @@ export const packageSkips: NonNullable<Suite["skips"]> = {
 };
 /** Estimates for the test tasks that take more than 20 seconds at their full size. */
 export const packageSeconds: Readonly<Record<string, number>> = {
-  ...{ "server:test:core": 600, "server:test:process": 700, "ctl:test": 60, "mvcc:test": 300, "transport:test": 180 },
+  ...{ "server:test:member": 500, "server:test:process": 700, "ctl:test": 60, "mvcc:test": 300, "transport:test": 180 },
+  ...{ "core:test": 150, "features:test": 60 },
   ...{ "wal:test": 50, "client:test": 50, "datadir:test": 60, "backup:test": 40, "replica:test": 150 },
   ...{ "tests-compat:test": 1200, "tests-chaos:test": 500, "tests-sim:test": 600, "tests-certificates:test": 120 },
 };
@@ -166,15 +179,15 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["default", "copies", 1, node("copies.ts"), ["**/testdata/**"], { needs: ["originals"] }],
   ["slow", "long-tests", 2160, "QUORATE_TESTS=long pnpm run test:packages --only --force", [], { skips: packageSkips }],
   ["slow", "sim", 790, `seeds=\${SIM_SEEDS:-200}; nice pnpm sim --from \${SEED:-1} --seeds $seeds $([ $seeds -lt 100 ] || echo --coverage)`, ["@tests-sim"]],
-  ["slow", "sim-witness", 600, `nice pnpm sim --witness --from \${SEED:-1} --seeds \${SIM_SEEDS:-100}`, ["tests/sim/src/witness/**", inServer("{core,features}/witness")]],
-  ["slow", "sim-witness-liveness", 300, `nice pnpm sim --witness --liveness --from \${SEED:-1} --seeds \${SIM_SEEDS:-60}`, ["tests/sim/src/witness/**", inServer("core/{witness,availability}")]],
+  ["slow", "sim-witness", 600, `nice pnpm sim --witness --from \${SEED:-1} --seeds \${SIM_SEEDS:-100}`, ["tests/sim/src/witness/**", inPackage("core", "witness"), inPackage("features", "witness")]],
+  ["slow", "sim-witness-liveness", 300, `nice pnpm sim --witness --liveness --from \${SEED:-1} --seeds \${SIM_SEEDS:-60}`, ["tests/sim/src/witness/**", inPackage("core", "{witness,availability}")]],
   ["slow", "sim-masking", 900, `nice pnpm sim --masking --from \${SEED:-1} --seeds \${SIM_SEEDS:-500}`, ["tests/sim/src/liveness/**"]],
   ["slow", "packs", 200, "nice node scripts/packs/checks/main.ts readmes pnpm-add examples commonjs bundles", ["@server", "@replica", "{scripts/packs,scripts/docs/library-api,examples}/**", "scripts/docs/*.ts", "packages/*/README.md", "docs/libraries.md"]],
   ["slow", "client-runtimes", 120, node("client-runtimes/main.ts"), ["@client", "tests/system/client-runtimes/**", "scripts/packs/**"], { needs: ["openssl", "linux"] }],
   ["slow", "client-restore", 20, node("client-restore.ts"), ["@client", "tests/system/client-restore.ts"], { needs: ["etcd"] }],
   ["slow", "safety-rules", 240, "nice node scripts/testing/measure/main.ts rules", ["scripts/testing/measure/**"]],
   ["slow", "mutants", 600, "nice node scripts/testing/measure/main.ts mutants --package lease --package auth --package wal", ["scripts/testing/measure/**"], { needs: ["ip", "user-namespaces"] }],
-  ["slow", "backup-search", 600, `ARCHIVE_SEEDS=\${ARCHIVE_SEEDS:-200} nice ${vitest("server", "features/backup/search")}`, ["packages/features/test/backup/search/**"]],
+  ["slow", "backup-search", 600, `ARCHIVE_SEEDS=\${ARCHIVE_SEEDS:-200} nice ${vitest("features", "backup/search")}`, ["packages/features/test/backup/search/**"]],
   ["slow", "bit-flips", 240, script("chaos", "bit-flips"), chaos],
   ["slow", "exchange", 200, script("compat", "exchange"), compat, { needs: ["etcd"] }],
   ["slow", "installed", 130, node("installed.mjs"), system],
@@ -214,7 +227,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "proxied-client", 20, `node scripts/ci/with-member.mjs --binary=${proxied} ${realMember}`, client],
   ["slow", "proxied-clients", 20, `QUORATE_BINARY="$PWD/${proxied}" ${script("compat", "clients etcdctl etcd3")}`, [...compat, proxied], clients],
   ["slow", "proxied-answers", 50, script("compat", "proxied"), [...compat, proxied]],
-  ["slow", "probes", 300, node("probes/main.ts"), ["tests/system/probes/**", "tests/harness/src/**", "apps/server/src/{lifecycle/compose.ts,api/grpc/health-service.ts}", inServer("{api/http,api/connections,lifecycle/process}")],
+  ["slow", "probes", 300, node("probes/main.ts"), ["tests/system/probes/**", "tests/harness/src/**", "apps/server/src/lifecycle/compose.ts", "packages/api/src/grpc/health-service.ts", inServer("{serving/http,serving/connections,lifecycle/process}")],
     { lock: "etcd", needs: ["go", "strace", "ptrace", "namespaces", "utilities"] }],
   ["slow", "go-load", 70, script("compat", "load"), compat, { needs: ["go"] }],
   ["slow", "hosts-files", 45, node("hosts-files.mjs"), system, { needs: ["ip", "user-namespaces", "ipv6"] }],
@@ -237,9 +250,9 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "memory-limit", 100, node("memory-limit.ts"), system, limited],
   ["slow", "resize", 200, `${node("memory-limit.ts 256 1024")} && ${node("memory-limit.ts 1024 128")}`, system, limited],
   ["slow", "smallest-limit", 25, node("smallest-limit.ts"), [...system, "apps/ctl/src/process/available-memory.ts"], limited],
-  ["slow", "archive-memory", 45, "node bench/archive/check-memory.ts", ["@backup", "bench/archive/**", inServer("features/backup"), "apps/ctl/src/{offline/backup/**,process/archive-runtime.ts}"], limited],
+  ["slow", "archive-memory", 45, "node bench/archive/check-memory.ts", ["@backup", "bench/archive/**", inPackage("features", "backup"), "apps/ctl/src/{offline/backup/**,process/archive-runtime.ts}"], limited],
   ["slow", "huge-pages", 30, node("smallest-limit.ts --huge-pages"), ["tests/system/{huge-pages,smallest-limit}.ts", inServer("lifecycle/process")], { ...alone, needs: ["cgroups", "namespaces", "huge-pages"] }],
-  ["slow", "certificate-renewals", 50, node("certificate-renewals.ts"), ["tests/system/certificate-renewals.ts", inServer("{certificates,api/listen}")], { needs: ["faketime", "openssl"] }],
+  ["slow", "certificate-renewals", 50, node("certificate-renewals.ts"), ["tests/system/certificate-renewals.ts", inServer("{certificates,serving/listen}")], { needs: ["faketime", "openssl"] }],
   ["slow", "arm64", 240, node("arm64/main.ts"), ["tests/system/arm64/**", "scripts/release/binary/**", "packages/common/src/system/**"], { ...alone, needs: ["qemu-arm64", "openssl"] }],
   ["slow", "cpu-limit", 180, node("cpu-limit.ts"), system, limited],
   ["slow", "reconnecting-clients", 40, node("reconnecting-clients.ts"), [...system, "packages/transport/src/listener/**"], { ...alone, needs: ["cgroups", "openssl"] }],
@@ -254,7 +267,7 @@ const rows: readonly (readonly [Suite["tier"], name: string, seconds: number, co
   ["slow", "etcd-common", 1200, node("etcd-suites/main.ts common"), etcdSuites, etcdSuite],
   ["slow", "etcd-e2e", 1500, node("etcd-suites/main.ts e2e"), etcdSuites, etcdSuite],
   ["slow", "etcd-robustness", 360, node("etcd-suites/main.ts robustness"), etcdSuites, { ...alone, needs: ["go", "ip", "user-namespaces", "history"] }],
-  ["slow", "partitions", 600, script("programs", "partitions"), [drivers, "tests/compat/{go,java,python,rust}/**", inServer("{core/availability,api/grpc/failover}")],
+  ["slow", "partitions", 600, script("programs", "partitions"), [drivers, "tests/compat/{go,java,python,rust}/**", inPackage("core", "availability"), inPackage("api", "grpc/failover")],
     { ...alone, needs: [...toolchains, "kubernetes", "postgres", "ip", "namespaces", "iptables", "connection-marks"] }],
   ["slow", "benchmarks", 600, "node bench/test/short-runs.ts", ["bench/{*,!(report|test)/**/*}.{ts,mjs,go}", "bench/test/short-runs.ts"],
     { ...alone, needs: ["weed", "go", "etcd", "kubernetes", "openssl", "ip", "namespaces", "tun", "cgroups"] }],

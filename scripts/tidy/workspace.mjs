@@ -37,3 +37,8 @@ export function resolveRelative(file, specifier) {
   }
   return parts.join("/");
 }
+
+/** Whether the file is source code of the server, or of one of the three packages that only the server uses. */
+export function isMemberSource(file) {
+  return /^(apps\/server|packages\/(core|api|features))\/src\/.*\.ts$/.test(file);
+}

@@ -10,7 +10,8 @@ import type { Repository } from "../repository.ts";
 /** The limits that a client can reach, with the values that the code has for them. */
 export function limitsTable(repository: Repository): string {
   const constant = constantsOf(repository);
-  const server = (path: string, name: string): number => constant(`apps/server/src/${path}.ts`, name);
+  const core = (path: string, name: string): number => constant(`packages/core/src/${path}.ts`, name);
+  const api = (path: string, name: string): number => constant(`packages/api/src/${path}.ts`, name);
   const overloaded = error("server/too-many-requests");
   return table(
     ["Limit", "Value", "When exceeded"],
@@ -43,10 +44,10 @@ export function limitsTable(repository: Repository): string {
       ],
       [
         "Sorted result of a read, in memory (less under a small `--memory-limit`)",
-        bytes(server("core/respond/response-memory", "sortPassesMax") * responseBoundsMax.sortBytes),
+        bytes(core("respond/response-memory", "sortPassesMax") * responseBoundsMax.sortBytes),
         "ResourceExhausted; set a limit, or request keys only or key order",
       ],
-      ["Concurrent large sorts", count(server("core/respond/pacer", "costlyMax")), "Further ones wait"],
+      ["Concurrent large sorts", count(core("respond/pacer", "costlyMax")), "Further ones wait"],
       [
         "Result that one sort holds under a limit of 256 MiB (less beside other sorts)",
         `${Math.floor(divideMemory(2 ** 28, { apiThreads: 0 }).sortBytes / 2 / 2 ** 20)} MiB`,
@@ -67,17 +68,17 @@ export function limitsTable(repository: Repository): string {
         count(constant("packages/auth/src/passwords.ts", "passwordBytesMax")),
         error("auth/password-too-long"),
       ],
-      ["Committed entries not yet applied", count(server("api/grpc/kv-service", "applyBacklogMax")), overloaded],
-      ["Reads waiting for a read index", count(server("core/read/reads", "waitingMax")), overloaded],
-      ["Concurrent password authentications", count(server("core/propose/logins", "loginsMax")), overloaded],
+      ["Committed entries not yet applied", count(api("grpc/kv-service", "applyBacklogMax")), overloaded],
+      ["Reads waiting for a read index", count(core("read/reads", "waitingMax")), overloaded],
+      ["Concurrent password authentications", count(core("propose/logins", "loginsMax")), overloaded],
       [
         "Waiting Lock and Campaign calls",
-        count(server("api/grpc/concurrency/concurrency-calls", "waitingMaxDefault")),
+        count(api("grpc/concurrency/concurrency-calls", "waitingMaxDefault")),
         "The call is refused",
       ],
       [
         "Unsent events of a watch stream",
-        bytes(server("core/watch/watch-streams", "inFlightBytesMax")),
+        bytes(core("watch/watch-streams", "inFlightBytesMax")),
         "Backpressure: its watchers fall behind and catch up from history",
       ],
       [

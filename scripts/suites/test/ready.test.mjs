@@ -66,7 +66,7 @@ it("a change to the file of a safety rule runs the test that catches its breach,
 it("a change to lease runs the server's clusters, and no tests of another layer", () => {
   const { chosen, tasks } = plan("packages/lease/src/lessor.ts");
   assert.deepEqual(namesOf(chosen).slice(0, 3), ["quick-tests", "checks", "heavy-tests"]);
-  assert.match(chosen[2].command, /HEAVY=only .* @quorate\/lease#test @quorate\/server#test:core /);
+  assert.match(chosen[2].command, /HEAVY=only .* @quorate\/lease#test @quorate\/server#test:member /);
   assert.ok(!tasks.quick.includes("wal:test"));
 });
 

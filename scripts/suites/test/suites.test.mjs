@@ -28,7 +28,7 @@ it("the table names suites, packages and paths that exist", () => {
 
 it("a change selects its package's tests, then its area, then whatever depends on it", () => {
   const names = namesFor("packages/raft/src/deleted.ts");
-  const wanted = ["raft:test", "sim", "checks", "server:test:core", "upgrade"];
+  const wanted = ["raft:test", "sim", "checks", "server:test:member", "upgrade"];
   assert.deepEqual(
     names.filter((name) => wanted.includes(name)),
     wanted,
@@ -42,7 +42,7 @@ it("a change selects its package's tests, then its area, then whatever depends o
 it("a change to the proxy does not repeat the tests of replication", () => {
   const names = namesFor("apps/server/src/proxy/run-program.ts");
   assert.equal(names[0], "server:test:proxy");
-  for (const name of ["server:test:core", "sim", "chaos"]) assert.ok(!names.includes(name), name);
+  for (const name of ["server:test:member", "sim", "chaos"]) assert.ok(!names.includes(name), name);
 });
 
 it("an unknown or shared path selects everything", () => {

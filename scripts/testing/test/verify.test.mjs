@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { test } from "node:test";
 import { folderTests } from "../folder-tests.mjs";
 import { packageOf, safetyRules, testFileOf } from "../measure/safety-rules.ts";
@@ -35,14 +35,14 @@ test("verify reports every failed check", (context) => {
   assert.deepEqual(stderr.match(/(?<=^ {2})\w+/gm), ["tests", "lint", "rules"]);
 });
 
-test("verify takes a folder of the server, and runs only its tests", (context) => {
-  for (const name of ["core/lease", "server/core/lease", "packages/core/src/lease/"]) {
+test("verify takes a folder of a package, and runs only its tests", (context) => {
+  for (const name of ["core/lease", "packages/core/src/lease/"]) {
     const { status, output } = verify(context, "nothing", name);
     assert.equal(status, 0);
-    const files = /^--dir apps\/server run --if-present test (.*)/m.exec(output[3])[1].split(" ");
-    for (const file of ["core/lease/lease-key-list", "cluster/leases", "etcd-peers/requests"])
-      assert.ok(files.includes(`test/${file}.test.ts`), file);
-    assert.ok(!files.includes("test/cluster/reads.test.ts"));
+    const files = /^--dir packages\/core run --if-present test (.*)/m.exec(output[3])[1].split(" ");
+    assert.ok(files.includes("test/lease/lease-key-list.test.ts"));
+    assert.ok(files.includes("test/lead/leader-lease.test.ts"));
+    assert.ok(!files.includes("test/driver.test.ts"));
   }
 });
 
@@ -50,9 +50,9 @@ test("verify names the test files that it omits or shortens", (context) => {
   const listed = (name, title) =>
     new RegExp(`^${title}.*\\n((?: {2}.*\\n)+)`, "m").exec(verify(context, "nothing", name).stdout)?.[1].match(/\S+/g);
   const omitted = listed("core/witness", "Not run");
-  assert.ok(omitted.includes("test/core/witness/claims.test.ts"));
-  assert.ok(!omitted.includes("test/core/witness/claim-keeper.test.ts"));
-  assert.ok(!omitted.includes("test/core/snapshot/overlaps.test.ts"));
+  assert.ok(omitted.includes("test/witness/claims.test.ts"));
+  assert.ok(!omitted.includes("test/witness/claim-keeper.test.ts"));
+  assert.ok(!omitted.includes("test/snapshot/overlaps.test.ts"));
   assert.ok(listed("mvcc", "Run with fewer").includes("test/model.test.ts"));
 });
 
@@ -62,9 +62,9 @@ test("verify refuses a name that is neither a package nor a folder", (context) =
   assert.match(stderr, /^usage/);
 });
 
-test("the tests of a server folder include those of its safety rules", () => {
-  const rules = safetyRules.filter((rule) => packageOf(rule) === "apps/server");
+test("the tests of a folder of the core include those of its safety rules", () => {
+  const rules = safetyRules.filter(({ file }) => /^packages\/core\/src\/.*\//.test(file));
   assert.ok(rules.length > 0);
   for (const rule of rules)
-    assert.ok(folderTests(dirname(rule.file).replace("apps/server/src/", "")).includes(testFileOf(rule)), rule.rule);
+    assert.ok(folderTests(packageOf(rule), basename(dirname(rule.file))).includes(testFileOf(rule)), rule.rule);
 });

@@ -1,3 +1,5 @@
+import { isMemberSource } from "../workspace.mjs";
+
 const owner = "packages/core/src/contract/quorum.ts";
 
 /** The usual ways to write "more than half of the members". */
@@ -7,10 +9,10 @@ const majorities = [
   /(\b2 \* .*|\* 2) [<>]=? [\w.#()]*(\.length|\.size|[vV]oters|[mM]embers|[cC]opies)\b/,
 ];
 
-/** One module of the server says who is a quorum, and which copies outvote the others. */
+/** One module of the core says who is a quorum, and which copies outvote the others. */
 export function checkMajorities({ tree }, report) {
   for (const [file, text] of tree) {
-    if (!file.startsWith("apps/server/src/") || !file.endsWith(".ts") || file === owner) continue;
+    if (!isMemberSource(file) || file === owner) continue;
     for (const [at, line] of text.split("\n").entries()) {
       if (majorities.some((pattern) => pattern.test(line))) report(file, at + 1, "majority", `ask ${owner}`);
     }

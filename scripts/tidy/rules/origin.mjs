@@ -1,3 +1,5 @@
+import { isMemberSource } from "../workspace.mjs";
+
 const owner = "packages/core/src/origin/machine.ts";
 
 /** The usual ways to infer where a member's data came from. */
@@ -11,10 +13,10 @@ const inferences = [
   /\b(de|en)codeOrigin\b|\.restoredIndex\b|\.unverified [=!]== undefined/,
 ];
 
-/** One module of the server interprets the marker files and the first term of the log. */
+/** One module of the core interprets the marker files and the first term of the log. */
 export function checkOrigin({ tree }, report) {
   for (const [file, text] of tree) {
-    if (!file.startsWith("apps/server/src/") || !file.endsWith(".ts") || file === owner) continue;
+    if (!isMemberSource(file) || file === owner) continue;
     for (const [at, line] of text.split("\n").entries()) {
       if (inferences.some((pattern) => pattern.test(line))) report(file, at + 1, "origin", `ask ${owner}`);
     }

@@ -55,23 +55,18 @@ const bad = [
   ],
   [
     "an import from a folder above",
-    { "apps/server/src/core/wire/a.ts": 'import "../b.js";\n', "apps/server/src/core/b.ts": "" },
-    ["apps/server/src/core/wire/a.ts:1: folder-edge"],
+    { "packages/core/src/wire/a.ts": 'import "../b.js";\n', "packages/core/src/b.ts": "" },
+    ["packages/core/src/wire/a.ts:1: folder-edge"],
   ],
   [
-    "a core that knows its callers",
-    {
-      "apps/server/src/core/a.ts": '\nimport type { Front } from "../api/grpc/front.js";\nimport "../config/b.js";\n',
-    },
-    ["apps/server/src/core/a.ts:2: folder-edge", "apps/server/src/core/a.ts:3: folder-edge"],
+    "a member that knows its listeners and the process",
+    { "apps/server/src/member/a.ts": '\nimport type { A } from "../serving/http/a.js";\nimport "../lifecycle/b.js";\n' },
+    ["apps/server/src/member/a.ts:2: folder-edge", "apps/server/src/member/a.ts:3: folder-edge"],
   ],
   [
-    "a kernel that knows a feature, and a feature that knows another",
-    {
-      "apps/server/src/core/a.ts": 'import "../features/backup/b.js";\n',
-      "apps/server/src/features/backup/a.ts": 'import "../migration/b.js";\nimport "../../core/b.js";\n',
-    },
-    ["apps/server/src/core/a.ts:1: folder-edge", "apps/server/src/features/backup/a.ts:1: folder-edge"],
+    "a feature that knows another",
+    { "packages/features/src/backup/a.ts": 'import "../migration/b.js";\nimport "../origin/b.js";\n' },
+    ["packages/features/src/backup/a.ts:1: folder-edge"],
   ],
   [
     "a folder that the table does not have",
@@ -132,18 +127,18 @@ const bad = [
   [
     "majorities outside their module",
     {
-      "apps/server/src/core/a.ts":
+      "packages/core/src/a.ts":
         "a = b > voters.length / 2;\na = 2 * b.length >= voters.length;\na = (ids.size >> 1) + 1;\na = b > members / 2;\n",
     },
-    [1, 2, 3, 4].map((n) => `apps/server/src/core/a.ts:${n}: majority`),
+    [1, 2, 3, 4].map((n) => `packages/core/src/a.ts:${n}: majority`),
   ],
   [
     "inferences about the origin of a member's data",
     {
-      "apps/server/src/core/a.ts":
+      "packages/core/src/a.ts":
         'a = mark.term === 1;\na = (log.term(b) ?? 0) <= 1;\na = files.has("recovered");\na = files.has("migration");\na = b.unverified !== undefined;\n',
     },
-    [1, 2, 3, 4, 5].map((n) => `apps/server/src/core/a.ts:${n}: origin`),
+    [1, 2, 3, 4, 5].map((n) => `packages/core/src/a.ts:${n}: origin`),
   ],
   ["Date", raft("export const a = Date.now();\n"), ["packages/raft/src/a.ts:1: forbidden-global"]],
   [
@@ -263,12 +258,12 @@ const good = [
   ],
   [
     "imports from the own folder and from those below",
-    { "apps/server/src/core/a.ts": 'import "./b.js";\nimport "./wire/c.js";\nimport "../public-errors.js";\n' },
+    { "packages/core/src/a.ts": 'import "./b.js";\nimport "./wire/c.js";\n' },
   ],
-  ["a majority in its module", { "apps/server/src/core/contract/quorum.ts": "a = b > voters.length / 2;\n" }],
-  ["the first term in its module", { "apps/server/src/origin/machine.ts": "a = term <= 1;\n" }],
-  ["other terms", { "apps/server/src/core/a.ts": "a = term > b.term;\na = term === 0;\n" }],
-  ["other halves", { "apps/server/src/core/a.ts": "a = b[b.length >> 1];\na = b.length > 2 * max;\na = ms / 2;\n" }],
+  ["a majority in its module", { "packages/core/src/contract/quorum.ts": "a = b > voters.length / 2;\n" }],
+  ["the first term in its module", { "packages/core/src/origin/machine.ts": "a = term <= 1;\n" }],
+  ["other terms", { "packages/core/src/a.ts": "a = term > b.term;\na = term === 0;\n" }],
+  ["other halves", { "packages/core/src/a.ts": "a = b[b.length >> 1];\na = b.length > 2 * max;\na = ms / 2;\n" }],
   ["Date where the world begins", { "apps/server/src/main.ts": "export const a = Date.now();\n" }],
   ["tests of a core that read files", { "packages/raft/test/a.test.ts": 'import { readFileSync } from "node:fs";\n' }],
   ["worker threads in mvcc", { "packages/mvcc/src/a.ts": 'import { Worker } from "node:worker_threads";\n' }],

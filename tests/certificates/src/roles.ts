@@ -38,8 +38,8 @@ export async function openRoles(checkout: string, directory: string) {
   const { createClient } = await load("packages/client/dist/index.js");
   const { parseEndpoint } = await load("packages/client/dist/endpoint.js");
   const { memberTarget } = await load("apps/ctl/dist/connection/member-target.js");
-  const { tlsOptionsOf } = await server("api/listen/open-listeners");
-  const { peerTlsOf } = await server("api/listen/peer-tls");
+  const { tlsOptionsOf } = await server("serving/listen/open-listeners");
+  const { peerTlsOf } = await server("serving/listen/peer-tls");
   const { listenerTls, memberHttpTls } = await server("proxy/client-tls");
   const { verifyMembers } = await server("proxy/discover");
   const { MemberTransport } = await server("proxy/members/member-transport");

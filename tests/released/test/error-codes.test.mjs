@@ -12,7 +12,9 @@ const { codecOf, PutRequest } = require("@quorate/proto");
 const { openLog } = require("@quorate/wal");
 
 it("every exported error class has a code", () => {
-  const names = readdirSync(new URL("../../../packages", import.meta.url)).filter((name) => name !== "state-machine");
+  const names = readdirSync(new URL("../../../packages", import.meta.url)).filter(
+    (name) => !require(`../../../packages/${name}/package.json`).private,
+  );
   const modules = names.map((name) => require(`@quorate/${name}`));
   const classes = modules.flatMap(Object.values).filter((value) => value?.prototype instanceof Error);
   expect(classes.map(({ name }) => name)).toContain("WalError");

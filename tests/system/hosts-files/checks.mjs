@@ -12,7 +12,7 @@ const nameDependentTests = {
   "packages/common": ["test/net/name-lookup", "test/net/dial"],
   "packages/transport": ["test/listener/bind", "test/listener/tls", "test/peers/tls"],
   "packages/client": ["test/credentials", "test/dialing"],
-  "apps/server": ["test/api/threads/shared-port", "test/proxy/discover"],
+  "apps/server": ["test/serving/threads/shared-port", "test/proxy/discover"],
 };
 
 /** Each gets an empty directory, the file that is mounted on /etc/hosts, and whether ::1 exists. It throws when it fails. */

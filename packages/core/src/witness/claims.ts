@@ -5,7 +5,7 @@
 // succeeds, so the two can never both claim after the same record.
 //
 // This file is the pure state machine of that protocol; its caller reads and creates the records. The safety argument
-// is in contributing/decisions/0078-witness-claims.md, and test/core/witness explores the states.
+// is in contributing/decisions/0078-witness-claims.md, and test/witness explores the states.
 import type { MemberId } from "@quorate/common";
 
 export type Position = Readonly<{ term: number; index: number }>;

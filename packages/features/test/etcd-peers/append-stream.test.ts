@@ -20,7 +20,7 @@ type Frame = Readonly<{
 const [self, peer] = [1n, 2n] as [MemberId, MemberId];
 
 it.each(["3.4.23", "3.5.33", "3.6.14", "3.7.1"])("reads the recorded append stream of etcd %s", async (version) => {
-  const text = readFileSync(new URL(`testdata/etcd-${version}.json`, import.meta.url), "utf8");
+  const text = readFileSync(new URL(`../testdata/etcd-${version}.json`, import.meta.url), "utf8");
   const frames = (JSON.parse(text) as { append_stream: Frame[] }).append_stream;
   const expected = frames.filter(({ kind }) => kind !== 0).map(({ hex: _, kind: __, ...fields }) => fields);
   const server = createServer(({ url }, response) => {

@@ -14,7 +14,7 @@ const beside = (hex: string): Uint8Array => Buffer.concat([request({ put: { key 
 
 describe("findRejectionReason", () => {
   it.each(["3.4.23", "3.5.33", "3.6.14", "3.7.1"])("admits every recorded entry of etcd %s", (version) => {
-    const text = readFileSync(new URL(`testdata/etcd-${version}.json`, import.meta.url), "utf8");
+    const text = readFileSync(new URL(`../testdata/etcd-${version}.json`, import.meta.url), "utf8");
     const { entries } = JSON.parse(text) as { entries: RecordedEntry[] };
     expect(entries.length).toBeGreaterThan(20);
     for (const { as, hex } of entries) {

@@ -33,7 +33,7 @@ const kinds: Readonly<Record<string, RaftMessage["kind"]>> = {
 };
 
 function recorded(version: string): Recorded["messages"] {
-  const text = readFileSync(new URL(`testdata/etcd-${version}.json`, import.meta.url), "utf8");
+  const text = readFileSync(new URL(`../testdata/etcd-${version}.json`, import.meta.url), "utf8");
   return (JSON.parse(text) as Recorded).messages.filter(({ what }) => what !== "link heartbeat");
 }
 

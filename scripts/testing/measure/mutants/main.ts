@@ -1,6 +1,7 @@
-// Scores one package, or one folder of the server. `pnpm test:measure mutants` starts this in its temporary checkout, whose sources it changes.
-import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
+// Scores one package, or one folder of a package. `pnpm test:measure mutants` starts this in its temporary checkout, whose sources it changes.
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
+import { join } from "node:path";
 import { folderTests } from "../../folder-tests.mjs";
 import { equivalentMutants } from "./equivalent.ts";
 import { hunt } from "./hunt.ts";
@@ -12,9 +13,9 @@ export type Job = Readonly<{ name: string; seed: string; count: number; only: st
 const goalPercent = 90;
 
 const job: Job = JSON.parse(process.argv[2] as string);
-const isPackage = existsSync(`packages/${job.name}`);
-const directory = isPackage ? `packages/${job.name}` : "apps/server";
-const paths = globSync(`${directory}/src/${isPackage ? "" : `${job.name}/`}**/*.ts`).sort();
+const [name, ...folders] = job.name.split("/");
+const [directory, folder] = [name === "server" ? "apps/server" : `packages/${name}`, folders.join("/")];
+const paths = globSync(join(directory, "src", folder, "**/*.ts")).sort();
 // Stryker skips whatever is inside `as`, and its printer drops the parentheses around it.
 const sources = new Map(paths.map((path) => [path, stripTypeScriptTypes(readFileSync(path, "utf8"))]));
 const all = await mutantsIn(sources);
@@ -24,12 +25,12 @@ if (sample.length === 0) throw new Error(`${job.name} has no such mutants`);
 for (const [path, source] of await place(sources, sample)) {
   writeFileSync(path, source);
   // Threads and child processes load the built files. Those of the server load its bundle, which gets no mutants.
-  if (isPackage) writeFileSync(path.replace(/\/src\/(.*)\.ts$/, "/dist/$1.js"), source);
+  if (name !== "server") writeFileSync(path.replace(/\/src\/(.*)\.ts$/, "/dist/$1.js"), source);
 }
 
 process.chdir(directory);
 const runner = await TestRunner.start();
-const tests = await runner.cover(isPackage || job.tests.length > 0 ? job.tests : folderTests(job.name));
+const tests = await runner.cover(folder === "" || job.tests.length > 0 ? job.tests : folderTests(directory, folder));
 console.log(`${job.name}: ${sample.length} of ${all.length} mutants, ${tests.length} tests`);
 const kills = await hunt(runner, sample, tests);
 

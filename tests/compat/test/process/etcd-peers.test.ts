@@ -308,7 +308,7 @@ async function loadedSources(flags: readonly string[]): Promise<readonly string[
 it("loads etcd's peer protocol only with the setting", { timeout: testMs }, async () => {
   // Every member has the few files by which a feature registers with the kernel.
   const isEtcdSide = (source: string): boolean =>
-    /\/etcd-peers\/|\/features\/migration\/(?!(feature|rpcs|load-migration)\.)|\/rafthttp\/(?!load-rafthttp)/.test(
+    /\/etcd-peers\/|\/features\/src\/migration\/(?!(feature|rpcs|load-migration)\.)|\/rafthttp\/(?!load-rafthttp)/.test(
       source,
     );
   const [ordinary, withSetting] = await Promise.all([loadedSources([]), loadedSources(["--migrate-from-etcd"])]);

@@ -11,7 +11,7 @@ import { ThreadWaits } from "./thread-waits.js";
  * `.ts`.
  */
 const threadFile = new URL(
-  import.meta.url.endsWith(".ts") ? "../../../dist/api/threads/api-thread.js" : "./api-thread.js",
+  import.meta.url.endsWith(".ts") ? "../../../dist/serving/threads/api-thread.js" : "./api-thread.js",
   import.meta.url,
 );
 

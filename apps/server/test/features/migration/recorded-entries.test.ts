@@ -42,7 +42,12 @@ type Recording = Readonly<{
 }>;
 
 const read = (release: string): Recording =>
-  JSON.parse(readFileSync(new URL(`./testdata/etcd-${release}.json`, import.meta.url), "utf8"));
+  JSON.parse(
+    readFileSync(
+      new URL(`../../../../../packages/features/test/testdata/etcd-${release}.json`, import.meta.url),
+      "utf8",
+    ),
+  );
 
 const entriesOf = ({ entries }: Recording): RaftpbEntry[] =>
   entries.map(({ index, term, as, hex }) => ({

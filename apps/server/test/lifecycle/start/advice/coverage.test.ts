@@ -66,7 +66,7 @@ const withoutRow: Readonly<Record<string, readonly string[]>> = {
 
 const source = join(import.meta.dirname, "../../../../src");
 const lines = globSync(
-  ["{lifecycle/start,failure,lifecycle/join}/**/*.ts", "api/listen/check-certificates.ts", "lifecycle/compose.ts"],
+  ["{lifecycle/start,failure,lifecycle/join}/**/*.ts", "serving/listen/check-certificates.ts", "lifecycle/compose.ts"],
   { cwd: source },
 )
   .flatMap((file) => readFileSync(join(source, file), "utf8").split("\n"))

@@ -1,3 +1,23 @@
+// The write path. Raft is a pure state machine that does no I/O, and this file is the equivalent of etcd's `Ready` loop.
+//
+// 1. The API layer validates a request, and wraps its bytes in a log entry with a request ID. After the wait for its
+//    client's fair share, `propose/proposals.ts` puts the entry into the input queue.
+// 2. At the end of the event loop iteration, the driver steps Raft with all queued inputs, and takes one `Ready`. A
+//    burst of requests thus becomes one write to the WAL and one message to each peer. A follower forwards its
+//    proposals to the leader in that message.
+// 3. The WAL thread persists the entries with one write and one sync. A leader sends them meanwhile (`sendNow`), so
+//    all members write in parallel. That is safe, because Raft counts the leader's own copy only once the driver has
+//    reported it durable.
+// 4. A message that acknowledges entries or grants a vote (`sendAfterPersist`) is a promise that must survive a crash.
+//    It is sent only after its write and all earlier ones are durable. If a write records a snapshot, the snapshot
+//    must also be installed.
+// 5. An entry that a quorum has on disk is committed. `apply/applier.ts` applies it to the store's write buffer, and
+//    watchers get its events. The member that holds the client's call finds it by the request ID, and responds.
+// 6. Later the store thread flushes the buffer to SQLite, in one transaction with the applied index. The response does
+//    not wait for that, because a restart replays the WAL from that index.
+//
+// A new commit index alone needs no sync, so `commit-index-writer.ts` postpones it. A proposal is repeated only if it
+// is known to be in no log, so a write never runs twice.
 import type { Clock, Logger } from "@quorate/common";
 import { encodeMark } from "@quorate/datadir";
 import {
@@ -97,10 +117,7 @@ type DriverDependencies = Readonly<{
 }>;
 
 /**
- * The Raft driver: the equivalent of etcd's `Ready` loop. Raft is a pure state machine that does no I/O. The driver
- * steps it with all inputs of one event loop iteration, takes one `Ready`, and has its entries persisted, its
- * messages sent and its committed entries applied. A message that acknowledges entries or grants a vote is sent only
- * after the write that it depends on is durable.
+ * Steps Raft, and has the entries of each `Ready` persisted, its messages sent and its committed entries applied.
  *
  * Only this class takes a `Ready`. A leader's own lease entries, applied membership changes and witness claims are
  * stepped elsewhere.

@@ -1,7 +1,17 @@
 // Early commit saves one round trip for a forwarded proposal. Normally the follower acknowledges the entry and then
 // waits for the new commit index. If that follower's acknowledgement is the only one that a quorum still lacks, the
 // leader sends the higher commit index in advance. This is safe because a follower applies only entries that it has
-// persisted, and at that point the entry is on a quorum.
+// persisted, and at that point the entry is on a quorum. The message is an ordinary append.
+//
+// - The follower may respond to its client before the leader learns of the commit. ReadIndex and lease requests must
+//   therefore cover every index that was announced early.
+// - An announced entry is lost if the follower fails before persisting it, and the leader fails too. A read that waits
+//   for such an index repeats its ReadIndex request, and uses the later result.
+// - Only entries of the leader's term count, and only after one of them has been committed.
+// - A configuration change, and any entry after it, is not announced early. The client could request the next change
+//   before the leader has applied this one, and would be refused.
+// - A follower's commit index can be ahead of the true one. Its WAL stores the entries first, so a restart finds both
+//   or neither.
 import type { LogIndex, MemberId } from "@quorate/common";
 import { jointCommitted } from "./quorum.js";
 import { hasCommittedInTerm, type RaftState } from "./raft-state.js";

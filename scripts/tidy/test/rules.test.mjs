@@ -60,7 +60,9 @@ const bad = [
   ],
   [
     "a member that knows its listeners and the process",
-    { "apps/server/src/member/a.ts": '\nimport type { A } from "../serving/http/a.js";\nimport "../lifecycle/b.js";\n' },
+    {
+      "apps/server/src/member/a.ts": '\nimport type { A } from "../serving/http/a.js";\nimport "../lifecycle/b.js";\n',
+    },
     ["apps/server/src/member/a.ts:2: folder-edge", "apps/server/src/member/a.ts:3: folder-edge"],
   ],
   [

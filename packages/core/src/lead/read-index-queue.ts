@@ -1,3 +1,17 @@
+// ReadIndex makes a read linearizable without writing it to the log (Ongaro, Consensus: Bridging Theory and Practice,
+// section 6.4). This member's state may be stale, and a leader may have been replaced without knowing it.
+//
+// 1. The reads of one event loop iteration form a batch, which sends one request. The request must leave after its
+//    reads have arrived, so a read never joins a batch that is already on its way.
+// 2. The leader notes its commit index, including early commits. It can do that only after it has committed an entry
+//    of its own term, because it may not know the true commit index before.
+// 3. The leader returns that index once a quorum has confirmed its leadership. The index then covers every write that
+//    was acknowledged before the reads arrived.
+// 4. The reads are served when this member has applied the index.
+//
+// A response is also valid for all earlier batches, so only the newest request is ever repeated. Each request carries
+// a random ID of this process, because a late response to an earlier process says nothing about the reads of this one.
+// A member that is a quorum by itself needs no confirmation, and serves at once if it has applied its commits.
 import type { Clock, Logger, LogIndex, Random, Timer } from "@quorate/common";
 import type { RaftNode, ReadState } from "@quorate/raft";
 import type { ErrorDetail } from "@quorate/state-machine";
@@ -43,13 +57,7 @@ function isDelayingClient({ index, reads }: Batch): boolean {
   return index === undefined && reads.some((read) => read.isBackground !== true);
 }
 
-/**
- * Makes reads linearizable without writing them to the log. This member's state may be stale, so it asks the leader
- * for its commit index, which the leader returns once a quorum has confirmed its leadership. A read is served when
- * that index has been applied here. All reads of one event loop iteration share one ReadIndex request, which is always
- * sent after they have arrived.
- * @see Ongaro, Consensus: Bridging Theory and Practice, section 6.4.
- */
+/** The reads that wait for a ReadIndex response, or for its index to be applied. */
 export class ReadIndexQueue {
   readonly #raft: Pick<RaftNode, "singleVoterReadIndex">;
   readonly #inputQueue: Pick<InputQueue, "stepNow">;

@@ -4,8 +4,19 @@
 // name, after which it is a quorum by itself. A *release* names both voters again. Only one creation of a number
 // succeeds, so the two can never both claim after the same record.
 //
-// This file is the pure state machine of that protocol; its caller reads and creates the records. The safety argument
-// is in contributing/decisions/0078-witness-claims.md, and test/witness explores the states.
+// - A member may claim if the latest record has no later term or position than its own. A follower first stores a new
+//   term, and waits until the leader's lease has ended.
+// - It then acts alone, with its own disk, until its term ends, it restarts or it begins a release. After that it needs
+//   a new record, because a release that has timed out may still land.
+// - A leader releases once it has stopped acting alone, and the peer has all committed entries and one of its term.
+// - A final record names nobody. It marks a witness that has been removed, and no record follows it.
+//
+// A member that may claim holds every committed entry, because a commit needs both disks or that of the only member
+// named. Early commits always count both disks. A member that acts alone can be replaced only with its own vote, so its
+// reads need no clock.
+//
+// This file is the pure state machine of that protocol; its caller reads and creates the records. test/witness explores
+// its states, and contributing/decisions/0078-witness-claims.md has the rules for changes of the voters.
 import type { MemberId } from "@quorate/common";
 
 export type Position = Readonly<{ term: number; index: number }>;
